@@ -131,7 +131,14 @@ export const layers: Readonly<Record<string, Layer>> = {
     ),
     entryPoints: ['/simulation'],
   },
-  server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node'), tests: below('client', 'registry') },
+  // A mirror is a client of its source, and appends to the partitions of its broker.
+  mirror: { level: 6, pure: true, imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker') },
+  server: {
+    level: 6,
+    pure: false,
+    imports: below(...nodeParts, 'io-node', 'client', 'mirror'),
+    tests: below('registry'),
+  },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
   project: {
     level: 7,

@@ -2,6 +2,7 @@
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
 export { parseJaas } from '@ottla/net'
+export { commitOffsets, committedOffsets } from './admin/committed.ts'
 export {
   checkHealth,
   controllersAmong,
@@ -13,6 +14,21 @@ export {
   quorumProblems,
 } from './admin/health.ts'
 export { deserialize } from './consumer/deserialize.ts'
+export {
+  type BrokerReport,
+  brokerReportKey,
+  type LinkReport,
+  linkReportKey,
+  MirrorReports,
+  type PartitionReport,
+  type ReportedState,
+  reportedName,
+} from './admin/mirrors/reports.ts'
+export { beginReverse, planReverse, type ReversePlan } from './admin/mirrors/reverse.ts'
+export { agrees } from './admin/mirrors/same-batch.ts'
+export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
+export { setShareOffsets } from './admin/share-groups.ts'
+export { kafkaOptionsOf } from './client-properties.ts'
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
 export { PeerGroup } from './consumer/group/peer-group.ts'
 export { Proofs } from './consumer/group/proofs.ts'

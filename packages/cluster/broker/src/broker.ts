@@ -11,7 +11,7 @@ import type { ActiveController } from '@ottla/controller'
 import type { LogManager, PartitionLog } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
-import type { RecordSummarizer } from '@ottla/protocol'
+import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'
@@ -151,7 +151,11 @@ export class Broker implements MetadataPublisher {
     const parts = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
     const autoTopics = new AutoTopics(parts)
     this.autoTopics = autoTopics
-    this.producerIds = new ProducerIds(controller, () => ({ brokerId: id, brokerEpoch: this.brokerEpoch }))
+    this.producerIds = new ProducerIds(
+      controller,
+      () => ({ brokerId: id, brokerEpoch: this.brokerEpoch }),
+      () => parseProducerIdFloor(metadata.configLayers().dynamicDefault.get(PRODUCER_ID_FLOOR)),
+    )
     this.coordinators = createCoordinators({ ...parts, random, autoTopics, producerIds: this.producerIds })
     this.transactionGate = new TransactionGate({ ...parts, transactions: this.coordinators.transactions })
     this.shares = new SharePartitionManager({ ...parts, autoTopics, shareCoordinator: this.coordinators.shares })
@@ -198,7 +202,7 @@ export class Broker implements MetadataPublisher {
   /** Runs work on the partitions while no image is being applied. Its errors are logged. */
   betweenImages(work: () => Promise<void>): void {
     this.#applying = this.#applying.then(work).catch((error: unknown) => {
-      this.logger.log('error', 'a replica could not be repaired', { error })
+      this.logger.log('error', 'the log of a replica could not be changed', { error })
     })
   }
 

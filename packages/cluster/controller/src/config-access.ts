@@ -1,11 +1,13 @@
 /** Checks whether a client may read or change configs. */
 import { type Access, isAllowedOnCluster } from '@ottla/dispatch'
 import { ConfigResourceType } from '@ottla/metadata'
-import { ErrorCode } from '@ottla/protocol'
+import { ErrorCode, MIRROR_CONFIG_PREFIX } from '@ottla/protocol'
 
 interface Resource {
   readonly resourceType: number
   readonly resourceName: string
+  /** The configs that a request changes. */
+  readonly configs?: readonly { readonly name: string }[]
 }
 
 /**
@@ -22,13 +24,17 @@ export function configRefusals(
   const topics = access.authorize(operation, 'TOPIC', namesOf(ConfigResourceType.TOPIC))
   const groups = access.authorize(operation, 'GROUP', namesOf(ConfigResourceType.GROUP))
   const onCluster = isAllowedOnCluster(access, operation)
-  return ({ resourceType, resourceName }) => {
+  return ({ resourceType, resourceName, configs }) => {
     if (resourceType === ConfigResourceType.TOPIC) {
       return topics.has(resourceName) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED
     }
     if (resourceType === ConfigResourceType.GROUP) {
       return groups.has(resourceName) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED
     }
-    return onCluster ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+    // A mirror can remove records and create ACLs. So it needs the permission of those who may create ACLs.
+    const isMirror = configs?.some(({ name }) => name.startsWith(MIRROR_CONFIG_PREFIX)) === true
+    return onCluster && (!isMirror || isAllowedOnCluster(access, 'ALTER'))
+      ? ErrorCode.NONE
+      : ErrorCode.CLUSTER_AUTHORIZATION_FAILED
   }
 }

@@ -14,7 +14,13 @@ import {
   validateTopicConfigs,
   versionedRecord,
 } from '@ottla/metadata'
-import { createConfigRecord, ErrorCode, type MetadataRecord } from '@ottla/protocol'
+import {
+  createConfigRecord,
+  ErrorCode,
+  isMirrorConfig,
+  type MetadataRecord,
+  MIRROR_CONFIG_PREFIX,
+} from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
 import type { ControllerOptions } from './options.ts'
 import type { ControllerState } from './state.ts'
@@ -68,7 +74,10 @@ export class ConfigControl {
   /** Returns the records that replace all configs of a resource by these (AlterConfigs). Throws ControllerError. */
   replace(type: number, name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
     const after: [string, string | null][] = [...configs]
-    for (const key of this.#state.configs(type, name).keys()) if (!configs.has(key)) after.push([key, null])
+    for (const key of this.#state.configs(type, name).keys()) {
+      // A tool that replaces all configs does not mean to make mirror topics writable.
+      if (!configs.has(key) && !key.startsWith(MIRROR_CONFIG_PREFIX)) after.push([key, null])
+    }
     return this.#checkedRecords(type, name, after)
   }
 
@@ -118,7 +127,7 @@ export class ConfigControl {
     const changed = after.filter(
       ([key, value]) => type === ConfigResourceType.BROKER || (current.get(key) ?? null) !== value,
     )
-    checkDynamic(type, changed)
+    checkDynamic(type, name, changed)
     this.#checkMinIsr(type, name, changed)
     const all = new Map(current)
     for (const [key, value] of changed) {
@@ -245,9 +254,10 @@ export class ConfigControl {
   }
 }
 
-function checkDynamic(type: number, changed: readonly [string, string | null][]): void {
+function checkDynamic(type: number, name: string, changed: readonly [string, string | null][]): void {
   if (type !== ConfigResourceType.BROKER) return
-  const keys = changed.filter(([, value]) => value !== null).map(([key]) => key)
+  const isOfMirror = (key: string, value: string): boolean => name === '' && isMirrorConfig(key, value)
+  const keys = changed.filter(([key, value]) => value !== null && !isOfMirror(key, value)).map(([key]) => key)
   // Other brokers trust what a broker says about its own keys, so only its file may set them.
   const fixed = keys.filter((key) => key.startsWith('ottla.'))
   if (fixed.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)

@@ -1,6 +1,6 @@
 import type { Random, Timeline } from '@ottla/base'
 import type { RequestContext } from '@ottla/dispatch'
-import { versionedRecord } from '@ottla/metadata'
+import { ConfigResourceType, versionedRecord } from '@ottla/metadata'
 import {
   type AllocateProducerIdsRequest,
   type AllocateProducerIdsResponse,
@@ -51,6 +51,8 @@ import {
   type ListPartitionReassignmentsRequest,
   type ListPartitionReassignmentsResponse,
   type MetadataRecord,
+  PRODUCER_ID_FLOOR,
+  parseProducerIdFloor,
   type RenewDelegationTokenRequest,
   type RenewDelegationTokenResponse,
   type UnregisterBrokerRequest,
@@ -303,7 +305,8 @@ export class ControllerShard implements Shard<MetadataRecord> {
   allocateProducerIds(request: AllocateProducerIdsRequest): Decided<AllocateProducerIdsResponse> {
     const { brokerId, brokerEpoch } = request
     this.#brokers.checkEpoch(brokerId, brokerEpoch)
-    const producerIdStart = this.state.nextProducerId
+    const floor = parseProducerIdFloor(this.state.configs(ConfigResourceType.BROKER, '').get(PRODUCER_ID_FLOOR))
+    const producerIdStart = Math.max(this.state.nextProducerId, floor)
     const nextProducerId = producerIdStart + PRODUCER_ID_BLOCK_SIZE
     const record = createProducerIdsRecord({ brokerId, brokerEpoch, nextProducerId })
     return {

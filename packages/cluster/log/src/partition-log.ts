@@ -334,6 +334,11 @@ export class PartitionLog {
     return this.#log.producers.has(producerId)
   }
 
+  /** Forgets what the batches below `offset` say about this producer id. They were written in another cluster. */
+  forgetProducerBelow(producerId: number, offset: number): void {
+    this.#log.producers.forgetBelow(producerId, offset)
+  }
+
   /** True if the producer has written to an open transaction with this epoch. */
   hasOpenTransaction(producerId: number, producerEpoch: number): boolean {
     return this.#log.producers.hasOpenTransaction(producerId, producerEpoch)

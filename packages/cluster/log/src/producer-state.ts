@@ -234,6 +234,16 @@ export class ProducerState {
     this.#unreplicated = this.#unreplicated.filter((txn) => txn.lastOffset >= highWatermark)
   }
 
+  /** See `PartitionLog.forgetProducerBelow`. */
+  forgetBelow(producerId: number, offset: number): void {
+    const producer = this.#producers.get(producerId)
+    if (producer === undefined) return
+    while (producer.batches.length > 0 && producer.batches[0]!.lastOffset < offset) producer.batches.shift()
+    // A snapshot does not tell at which offset this epoch was seen.
+    producer.coordinatorEpoch = -1
+    if (producer.batches.length === 0 && producer.currentTxnFirstOffset < 0) this.#producers.delete(producerId)
+  }
+
   /** Removes producers that wrote nothing for `expirationMs` and have no open transaction. */
   expire(now: number, expirationMs: number): void {
     for (const [producerId, producer] of this.#producers) {

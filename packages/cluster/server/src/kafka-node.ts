@@ -29,6 +29,7 @@ import { openController } from './roles/controller.ts'
 import { registerController } from './roles/controller-registration.ts'
 import { hangOf, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
+import { MirrorWatch } from './roles/mirror-watch.ts'
 import { authorizerOf } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
@@ -235,6 +236,12 @@ async function open(context: NodeContext): Promise<Opened> {
     const drained = listeners.drain('broker', DRAIN_MS)
     broker.broker.answerWaiting()
     await drained
+  })
+  const mirrors = new MirrorWatch(context, broker.broker)
+  metadata.loader.addPublisher(mirrors)
+  closers.add('mirrors', () => {
+    metadata.loader.removePublisher(mirrors)
+    mirrors.close()
   })
   return { clusterId, formatted, listeners, metadata, broker }
 }

@@ -36,6 +36,7 @@ export {
   type MessageType,
   type RequestType,
 } from './message-type.ts'
+export * from './mirror-configs.ts'
 export * from './records/index.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'

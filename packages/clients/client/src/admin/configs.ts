@@ -112,6 +112,15 @@ export class Configs {
     return outcomes.settle()
   }
 
+  /** @internal A default config of all brokers, as one broker knows it. undefined if it is not set, null if hidden. */
+  async defaultAt(brokerId: number, key: string, options: AdminCallOptions): Promise<string | null | undefined> {
+    const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: '', configurationKeys: [key] }
+    const body = DescribeConfigsRequestType.create({ resources: [{ ...resource, unknownTags: null }] })
+    const call = { ...options, errorOf: ({ results }: DescribeConfigsResponse) => results[0]?.errorCode ?? 0 }
+    const { results } = await this.#engine.call(DescribeConfigsRequestType, body, broker(brokerId), call)
+    return results[0]?.configs.find(({ name }) => name === key)?.value
+  }
+
   /**
    * Changes only the keys in `change` (KIP-339). Needs brokers from 2.3 on. Throws a KafkaError, for example
    * INVALID_CONFIG.

@@ -15,6 +15,7 @@ import {
   MetadataImage,
 } from '@ottla/metadata'
 import { type TopicConfig, topicConfigOf } from '../config/topic-config.ts'
+import { topicMirrorOf } from '../config/topic-mirror.ts'
 
 export interface MetadataViewOptions {
   readonly config: BrokerConfig
@@ -77,10 +78,18 @@ export class MetadataView {
       const { durability } = this.#options
       const own = this.#newest.configs.of(ConfigResourceType.TOPIC, topic)
       const values = this.configs.topicValues(own)
-      parsed = topicConfigOf(values, durability, Number(this.configs.brokerValue('producer.id.expiration.ms')))
+      const expirationMs = Number(this.configs.brokerValue('producer.id.expiration.ms'))
+      const mirror = topicMirrorOf(topic, this.#newest.topics.topic(topic)?.id, this.configLayers().dynamicDefault)
+      parsed = topicConfigOf(values, durability, expirationMs, mirror)
       this.#topicConfigs.set(topic, parsed)
     }
     return parsed
+  }
+
+  /** The reason why clients must not change this topic, or null. */
+  mirrorRefusal(topic: string): string | null {
+    const { mirror } = this.topicConfig(topic)
+    return mirror?.isReadOnly === true ? mirror.refusal : null
   }
 
   /** Call this when configs have changed. Returns the topics that may still use old configs. */

@@ -1,5 +1,6 @@
 /** The parsed configs of a topic, so that they are not parsed for every request. */
 import { DEFAULT_LOG_CONFIG, type Durability, type LogConfig } from '@ottla/log'
+import type { TopicMirror } from './topic-mirror.ts'
 
 export interface TopicConfig {
   /** The settings for the logs of the topic's partitions. */
@@ -8,6 +9,8 @@ export interface TopicConfig {
   readonly minInsyncReplicas: number
   /** `leader.` and `follower.replication.throttled.replicas`: entries `partition:broker`, or `*` for all. */
   readonly throttledReplicas: { readonly leader: ReadonlySet<string>; readonly follower: ReadonlySet<string> }
+  /** null if the topic never was a mirror. */
+  readonly mirror: TopicMirror | null
 }
 
 /** `values` are the configs of the topic as text, from `ConfigResolver.topicValues`. */
@@ -15,8 +18,10 @@ export function topicConfigOf(
   values: ReadonlyMap<string, string | null>,
   durability: Durability,
   producerIdExpirationMs: number,
+  mirror: TopicMirror | null = null,
 ): TopicConfig {
   return {
+    mirror,
     log: logConfigOf(values, durability, producerIdExpirationMs),
     minInsyncReplicas: Number(values.get('min.insync.replicas')),
     throttledReplicas: {

@@ -72,6 +72,7 @@ async function deleteTo(
   if (typeof partition === 'number') return answer(partition)
   const error = partition.checkLeader(-1)
   if (error !== ErrorCode.NONE) return answer(error)
+  if (partition.isReadOnly) return answer(ErrorCode.POLICY_VIOLATION)
   const log = partition.log!
   if (log.config.cleanupCompact && !log.config.cleanupDelete) return answer(ErrorCode.POLICY_VIOLATION)
   const outcome = await partition.deleteRecordsTo(offset)

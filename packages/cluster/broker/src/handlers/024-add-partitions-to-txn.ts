@@ -55,7 +55,8 @@ async function fromProducer(request: AddPartitionsToTxnRequest, call: Call): Pro
   const refusal = (topic: string, index: number): number => {
     if (!allowed.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     const isKnown = broker.metadata.image.topics.topic(topic)?.partitions.has(index) === true
-    return isKnown ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    if (!isKnown) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    return broker.metadata.mirrorRefusal(topic) === null ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION
   }
   const isRefused = topics.some(({ name, partitions }) =>
     partitions.some((index) => refusal(name, index) !== ErrorCode.NONE),

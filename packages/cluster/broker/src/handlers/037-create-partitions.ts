@@ -7,6 +7,8 @@ import {
   CreatePartitionsRequestType,
   type CreatePartitionsResponse,
   CreatePartitionsResponseType,
+  createCreatePartitionsResponseCreatePartitionsTopicResult,
+  ErrorCode,
 } from '@ottla/protocol'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
@@ -18,7 +20,18 @@ export const createPartitionsHandler: AnyHandler = handler<CreatePartitionsReque
 
 async function createPartitions(request: CreatePartitionsRequest, call: Call): Promise<CreatePartitionsResponse> {
   const { broker } = call
-  const response = await broker.controller.forward(CreatePartitionsRequestType, request, call)
+  const { metadata } = broker
+  const names = request.topics.map(({ name }) => name)
+  const mirrors = names.filter((name) => metadata.image.topics.topic(name) && metadata.mirrorRefusal(name) !== null)
+  // The controller refuses the others, and does not tell them the source.
+  const allowed = mirrors.length === 0 ? null : call.authorize('ALTER', 'TOPIC', mirrors)
+  const refused = new Set(mirrors.filter((name) => allowed!.has(name)))
+  const others = { ...request, topics: request.topics.filter(({ name }) => !refused.has(name)) }
+  const response = await broker.controller.forward(CreatePartitionsRequestType, others, call)
+  for (const name of refused) {
+    const result = { name, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: metadata.mirrorRefusal(name) }
+    response.results.push(createCreatePartitionsResponseCreatePartitionsTopicResult(result))
+  }
   await broker.metadata.caughtUp()
   return response
 }

@@ -1,4 +1,6 @@
 /** The end of a Produce request: appends its batches, waits for the acknowledgements, and builds the response. */
+
+import { isAllowedOnCluster } from '@ottla/dispatch'
 import type { AppendResult, RecordError, Retainer } from '@ottla/log'
 import type { TopicImage } from '@ottla/metadata'
 import {
@@ -9,6 +11,7 @@ import {
   createProduceResponsePartitionProduceResponse,
   createProduceResponseTopicProduceResponse,
   ErrorCode,
+  MIRROR_STATUS_TOPIC,
   type ProduceRequestPartitionProduceData,
   type ProduceResponse,
   type ProduceResponseBatchIndexAndErrorMessage,
@@ -111,6 +114,11 @@ class Appends {
     summary: RecordSummary | undefined,
   ): ProduceResponsePartitionProduceResponse {
     const { broker, clientId, frame, connection } = this.#work.call
+    const readOnly = broker.metadata.mirrorRefusal(topic.name)
+    if (readOnly !== null) return failed(index, ErrorCode.POLICY_VIOLATION, readOnly)
+    if (topic.name === MIRROR_STATUS_TOPIC && !isAllowedOnCluster(this.#work.call, 'CLUSTER_ACTION')) {
+      return failed(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Only brokers write the status of mirrors.')
+    }
     const invalid = this.#batchError(topic, index, records)
     if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       // In Kafka this error comes from the log, so the response has the start of the log.

@@ -62,7 +62,7 @@ function asksCoordinator({ broker, apiVersion }: Call): boolean {
 }
 
 function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | number, call: Call): Beginning[] {
-  if (typeof topic === 'number') return []
+  if (typeof topic === 'number' || call.broker.metadata.mirrorRefusal(topic.name) !== null) return []
   return data.partitionData.flatMap(({ index, records }) => {
     if (records === null || recordsError(records, call.apiVersion) !== ErrorCode.NONE) return []
     const partition = call.broker.replicas.get(topic.id, index)

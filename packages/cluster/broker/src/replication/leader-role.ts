@@ -9,7 +9,7 @@
 import { DeferredQueue } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
 import type { PartitionRegistration } from '@ottla/metadata'
-import { ErrorCode, type RecordSummary } from '@ottla/protocol'
+import { ErrorCode, nextBatch, type RecordSummary, setLeaderEpoch } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import { InSyncReplicas, type ReplicationRules } from './in-sync-replicas.ts'
 
@@ -137,6 +137,17 @@ export class LeaderRole {
   ): AppendResult | number {
     if (acks === ACKS_ALL && !this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS
     return this.#log.append(batch, { origin, leaderEpoch: this.#registration.leaderEpoch, retainer, summary })
+  }
+
+  /**
+   * Appends batches of magic 2 from another cluster, with their offsets. Only the leader epoch is replaced, in place.
+   * The checksum does not cover it. With the other cluster's epochs, consumers would take this one's metadata for stale.
+   */
+  appendMirrored(records: Buffer): AppendResult | number {
+    if (!this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS
+    const { leaderEpoch } = this.#registration
+    for (let at = 0, size = 0; (size = nextBatch(records, at)) > 0; at += size) setLeaderEpoch(records, at, leaderEpoch)
+    return this.#log.append(records, { origin: 'raft', leaderEpoch })
   }
 
   /** Appends the marker that ends a transaction. Markers come from coordinators, which always use acks=all. */

@@ -13,8 +13,9 @@
 import { assert, type Uuid } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
 import { LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
-import { ErrorCode, type RecordSummary } from '@ottla/protocol'
+import { batchProducerId, ErrorCode, type RecordSummary } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
+import type { TopicMirror } from '../config/topic-mirror.ts'
 import { TransactionJoins } from '../transactions/joins.ts'
 import { FollowerRole } from './follower-role.ts'
 import type { ReplicationRules } from './in-sync-replicas.ts'
@@ -41,6 +42,8 @@ export interface PartitionOptions {
   readonly log: PartitionLog | null
   /** The current value of the topic's `min.insync.replicas`. */
   readonly minInsyncReplicas: () => number
+  /** The current value of `TopicConfig.mirror`. Missing: the topic never is a mirror. */
+  readonly mirror?: () => TopicMirror | null
   readonly rules: ReplicationRules
   readonly listener: PartitionListener
 }
@@ -82,6 +85,11 @@ export class Partition {
 
   get isLeader(): boolean {
     return this.#leader !== null
+  }
+
+  /** True if the topic is a mirror of a topic in another cluster. */
+  get isReadOnly(): boolean {
+    return this.#options.mirror?.()?.isReadOnly === true
   }
 
   /** null if this broker is not the leader. */
@@ -166,12 +174,16 @@ export class Partition {
 
   /**
    * Appends a client's batch. Returns the result of the log, or an error code if this broker cannot accept it. With
-   * acks=all it returns NOT_ENOUGH_REPLICAS if the ISR is smaller than `min.insync.replicas`. For `summary` see
-   * `AppendOptions`.
+   * acks=all it returns NOT_ENOUGH_REPLICAS if the ISR is smaller than `min.insync.replicas`. A mirror returns
+   * POLICY_VIOLATION. For `summary` see `AppendOptions`.
    */
   append(batch: Buffer, acks: number, retainer: Retainer | null, summary?: RecordSummary): AppendResult | number {
     const error = this.checkLeader(ANY_EPOCH)
-    return error === ErrorCode.NONE ? this.#leader!.append(batch, 'client', acks, retainer, summary) : error
+    if (error !== ErrorCode.NONE) return error
+    const mirror = this.#options.mirror?.() ?? null
+    if (mirror?.isReadOnly === true) return ErrorCode.POLICY_VIOLATION
+    if (mirror !== null) this.#forgetForeign(batchProducerId(batch, 0), mirror)
+    return this.#leader!.append(batch, 'client', acks, retainer, summary)
   }
 
   /** Appends a coordinator's batch with the rules of acks=all. */
@@ -184,7 +196,10 @@ export class Partition {
   appendMarker(marker: EndTransaction): AppendResult | number {
     this.joins.ended(marker)
     const error = this.checkLeader(ANY_EPOCH)
-    return error === ErrorCode.NONE ? this.#leader!.appendMarker(marker) : error
+    if (error !== ErrorCode.NONE) return error
+    const mirror = this.#options.mirror?.() ?? null
+    if (mirror?.isReadOnly === false) this.#forgetForeign(marker.producerId, mirror)
+    return this.#leader!.appendMarker(marker)
   }
 
   /** See `LeaderRole`. If this broker is not the leader, `done` gets the error at once. */
@@ -206,6 +221,15 @@ export class Partition {
     const result = await this.log!.deleteRecordsTo(offset)
     this.#options.listener.moved(this)
     return result
+  }
+
+  /**
+   * A local producer can have the id of one in the mirrored batches. Its first batch would look like a duplicate, and
+   * would be acknowledged without being written.
+   */
+  #forgetForeign(producerId: number, mirror: TopicMirror & { isReadOnly: false }): void {
+    if (producerId < mirror.producerIdFloor)
+      this.log!.forgetProducerBelow(producerId, mirror.stoppedAt[this.index] ?? 0)
   }
 
   #register(next: PartitionRegistration): void {

@@ -95,6 +95,22 @@ export class ReplicaManager {
   }
 
   /**
+   * Lets `truncate` remove records from the log of a leader. The partition has no role meanwhile, and then leads anew,
+   * so nothing that it knew about its followers counts. Does nothing if the partition does not lead. Must not run
+   * during `apply`. Throws what `truncate` throws.
+   */
+  async truncateAsLeader(partition: Partition, truncate: (log: PartitionLog) => Promise<void>): Promise<void> {
+    const { topic, topicId, index, registration, log, isLeader } = partition
+    if (this.#closing !== null || log === null || !isLeader) return
+    await this.#end(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    try {
+      await truncate(log)
+    } finally {
+      if (this.#closing === null) await this.#lead({ topic, topicId, partition: index, registration })
+    }
+  }
+
+  /**
    * Call this when the broker stops. Waiting requests are answered. The logs stay open. Their owner closes them after
    * `whenClosed`.
    */
@@ -168,6 +184,7 @@ export class ReplicaManager {
       registration,
       log,
       minInsyncReplicas,
+      mirror: () => metadata.topicConfig(topic).mirror,
       rules,
       listener,
     })

@@ -61,6 +61,8 @@ async function writeTo(local: LocalPartitions, topic: string, index: number, end
   const partition = local.replicas.findByName(topic, index)
   if (typeof partition === 'number') return partition
   if (topic === GROUP_TOPIC) return forPartitions(await local.groups.endTransaction(index, end))
+  // The topic has become a mirror since the transaction began. A marker would take the offset of a mirrored record.
+  if (partition.isReadOnly) return ErrorCode.NONE
   const result = partition.appendMarker(end)
   if (typeof result === 'number') return result
   if (result.errorCode !== ErrorCode.NONE) return result.errorCode

@@ -6,6 +6,9 @@ import { AllocateProducerIdsRequestType, createAllocateProducerIdsRequest, Error
 export class ProducerIds {
   readonly #controller: ActiveController
   readonly #identity: () => { readonly brokerId: number; readonly brokerEpoch: number }
+  readonly #floor: () => number
+  /** The floor when the current block was requested. */
+  #floorOfBlock = 0
   #next = 0
   #end = 0
   #fetching: Promise<number> | null = null
@@ -13,14 +16,17 @@ export class ProducerIds {
   constructor(
     controller: ActiveController,
     identity: () => { readonly brokerId: number; readonly brokerEpoch: number },
+    floor: () => number = () => 0,
   ) {
+    this.#floor = floor
     this.#controller = controller
     this.#identity = identity
   }
 
   /** A new id, or an error code for the client. */
   async next(): Promise<{ readonly producerId: number } | { readonly errorCode: number }> {
-    while (this.#next >= this.#end) {
+    // The ids below a new floor may be in mirrored batches.
+    while (this.#next >= this.#end || this.#floorOfBlock < this.#floor()) {
       const errorCode = await (this.#fetching ??= this.#fetch())
       if (errorCode !== ErrorCode.NONE) return { errorCode }
     }
@@ -28,12 +34,14 @@ export class ProducerIds {
   }
 
   async #fetch(): Promise<number> {
+    const floor = this.#floor()
     try {
       const response = await this.#controller.send(
         AllocateProducerIdsRequestType,
         createAllocateProducerIdsRequest(this.#identity()),
       )
       if (response.errorCode !== ErrorCode.NONE) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+      this.#floorOfBlock = floor
       this.#next = response.producerIdStart
       this.#end = response.producerIdStart + response.producerIdLen
       return ErrorCode.NONE

@@ -34,8 +34,9 @@ interface Member {
 }
 
 export class SimCluster {
-  readonly clock: SimClock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
-  readonly network: SimNetwork = new SimNetwork({ clock: this.clock, latency: () => 0.5 })
+  readonly clock: SimClock
+  readonly network: SimNetwork
+  readonly clusterId: string
   /** The logger of nodes that are started from now on. */
   logger: Logger = silentLogger
   /** More properties of a node, by its id. Only a listener with the name USERS can have SASL. */
@@ -44,19 +45,24 @@ export class SimCluster {
   readonly #members = new Map<number, Member>()
   #starts = 0
 
-  private constructor(seed: number) {
+  private constructor(seed: number, neighbor?: SimCluster) {
+    this.clock = neighbor?.clock ?? new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
+    this.network = neighbor?.network ?? new SimNetwork({ clock: this.clock, latency: () => 0.5 })
+    this.clusterId = neighbor === undefined ? CLUSTER_ID : Buffer.alloc(16, seed).toString('base64url')
     this.#random = new SimRandom(seed)
   }
 
   /**
    * Formats a disk for each node, as `ottla storage format --initial-controllers` does. `properties` are for all nodes.
+   * With `neighbor`, it is another cluster in the same world. Its nodes need other ids.
    */
   static async format(
     seed: number,
     roles: ReadonlyMap<number, Roles>,
     properties: Properties = {},
+    neighbor?: SimCluster,
   ): Promise<SimCluster> {
-    const cluster = new SimCluster(seed)
+    const cluster = new SimCluster(seed, neighbor)
     for (const [id, role] of roles) {
       cluster.properties.set(id, properties)
       await cluster.#add(id, role, { initialVoters: cluster.#votersOf(roles) })
@@ -235,7 +241,7 @@ export class SimCluster {
       logDirs: ['/kafka'],
       metadataLogDir: '/kafka',
       nodeId: id,
-      clusterId: CLUSTER_ID,
+      clusterId: this.clusterId,
       ...identity,
       controllerEndpoints: null,
       ...(roles === 'broker' || initialVoters === undefined ? {} : { initialVoters }),

@@ -1,0 +1,230 @@
+import { sleep } from '@ottla/base'
+import {
+  MAX_PRODUCER_ID_FLOOR,
+  MIRROR_LINK_PREFIX,
+  MIRROR_TOPIC_PREFIX,
+  type MirrorConfigs,
+  type MirrorLink,
+  type MirrorMark,
+  type MirrorOrder,
+  mirrorConfigsOf,
+  PRODUCER_ID_FLOOR,
+  parseMirrorLink,
+} from '@ottla/protocol'
+import { parseAddress } from '../../engine/channels.ts'
+import { throwIfAborted } from '../../engine/deadline.ts'
+import type { Engine } from '../../engine/engine.ts'
+import { KafkaError } from '../../errors.ts'
+import { Configs } from '../configs.ts'
+import type { AdminCallOptions } from '../partial.ts'
+import { Topics } from '../topics.ts'
+import { MirrorReports } from './reports.ts'
+import { type MirrorSettings, type MirrorStatus, statusOf } from './status.ts'
+
+export interface MirrorWaitOptions {
+  /** Ends the wait. The brokers go on without it. */
+  readonly signal?: AbortSignal
+  readonly onStatus?: (status: MirrorStatus) => void
+}
+
+const ALL_BROKERS = { type: 'broker', name: '' } as const
+const NAME = /^[\w.-]{1,100}$/
+const POLL_MS = 200
+const BROKER_WAIT_MS = 2000
+/** Far above the ids that a cluster counts up to. */
+const MIN_PRODUCER_ID_FLOOR = 2 ** 40
+
+/**
+ * `admin.mirrors`: read-only copies of the topics of another cluster, with the same offsets. The cluster of this client
+ * is the target, and must be Ottla. Changes need ALTER and ALTER_CONFIGS on the cluster. The status needs DESCRIBE_CONFIGS on the
+ * cluster, and READ on the topic `_ottla_mirrors`.
+ *
+ * A name that does not exist, and a call that the state of the mirror does not allow, throw INVALID_ARGUMENT.
+ */
+export class Mirrors {
+  readonly #engine: Engine
+  readonly #configs: Configs
+  readonly #reports: MirrorReports
+
+  /** @internal */
+  constructor(engine: Engine) {
+    this.#engine = engine
+    this.#configs = new Configs(engine)
+    this.#reports = new MirrorReports(engine)
+  }
+
+  /** Resolves when the cluster has stored the mirror. `describe` tells whether the brokers reach the source. */
+  async create(name: string, settings: MirrorSettings, options: AdminCallOptions = {}): Promise<void> {
+    await this.createWith(name, settings, 'mirroring', new Map(), options)
+  }
+
+  /** @internal Creates the mirror and the marks of existing topics in one step. */
+  async createWith(
+    name: string,
+    settings: MirrorSettings,
+    order: MirrorOrder,
+    marks: ReadonlyMap<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>,
+    options: AdminCallOptions = {},
+  ): Promise<void> {
+    if (!NAME.test(name)) throw invalid(`"${name}" is no name for a mirror. Use letters, digits, ".", "_" and "-"`)
+    const { random } = this.#engine.world
+    const link = checked({ schemas: true, acls: false, ...settings, id: random.bytes(8).toString('hex'), order })
+    const { links, hasFloor } = await this.stored(options)
+    if (links.has(name)) throw invalid(`the mirror "${name}" exists already`)
+    const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }
+    for (const [topic, mark] of marks) {
+      set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({ mirror: name, linkId: link.id, from: link.from, ...mark })
+    }
+    const floor = MIN_PRODUCER_ID_FLOOR + Math.floor(random.float() * (MAX_PRODUCER_ID_FLOOR - MIN_PRODUCER_ID_FLOOR))
+    if (!hasFloor) set[PRODUCER_ID_FLOOR] = String(floor)
+    await this.#configs.change(ALL_BROKERS, { set }, options)
+    const stored = await this.#untilStored(name, link, options)
+    if (stored) return
+    await this.#configs.change(ALL_BROKERS, { reset: Object.keys(set) }, options)
+    throw new KafkaError(
+      'UNSUPPORTED_VERSION',
+      'the target of a mirror must be Ottla. Use MirrorMaker for other clusters',
+    )
+  }
+
+  /** Returns all mirrors, sorted by name. Apache Kafka has none. */
+  async list(options: AdminCallOptions = {}): Promise<MirrorStatus[]> {
+    const { links, marks } = await this.stored(options)
+    if (links.size === 0) return []
+    const [topics] = await Promise.all([new Topics(this.#engine).list(options), this.#reports.catchUp(options)])
+    const facts = { marks, topics, reports: this.#reports, nowMs: this.#engine.world.clock.now() }
+    return [...links].map(([name, link]) => statusOf({ name, link, ...facts }))
+  }
+
+  async describe(name: string, options: AdminCallOptions = {}): Promise<MirrorStatus> {
+    const all = await this.list(options)
+    return (
+      all.find((one) => one.name === name) ??
+      noSuchMirror(
+        name,
+        all.map((one) => one.name),
+      )
+    )
+  }
+
+  /** Changes settings. null removes one. Topics that no longer match are mirrored until you delete them. */
+  async update(
+    name: string,
+    changes: { readonly [Key in keyof MirrorSettings]?: MirrorSettings[Key] | null },
+    options: AdminCallOptions = {},
+  ): Promise<void> {
+    const fields = Object.entries({ ...(await this.#running(name, options)), ...changes })
+    const link = checked(Object.fromEntries(fields.filter(([, value]) => value !== null)))
+    await this.#store(name, link, options)
+  }
+
+  /** Stops copying until `resume`. The topics stay read-only. */
+  async pause(name: string, options: AdminCallOptions = {}): Promise<void> {
+    await this.#store(name, { ...(await this.#running(name, options)), order: 'paused' }, options)
+  }
+
+  /** Ends a pause, or cancels a promotion that still waits. */
+  async resume(name: string, options: AdminCallOptions = {}): Promise<void> {
+    await this.#store(name, { ...(await this.#running(name, options)), order: 'mirroring' }, options)
+  }
+
+  /**
+   * The planned switch. The brokers wait until the source gets no more writes and nothing is missing, copy the offsets
+   * of the groups once more, and make the topics writable. Resolves then. Stop the producers of the source first.
+   */
+  async promote(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
+    return await this.#switch(name, 'promoting', options)
+  }
+
+  /**
+   * Makes the topics writable now, also if the source is gone. Records that were not copied are missing, and open
+   * transactions are aborted. Resolves to the status with the last known lag.
+   */
+  async failover(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
+    return await this.#switch(name, 'stopping', options)
+  }
+
+  /** Stops the mirror like `failover`, and forgets it. Its topics stay, and accept writes. */
+  async delete(name: string, options: MirrorWaitOptions = {}): Promise<void> {
+    await this.failover(name, options)
+    await this.#configs.change(ALL_BROKERS, { reset: [MIRROR_LINK_PREFIX + name] })
+  }
+
+  /** @internal */
+  async stored(options: AdminCallOptions = {}): Promise<MirrorConfigs & { readonly hasFloor: boolean }> {
+    const [described] = await this.#configs.describe(ALL_BROKERS, options)
+    const { entries } = described!
+    const configs = mirrorConfigsOf(entries.map(({ name, value }) => [name, value ?? '']))
+    return { ...configs, hasFloor: entries.some(({ name }) => name === PRODUCER_ID_FLOOR) }
+  }
+
+  async #switch(name: string, order: MirrorOrder, { signal, onStatus }: MirrorWaitOptions): Promise<MirrorStatus> {
+    const call = signal === undefined ? {} : { signal }
+    const link = await this.#link(name, call)
+    if (link.order !== 'stopping') await this.#store(name, { ...link, order }, call)
+    for (;;) {
+      const status = await this.describe(name, call)
+      if (status.state === 'stopped') return status
+      if (status.state === 'mirroring' || status.state === 'paused') {
+        throw new KafkaError('ABORTED', `the promotion of the mirror "${name}" was cancelled`)
+      }
+      onStatus?.(status)
+      await sleep(this.#engine.world.clock, POLL_MS)
+      throwIfAborted(signal)
+    }
+  }
+
+  async #link(name: string, options: AdminCallOptions): Promise<MirrorLink> {
+    const { links } = await this.stored(options)
+    return links.get(name) ?? noSuchMirror(name, [...links.keys()])
+  }
+
+  async #running(name: string, options: AdminCallOptions): Promise<MirrorLink> {
+    const link = await this.#link(name, options)
+    if (link.order === 'stopping') throw invalid(`the mirror "${name}" was stopped, and cannot run again`)
+    return link
+  }
+
+  async #store(name: string, link: MirrorLink, options: AdminCallOptions): Promise<void> {
+    await this.#configs.change(ALL_BROKERS, { set: { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) } }, options)
+    await this.#untilStored(name, link, options)
+  }
+
+  /**
+   * Waits until each broker shows the link, because the next call may ask any of them. Resolves to false if a broker
+   * hides the value, as those of Apache Kafka do.
+   */
+  async #untilStored(name: string, link: MirrorLink, options: AdminCallOptions): Promise<boolean> {
+    const key = MIRROR_LINK_PREFIX + name
+    const isShownBy = async (brokerId: number): Promise<boolean> => {
+      const deadline = this.#engine.deadline(BROKER_WAIT_MS, options.signal)
+      do {
+        const value = await this.#configs.defaultAt(brokerId, key, { ...options, totalTimeoutMs: deadline.leftMs })
+        if (value === null) return false
+        const shown = parseMirrorLink(value ?? '')
+        if (shown?.id === link.id && (shown.order === link.order || shown.order === 'stopping')) break
+      } while (await deadline.backOff())
+      return true
+    }
+    // A broker that does not respond has no part in the next call either.
+    const shown = await Promise.allSettled([...this.#engine.metadata.brokers.keys()].map(isShownBy))
+    return shown.every((result) => result.status === 'rejected' || result.value)
+  }
+}
+
+function checked(fields: object): MirrorLink {
+  const link = parseMirrorLink(JSON.stringify(fields))
+  if (link === null) throw invalid('a setting of the mirror is missing, unknown or has the wrong type')
+  for (const address of link.from.split(',')) parseAddress(address)
+  if (link.configFile?.startsWith('/') === false) throw invalid('`configFile` must be an absolute path on the brokers')
+  return link
+}
+
+function noSuchMirror(name: string, names: readonly string[]): never {
+  const others = names.length === 0 ? 'This cluster has none' : `The mirrors are: ${names.join(', ')}`
+  throw invalid(`there is no mirror "${name}". ${others}`)
+}
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_ARGUMENT', message)
+}

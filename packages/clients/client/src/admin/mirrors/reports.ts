@@ -1,0 +1,162 @@
+/**
+ * The records of the topic `_ottla_mirrors`. Each broker reports the mirrored partitions that it leads, and one broker
+ * reports about the mirror as a whole. Times are in ms since 1970, by the clock of the broker.
+ */
+import {
+  batchNextOffset,
+  ErrorCode,
+  isControlBatch,
+  MIRROR_STATUS_TOPIC,
+  nextBatch,
+  RecordCursor,
+} from '@ottla/protocol'
+import type { Engine } from '../../engine/engine.ts'
+import { fetchBatches } from '../../engine/fetch-batches.ts'
+import { KafkaError } from '../../errors.ts'
+import type { AdminCallOptions } from '../partial.ts'
+
+/**
+ * The first four are steps that a switch waits for:
+ * - `truncating`, `truncated`: the partition removes the records that its source does not have. All replicas are done.
+ * - `stopped`: nothing is copied any more, and `end` is committed.
+ * - `aborted`: no transaction is open any more.
+ */
+export type ReportedState =
+  | 'truncating'
+  | 'truncated'
+  | 'stopped'
+  | 'aborted'
+  | 'stopping'
+  | 'mirroring'
+  | 'paused'
+  | 'waiting'
+  | 'failed'
+
+export interface PartitionReport {
+  readonly topic: string
+  /** The id of the mirror topic, and the epoch of its leader. */
+  readonly topicId: string
+  readonly partition: number
+  readonly leaderEpoch: number
+  readonly state: ReportedState
+  readonly reason: string | null
+  /** The high watermarks of the mirror and of its source. */
+  readonly end: number
+  readonly sourceEnd: number | null
+  readonly lastContactMs: number | null
+  /** The mirror has all records that the source had at this time. */
+  readonly caughtUpMs: number | null
+  /** Describes records that the source has deleted before they were copied. */
+  readonly gap: string | null
+  readonly openTransactions: number
+}
+
+export interface BrokerReport {
+  readonly atMs: number
+  readonly partitions: readonly PartitionReport[]
+}
+
+export interface LinkReport {
+  readonly atMs: number
+  readonly lastContactMs: number | null
+  /** Things that the mirror should copy, and does not. */
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+  /** What a promotion or a stop waits for. */
+  readonly waitingFor: string | null
+  /** The ACLs that were copied, as JSON. They are deleted when the source no longer has them. */
+  readonly acls: readonly string[]
+}
+
+export const linkReportKey = (linkId: string): string => `${linkId}/link`
+export const brokerReportKey = (linkId: string, brokerId: number): string => `${linkId}/broker/${brokerId}`
+
+const PARTITION = { topic: MIRROR_STATUS_TOPIC, partition: 0 }
+const FETCH_BYTES = 1 << 20
+
+/** Follows the topic, and keeps the newest record of each key. */
+export class MirrorReports {
+  readonly #engine: Engine
+  readonly #values = new Map<string, { readonly json: string; parsed?: unknown }>()
+  #offset = 0
+  #reading: Promise<void> = Promise.resolve()
+
+  constructor(engine: Engine) {
+    this.#engine = engine
+  }
+
+  /** Reads the topic to its end. A missing topic has no reports. Throws a KafkaError. */
+  catchUp(options: AdminCallOptions = {}): Promise<void> {
+    const reading = this.#reading.then(() => this.#read(options))
+    this.#reading = reading.catch(() => {})
+    return reading
+  }
+
+  keys(): string[] {
+    return [...this.#values.keys()]
+  }
+
+  ofLink(linkId: string): LinkReport | null {
+    const report = this.#parsed(linkReportKey(linkId)) as Partial<LinkReport> | null
+    return [report?.problems, report?.warnings, report?.acls].every(Array.isArray) ? (report as LinkReport) : null
+  }
+
+  /** The report of the latest leader of each partition, by `reportedName`. */
+  ofPartitions(linkId: string): Map<string, PartitionReport & { readonly atMs: number }> {
+    const newest = new Map<string, PartitionReport & { readonly atMs: number }>()
+    for (const key of this.#values.keys()) {
+      const report = key.startsWith(`${linkId}/broker/`) ? (this.#parsed(key) as Partial<BrokerReport> | null) : null
+      if (!Array.isArray(report?.partitions)) continue
+      for (const one of (report as BrokerReport).partitions) {
+        const name = reportedName(one.topicId, one.partition)
+        if ((newest.get(name)?.leaderEpoch ?? -1) <= one.leaderEpoch) newest.set(name, { ...one, atMs: report.atMs! })
+      }
+    }
+    return newest
+  }
+
+  #parsed(key: string): unknown {
+    const value = this.#values.get(key)
+    if (value === undefined) return null
+    try {
+      return (value.parsed ??= JSON.parse(value.json))
+    } catch {
+      // Without ACLs, any client can write to the topic. Its broker replaces the record with its next report.
+      return null
+    }
+  }
+
+  async #read(options: AdminCallOptions): Promise<void> {
+    const engine = this.#engine
+    await engine.refresh([MIRROR_STATUS_TOPIC])
+    if (engine.metadata.topicError(MIRROR_STATUS_TOPIC) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return
+    try {
+      for (let goal = Infinity; this.#offset < goal; ) {
+        const { bytes, end } = await fetchBatches(engine, PARTITION, this.#offset, FETCH_BYTES, options)
+        goal = Math.min(goal, bytes.length === 0 ? 0 : end)
+        this.#take(bytes)
+      }
+    } catch (error) {
+      // The topic was created again. The next call begins anew.
+      if (error instanceof KafkaError && error.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#offset = 0
+      throw error
+    }
+  }
+
+  #take(bytes: Buffer): void {
+    const cursor = new RecordCursor()
+    for (let at = 0, size = 0; (size = nextBatch(bytes, at)) > 0; at += size) {
+      this.#offset = batchNextOffset(bytes, at)
+      if (isControlBatch(bytes, at) || !cursor.open(bytes, at)) continue
+      while (cursor.next()) {
+        const { key, value } = cursor
+        if (value === null) this.#values.delete(String(key))
+        else this.#values.set(String(key), { json: String(value) })
+      }
+    }
+  }
+}
+
+export function reportedName(topicId: string, partition: number): string {
+  return `${topicId}/${partition}`
+}

@@ -1,0 +1,77 @@
+/** The way back after a switch: the old source becomes a mirror of the cluster that has taken over. */
+import { ZERO_UUID } from '@ottla/base'
+import type { MirrorMark } from '@ottla/protocol'
+import type { PartitionRange } from '../../consumer/read-ranges.ts'
+import { KafkaError } from '../../errors.ts'
+import type { Admin } from '../admin.ts'
+import { partial } from '../partial.ts'
+import type { MirrorSettings } from './status.ts'
+
+export interface ReversePlan {
+  /** The records that only the old source has. It removes them when its mirror is resumed. */
+  readonly extra: readonly (PartitionRange & { readonly to: number })[]
+  readonly marks: ReadonlyMap<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>
+  readonly settings: Pick<MirrorSettings, 'topics' | 'groups' | 'schemas' | 'acls'>
+}
+
+/** `current` has the stopped mirror `name`. Changes nothing. Throws INVALID_ARGUMENT if there is no way back. */
+export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
+  const { state, topics, groups, schemas = true, acls = false } = await current.mirrors.describe(name)
+  if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
+  const [stored, own, theirs] = await Promise.all([
+    current.mirrors.stored(),
+    current.cluster.describe(),
+    old.cluster.describe(),
+  ])
+  const ids = new Map((await current.topics.list()).map((topic) => [topic.name, topic.id]))
+  const stopped = [...stored.marks].filter(
+    ([topic, mark]) => mark.linkId === stored.links.get(name)!.id && mark.writableTopicId === ids.get(topic),
+  )
+  const source = stopped[0]?.[1].sourceClusterId ?? theirs.clusterId
+  if (source !== theirs.clusterId) throw invalid(`the old source is the cluster ${source}, and not ${theirs.clusterId}`)
+  const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
+  for (const error of found.failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  const marks = new Map<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>()
+  for (const { name: topic, id, partitions } of found.succeeded) {
+    const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.marks.get(topic)!
+    if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
+      throw invalid(`the old source has created topic ${topic} again, or has added partitions. Delete the topic there`)
+    }
+    marks.set(topic, { sourceClusterId: own.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
+  }
+  const settings = { topics, schemas, acls, ...(groups === undefined ? {} : { groups }) }
+  return { extra: await extraRecords(old, marks), marks, settings }
+}
+
+/**
+ * Makes the topics of the old source read-only, with a paused mirror. Resolves to the records that it will remove. They
+ * may be more than in the plan. Save them, and then call `old.mirrors.resume(name)`.
+ */
+export async function beginReverse(
+  old: Admin,
+  name: string,
+  plan: ReversePlan,
+  connection: Pick<MirrorSettings, 'from' | 'configFile' | 'bytesPerSecond'>,
+): Promise<ReversePlan['extra']> {
+  const existing = (await old.mirrors.list()).find((one) => one.name === name)
+  // The first is left from an earlier switch in the other direction, and the second from an attempt that was cut off.
+  if (existing?.state === 'stopped') await old.mirrors.delete(name)
+  if (existing?.state !== 'paused' || existing.from !== connection.from) {
+    await old.mirrors.createWith(name, { ...plan.settings, ...connection }, 'paused', plan.marks)
+  }
+  return await extraRecords(old, plan.marks)
+}
+
+async function extraRecords(old: Admin, marks: ReversePlan['marks']): Promise<ReversePlan['extra']> {
+  const names = [...marks.keys()]
+  if (names.length === 0) return []
+  const [starts, ends] = await Promise.all([old.offsets.list(names, 'start'), old.offsets.list(names, 'end')])
+  return ends.flatMap(({ topic, partition, offset: to }, at) => {
+    const from = Math.max(starts[at]!.offset, marks.get(topic)!.truncateTo![partition]!)
+    return from < to ? { topic, partition, from, to } : []
+  })
+}
+
+function invalid(message: string): KafkaError {
+  return new KafkaError('INVALID_ARGUMENT', message)
+}

@@ -1,0 +1,149 @@
+/** The status of a mirror, from its configs and the reports of the brokers. */
+import type { MirrorLink, MirrorMark } from '@ottla/protocol'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import type { TopicInfo } from '../../engine/metadata.ts'
+import { type MirrorReports, type PartitionReport, type ReportedState, reportedName } from './reports.ts'
+
+/** What a mirror copies, and from where. */
+export interface MirrorSettings {
+  /** `host:port` of some brokers of the source, separated by commas. */
+  readonly from: string
+  /**
+   * The absolute path of a file on each broker, with client properties for TLS and SASL. Its `bootstrap.servers` must
+   * have the addresses of `from`, so that its password goes nowhere else.
+   */
+  readonly configFile?: string
+  /** A regular expression (RE2) for the whole names of topics. Internal topics never match. */
+  readonly topics: string
+  /** The same for the groups whose offsets are copied. Default: none. */
+  readonly groups?: string
+  /** Also mirrors `_schemas`, the topic of the schema registry. Default: true. */
+  readonly schemas?: boolean
+  /** Also copies the ACLs of the topics and groups. Default: false. */
+  readonly acls?: boolean
+  /** The limit for all brokers together. Default: none. */
+  readonly bytesPerSecond?: number
+}
+
+export interface MirrorPartitionStatus extends TopicPartition {
+  /** `waiting` ends by itself when its reason is gone. `failed` needs an operator. */
+  readonly state: 'mirroring' | 'paused' | 'waiting' | 'failed' | 'truncating' | 'stopping' | 'stopped'
+  readonly reason: string | null
+  /** The high watermark of the mirror, and the last one that its source has told. null if it is not known. */
+  readonly end: number | null
+  readonly sourceEnd: number | null
+  /** The offsets that are missing, as of the last contact. null if it is not known. */
+  readonly lag: number | null
+  /** The time in ms since the mirror last had all records of its source. null if it never had them. */
+  readonly lagMs: number | null
+  /** The last response of the source, in ms since 1970. */
+  readonly lastContactMs: number | null
+  /** Describes records that the source has deleted before they were copied. */
+  readonly gap: string | null
+}
+
+export interface MirrorStatus extends MirrorSettings {
+  readonly name: string
+  /** In `stopped`, the topics accept writes. */
+  readonly state: 'mirroring' | 'paused' | 'promoting' | 'stopping' | 'stopped'
+  /** The sum of the partitions, and their longest `lagMs`. null if one of them is not known. */
+  readonly lag: number | null
+  readonly lagMs: number | null
+  /** The last response of the source to any broker, in ms since 1970. */
+  readonly lastContactMs: number | null
+  /** What the mirror should copy, and does not. Partitions have their own reasons. */
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+  /** What a promotion or a stop waits for. */
+  readonly waitingFor: string | null
+  /** The transactions that the stop has aborted, counted in each partition. */
+  readonly abortedTransactions: number
+  readonly partitions: readonly MirrorPartitionStatus[]
+}
+
+/** Brokers report every two seconds. An older report is from a broker that does not work. */
+const STALE_MS = 20_000
+
+const STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state']>> = {
+  truncating: 'truncating',
+  truncated: 'truncating',
+  stopping: 'stopping',
+  stopped: 'stopping',
+  aborted: 'stopping',
+  mirroring: 'mirroring',
+  paused: 'paused',
+  waiting: 'waiting',
+  failed: 'failed',
+}
+
+export interface MirrorFacts {
+  readonly name: string
+  readonly link: MirrorLink
+  readonly marks: ReadonlyMap<string, MirrorMark>
+  readonly topics: readonly TopicInfo[]
+  readonly reports: MirrorReports
+  readonly nowMs: number
+}
+
+export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorFacts): MirrorStatus {
+  const { id, order, ...settings } = link
+  const own = [...marks.values()].filter(({ linkId }) => linkId === id)
+  const reported = reports.ofPartitions(id)
+  const partitions = topics.flatMap((topic) => {
+    const mark = marks.get(topic.name)
+    if (mark?.linkId !== id || (mark.writableTopicId ?? topic.id) !== topic.id) return []
+    return topic.partitions
+      .filter(({ index }) => index < (mark.stoppedAt?.length ?? Infinity))
+      .map(({ index }) => ({
+        topic: topic.name,
+        partition: index,
+        ...partitionStatus(mark, index, reported.get(reportedName(topic.id, index)), nowMs),
+      }))
+  })
+  const report = reports.ofLink(id)
+  const isStopped = order === 'stopping' && own.every(({ writableTopicId }) => writableTopicId !== undefined)
+  const contacts = [report, ...partitions].flatMap((one) => one?.lastContactMs ?? [])
+  return {
+    name,
+    ...settings,
+    state: isStopped ? 'stopped' : order,
+    lag: fold(
+      partitions.map(({ lag }) => lag),
+      (a, b) => a + b,
+    ),
+    lagMs: fold(
+      partitions.map(({ lagMs }) => lagMs),
+      Math.max,
+    ),
+    lastContactMs: contacts.length === 0 ? null : fold(contacts, Math.max),
+    problems: isStopped ? [] : (report?.problems ?? []),
+    warnings: isStopped ? [] : (report?.warnings ?? []),
+    waitingFor: isStopped ? null : (report?.waitingFor ?? null),
+    abortedTransactions: own.reduce((sum, mark) => sum + (mark.abortedTransactions ?? 0), 0),
+    partitions,
+  }
+}
+
+function partitionStatus(
+  mark: MirrorMark,
+  index: number,
+  report: (PartitionReport & { readonly atMs: number }) | undefined,
+  nowMs: number,
+): Omit<MirrorPartitionStatus, keyof TopicPartition> {
+  const isWritable = mark.writableTopicId !== undefined
+  const end = mark.stoppedAt?.[index] ?? report?.end ?? null
+  const { sourceEnd = null, lastContactMs = null, caughtUpMs = null, gap = null } = report ?? {}
+  const lag = end === null || sourceEnd === null ? null : Math.max(0, sourceEnd - end)
+  const known = { end, sourceEnd, lag, lastContactMs, gap }
+  const sinceMs = (atMs: number): number | null => (caughtUpMs === null ? null : Math.max(0, atMs - caughtUpMs))
+  if (isWritable) return { state: 'stopped', reason: null, lagMs: sinceMs(report?.atMs ?? nowMs), ...known }
+  if (report === undefined || nowMs - report.atMs > STALE_MS) {
+    return { state: 'waiting', reason: 'no leader reports this partition', lagMs: sinceMs(nowMs), ...known }
+  }
+  const lagMs = report.state === 'mirroring' && lag === 0 ? 0 : sinceMs(report.atMs)
+  return { state: STATES[report.state], reason: report.reason, lagMs, ...known }
+}
+
+function fold(values: readonly (number | null)[], combine: (a: number, b: number) => number): number | null {
+  return values.reduce<number | null>((all, one) => (all === null || one === null ? null : combine(all, one)), 0)
+}

@@ -1,0 +1,63 @@
+/** Compares a partition of a mirror with its source, batch by batch. */
+import { batchBaseOffset, batchCrc, batchNextOffset, isCrcValid, nextBatch } from '@ottla/protocol'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import type { Engine } from '../../engine/engine.ts'
+import { fetchBatches } from '../../engine/fetch-batches.ts'
+import { agrees } from './same-batch.ts'
+
+const FETCH_BYTES = 4 << 20
+
+export interface Comparison {
+  /** The batches with the same checksum on both sides. */
+  equal: number
+  /** The batches that compaction has changed or removed on one side. They cannot be compared. */
+  compacted: number
+  /** The first difference. */
+  difference: { readonly offset: number; readonly reason: string } | null
+}
+
+/** Compares the offsets from `from` to `to`, which is exclusive. Both sides must have them. Throws a KafkaError. */
+export async function comparePartition(
+  engines: { readonly source: Engine; readonly mirror: Engine },
+  range: TopicPartition & { readonly from: number; readonly to: number; readonly isCompacted: boolean },
+): Promise<Comparison> {
+  const result: Comparison = { equal: 0, compacted: 0, difference: null }
+  const sides = [batchesOf(engines.source, range), batchesOf(engines.mirror, range)] as const
+  const next = async (side: 0 | 1): Promise<Buffer | null> => (await sides[side].next()).value ?? null
+  const offsetOf = (batch: Buffer | null): number => (batch === null ? Infinity : batchBaseOffset(batch, 0))
+  let [source, mirror] = await Promise.all([next(0), next(1)])
+  while (source !== null || mirror !== null) {
+    const offset = Math.min(offsetOf(source), offsetOf(mirror))
+    const [theirs, own] = [source, mirror].map((batch) => (offsetOf(batch) === offset ? batch : null))
+    const verdict = compare(theirs!, own!, range.isCompacted)
+    if (verdict !== 'equal' && verdict !== 'compacted') return { ...result, difference: { offset, reason: verdict } }
+    result[verdict]++
+    if (theirs !== null) source = await next(0)
+    if (own !== null) mirror = await next(1)
+  }
+  return result
+}
+
+function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: boolean) {
+  if (source === null) return isCompacted ? 'compacted' : 'only the mirror has this batch'
+  if (mirror === null) return isCompacted ? 'compacted' : 'only the source has this batch'
+  if (!isCrcValid(source, 0, source.length)) return 'the batch of the source is damaged'
+  if (!isCrcValid(mirror, 0, mirror.length)) return 'the batch of the mirror is damaged'
+  if (batchCrc(source, 0) === batchCrc(mirror, 0)) return 'equal'
+  return isCompacted && agrees(mirror, source) ? 'compacted' : 'the checksums differ'
+}
+
+async function* batchesOf(
+  engine: Engine,
+  range: TopicPartition & { readonly from: number; readonly to: number },
+): AsyncGenerator<Buffer, undefined> {
+  for (let offset = range.from; offset < range.to; ) {
+    const { bytes } = await fetchBatches(engine, range, offset, FETCH_BYTES)
+    if (nextBatch(bytes, 0) <= 0) return
+    for (let at = 0, size = 0; (size = nextBatch(bytes, at)) > 0; at += size) {
+      if (batchBaseOffset(bytes, at) >= range.to) return
+      offset = Math.max(offset + 1, batchNextOffset(bytes, at))
+      yield bytes.subarray(at, at + size)
+    }
+  }
+}

@@ -1,0 +1,35 @@
+/** What it means for clients that a topic is a mirror, or was one. `@ottla/mirror` copies the records. */
+import { MIRROR_TOPIC_PREFIX, PRODUCER_ID_FLOOR, parseMirrorMark, parseProducerIdFloor } from '@ottla/protocol'
+
+export type TopicMirror =
+  /** Clients must not change the topic. `refusal` is the message for them. */
+  | { readonly isReadOnly: true; readonly refusal: string }
+  | {
+      readonly isReadOnly: false
+      /** For each partition: the records below this offset are from another cluster. */
+      readonly stoppedAt: readonly number[]
+      /** Local producers with a lower id may have the same id as a producer of the other cluster. */
+      readonly producerIdFloor: number
+    }
+
+/** `defaults` are the default configs of all brokers. Returns null for an ordinary topic. */
+export function topicMirrorOf(
+  topic: string,
+  topicId: string | undefined,
+  defaults: ReadonlyMap<string, string>,
+): TopicMirror | null {
+  const key = MIRROR_TOPIC_PREFIX + topic
+  const value = defaults.get(key)
+  if (value === undefined) return null
+  const mark = parseMirrorMark(value)
+  if (mark === null) {
+    return { isReadOnly: true, refusal: `Topic ${topic} is read-only, because the broker config ${key} is not valid.` }
+  }
+  if (mark.writableTopicId === undefined) {
+    const how = `Write to that cluster, or switch over with: ottla mirror promote ${mark.mirror}`
+    return { isReadOnly: true, refusal: `Topic ${topic} is a read-only mirror of ${mark.from}. ${how}` }
+  }
+  if (mark.writableTopicId !== topicId) return null
+  const producerIdFloor = parseProducerIdFloor(defaults.get(PRODUCER_ID_FLOOR)) || Infinity
+  return { isReadOnly: false, stoppedAt: mark.stoppedAt ?? [], producerIdFloor }
+}

@@ -1,0 +1,98 @@
+/** All mirrors of one broker. It starts and ends their work as the metadata says. */
+import type { MetricSample } from '@ottla/base'
+import { Loop } from './loop.ts'
+import { RunningLink } from './running-link.ts'
+import { StatusTopic } from './status-topic.ts'
+import { configsOf, type MirrorWorld } from './world.ts'
+
+const READ_MS = 2000
+const RETRY_MS = 250
+
+export class BrokerMirrors {
+  readonly #world: MirrorWorld
+  readonly #status: StatusTopic
+  readonly #running = new Map<string, RunningLink>()
+  readonly #reading: Loop
+  /** The reports say which partitions have failed, so nothing is copied before they were read. */
+  #hasReports = false
+  #failures = 0
+  #isClosed = false
+
+  constructor(world: MirrorWorld) {
+    this.#world = world
+    this.#status = new StatusTopic(world)
+    this.#reading = new Loop(world.broker.clock, () => this.#read())
+    world.broker.metrics.source(() => this.#samples())
+  }
+
+  /** Call it when the partitions have applied a metadata image. */
+  update(): void {
+    if (this.#isClosed || !this.#hasReports) return
+    const { links, marks } = configsOf(this.#world)
+    for (const [name, running] of this.#running) {
+      const link = links.get(name)
+      if (link !== undefined && running.serves(link)) continue
+      running.close()
+      this.#running.delete(name)
+    }
+    for (const [name, link] of links) {
+      const running = this.#running.get(name) ?? new RunningLink(this.#world, this.#status, name, link)
+      this.#running.set(name, running)
+      running.update(link, marks)
+    }
+  }
+
+  /** After this call, nothing is appended. */
+  close(): void {
+    this.#isClosed = true
+    this.#reading.close()
+    for (const running of this.#running.values()) running.close()
+    this.#running.clear()
+  }
+
+  async #read(): Promise<number> {
+    try {
+      if (configsOf(this.#world).links.size > 0 || !this.#hasReports) await this.#status.catchUp()
+      this.#hasReports = true
+      this.#failures = 0
+      this.update()
+      if (this.#status.isLeader) await this.#deleteOldReports()
+      return READ_MS
+    } catch (error) {
+      const level = ++this.#failures % 20 === 0 && !this.#isClosed ? 'warn' : 'debug'
+      this.#world.logger.log(level, 'the status of the mirrors cannot be read; trying again', { error })
+      return RETRY_MS
+    }
+  }
+
+  async #deleteOldReports(): Promise<void> {
+    const isOld = (key: string): boolean =>
+      ![...configsOf(this.#world).links.values()].some(({ id }) => key.startsWith(`${id}/`))
+    const old = this.#status.reports.keys().filter(isOld)
+    if (old.length === 0) return
+    // Another broker may know a new mirror already.
+    await this.#world.broker.metadata.caughtUp()
+    await Promise.all(old.filter(isOld).map((key) => this.#status.write(key, null)))
+    await this.#status.catchUp()
+  }
+
+  #samples(): MetricSample[] {
+    const nowMs = this.#world.broker.clock.now()
+    return [...this.#running.values()].flatMap((running) =>
+      Array.from(Map.groupBy(running.reports(), ({ topic }) => topic)).flatMap(([topic, reports]) => {
+        const lags = reports.map(({ end, sourceEnd }) => Math.max(0, (sourceEnd ?? end) - end))
+        const ageOf = (atMs: number | null): number => (atMs === null ? 0 : Math.max(0, nowMs - atMs))
+        const count = (wanted: string): number => reports.filter(({ state }) => state === wanted).length
+        const values = {
+          Lag: lags.reduce((a, b) => a + b),
+          LagMs: Math.max(...reports.map(({ caughtUpMs }) => ageOf(caughtUpMs))),
+          MsSinceLastContact: Math.max(...reports.map(({ lastContactMs }) => ageOf(lastContactMs))),
+          WaitingPartitionCount: count('waiting'),
+          FailedPartitionCount: count('failed'),
+        }
+        const id = { group: 'ottla', type: 'Mirror', tags: { mirror: running.name, topic } }
+        return Object.entries(values).map(([name, value]) => ({ id: { ...id, name }, kind: 'gauge' as const, value }))
+      }),
+    )
+  }
+}

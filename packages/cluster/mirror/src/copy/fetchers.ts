@@ -1,0 +1,220 @@
+/**
+ * Fetches the partitions of one mirror that this broker leads, with one request at a time for each broker of the source.
+ * It fetches as a consumer with `read_uncommitted`, so it gets committed batches only, with their transaction markers.
+ */
+import { type Clock, sleep, ZERO_UUID } from '@ottla/base'
+import type { Kafka, PartitionInfo } from '@ottla/client'
+import { broker, brokerError, type Engine } from '@ottla/client/internal'
+import {
+  createFetchRequest,
+  createFetchRequestFetchPartition,
+  createFetchRequestFetchTopic,
+  ErrorCode,
+  type FetchRequest,
+  FetchRequestType,
+  type FetchResponse,
+  inOnePiece,
+} from '@ottla/protocol'
+import { Loop } from '../loop.ts'
+import type { Source } from '../source.ts'
+import type { MirroredPartition } from './mirrored-partition.ts'
+import { PartitionCopy } from './partition-copy.ts'
+
+/** Large, because a link with a long round trip carries one response for each round trip. */
+const MAX_BYTES = 32 << 20
+const PARTITION_MAX_BYTES = 16 << 20
+const MAX_WAIT_MS = 500
+/** While a partition waits for its followers, a request must not wait long for the others. */
+const SHORT_WAIT_MS = 20
+const DISPATCH_MS = 100
+const METADATA_PAUSE_MS = 250
+/** The last version of Fetch that has topic names. */
+const BY_NAME = 12
+
+interface Asked {
+  readonly copy: PartitionCopy
+  readonly offset: number
+  readonly leaderEpoch: number
+}
+
+export class Fetchers {
+  /** The share of this broker in the limit of the mirror. */
+  bytesPerSecond = Infinity
+  readonly #clock: Clock
+  readonly #source: Source
+  readonly #copies = new Map<MirroredPartition, PartitionCopy>()
+  /** The brokers of the source from which a loop fetches. */
+  readonly #running = new Set<number>()
+  readonly #dispatch: Loop
+  #refreshAfterMs = 0
+  #throttledUntilMs = 0
+  #turn = 0
+
+  constructor(clock: Clock, source: Source) {
+    this.#clock = clock
+    this.#source = source
+    this.#dispatch = new Loop(clock, () => this.#startLoops())
+  }
+
+  /** From now on, fetches exactly these partitions. */
+  assign(partitions: readonly MirroredPartition[]): void {
+    const wanted = new Set(partitions)
+    for (const known of this.#copies.keys()) if (!wanted.has(known)) this.#copies.delete(known)
+    for (const one of wanted) if (!this.#copies.has(one)) this.#copies.set(one, new PartitionCopy(one, this.#clock))
+    this.#dispatch.wake()
+  }
+
+  /** Responses that still come are dropped. */
+  close(): void {
+    this.#copies.clear()
+    this.#dispatch.close()
+  }
+
+  #ready(): PartitionCopy[] {
+    return [...this.#copies.values()].filter(({ isReady }) => isReady)
+  }
+
+  async #startLoops(): Promise<number> {
+    const ready = this.#ready()
+    if (ready.length === 0) return DISPATCH_MS
+    try {
+      const source = await this.#source.client()
+      await this.#refresh(source.engine, ready)
+      for (const copy of ready) {
+        const found = leaderOf(source.engine, copy.mirrored)
+        if (found instanceof Error) copy.failed(found)
+        else if (!this.#running.has(found.leader)) void this.#fetchFrom(source, found.leader)
+      }
+    } catch (error) {
+      for (const copy of ready) if (!copy.isFetching) copy.failed(error as Error)
+    }
+    return DISPATCH_MS
+  }
+
+  /** Asks for metadata if a partition has an obstacle, or the client is new. */
+  async #refresh(engine: Engine, ready: readonly PartitionCopy[]): Promise<void> {
+    const isUnknown = ({ mirrored }: PartitionCopy): boolean => engine.metadata.topic(mirrored.partition.topic) === null
+    const hasObstacle = [...this.#copies.values()].some(
+      ({ mirrored }) => mirrored.isCopying && mirrored.obstacle !== null,
+    )
+    if (!ready.some(isUnknown) && (!hasObstacle || this.#clock.monotonic() < this.#refreshAfterMs)) return
+    await engine.refresh([...new Set(Array.from(this.#copies.keys(), ({ partition }) => partition.topic))])
+    this.#refreshAfterMs = this.#clock.monotonic() + METADATA_PAUSE_MS
+    this.#source.responded()
+  }
+
+  /** Never rejects. */
+  async #fetchFrom(source: Kafka, brokerId: number): Promise<void> {
+    this.#running.add(brokerId)
+    for (let stored: Promise<unknown> = Promise.resolve(); !source.engine.closed; ) {
+      const waitMs = this.#throttledUntilMs - this.#clock.monotonic()
+      if (waitMs > 0) await sleep(this.#clock, Math.min(waitMs, MAX_WAIT_MS))
+      const { asked, isComplete } = this.#wanted(source.engine, brokerId)
+      if (asked.length === 0 && isComplete) break
+      if (asked.length === 0) await sleep(this.#clock, SHORT_WAIT_MS)
+      if (asked.length === 0 || waitMs > MAX_WAIT_MS) continue
+      for (const { copy } of asked) copy.isFetching = true
+      await this.#fetch(source, brokerId, asked, isComplete ? MAX_WAIT_MS : SHORT_WAIT_MS, stored)
+      for (const { copy } of asked) copy.isFetching = false
+      stored = Promise.all(asked.map(({ copy }) => copy.stored))
+    }
+    this.#running.delete(brokerId)
+  }
+
+  /** `isComplete` is false if a partition of this broker will be ready in a moment. */
+  #wanted(engine: Engine, brokerId: number): { asked: Asked[]; isComplete: boolean } {
+    const asked: Asked[] = []
+    let isComplete = true
+    for (const copy of this.#copies.values()) {
+      const found = copy.mirrored.isCopying ? leaderOf(engine, copy.mirrored) : null
+      if (found === null || found instanceof Error || found.leader !== brokerId) continue
+      if (copy.isReady)
+        asked.push({ copy, offset: copy.fetchOffset(found.leaderEpoch), leaderEpoch: found.leaderEpoch })
+      else if (copy.mirrored.obstacle === null) isComplete = false
+    }
+    // The source fills a response in the order of the request.
+    const first = this.#turn++ % Math.max(1, asked.length)
+    return { asked: [...asked.slice(first), ...asked.slice(0, first)], isComplete }
+  }
+
+  /** The disk writes the previous response while this one is on its way. `stored` keeps it at one. */
+  async #fetch(
+    source: Kafka,
+    id: number,
+    asked: readonly Asked[],
+    maxWaitMs: number,
+    stored: Promise<unknown>,
+  ): Promise<void> {
+    const hasIds = asked.every(({ copy }) => copy.mirrored.mark.sourceTopicId !== ZERO_UUID)
+    const options = { lane: 'mirror', ...(hasIds ? {} : { maxVersion: BY_NAME }) }
+    const request = requestFor(asked, maxWaitMs, Math.ceil(Math.min(MAX_BYTES, this.bytesPerSecond / 2)))
+    try {
+      const response = await source.engine.attempt(FetchRequestType, request, broker(id), options)
+      this.#source.responded()
+      await stored
+      await this.#take(source, asked, response)
+    } catch (error) {
+      for (const { copy } of asked) copy.failed(error as Error)
+    }
+  }
+
+  async #take(source: Kafka, asked: readonly Asked[], { responses, throttleTimeMs }: FetchResponse): Promise<void> {
+    const byName = new Map<string, Asked>()
+    const isById = responses[0]?.topic === ''
+    for (const one of asked) {
+      const { partition, mark } = one.copy.mirrored
+      byName.set(`${isById ? mark.sourceTopicId : partition.topic}/${partition.index}`, one)
+    }
+    let bytes = 0
+    const taken = responses.flatMap(({ topic, topicId, partitions }) =>
+      partitions.map(async (data) => {
+        const name = `${isById ? topicId : topic}/${data.partitionIndex}`
+        const one = byName.get(name)
+        if (!byName.delete(name) || !this.#copies.has(one!.copy.mirrored)) return
+        const { copy, offset, leaderEpoch } = one!
+        const records = inOnePiece(data.records ?? [])
+        bytes += records.length
+        await copy.take({ ...data, records }, offset, leaderEpoch, source).catch((error: Error) => copy.failed(error))
+      }),
+    )
+    await Promise.all(taken)
+    const pauseMs = Math.max((1000 * bytes) / this.bytesPerSecond, Math.min(throttleTimeMs, 30_000))
+    if (pauseMs > 0) this.#throttledUntilMs = Math.max(this.#throttledUntilMs, this.#clock.monotonic()) + pauseMs
+  }
+}
+
+/** The leader of a partition in the source, or the reason why the partition must not be fetched. */
+function leaderOf({ metadata }: Engine, { partition, mark }: MirroredPartition): PartitionInfo | Error {
+  const { topic, index } = partition
+  if (metadata.clusterId !== mark.sourceClusterId) {
+    return new Error(`the source is now the cluster ${metadata.clusterId}, and was ${mark.sourceClusterId}`)
+  }
+  const info = metadata.topic(topic)
+  if (info === null)
+    return brokerError(metadata.topicError(topic) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null, {
+      request: 'Metadata of the source',
+      topic,
+    })
+  if (mark.sourceTopicId !== ZERO_UUID && info.id !== mark.sourceTopicId) {
+    const remedy = `To copy the new one, run: ottla topic delete ${topic}`
+    return new Error(`the topic of the source was deleted and created again. The mirror keeps its records. ${remedy}`)
+  }
+  return metadata.leader(topic, index) ?? new Error('the partition has no leader in the source')
+}
+
+function requestFor(asked: readonly Asked[], maxWaitMs: number, maxBytes: number): FetchRequest {
+  const partitionMaxBytes = Math.min(maxBytes, PARTITION_MAX_BYTES)
+  const topics = Array.from(
+    Map.groupBy(asked, ({ copy }) => copy.mirrored.partition.topic),
+    ([topic, list]) =>
+      createFetchRequestFetchTopic({
+        topic,
+        topicId: list[0]!.copy.mirrored.mark.sourceTopicId,
+        partitions: list.map(({ copy, offset: fetchOffset, leaderEpoch: currentLeaderEpoch }) => {
+          const partition = copy.mirrored.partition.index
+          return createFetchRequestFetchPartition({ partition, fetchOffset, currentLeaderEpoch, partitionMaxBytes })
+        }),
+      }),
+  )
+  return createFetchRequest({ maxWaitMs, minBytes: 1, maxBytes, topics })
+}

@@ -1,0 +1,196 @@
+/** One partition of a mirror topic, for one leader epoch of this broker: where it is, and what it reports. */
+import type { Partition } from '@ottla/broker'
+import type { PartitionReport, ReportedState } from '@ottla/client/internal'
+import type { PartitionLog } from '@ottla/log'
+import { ErrorCode, errorInfo, type MirrorMark, type MirrorOrder } from '@ottla/protocol'
+import type { MirrorWorld } from '../world.ts'
+
+/** An error that does not go away by itself. The next leader of the partition takes it over from the report. */
+export class Divergence extends Error {
+  override name = 'Divergence'
+}
+
+export class MirroredPartition {
+  readonly partition: Partition
+  readonly log: PartitionLog
+  readonly leaderEpoch: number
+  mark: MirrorMark
+  order: MirrorOrder
+  /** Why nothing is copied at the moment. */
+  obstacle: string | null = 'the source has not responded yet'
+  gap: string | null
+  readonly #world: MirrorWorld
+  #failure: string | null
+  #sourceEnd: number | null
+  #lastContactMs: number | null
+  #caughtUpMs: number | null
+  /** An end of the source that the mirror has not reached yet, and the time at which the source had it. */
+  #goal: { readonly end: number; readonly atMs: number } | null = null
+  #isTruncating = false
+
+  /** `before` is the last report of an earlier leader. */
+  constructor(
+    world: MirrorWorld,
+    partition: Partition,
+    mark: MirrorMark,
+    order: MirrorOrder,
+    before?: PartitionReport,
+  ) {
+    this.#world = world
+    this.partition = partition
+    this.log = partition.log!
+    this.leaderEpoch = partition.leaderEpoch
+    this.mark = mark
+    this.order = order
+    this.gap = before?.gap ?? null
+    this.#failure = before?.state === 'failed' ? before.reason : null
+    this.#sourceEnd = before?.sourceEnd ?? null
+    this.#lastContactMs = before?.lastContactMs ?? null
+    this.#caughtUpMs = before?.caughtUpMs ?? null
+  }
+
+  get name(): string {
+    return `${this.partition.topic}-${this.partition.index}`
+  }
+
+  get isLeader(): boolean {
+    return this.partition.isLeader && this.partition.leaderEpoch === this.leaderEpoch
+  }
+
+  /** True if batches of the source may be appended now. */
+  get isCopying(): boolean {
+    const { truncateTo, stoppedAt } = this.mark
+    return this.#isOrderedToCopy && this.isLeader && truncateTo === undefined && stoppedAt === undefined
+  }
+
+  get #isOrderedToCopy(): boolean {
+    return (this.order === 'mirroring' || this.order === 'promoting') && this.#failure === null
+  }
+
+  /** Call it with each response of the source, after its records were appended. */
+  sawSourceEnd(end: number): void {
+    const atMs = this.#world.broker.clock.now()
+    const { cleanupCompact, deleteRetentionMs } = this.log.config
+    if (cleanupCompact && atMs - (this.#caughtUpMs ?? atMs) > deleteRetentionMs && end > (this.#sourceEnd ?? end)) {
+      this.gap ??= 'the mirror was behind for longer than delete.retention.ms, so it may lack tombstones and markers'
+    }
+    this.obstacle = null
+    this.#sourceEnd = end
+    this.#lastContactMs = atMs
+    this.#checkGoal()
+    this.#goal ??= { end, atMs }
+    this.#checkGoal()
+  }
+
+  /** A Divergence stops the partition for good. Any other error is shown until the next response. */
+  failed(error: Error): void {
+    if (!(error instanceof Divergence)) {
+      this.obstacle = error.message
+      return
+    }
+    const remedy = `To copy the topic anew, run: ottla topic delete ${this.partition.topic}`
+    this.#failure = `${error.message}. The mirror keeps its records. ${remedy}`
+    this.#world.logger.log('error', 'a mirrored partition has stopped', { partition: this.name, reason: this.#failure })
+  }
+
+  /** Runs `truncate` while no metadata is applied, unless the leader has changed. Rejects if it fails. */
+  truncate(truncate: (log: PartitionLog) => Promise<void>): Promise<void> {
+    const { broker } = this.#world
+    return new Promise((resolve, reject) => {
+      broker.betweenImages(async () => {
+        const isAllowed = this.isLeader && this.#isOrderedToCopy && this.partition.isReadOnly
+        await (isAllowed ? broker.replicas.truncateAsLeader(this.partition, truncate) : Promise.resolve()).then(
+          resolve,
+          reject,
+        )
+      })
+    })
+  }
+
+  /** Does the steps of a switch that are due. Each of them can be repeated. */
+  advance(): void {
+    if (!this.isLeader) return
+    if (this.mark.stoppedAt !== undefined) this.#abortOpenTransactions()
+    const offset = this.mark.truncateTo?.[this.partition.index]
+    if (offset === undefined || offset >= this.log.endOffset || !this.#isOrderedToCopy || this.#isTruncating) return
+    if (offset < this.log.logStartOffset) {
+      this.failed(new Divergence(`all records of this partition are from after the switch at offset ${offset}`))
+      return
+    }
+    this.#isTruncating = true
+    void this.truncate((log) => log.truncateTo(offset))
+      .catch((error: Error) => this.failed(error))
+      .finally(() => (this.#isTruncating = false))
+  }
+
+  report(): PartitionReport {
+    const { topic, topicId, index: partition } = this.partition
+    this.#checkGoal()
+    const [state, reason] = this.#state()
+    return {
+      topic,
+      topicId,
+      partition,
+      leaderEpoch: this.leaderEpoch,
+      state,
+      reason,
+      end: this.log.highWatermark,
+      sourceEnd: this.#sourceEnd,
+      lastContactMs: this.#lastContactMs,
+      caughtUpMs: this.#caughtUpMs,
+      gap: this.gap,
+      openTransactions: this.#openTransactions().length,
+    }
+  }
+
+  #state(): [state: ReportedState, reason: string | null] {
+    const { truncateTo, stoppedAt } = this.mark
+    if (this.order === 'stopping' || stoppedAt !== undefined) {
+      // After a truncation, a follower with the old records would take new ones of the same epoch for them.
+      const reason = (truncateTo === undefined ? null : this.#longerReplicas()) ?? this.#uncommitted()
+      if (reason !== null) return ['stopping', reason]
+      return [stoppedAt !== undefined && this.#openTransactions().length === 0 ? 'aborted' : 'stopped', null]
+    }
+    if (this.#failure !== null) return ['failed', this.#failure]
+    if (this.order === 'paused') return ['paused', null]
+    if (truncateTo !== undefined) {
+      if (this.log.endOffset > (truncateTo[this.partition.index] ?? Infinity)) return ['truncating', null]
+      const reason = this.#longerReplicas()
+      return [reason === null ? 'truncated' : 'truncating', reason]
+    }
+    return [this.obstacle === null ? 'mirroring' : 'waiting', this.obstacle]
+  }
+
+  #uncommitted(): string | null {
+    return this.log.highWatermark < this.log.endOffset ? 'too few replicas have the last records' : null
+  }
+
+  #longerReplicas(): string | null {
+    const { registration, leaderRole } = this.partition
+    const unsure = registration.replicas.filter((id) => {
+      const end = leaderRole?.isr.endOffsetOf(id) ?? -1
+      return id !== this.#world.broker.id && (end < 0 || end > this.log.endOffset)
+    })
+    return unsure.length === 0 ? null : `the replicas on the brokers ${unsure.join(', ')} are not truncated yet`
+  }
+
+  #openTransactions(): ReturnType<PartitionLog['activeProducers']> {
+    return this.log.activeProducers().filter(({ currentTransactionStartOffset }) => currentTransactionStartOffset >= 0)
+  }
+
+  /** Their coordinator is in the source. Without a marker, `read_committed` would never get past them. */
+  #abortOpenTransactions(): void {
+    for (const { producerId, producerEpoch, coordinatorEpoch } of this.#openTransactions()) {
+      const marker = { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch), committed: false }
+      const result = this.partition.leaderRole!.appendMarker(marker)
+      const errorCode = typeof result === 'number' ? result : result.errorCode
+      if (errorCode !== ErrorCode.NONE) this.obstacle = errorInfo(errorCode).text
+    }
+  }
+
+  #checkGoal(): void {
+    if (this.#goal === null || this.log.highWatermark < this.#goal.end) return
+    this.#caughtUpMs = this.#goal.atMs
+    this.#goal = null
+  }
+}

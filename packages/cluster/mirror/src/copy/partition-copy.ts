@@ -1,0 +1,140 @@
+/** Decides from which offset a partition fetches, and appends what the source responds. */
+import { backoffMs, type Clock } from '@ottla/base'
+import type { Kafka } from '@ottla/client'
+import { agrees, brokerError } from '@ottla/client/internal'
+import {
+  batchBaseOffset,
+  batchMagic,
+  batchNextOffset,
+  CORRUPT_BATCH,
+  ErrorCode,
+  errorInfo,
+  type FetchResponsePartitionData,
+  inOnePiece,
+  nextBatch,
+} from '@ottla/protocol'
+import { Divergence, type MirroredPartition } from './mirrored-partition.ts'
+
+/** With more appends that are not committed, the partition waits for its followers. */
+const MAX_UNCOMMITTED = 3
+const FIRST_BACKOFF_MS = 50
+const MAX_BACKOFF_MS = 2000
+const ACKS_LEADER = 1
+
+export class PartitionCopy {
+  readonly mirrored: MirroredPartition
+  /** True while a request has this partition. */
+  isFetching = false
+  /** Resolves when the last append is on the disk, or has failed. */
+  stored: Promise<unknown> = Promise.resolve()
+  readonly #clock: Clock
+  /** The leader epoch of the source in which its log was found to continue this one. */
+  #comparedInEpoch: number | null = null
+  /** The source has deleted the next records, and begins here. */
+  #sourceStart: number | null = null
+  #uncommitted = 0
+  #failures = 0
+  #notBeforeMs = 0
+
+  constructor(mirrored: MirroredPartition, clock: Clock) {
+    this.mirrored = mirrored
+    this.#clock = clock
+  }
+
+  get isReady(): boolean {
+    const isDue = this.#failures === 0 || this.#clock.monotonic() >= this.#notBeforeMs
+    return isDue && !this.isFetching && this.#uncommitted < MAX_UNCOMMITTED && this.mirrored.isCopying
+  }
+
+  fetchOffset(sourceEpoch: number): number {
+    const { endOffset, logStartOffset } = this.mirrored.log
+    if (this.#sourceStart !== null) return this.#sourceStart
+    return this.#comparedInEpoch === sourceEpoch || endOffset === logStartOffset ? endOffset : endOffset - 1
+  }
+
+  /** Takes the response to a fetch from `offset`. Throws a Divergence, or an error that may go away. */
+  async take(data: FetchResponsePartitionData, offset: number, sourceEpoch: number, source: Kafka): Promise<void> {
+    const { mirrored } = this
+    const { topic, index: partition } = mirrored.partition
+    if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#findStart(offset, source)
+    if (data.errorCode !== ErrorCode.NONE)
+      throw brokerError(data.errorCode, null, { request: 'Fetch', topic, partition })
+    const records = wholeBatches(inOnePiece(data.records ?? []))
+    if (this.#sourceStart !== null)
+      await this.#startAt(Math.min(offset, records.length > 0 ? batchBaseOffset(records, 0) : offset))
+    else if (offset < mirrored.log.endOffset) await this.#compare(records, data.highWatermark)
+    if (!mirrored.isCopying) return
+    this.#append(records)
+    this.#comparedInEpoch = sourceEpoch
+    this.#sourceStart = null
+    this.#failures = 0
+    mirrored.sawSourceEnd(data.highWatermark)
+    const start = Math.min(data.logStartOffset, mirrored.log.highWatermark)
+    if (start > mirrored.log.logStartOffset) await mirrored.partition.deleteRecordsTo(start)
+  }
+
+  failed(error: Error): void {
+    this.#comparedInEpoch = null
+    this.#sourceStart = null
+    this.#notBeforeMs =
+      this.#clock.monotonic() + backoffMs(Math.min(this.#failures++, 10), FIRST_BACKOFF_MS, MAX_BACKOFF_MS)
+    this.mirrored.failed(error)
+  }
+
+  async #findStart(offset: number, source: Kafka): Promise<void> {
+    const { partition, log } = this.mirrored
+    const [found] = await source.admin().offsets.list({ topic: partition.topic, partition: partition.index }, 'start')
+    if (found!.offset > offset) this.#sourceStart = found!.offset
+    else
+      throw new Divergence(`the source has lost records: it ends before offset ${log.endOffset}, where the mirror ends`)
+  }
+
+  /** The source has deleted all records that the mirror has. So the mirror does the same. */
+  async #startAt(offset: number): Promise<void> {
+    const { endOffset } = this.mirrored.log
+    if (offset <= endOffset) return
+    if (endOffset > 0)
+      this.mirrored.gap = `the source deleted the offsets ${endOffset} to ${offset - 1} before they were copied`
+    await this.mirrored.truncate((log) => log.truncateFullyAndStartAt(offset))
+  }
+
+  async #compare(records: Buffer, sourceEnd: number): Promise<void> {
+    const { log } = this.mirrored
+    const end = log.endOffset
+    if (records.length === 0) throw new Error(`the source ends at offset ${sourceEnd}, and the mirror at ${end}`)
+    await this.stored
+    const reading = log.read(end - 1, 1)
+    const { errorCode, chunks } = reading instanceof Promise ? await reading : reading
+    if (errorCode !== ErrorCode.NONE) throw new Error(`the last batch cannot be read: ${errorInfo(errorCode).text}`)
+    if (chunks.length === 0 || agrees(chunks[0]!, records)) return
+    const causes = 'It had an unclean leader election, or its topic was created again'
+    throw new Divergence(`the source has other records at offset ${end - 1} than the mirror. ${causes}`)
+  }
+
+  #append(records: Buffer): void {
+    const { log, partition } = this.mirrored
+    let at = 0
+    while (at < records.length && batchNextOffset(records, at) <= log.endOffset) at += nextBatch(records, at)
+    if (at === records.length) return
+    if (batchBaseOffset(records, at) < log.endOffset) {
+      throw new Divergence(`the mirror ends at offset ${log.endOffset}, in the middle of a batch of the source`)
+    }
+    const result = partition.leaderRole!.appendMirrored(records.subarray(at))
+    if (typeof result === 'number') throw new Error(`the mirror cannot append: ${errorInfo(result).text}`)
+    if (result.errorCode !== ErrorCode.NONE) throw new Error(`the mirror cannot append: ${result.errorMessage}`)
+    this.#uncommitted++
+    partition.whenCommitted(result.lastOffset, () => this.#uncommitted--)
+    this.stored = new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_LEADER, resolve))
+  }
+}
+
+/** Cuts off the beginning of a batch at the end. Throws if the first batch cannot be mirrored. */
+function wholeBatches(records: Buffer): Buffer {
+  let end = 0
+  let size = nextBatch(records, 0)
+  while (size > 0 && batchMagic(records, end) === 2) size = nextBatch(records, (end += size))
+  if (end === 0 && size === CORRUPT_BATCH) throw new Error('the source has sent a damaged batch')
+  if (end === 0 && size > 0)
+    throw new Error('the source has messages in the format from before Kafka 0.11. Use MirrorMaker for this topic')
+  return records.subarray(0, end)
+}

@@ -1,0 +1,2 @@
+export { BrokerMirrors } from './broker-mirrors.ts'
+export type { MirrorWorld } from './world.ts'

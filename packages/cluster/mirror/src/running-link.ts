@@ -1,0 +1,137 @@
+/** The work of one broker for one mirror: the partitions that it leads, their reports, and perhaps the synchronization. */
+import type { Partition } from '@ottla/broker'
+import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/client/internal'
+import type { MirrorLink, MirrorMark } from '@ottla/protocol'
+import { Fetchers } from './copy/fetchers.ts'
+import { MirroredPartition } from './copy/mirrored-partition.ts'
+import { Loop } from './loop.ts'
+import { Source } from './source.ts'
+import type { StatusTopic } from './status-topic.ts'
+import { LinkSync } from './sync/link-sync.ts'
+import type { MirrorWorld } from './world.ts'
+
+/** Pauses in ms: between two reports, and between two looks for a changed state, which is reported at once. */
+const REPORT_MS = 2000
+const LOOK_MS = 250
+const SWITCH_LOOK_MS = 50
+
+export class RunningLink {
+  readonly name: string
+  readonly #world: MirrorWorld
+  readonly #status: StatusTopic
+  readonly #source: Source
+  readonly #fetchers: Fetchers
+  readonly #reporting: Loop
+  readonly #stopped = new Map<string, PartitionReport>()
+  #link: MirrorLink
+  #partitions = new Map<Partition, MirroredPartition>()
+  #sync: LinkSync | null = null
+  #reported = { summary: '', atMs: -Infinity }
+
+  constructor(world: MirrorWorld, status: StatusTopic, name: string, link: MirrorLink) {
+    const { clock } = world.broker
+    this.name = name
+    this.#world = world
+    this.#status = status
+    this.#link = link
+    this.#source = new Source(world, link)
+    this.#fetchers = new Fetchers(clock, this.#source)
+    this.#reporting = new Loop(clock, () => this.#report())
+  }
+
+  /** False if the link needs another connection, or is another one with the same name. */
+  serves({ id, from, configFile }: MirrorLink): boolean {
+    return id === this.#link.id && from === this.#link.from && configFile === this.#link.configFile
+  }
+
+  reports(): PartitionReport[] {
+    return [...this.#partitions.values()].filter(({ isLeader }) => isLeader).map((one) => one.report())
+  }
+
+  /** Call it after each metadata image. `link` and `marks` are from the image that the partitions have applied. */
+  update(link: MirrorLink, marks: ReadonlyMap<string, MirrorMark>): void {
+    const isNewOrder = link.order !== this.#link.order
+    this.#link = link
+    const active = [...marks].filter(([, mark]) => mark.linkId === link.id && mark.writableTopicId === undefined)
+    const total = this.#updatePartitions(active)
+    this.#fetchers.bytesPerSecond =
+      ((link.bytesPerSecond ?? Infinity) * Math.max(1, this.#partitions.size)) / Math.max(1, total)
+    this.#fetchers.assign([...this.#partitions.values()])
+    // A stop must not wait for a request to a source that is gone.
+    if (link.order === 'stopping') this.#source.close()
+    if (!this.#status.isLeader || isNewOrder) {
+      this.#sync?.close()
+      this.#sync = null
+    }
+    if (this.#status.isLeader) this.#sync ??= new LinkSync(this.#world, this.#status, this.#source, this.name, link)
+    this.#reporting.wake()
+  }
+
+  close(): void {
+    for (const one of this.#partitions.values()) one.order = 'paused'
+    this.#partitions.clear()
+    this.#fetchers.close()
+    this.#reporting.close()
+    this.#sync?.close()
+    this.#source.close()
+  }
+
+  /** Returns the number of partitions on all brokers. */
+  #updatePartitions(marks: readonly (readonly [string, MirrorMark])[]): number {
+    const { id, metadata, replicas } = this.#world.broker
+    const { order } = this.#link
+    const next = new Map<Partition, MirroredPartition>()
+    let reported: Map<string, PartitionReport> | undefined
+    let total = 0
+    for (const [name, mark] of marks) {
+      const topic = metadata.image.topics.topic(name)
+      total += topic?.partitions.size ?? 0
+      for (const [index, { leader, leaderEpoch }] of topic?.partitions ?? []) {
+        const partition = replicas.get(topic!.id, index)
+        // The partition may be ahead of the image. Then the order may have changed too, and another leader may have stopped.
+        if (leader !== id || partition?.log == null || partition.leaderEpoch !== leaderEpoch) continue
+        let one = this.#partitions.get(partition)
+        if (one?.leaderEpoch !== leaderEpoch) {
+          reported ??= this.#status.reports.ofPartitions(this.#link.id)
+          const before = one?.report() ?? reported.get(reportedName(topic!.id, index))
+          one = new MirroredPartition(this.#world, partition, mark, order, before)
+        }
+        next.set(partition, Object.assign(one, { mark, order }))
+      }
+    }
+    for (const [partition, one] of this.#partitions) if (next.get(partition) !== one) one.order = 'paused'
+    this.#partitions = next
+    return total
+  }
+
+  async #report(): Promise<number> {
+    const { broker, logger } = this.#world
+    for (const one of this.#partitions.values()) one.advance()
+    const partitions = this.reports()
+    const summary = partitions
+      .map(({ topicId, partition, leaderEpoch, state }) => `${topicId}${partition}/${leaderEpoch}${state}`)
+      .join()
+    const isDue = summary !== this.#reported.summary || broker.clock.monotonic() >= this.#reported.atMs + REPORT_MS
+    // The last report stays when the topics are writable. It has the last known lag.
+    if (isDue && partitions.length > 0) {
+      try {
+        const report: BrokerReport = { atMs: broker.clock.now(), partitions: this.#withStopped(partitions) }
+        await this.#status.write(brokerReportKey(this.#link.id, broker.id), report)
+        this.#reported = { summary, atMs: broker.clock.monotonic() }
+      } catch (error) {
+        logger.log('debug', 'the status of a mirror was not written; trying again', { mirror: this.name, error })
+      }
+    }
+    if (partitions.length === 0) return REPORT_MS
+    return this.#link.order === 'stopping' ? SWITCH_LOOK_MS : LOOK_MS
+  }
+
+  /** Topics become writable one by one. Their last reports must not be overwritten by those of the others. */
+  #withStopped(partitions: readonly PartitionReport[]): PartitionReport[] {
+    if (this.#link.order === 'stopping') {
+      for (const one of partitions) this.#stopped.set(reportedName(one.topicId, one.partition), one)
+      return [...this.#stopped.values()]
+    }
+    return [...partitions]
+  }
+}

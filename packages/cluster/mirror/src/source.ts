@@ -1,0 +1,55 @@
+/** The connection of one broker to the source of one mirror. */
+import type { Kafka } from '@ottla/client'
+import type { MirrorLink } from '@ottla/protocol'
+import type { MirrorWorld } from './world.ts'
+
+/** Without a response for this time in ms, the client is replaced. The new one has the current password. */
+const RECONNECT_MS = 30_000
+
+export class Source {
+  /** The last response, in ms since 1970. */
+  lastContactMs: number | null = null
+  readonly #world: MirrorWorld
+  readonly #link: MirrorLink
+  #client: Promise<Kafka> | null = null
+  #trustedUntilMs = 0
+  #isClosed = false
+
+  constructor(world: MirrorWorld, link: MirrorLink) {
+    this.#world = world
+    this.#link = link
+  }
+
+  /** Rejects if the config file is not right, and after `close`. */
+  async client(): Promise<Kafka> {
+    if (this.#isClosed) throw new Error('the mirror has stopped')
+    const { clock } = this.#world.broker
+    if (clock.monotonic() > this.#trustedUntilMs) this.#disconnect()
+    if (this.#client === null) {
+      this.#trustedUntilMs = clock.monotonic() + RECONNECT_MS
+      const connecting = this.#world.connect(this.#link)
+      this.#client = connecting
+      connecting.catch(() => {
+        if (this.#client === connecting) this.#client = null
+      })
+    }
+    return await this.#client
+  }
+
+  responded(): void {
+    const { clock } = this.#world.broker
+    this.lastContactMs = clock.now()
+    this.#trustedUntilMs = clock.monotonic() + RECONNECT_MS
+  }
+
+  /** Running requests are rejected. */
+  close(): void {
+    this.#isClosed = true
+    this.#disconnect()
+  }
+
+  #disconnect(): void {
+    this.#client?.then(({ engine }) => engine.close()).catch(() => {})
+    this.#client = null
+  }
+}

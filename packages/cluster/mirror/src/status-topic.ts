@@ -1,0 +1,45 @@
+/** The topic `_ottla_mirrors`, for one broker: it writes its own reports, and reads those of all. */
+import type { Producer } from '@ottla/client'
+import { MirrorReports, prepareCompacted } from '@ottla/client/internal'
+import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+import type { MirrorWorld } from './world.ts'
+
+/** Small segments are compacted soon, so a reader has little to read. */
+const CONFIGS = {
+  'segment.bytes': String(2 << 20),
+  'max.message.bytes': String(2 << 20),
+  'min.cleanable.dirty.ratio': '0.1',
+}
+const TIMEOUT_MS = 10_000
+
+export class StatusTopic {
+  readonly reports: MirrorReports
+  readonly #world: MirrorWorld
+  readonly #producer: Producer
+
+  constructor(world: MirrorWorld) {
+    this.#world = world
+    this.reports = new MirrorReports(world.local.engine)
+    this.#producer = world.local.producer({ compression: 'gzip', lingerMs: 0, deliveryTimeoutMs: TIMEOUT_MS })
+  }
+
+  /** True if this broker leads the topic. It then does the work that one broker does for all. */
+  get isLeader(): boolean {
+    const { metadata, id } = this.#world.broker
+    return metadata.image.topics.topic(MIRROR_STATUS_TOPIC)?.partitions.get(0)?.leader === id
+  }
+
+  /** Creates the topic if it is missing, and reads it to its end. Throws a KafkaError. */
+  async catchUp(): Promise<void> {
+    const { broker, local } = this.#world
+    if (broker.metadata.image.topics.topic(MIRROR_STATUS_TOPIC) === undefined) {
+      await prepareCompacted(local, { topic: MIRROR_STATUS_TOPIC, configs: CONFIGS })
+    }
+    await this.reports.catchUp()
+  }
+
+  /** null deletes the report. Throws a KafkaError. */
+  async write(key: string, report: object | null): Promise<void> {
+    await this.#producer.send(MIRROR_STATUS_TOPIC, { key, value: report === null ? null : JSON.stringify(report) })
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Copies the committed offsets of groups. They are committed without a leader epoch, because the epochs of the source
+ * mean nothing here.
+ */
+import { Pattern } from '@ottla/base/pattern'
+import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
+import { commitOffsets, committedOffsets, setShareOffsets } from '@ottla/client/internal'
+import { chunksOf, nameOf, type Round } from './round.ts'
+
+const GROUPS_AT_ONCE = 50
+/** Unchanged offsets are committed again after this time in ms, so that they do not expire. */
+const RENEW_MS = 600_000
+const HAS_MEMBERS: ReadonlySet<string> = new Set([
+  'UNKNOWN_MEMBER_ID',
+  'REBALANCE_IN_PROGRESS',
+  'STALE_MEMBER_EPOCH',
+  'NON_EMPTY_GROUP',
+])
+
+/** The first and the next offset of each partition that is mirrored without trouble. */
+type Ranges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
+
+export class GroupSync {
+  /** The groups of the source that match. */
+  names: readonly string[] = []
+  #written = new Map<string, { readonly offsets: string; readonly atMs: number }>()
+
+  /** `healthy` has the partitions whose offsets mean the same in both clusters, as `topic-partition`. */
+  async run(round: Round, source: Kafka, healthy: ReadonlySet<string>): Promise<void> {
+    if (round.link.groups === undefined) return
+    const pattern = new Pattern(round.link.groups)
+    const groups = (await source.admin().groups.list(round.call)).filter(({ groupId }) => pattern.matches(groupId))
+    this.names = groups.map(({ groupId }) => groupId)
+    const names = new Set(this.names)
+    this.#written = new Map([...this.#written].filter(([groupId]) => names.has(groupId)))
+    const ranges = groups.length === 0 ? new Map() : await rangesOf(round, healthy)
+    for (const some of chunksOf(groups, GROUPS_AT_ONCE)) {
+      await Promise.all(
+        some.map((group) => round.attempt(`group ${group.groupId}`, () => this.#copy(round, source, group, ranges))),
+      )
+    }
+  }
+
+  async #copy(round: Round, source: Kafka, { groupId, type }: ListedGroup, ranges: Ranges): Promise<void> {
+    const isShared = type.toLowerCase() === 'share'
+    const committed = isShared
+      ? await source.admin().groups.committed(groupId, round.call)
+      : await committedOffsets(source.engine, groupId, round.call)
+    const offsets = committed.flatMap((one): CommittedOffset[] => {
+      const range = ranges.get(nameOf(one))
+      return range === undefined ? [] : [{ ...one, offset: Math.max(range.start, Math.min(one.offset, range.end)) }]
+    })
+    const { clock } = round.world.broker
+    const next = { offsets: JSON.stringify(offsets), atMs: clock.monotonic() }
+    const last = this.#written.get(groupId)
+    if (offsets.length === 0 || (last?.offsets === next.offsets && next.atMs < last.atMs + RENEW_MS)) return
+    try {
+      if (isShared) await setShareOffsets(round.world.local.engine, groupId, offsets, round.call)
+      else await commitOffsets(round.world.local.engine, groupId, offsets, round.call)
+      this.#written.set(groupId, next)
+    } catch (error) {
+      if (!(error instanceof KafkaError) || !HAS_MEMBERS.has(error.code)) throw error
+      round.warnings.push(`group ${groupId} has members in this cluster, so its offsets are not copied`)
+    }
+  }
+}
+
+async function rangesOf(round: Round, healthy: ReadonlySet<string>): Promise<Ranges> {
+  const partitions = round.partitions().filter((one) => healthy.has(nameOf(one)))
+  if (partitions.length === 0) return new Map()
+  const list = (position: 'start' | 'end') => partial(round.local.offsets.list(partitions, position, round.call))
+  const [starts, ends] = await Promise.all([list('start'), list('end')])
+  for (const [name, error] of [...starts.failed, ...ends.failed].slice(0, 1))
+    round.problems.push(`${name}: ${error.message}`)
+  const startOf = new Map(starts.succeeded.map((one) => [nameOf(one), one.offset]))
+  const known = ends.succeeded.filter((one) => startOf.has(nameOf(one)))
+  return new Map(known.map((one) => [nameOf(one), { start: startOf.get(nameOf(one))!, end: one.offset }]))
+}

@@ -1,0 +1,137 @@
+/**
+ * The work that one broker does for a whole mirror, in rounds: topics, groups, ACLs and the steps of a switch. An object
+ * serves one order. A new order ends its round, so the offsets of groups are not overwritten after a failover.
+ */
+import type { Kafka } from '@ottla/client'
+import { type LinkReport, linkReportKey } from '@ottla/client/internal'
+import { MIRROR_LINK_PREFIX, type MirrorLink } from '@ottla/protocol'
+import { Loop } from '../loop.ts'
+import type { Source } from '../source.ts'
+import type { StatusTopic } from '../status-topic.ts'
+import { configsOf, type MirrorWorld } from '../world.ts'
+import { syncAcls } from './acls.ts'
+import { GroupSync } from './groups.ts'
+import { Promotion } from './promotion.ts'
+import { ALL_BROKERS, Round } from './round.ts'
+import { advanceMarks, type Reports, reportsOf } from './switch.ts'
+import { forgetDeleted, syncTopics } from './topics.ts'
+
+/** The pause between two rounds in ms, by the order. */
+const PAUSE_MS = { mirroring: 2000, paused: 2000, promoting: 500, stopping: 50 } as const
+const STOPPED_PAUSE_MS = 5000
+const MAX_MESSAGES = 50
+
+export class LinkSync {
+  readonly #world: MirrorWorld
+  readonly #status: StatusTopic
+  readonly #source: Source
+  readonly #name: string
+  readonly #first: MirrorLink
+  readonly #abort = new AbortController()
+  readonly #loop: Loop
+  readonly #groups = new GroupSync()
+  readonly #promotion = new Promotion()
+  #acls: readonly string[] | null = null
+  #reported = ''
+
+  constructor(world: MirrorWorld, status: StatusTopic, source: Source, name: string, link: MirrorLink) {
+    this.#world = world
+    this.#status = status
+    this.#source = source
+    this.#name = name
+    this.#first = link
+    this.#loop = new Loop(world.broker.clock, () => this.#step())
+  }
+
+  close(): void {
+    this.#abort.abort()
+    this.#loop.close()
+  }
+
+  async #step(): Promise<number> {
+    const { broker, logger } = this.#world
+    const { id, order } = this.#first
+    try {
+      await broker.metadata.caughtUp()
+      const link = configsOf(this.#world).links.get(this.#name)
+      if (link?.id !== id || link.order !== order || !this.#status.isLeader) return PAUSE_MS[order]
+      const round = new Round(this.#world, this.#name, link, this.#abort.signal)
+      if (order === 'stopping' && round.ownMarks().length === 0) return STOPPED_PAUSE_MS
+      await this.#status.catchUp()
+      await this.#report(round, await this.#run(round, this.#status.reports.ofPartitions(id)))
+    } catch (error) {
+      const level = this.#abort.signal.aborted ? 'debug' : 'warn'
+      logger.log(level, 'a mirror could not be synchronized; trying again', { mirror: this.#name, error })
+      return Math.max(PAUSE_MS[order], PAUSE_MS.promoting)
+    }
+    return PAUSE_MS[order]
+  }
+
+  /** Resolves to what a switch waits for. */
+  async #run(round: Round, reports: Reports): Promise<string | null> {
+    const { order, from } = round.link
+    if (order === 'paused') return null
+    if (order === 'stopping') await forgetDeleted(round)
+    let waitingFor = await advanceMarks(round, reports)
+    if (order === 'stopping') return waitingFor
+    await round.attempt(`the source ${from}`, async () => {
+      const source = await this.#source.client()
+      await syncTopics(round, source)
+      this.#source.responded()
+      const obstacle = (): Promise<string | null> => this.#promotion.obstacle(round, source.admin(), reports)
+      if (order === 'promoting') waitingFor ??= await obstacle()
+      await this.#syncGroupsAndAcls(round, source, reports)
+      if (order !== 'promoting' || waitingFor !== null || round.problems.length > 0) return
+      // The groups were copied while nothing was missing. The source must still be the same.
+      waitingFor = await obstacle()
+      if (waitingFor === null) await this.#stop(round)
+    })
+    return order === 'promoting' ? (round.problems[0] ?? waitingFor) : waitingFor
+  }
+
+  async #syncGroupsAndAcls(round: Round, source: Kafka, reports: Reports): Promise<void> {
+    const healthy = round
+      .topics()
+      .flatMap((one) =>
+        reportsOf(one, reports).flatMap((report, index) =>
+          report?.state === 'mirroring' ? `${one.topic.name}-${index}` : [],
+        ),
+      )
+    await round.attempt('groups', () => this.#groups.run(round, source, new Set(healthy)))
+    if (!round.link.acls) return
+    await round.attempt('ACLs', async () => {
+      this.#acls = await syncAcls(round, source.admin(), this.#groups.names, this.#copiedAcls())
+    })
+  }
+
+  #copiedAcls(): readonly string[] {
+    return this.#acls ?? this.#status.reports.ofLink(this.#first.id)?.acls ?? []
+  }
+
+  async #stop({ link, local, call }: Round): Promise<void> {
+    const set = { [MIRROR_LINK_PREFIX + this.#name]: JSON.stringify({ ...link, order: 'stopping' }) }
+    await local.configs.change(ALL_BROKERS, { set }, call)
+  }
+
+  async #report({ problems, warnings, call }: Round, waitingFor: string | null): Promise<void> {
+    call.signal.throwIfAborted()
+    const { id } = this.#first
+    const before = this.#status.reports.ofLink(id)
+    const content = {
+      lastContactMs: this.#source.lastContactMs ?? before?.lastContactMs ?? null,
+      problems: problems.slice(0, MAX_MESSAGES),
+      warnings: warnings.slice(0, MAX_MESSAGES),
+      waitingFor,
+      acls: this.#copiedAcls(),
+    }
+    const json = JSON.stringify(content)
+    if (json === this.#reported) return
+    for (const problem of content.problems) {
+      if (before?.problems.includes(problem) !== true)
+        this.#world.logger.log('warn', 'a mirror has a problem', { mirror: this.#name, problem })
+    }
+    const report: LinkReport = { atMs: this.#world.broker.clock.now(), ...content }
+    await this.#status.write(linkReportKey(id), report)
+    this.#reported = json
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * Decides when a promotion loses nothing. A mirror may only read its source, so it cannot stop the producers. It waits
+ * until they have stopped.
+ */
+import type { Admin } from '@ottla/client'
+import { nameOf, type Round } from './round.ts'
+import { type Reports, reportsOf } from './switch.ts'
+
+/** The source must have had no write for this time in ms. */
+const QUIET_MS = 3000
+
+export class Promotion {
+  #ends: ReadonlyMap<string, number> = new Map()
+  #lastWrite: { readonly name: string; readonly atMs: number } | null = null
+
+  /** Resolves to what the promotion waits for. null if the source is quiet and the mirror has all its records. */
+  async obstacle(round: Round, source: Admin, reports: Reports): Promise<string | null> {
+    for (const one of round.topics()) {
+      const all = reportsOf(one, reports)
+      const late = all.findIndex((report) => report?.state !== 'mirroring')
+      if (late >= 0) return `partition ${one.topic.name}-${late}: ${all[late]?.reason ?? 'it is not mirrored yet'}`
+    }
+    const partitions = round.partitions()
+    if (partitions.length === 0) return null
+    const [stable, local] = await Promise.all([
+      source.offsets.list(partitions, 'end', { ...round.call, isolation: 'committed' }),
+      round.local.offsets.list(partitions, 'end', round.call),
+    ])
+    const ends = await source.offsets.list(partitions, 'end', round.call)
+    const nowMs = round.world.broker.clock.monotonic()
+    const written = ends.find((one) => this.#ends.get(nameOf(one)) !== one.offset)
+    if (written !== undefined) this.#lastWrite = { name: this.#ends.size === 0 ? '' : nameOf(written), atMs: nowMs }
+    this.#ends = new Map(ends.map((one) => [nameOf(one), one.offset]))
+    const { name, atMs } = this.#lastWrite!
+    if (nowMs < atMs + QUIET_MS) {
+      return name === ''
+        ? `${QUIET_MS / 1000} s without a write in the source`
+        : `the source still gets writes, for example in ${name}. Stop its producers`
+    }
+    const open = ends.find(({ offset }, at) => stable[at]!.offset !== offset)
+    if (open !== undefined) return `the source has an open transaction in ${nameOf(open)}`
+    const behind = ends.find(({ offset }, at) => local[at]!.offset !== offset)
+    return behind === undefined ? null : `the last records of ${nameOf(behind)}`
+  }
+}

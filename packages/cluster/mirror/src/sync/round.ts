@@ -1,0 +1,87 @@
+/** What the steps of one round of the synchronization share. */
+import type { Admin, TopicPartition } from '@ottla/client'
+import type { TopicImage } from '@ottla/metadata'
+import { MIRROR_TOPIC_PREFIX, type MirrorLink, type MirrorMark } from '@ottla/protocol'
+import { configsOf, type MirrorWorld } from '../world.ts'
+
+export const ALL_BROKERS = { type: 'broker', name: '' } as const
+/** The controller limits the records of one request. */
+const MARKS_AT_ONCE = 1000
+
+export interface MirrorTopic {
+  readonly mark: MirrorMark
+  readonly topic: TopicImage
+}
+
+export class Round {
+  readonly world: MirrorWorld
+  readonly name: string
+  readonly link: MirrorLink
+  readonly local: Admin
+  /** Pass it to each call that changes something. A round that was ended must not go on after a switch. */
+  readonly call: { readonly signal: AbortSignal }
+  /** See `LinkReport`. A promotion waits while there are problems. */
+  readonly problems: string[] = []
+  readonly warnings: string[] = []
+
+  constructor(world: MirrorWorld, name: string, link: MirrorLink, signal: AbortSignal) {
+    this.world = world
+    this.name = name
+    this.link = link
+    this.local = world.local.admin()
+    this.call = { signal }
+  }
+
+  /** The read-only topics of this mirror. */
+  topics(): MirrorTopic[] {
+    const { topics } = this.world.broker.metadata.image
+    return this.ownMarks().flatMap(([name, mark]) => {
+      const topic = topics.topic(name)
+      return topic === undefined ? [] : { mark, topic }
+    })
+  }
+
+  partitions(): TopicPartition[] {
+    return this.topics().flatMap(({ topic }) =>
+      [...topic.partitions.keys()].map((partition) => ({ topic: topic.name, partition })),
+    )
+  }
+
+  ownMarks(): [topic: string, mark: MirrorMark][] {
+    const { marks } = configsOf(this.world)
+    return [...marks].filter(
+      ([, { linkId, writableTopicId }]) => linkId === this.link.id && writableTopicId === undefined,
+    )
+  }
+
+  /** Stores marks by topic name. null removes one. Resolves when this broker shows the change. */
+  async mark(changes: readonly (readonly [topic: string, mark: MirrorMark | null])[]): Promise<void> {
+    for (const some of chunksOf(changes, MARKS_AT_ONCE)) {
+      const keyed = some.map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark] as const)
+      const set = Object.fromEntries(
+        keyed.flatMap(([key, mark]) => (mark === null ? [] : [[key, JSON.stringify(mark)]])),
+      )
+      const reset = keyed.flatMap(([key, mark]) => (mark === null ? key : []))
+      await this.local.configs.change(ALL_BROKERS, { set, reset }, this.call)
+      await this.world.broker.metadata.caughtUp()
+    }
+  }
+
+  /** Runs a step, and notes its error as a problem. So one topic or group does not hold up the others. */
+  async attempt(what: string, step: () => Promise<unknown>): Promise<void> {
+    try {
+      await step()
+    } catch (error) {
+      this.call.signal.throwIfAborted()
+      this.problems.push(`${what}: ${(error as Error).message}`)
+    }
+  }
+}
+
+export function chunksOf<T>(items: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, at) => items.slice(at * size, (at + 1) * size))
+}
+
+export function nameOf({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`
+}

@@ -1,0 +1,148 @@
+/** Creates mirror topics, and gives them the partitions and configs of their sources. */
+import { ZERO_UUID } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
+import { type Kafka, partial, type TopicInfo } from '@ottla/client'
+import { ConfigResourceType } from '@ottla/metadata'
+import {
+  CreatePartitionsRequestType,
+  createCreatePartitionsRequest,
+  createCreatePartitionsRequestCreatePartitionsTopic,
+  ErrorCode,
+  errorInfo,
+  MIRROR_STATUS_TOPIC,
+  type MirrorMark,
+} from '@ottla/protocol'
+import { configsOf } from '../world.ts'
+import { chunksOf, type Round } from './round.ts'
+import { isCopied, KEEP_ALL, sourceConfigs } from './topic-configs.ts'
+
+const SCHEMAS_TOPIC = '_schemas'
+const TOPICS_AT_ONCE = 50
+
+export async function syncTopics(round: Round, source: Kafka): Promise<void> {
+  const { broker } = round.world
+  const pattern = new Pattern(round.link.topics)
+  const { clusterId } = await source.admin().cluster.describe(round.call)
+  if (clusterId === broker.clusterId) throw new Error(`the source ${round.link.from} is this cluster itself`)
+  const other = round.topics().find(({ mark }) => mark.sourceClusterId !== clusterId)
+  if (other !== undefined)
+    throw new Error(`the source is now the cluster ${clusterId}, and was ${other.mark.sourceClusterId}`)
+  const mirrored = new Map(round.topics().map((one) => [one.topic.name, one]))
+  const isWanted = (name: string): boolean =>
+    name === SCHEMAS_TOPIC
+      ? round.link.schemas
+      : pattern.matches(name) && !name.startsWith('__') && name !== MIRROR_STATUS_TOPIC
+  const listed = (await source.admin().topics.list(round.call)).filter(
+    ({ name }) => mirrored.has(name) || isWanted(name),
+  )
+  if (listed.length === 0) round.warnings.push(`the source has no topic that matches ${round.link.topics}, or hides it`)
+  const configs = await sourceConfigs(
+    round,
+    source.admin(),
+    listed.map(({ name }) => name),
+  )
+  await forgetDeleted(round)
+  await create(
+    round,
+    clusterId,
+    listed.filter(({ name }) => !mirrored.has(name)),
+    configs,
+  )
+  for (const info of listed) {
+    const { mark, topic } = mirrored.get(info.name) ?? {}
+    if (mark === undefined || ![info.id, ZERO_UUID].includes(mark.sourceTopicId)) continue
+    await round.attempt(`topic ${info.name}`, async () => {
+      if (info.partitions.length > topic!.partitions.size) await addPartitions(round, info)
+      await changeConfigs(round, info.name, configs.get(info.name))
+    })
+  }
+}
+
+/** Removes the marks of topics that were deleted here. If the source still has such a topic, it is copied anew. */
+export async function forgetDeleted(round: Round): Promise<void> {
+  const { topics } = round.world.broker.metadata.image
+  const isGone = ([name, { linkId, writableTopicId }]: [string, MirrorMark]): boolean =>
+    writableTopicId === undefined
+      ? linkId === round.link.id && topics.topic(name) === undefined
+      : topics.topicById(writableTopicId) === undefined
+  await round.mark([...configsOf(round.world).marks].filter(isGone).map(([name]) => [name, null]))
+}
+
+/** The mark comes first, so that the topic is read-only from its first moment on. */
+async function create(
+  round: Round,
+  sourceClusterId: string,
+  wanted: readonly TopicInfo[],
+  configs: ReadonlyMap<string, ReadonlyMap<string, string>>,
+): Promise<void> {
+  const { metadata } = round.world.broker
+  const free: TopicInfo[] = []
+  for (const info of wanted) {
+    await round.attempt(`topic ${info.name} is not mirrored`, async () => {
+      await checkFree(round, info)
+      free.push(info)
+    })
+  }
+  const { id: linkId, from } = round.link
+  await round.mark(
+    free.map(({ name, id }) => [name, { mirror: round.name, linkId, from, sourceClusterId, sourceTopicId: id }]),
+  )
+  const brokers = metadata.image.cluster.brokers.size
+  const ownFactor = Number(metadata.configs.brokerValue('default.replication.factor'))
+  const missing = free.filter(({ name }) => metadata.image.topics.topic(name) === undefined)
+  for (const some of chunksOf(missing, TOPICS_AT_ONCE)) {
+    const topics = some.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.length,
+      replicationFactor: Math.max(ownFactor, Math.min(partitions[0]?.replicas.length ?? 1, brokers)),
+      configs: Object.fromEntries(configs.get(name) ?? KEEP_ALL),
+    }))
+    const { failed } = await partial(round.local.topics.create(topics, round.call))
+    for (const [name, error] of failed) round.problems.push(`topic ${name} cannot be created: ${error.message}`)
+  }
+  if (missing.length > 0) await metadata.caughtUp()
+}
+
+/** A local topic can become a mirror if it never had a record. A client may have created it by asking for it. */
+async function checkFree(round: Round, { name, partitions }: TopicInfo): Promise<void> {
+  const mark = configsOf(round.world).marks.get(name)
+  if (mark !== undefined && mark.writableTopicId === undefined)
+    throw new Error(`it belongs to the mirror ${mark.mirror}`)
+  if (round.world.broker.metadata.image.topics.topic(name) === undefined) return
+  const ends = await round.local.offsets.list(name, 'end', round.call)
+  if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return
+  const option = name === SCHEMAS_TOPIC ? '--no-schemas' : '--topics REGEX'
+  throw new Error(
+    `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${round.name} ${option}`,
+  )
+}
+
+/** A broker refuses this request for a mirror topic, so it goes straight to the controller. */
+async function addPartitions(round: Round, { name, partitions }: TopicInfo): Promise<void> {
+  const { controller, metadata } = round.world.broker
+  const topic = createCreatePartitionsRequestCreatePartitionsTopic({
+    name,
+    count: partitions.length,
+    assignments: null,
+  })
+  round.call.signal.throwIfAborted()
+  const request = createCreatePartitionsRequest({ topics: [topic], timeoutMs: 30_000 })
+  const [result] = (await controller.send(CreatePartitionsRequestType, request)).results
+  if (result!.errorCode !== ErrorCode.NONE) throw new Error(result!.errorMessage ?? errorInfo(result!.errorCode).text)
+  await metadata.caughtUp()
+}
+
+async function changeConfigs(
+  round: Round,
+  name: string,
+  wanted: ReadonlyMap<string, string> | undefined,
+): Promise<void> {
+  const current = round.world.broker.metadata.image.configs.of(ConfigResourceType.TOPIC, name)
+  // Without the configs of the source, those that the topic has are the best guess.
+  const set = [...(wanted ?? KEEP_ALL)].filter(([key, value]) =>
+    wanted ? current.get(key) !== value : !current.has(key),
+  )
+  const reset = [...current.keys()].filter((key) => isCopied(key) && wanted?.has(key) === false)
+  if (set.length + reset.length === 0) return
+  await round.local.configs.change({ type: 'topic', name }, { set: Object.fromEntries(set), reset }, round.call)
+}

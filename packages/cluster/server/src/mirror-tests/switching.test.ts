@@ -1,0 +1,114 @@
+import { beginReverse, comparePartition, planReverse } from '@ottla/client/internal'
+import { describe, expect, it } from 'vitest'
+import { addressOf, TwoClusters } from './mirror.test-support.ts'
+
+const ORDERS = { topic: 'orders', partition: 0 }
+
+async function mirrored(options: Parameters<typeof TwoClusters.start>[0] = {}) {
+  const two = await TwoClusters.start(options)
+  await two.run(two.a.admin().topics.create({ name: 'orders', partitions: 2 }))
+  await two.write(two.a, 'orders', 'a', 'b')
+  await two.mirror({ groups: '.*' })
+  return two
+}
+
+describe('a promotion', () => {
+  it('waits for the producers of the source, and loses no record and no offset', async () => {
+    const two = await mirrored()
+    const waits = new Set<string | null>()
+    const promoted = two.b.admin().mirrors.promote('dr', { onStatus: ({ waitingFor }) => waits.add(waitingFor) })
+    for (const value of ['c', 'd', 'e', 'f']) {
+      await two.source.clock.runFor(2000)
+      await two.write(two.a, 'orders', value)
+    }
+    await two.run(two.a.admin().groups.commit('billing', { ...ORDERS, offset: 6 }))
+    expect(await two.run(promoted)).toMatchObject({ state: 'stopped', lag: 0, abortedTransactions: 0 })
+    expect(waits).toContain('the source still gets writes, for example in orders-0. Stop its producers')
+    await two.write(two.b, 'orders', 'g')
+    expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f', '6:g'])
+    await two.run(two.a.admin().groups.commit('billing', { ...ORDERS, offset: 1 }))
+    await two.source.clock.runFor(10_000)
+    expect(await two.run(two.b.admin().groups.committed('billing'))).toMatchObject([{ offset: 6 }])
+  })
+
+  it('does not happen while the source is gone', async () => {
+    const two = await mirrored()
+    two.source.kill(1)
+    const promoted = two.b.admin().mirrors.promote('dr')
+    promoted.catch(() => {})
+    await two.until(({ waitingFor }) => waitingFor?.startsWith('the source node1:9092') === true)
+    await two.run(two.b.admin().mirrors.resume('dr'))
+    await expect(two.run(promoted)).rejects.toThrow('was cancelled')
+  })
+})
+
+describe('a failover', () => {
+  it.for([0, 30, 80, 150, 250])('aborts open transactions, also if all brokers crash after %i ms', async (ms) => {
+    const two = await mirrored({ targetNodes: 3 })
+    const producer = two.a.producer({ transactionalId: 't' })
+    const open = producer.transact((one) =>
+      one.send('orders', { partition: 0, value: 'open' }).then(() => new Promise(() => {})),
+    )
+    open.catch(() => {})
+    await two.caughtUp()
+    two.source.kill(1)
+    const failover = two.b.admin().mirrors.failover('dr')
+    await two.source.clock.runFor(ms)
+    for (const id of [11, 12, 13]) two.target.kill(id)
+    await two.target.startAll()
+    expect(await two.run(failover)).toMatchObject({ state: 'stopped', lag: 0, abortedTransactions: 1 })
+    await two.write(two.b, 'orders', 'c')
+    expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '4:c'])
+  })
+
+  it('does not take the batch of a local producer for a duplicate of a mirrored one', async () => {
+    const two = await TwoClusters.start()
+    await two.run(two.b.admin().topics.create('local'))
+    const older = two.b.producer()
+    await two.run(older.send('local', { value: 'takes the producer id 0' }))
+    await two.run(two.a.admin().topics.create('orders'))
+    for (const value of ['a', 'b']) await two.write(two.a, 'orders', value)
+    await two.mirror()
+    await two.run(two.b.admin().mirrors.failover('dr'))
+    await two.run(older.send('orders', { value: 'older' }))
+    await two.write(two.b, 'orders', 'newer')
+    expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:older', '3:newer'])
+    const producers = await two.run(two.b.admin().transactions.producers(ORDERS))
+    expect(Math.max(...producers.map(({ producerId }) => Number(producerId)))).toBeGreaterThanOrEqual(2 ** 40)
+  })
+})
+
+describe('the way back', () => {
+  it('removes what only the old source has, on all its replicas, and allows the next switch', async () => {
+    const two = await mirrored({ sourceNodes: 3 })
+    const [a, b] = [two.a.admin(), two.b.admin()]
+    await two.run(b.mirrors.failover('dr'))
+    await two.write(two.a, 'orders', 'only old', 'only old')
+    await two.write(two.b, 'orders', 'c', 'd', 'e')
+    const plan = await two.run(planReverse(b, a, 'dr'))
+    expect(plan.extra).toEqual([{ ...ORDERS, from: 2, to: 4 }])
+    await two.run(beginReverse(a, 'dr', plan, { from: addressOf(11) }))
+    await expect(two.write(two.a, 'orders', 'x')).rejects.toMatchObject({ code: 'POLICY_VIOLATION' })
+    await two.source.clock.runFor(3000)
+    expect(await two.read(two.a, 'orders')).toHaveLength(4)
+    const follower = [1, 2, 3].find((id) => id !== two.source.leaderOf('orders'))!
+    two.source.kill(follower)
+    await two.run(a.mirrors.resume('dr'))
+    await two.until(({ waitingFor }) => waitingFor?.includes(`${follower} are not truncated`) === true, two.a)
+    await two.run(two.source.start(follower))
+    await two.caughtUp(two.a)
+    await two.source.until(() => two.source.isInSync('orders'))
+    const files = [1, 2, 3].map((id) => two.source.disk(id).peek('/kafka/orders-0/00000000000000000000.log'))
+    expect(files).toEqual([files[0], files[0], files[0]])
+    const engines = { source: two.b.engine, mirror: two.a.engine }
+    const compared = await two.run(comparePartition(engines, { ...ORDERS, from: 0, to: 5, isCompacted: false }))
+    expect(compared).toEqual({ equal: 5, compacted: 0, difference: null })
+
+    await two.run(a.mirrors.promote('dr'))
+    await two.write(two.a, 'orders', 'f')
+    await two.run(beginReverse(b, 'dr', await two.run(planReverse(a, b, 'dr')), { from: addressOf(1) }))
+    await two.run(b.mirrors.resume('dr'))
+    await two.caughtUp()
+    expect(await two.read(two.b, 'orders')).toEqual(['0:a', '1:b', '2:c', '3:d', '4:e', '5:f'])
+  })
+})

@@ -1,0 +1,71 @@
+/** Runs the mirrors of a broker. It is loaded when the cluster has its first mirror. */
+import { readFile, stat } from 'node:fs/promises'
+import { formatAddress, type Logger, parseProperties, silentLogger } from '@ottla/base'
+import type { Broker } from '@ottla/broker'
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import { kafkaOptionsOf } from '@ottla/client/internal'
+import { NodeNetwork, nodeCryptography } from '@ottla/io-node'
+import { BrokerMirrors } from '@ottla/mirror'
+import type { MirrorLink } from '@ottla/protocol'
+import type { NodeContext } from '../lifecycle/parts.ts'
+
+const MAX_FILE_BYTES = 1 << 20
+/** A round waits this long in ms for a cluster that does not respond, and then reports that. */
+const CALL_TIMEOUT_MS = 10_000
+
+export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker): { update(): void; close(): void } {
+  const { clock, network } = options.world
+  const logger: Logger = options.world.logger.child('mirror')
+  const random = options.world.random.fork('mirror')
+  // The status of the mirror has the errors of these clients.
+  const world = { clock, random, network, cryptography: nodeCryptography, logger: silentLogger }
+  const common = { clientId: `ottla-mirror-${broker.id}`, callTimeoutMs: CALL_TIMEOUT_MS, missingTopicTimeoutMs: 1000 }
+  const { authenticate } = toBrokers!
+  const local = new Kafka({
+    ...common,
+    ...(authenticate === undefined ? {} : { authenticate }),
+    brokers: () => ownAddresses(broker),
+    world: { ...world, network: toBrokers!.network },
+  })
+  const connect = async (link: MirrorLink): Promise<Kafka> => {
+    const { tls, ...rest } = await sourceOptions(link)
+    const secure = typeof tls === 'object' ? new NodeNetwork({ tls }) : network
+    return new Kafka({ ...common, ...rest, world: { ...world, network: secure } })
+  }
+  const mirrors = new BrokerMirrors({ broker, logger, local, connect })
+  return {
+    update: () => mirrors.update(),
+    close: () => {
+      mirrors.close()
+      local.engine.close()
+    },
+  }
+}
+
+function ownAddresses({ metadata, config }: Broker): string[] {
+  return [...metadata.newest.cluster.brokers.values()].flatMap(({ listeners }) => {
+    const address = listeners.get(config.interBrokerListenerName)
+    return address === undefined ? [] : formatAddress(address)
+  })
+}
+
+/** Errors do not quote the file before it has shown that it is meant for this source. */
+async function sourceOptions({ from, configFile }: MirrorLink): Promise<KafkaOptions> {
+  const brokers = from.split(',')
+  if (configFile === undefined) return { brokers }
+  const content = await readSmallFile(configFile).catch((error: NodeJS.ErrnoException) => {
+    throw new Error(`${configFile} cannot be read (${error.code}). Each broker needs this file`)
+  })
+  const properties = parseProperties(content)
+  const allowed = (properties.get('bootstrap.servers') ?? '').split(',').map((address) => address.trim())
+  if (!brokers.every((address) => allowed.includes(address))) {
+    throw new Error(`${configFile} must have the line bootstrap.servers=${from}, so that its password goes only there`)
+  }
+  return { ...(await kafkaOptionsOf(properties, readSmallFile)), brokers }
+}
+
+async function readSmallFile(path: string): Promise<string> {
+  const found = await stat(path)
+  if (!found.isFile() || found.size > MAX_FILE_BYTES) throw Object.assign(new Error(path), { code: 'not a small file' })
+  return await readFile(path, 'utf8')
+}

@@ -1,0 +1,149 @@
+/**
+ * How the metadata log describes mirrors: as default configs of all brokers, with JSON values. Apache Kafka accepts and
+ * keeps broker configs that it does not know. For it, a mirror topic is an ordinary topic.
+ */
+
+export const MIRROR_CONFIG_PREFIX = 'ottla.mirror.'
+/** Followed by the name of a mirror. The value is a `MirrorLink`. */
+export const MIRROR_LINK_PREFIX = 'ottla.mirror.link.'
+/** Followed by the name of a topic. The value is a `MirrorMark`. */
+export const MIRROR_TOPIC_PREFIX = 'ottla.mirror.topic.'
+/** New producer ids are at least this number, so that they differ from those in mirrored batches. */
+export const PRODUCER_ID_FLOOR = 'ottla.mirror.producer.id.floor'
+/** The largest floor. It leaves room for 2^52 ids. */
+export const MAX_PRODUCER_ID_FLOOR: number = 2 ** 52
+/** The compacted topic in which brokers report the progress of mirrors. */
+export const MIRROR_STATUS_TOPIC = '_ottla_mirrors'
+
+/**
+ * - `promoting`: mirrors on, and goes to `stopping` when nothing is missing.
+ * - `stopping`: makes the topics writable. It is the last state, and stays when they are.
+ */
+export type MirrorOrder = 'mirroring' | 'paused' | 'promoting' | 'stopping'
+
+/** What an operator has ordered for a mirror. */
+export interface MirrorLink {
+  /** Random. It tells this mirror from an earlier one with the same name. */
+  readonly id: string
+  readonly order: MirrorOrder
+  /** The bootstrap servers of the source, separated by commas. */
+  readonly from: string
+  /** A file on each broker, with the properties of a client for the source. */
+  readonly configFile?: string
+  /** Patterns (RE2) for whole names. */
+  readonly topics: string
+  readonly groups?: string
+  readonly schemas: boolean
+  readonly acls: boolean
+  /** The limit for all brokers together. */
+  readonly bytesPerSecond?: number
+}
+
+/** Makes a topic a mirror topic. It is written before the topic is created. Lists have an entry for each partition. */
+export interface MirrorMark {
+  /** The name and id of the mirror, and the address of its source. */
+  readonly mirror: string
+  readonly linkId: string
+  readonly from: string
+  readonly sourceClusterId: string
+  /** The zero uuid if the source is older than Kafka 2.8. */
+  readonly sourceTopicId: string
+  /** The topic was the source before. Its records from these offsets on must go before it is mirrored. */
+  readonly truncateTo?: readonly number[]
+  /** The mirror has stopped. The records below these offsets are the source's. */
+  readonly stoppedAt?: readonly number[]
+  /** The transactions that were open at the stop, counted in each partition. */
+  readonly abortedTransactions?: number
+  /** The stop is complete: the topic with this id accepts writes. */
+  readonly writableTopicId?: string
+}
+
+type Check = (value: unknown) => boolean
+
+const isString: Check = (value) => typeof value === 'string'
+const isBoolean: Check = (value) => typeof value === 'boolean'
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
+const isOffsets: Check = (value) => Array.isArray(value) && value.every(isCount)
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value)
+
+const LINK: Readonly<Record<keyof MirrorLink, Check>> = {
+  id: isString,
+  order: (value) => ['mirroring', 'paused', 'promoting', 'stopping'].includes(value as string),
+  from: isString,
+  configFile: optional(isString),
+  topics: isString,
+  groups: optional(isString),
+  schemas: isBoolean,
+  acls: isBoolean,
+  bytesPerSecond: optional((value) => isCount(value) && value !== 0),
+}
+
+const MARK: Readonly<Record<keyof MirrorMark, Check>> = {
+  mirror: isString,
+  linkId: isString,
+  from: isString,
+  sourceClusterId: isString,
+  sourceTopicId: isString,
+  truncateTo: optional(isOffsets),
+  stoppedAt: optional(isOffsets),
+  abortedTransactions: optional(isCount),
+  writableTopicId: optional(isString),
+}
+
+/** Returns null if the value is not valid, or has a field that this version does not know. */
+export function parseMirrorLink(value: string): MirrorLink | null {
+  return parse<MirrorLink>(value, LINK)
+}
+
+/** Returns null if the value is not valid, or has a field that this version does not know. */
+export function parseMirrorMark(value: string): MirrorMark | null {
+  return parse<MirrorMark>(value, MARK)
+}
+
+/** Returns 0 if there is no valid floor. */
+export function parseProducerIdFloor(value: string | undefined): number {
+  const floor = Number(value)
+  return isCount(floor) && floor <= MAX_PRODUCER_ID_FLOOR ? floor : 0
+}
+
+/** True if this is a valid value for a config that begins with `MIRROR_CONFIG_PREFIX`. */
+export function isMirrorConfig(key: string, value: string): boolean {
+  if (key.startsWith(MIRROR_LINK_PREFIX)) return parseMirrorLink(value) !== null
+  if (key.startsWith(MIRROR_TOPIC_PREFIX)) return parseMirrorMark(value) !== null
+  return key === PRODUCER_ID_FLOOR && parseProducerIdFloor(value) > 0
+}
+
+/** The mirrors of a cluster by name, and the marks by topic. */
+export interface MirrorConfigs {
+  readonly links: ReadonlyMap<string, MirrorLink>
+  readonly marks: ReadonlyMap<string, MirrorMark>
+}
+
+/** Finds the valid links and marks among the default configs of brokers. */
+export function mirrorConfigsOf(configs: Iterable<readonly [string, string]>): MirrorConfigs {
+  const links = new Map<string, MirrorLink>()
+  const marks = new Map<string, MirrorMark>()
+  for (const [key, value] of configs) {
+    const link = key.startsWith(MIRROR_LINK_PREFIX) ? parseMirrorLink(value) : null
+    const mark = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorMark(value) : null
+    if (link !== null) links.set(key.slice(MIRROR_LINK_PREFIX.length), link)
+    if (mark !== null) marks.set(key.slice(MIRROR_TOPIC_PREFIX.length), mark)
+  }
+  return { links, marks }
+}
+
+function parse<T>(text: string, checks: Readonly<Record<string, Check>>): T | null {
+  let value: Record<string, unknown> | null
+  try {
+    value = JSON.parse(text) as typeof value
+  } catch {
+    return null
+  }
+  if (typeof value !== 'object' || value === null) return null
+  const fields = value
+  const isKnown = Object.keys(fields).every((name) => Object.hasOwn(checks, name))
+  return isKnown && Object.entries(checks).every(([name, check]) => check(fields[name])) ? (fields as T) : null
+}
