@@ -75,6 +75,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/cluster.ts')).cluster,
   },
   {
+    name: 'mirror',
+    description: 'copies of the topics of another cluster: create, status, promote, failover, reverse',
+    define: async () => (await import('./commands/mirror.ts')).mirror,
+  },
+  {
     name: 'console',
     description: 'shows a cluster in the browser',
     define: async () => (await import('./commands/console.ts')).webConsole,

@@ -1,0 +1,35 @@
+/** What the subcommands of `ottla mirror` share. */
+import { access } from 'node:fs/promises'
+import type { Kafka, MirrorStatus } from '@ottla/client'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+
+export interface SourceOptions extends ClusterOptions {
+  readonly source?: string
+  readonly sourceConfig?: string
+}
+
+/** A subcommand whose argument is the name of a mirror. */
+export function named(parent: Command, name: string, description: string, example = ''): Command {
+  return withCluster(parent.command(name).description(description).argument('<name>', 'the name of the mirror')).addHelpText(
+    'after',
+    `\nExample:\n  ottla mirror ${name} dr${example}`,
+  )
+}
+
+/** For commands that talk to the source themselves. */
+export function withSource(command: Command): Command {
+  return command
+    .option('--source <host:port,...>', 'the source as this machine reaches it (default: --from of the mirror)')
+    .option('--source-config <file>', 'client properties for it (default: --from-config, if this machine has the file)')
+}
+
+export async function withSourceKafka<T>(
+  { from, configFile }: MirrorStatus,
+  { source = from, sourceConfig }: SourceOptions,
+  work: (kafka: Kafka) => Promise<T>,
+): Promise<T> {
+  const isHere = configFile !== undefined && (await access(configFile).then(() => true, () => false))
+  const config = sourceConfig ?? (isHere ? configFile : undefined)
+  return await withKafka({ brokers: source, X: [], ...(config === undefined ? {} : { config }) }, work)
+}

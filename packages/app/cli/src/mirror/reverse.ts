@@ -1,0 +1,90 @@
+/** `ottla mirror reverse`. */
+import { open } from 'node:fs/promises'
+import type { Kafka } from '@ottla/client'
+import { beginReverse, planReverse, type ReversePlan, readRanges } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { clusterOf, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { counted, escaped, note, print, printRows } from '../client/print.ts'
+import { recordToJson } from '../client/record-json.ts'
+import { named, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+import { changesOf, withConnection } from './settings.ts'
+
+interface ReverseOptions extends SourceOptions, ConfirmOptions {
+  readonly from?: string
+  readonly save?: string
+}
+
+type Extra = ReversePlan['extra']
+
+const SHOWN_RECORDS = 10
+const SHOWN_CHARACTERS = 200
+
+export function addReverse(command: Command): void {
+  const reverse = named(command, 'reverse', 'after a switch: makes the old source a mirror of this cluster', ' --save only-old.jsonl')
+  withConnection(withSource(reverse), 'this cluster as the old source reaches it (default: the address of -b)')
+    .option('--save <file>', 'first saves the records that only the old source has, for `ottla produce --json`')
+    .option('--dry-run', 'only shows these records')
+    .option('-y, --yes', 'do not ask')
+    .action(async (name: string, options: ReverseOptions) => {
+      const from = ((await clusterOf(options)).options.brokers as readonly string[]).join(',')
+      const connection = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
+      await withKafka(options, async (current) => {
+        await withSourceKafka(await current.admin().mirrors.describe(name), options, async (old) => {
+          const plan = await planReverse(current.admin(), old.admin(), name)
+          await show(old, plan.extra)
+          const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
+          if (!(await confirmChange(`This makes ${counted(plan.marks.size, 'topic')} of the old source read-only${loss}`, options))) return
+          const begin = () => beginReverse(old.admin(), name, plan, { from, ...Object.fromEntries(connection) })
+          await beginAndSave(old, name, plan, begin, options.save)
+          await old.admin().mirrors.resume(name)
+          print(`the old source now has the mirror ${name} of this cluster\n`)
+          note(`\`ottla mirror status ${name} -b OLD-SOURCE\` shows its progress.`)
+        })
+      })
+    })
+}
+
+async function beginAndSave(old: Kafka, name: string, plan: ReversePlan, begin: () => Promise<Extra>, path: string | undefined): Promise<void> {
+  // An earlier file may be the only copy of earlier records.
+  await using file =
+    path === undefined
+      ? null
+      : await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
+          throw new CliError(`${path} cannot be created (${error.code}). Nothing was changed`, { exitCode: 2 })
+        })
+  const extra = await begin()
+  if (file === null && JSON.stringify(extra) !== JSON.stringify(plan.extra)) {
+    const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
+    throw new CliError(`the old source has got more records meanwhile. ${next}`)
+  }
+  if (file === null) return
+  let count = 0
+  // An open transaction would hide all later records. So the file also has the records of aborted transactions.
+  await readRanges(old, extra, async (records) => {
+    await file.appendFile(records.map(recordToJson).join(''))
+    count += records.length
+    return null
+  }, { isolationLevel: 'read_uncommitted' })
+  await file.sync()
+  print(`saved ${counted(count, 'record')} to ${path}\n`)
+}
+
+async function show(old: Kafka, extra: Extra): Promise<void> {
+  if (extra.length === 0) return print('The old source has no records that this cluster lacks.\n')
+  print('Only the old source has these offsets:\n\n')
+  printRows(extra, 'table', {
+    TOPIC: (row) => row.topic,
+    PARTITION: (row) => row.partition,
+    FIRST: (row) => row.from,
+    LAST: (row) => row.to - 1,
+    COUNT: (row) => row.to - row.from,
+  })
+  const lines: string[] = []
+  await readRanges(old, extra, async (records) => {
+    lines.push(...records.slice(0, SHOWN_RECORDS).map((record) => recordToJson(record).trim().slice(0, SHOWN_CHARACTERS)))
+    return lines.length >= SHOWN_RECORDS ? records.at(-1)! : null
+  }, { isolationLevel: 'read_uncommitted' })
+  if (lines.length > 0) print(`\nThe first records:\n${lines.slice(0, SHOWN_RECORDS).map(escaped).join('\n')}\n`)
+}

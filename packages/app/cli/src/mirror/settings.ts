@@ -1,0 +1,117 @@
+/** `ottla mirror create`, `update`, `pause` and `resume`. */
+import { resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseSize } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
+import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { type ClusterOptions, withKafka } from '../client/cluster.ts'
+import { counted, escaped, note, print } from '../client/print.ts'
+import { named } from './common.ts'
+import { noteProblems } from './status.ts'
+
+interface SettingsOptions extends ClusterOptions {
+  readonly from?: string
+  readonly fromConfig?: string
+  readonly topics?: string
+  readonly groups?: string
+  readonly schemas?: boolean
+  readonly acls?: boolean
+  readonly throttle?: string
+}
+
+type Changes = { -readonly [Key in keyof MirrorSettings]?: MirrorSettings[Key] | null }
+
+const FIRST_ROUND_MS = 60_000
+const POLL_MS = 200
+const NONE = 'none'
+
+export function addSettings(command: Command): void {
+  const example = " --from kafka-1:9092 --topics 'orders|payments' --groups '.*'"
+  withSettings(named(command, 'create', 'mirrors the topics of another cluster', example)).action(
+    async (name: string, options: SettingsOptions) => {
+      const missing = (['from', 'topics'] as const).find((option) => options[option] === undefined)
+      if (missing !== undefined) throw new CliError(`add --${missing}, for example:${example}`, { exitCode: 2 })
+      const settings = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
+      await withKafka(options, (kafka) => create(kafka, name, Object.fromEntries(settings) as unknown as MirrorSettings))
+    },
+  )
+  withSettings(named(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB')).action(
+    async (name: string, options: SettingsOptions) => {
+      const changes = changesOf(options)
+      if (Object.keys(changes).length === 0) throw new CliError('name a setting to change', { exitCode: 2 })
+      await withKafka(options, (kafka) => kafka.admin().mirrors.update(name, changes))
+      print(`changed the mirror ${name}\n`)
+    },
+  )
+  named(command, 'pause', 'stops copying; the topics stay read-only').action(async (name: string, options: ClusterOptions) => {
+    await withKafka(options, (kafka) => kafka.admin().mirrors.pause(name))
+    print(`paused the mirror ${name}\n`)
+  })
+  named(command, 'resume', 'ends a pause, or cancels a promotion').action(async (name: string, options: ClusterOptions) => {
+    await withKafka(options, (kafka) => kafka.admin().mirrors.resume(name))
+    print(`resumed the mirror ${name}\n`)
+  })
+}
+
+function withSettings(command: Command): Command {
+  return withConnection(command, 'some brokers of the source, as the brokers of the target reach them')
+    .option('--topics <regex>', 'the topics, by their whole names')
+    .option('--groups <regex>', `the groups whose offsets are copied (default: ${NONE})`)
+    .option('--schemas', 'also mirror the topic of the schema registry (the default)')
+    .option('--no-schemas', 'leave that topic out')
+    .option('--acls', 'also copy the ACLs of the topics and groups')
+    .option('--no-acls', 'copy no ACLs (the default)')
+}
+
+export function withConnection(command: Command, from: string): Command {
+  return command
+    .option('--from <host:port,...>', from)
+    .option('--from-config <file>', 'client properties for TLS and SASL, in a file that each broker has')
+    .option('--throttle <size>', `the most bytes per second, such as 50MB (default: ${NONE})`)
+}
+
+/** `none` removes a setting. */
+export function changesOf({ from, fromConfig, topics, groups, schemas, acls, throttle }: SettingsOptions): Changes {
+  const unlessNone = <T>(option: string, text: string | undefined, parse: (text: string) => T): T | null | undefined => {
+    try {
+      return text === undefined ? undefined : text === NONE ? null : parse(text)
+    } catch (error) {
+      throw new CliError(`${option} ${text}: ${(error as Error).message}`, { exitCode: 2 })
+    }
+  }
+  const pattern = (text: string): string => new Pattern(text).source
+  const changes = {
+    from,
+    configFile: unlessNone('--from-config', fromConfig, resolve),
+    topics: unlessNone('--topics', topics, pattern),
+    groups: unlessNone('--groups', groups, pattern),
+    schemas,
+    acls,
+    bytesPerSecond: unlessNone('--throttle', throttle, (text) => parseSize(text.replace(/\/s$/, '')) || null),
+  }
+  return Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined))
+}
+
+/** A mirror whose source cannot be read is removed again, so that the corrected command can be repeated. */
+async function create(kafka: Kafka, name: string, settings: MirrorSettings): Promise<void> {
+  const { mirrors } = kafka.admin()
+  await mirrors.create(name, settings)
+  const isReported = ({ lastContactMs, problems, warnings, partitions }: MirrorStatus): boolean =>
+    problems.length + warnings.length > 0 || (lastContactMs !== null && partitions.length > 0)
+  let status = await mirrors.describe(name)
+  for (const untilMs = Date.now() + FIRST_ROUND_MS; !isReported(status) && Date.now() < untilMs; ) {
+    await sleep(POLL_MS)
+    status = await mirrors.describe(name)
+  }
+  if (status.lastContactMs === null && status.partitions.length === 0 && status.problems.length > 0) {
+    await mirrors.delete(name)
+    throw new CliError(`the mirror was not created. ${escaped(status.problems[0]!)}`)
+  }
+  const topics = new Set(status.partitions.map(({ topic }) => topic)).size
+  print(`created the mirror ${name}: ${counted(topics, 'topic')} from ${settings.from}\n`)
+  noteProblems(status)
+  if (settings.groups === undefined) note("The offsets of groups are not copied. For that, add --groups '.*'.")
+  note(`\`ottla mirror status ${name}\` shows the lag.`)
+}

@@ -1,0 +1,75 @@
+/** `ottla mirror status`. */
+import type { MirrorPartitionStatus, MirrorStatus } from '@ottla/client'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { duration, escaped, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+
+const MAX_REASONS = 10
+
+export function addStatus(command: Command): void {
+  const status = command.command('status').alias('ls').description('the state and the lag of mirrors')
+  withOutput(withCluster(status.argument('[name]', 'also shows the partitions of this mirror')))
+    .addHelpText('after', '\nExample:\n  ottla mirror status dr -o json')
+    .action(async (name: string | undefined, options: ClusterOptions & OutputOptions) => {
+      const all = await withKafka(options, async (kafka) => {
+        const { mirrors } = kafka.admin()
+        return name === undefined ? await mirrors.list() : [await mirrors.describe(name)]
+      })
+      const { output } = options
+      if (name === undefined || output !== 'csv') {
+        printRows(all, output, {
+          MIRROR: (row) => row.name,
+          SOURCE: (row) => row.from,
+          STATE: stateOf,
+          PARTITIONS: (row) => row.partitions.length,
+          ...PROGRESS,
+        })
+      }
+      if (name !== undefined && (output === 'table' || output === 'csv')) {
+        if (output === 'table') print('\n')
+        printRows(all[0]!.partitions, output, {
+          TOPIC: (row) => row.topic,
+          PARTITION: (row) => row.partition,
+          STATE: (row) => row.state,
+          END: (row) => row.end,
+          'SOURCE END': (row) => row.sourceEnd,
+          ...PROGRESS,
+        })
+      }
+      if (output === 'table') for (const one of all) noteProblems(one)
+    })
+}
+
+type Progress = Pick<MirrorPartitionStatus, 'lag' | 'lagMs' | 'lastContactMs'>
+
+const PROGRESS = {
+  LAG: (row: Progress) => row.lag,
+  'LAG IN TIME': (row: Progress) => duration(row.lagMs),
+  'LAST CONTACT': (row: Progress) => ago(row.lastContactMs),
+}
+
+export function ago(atMs: number | null): string | null {
+  return atMs === null ? null : `${duration(Math.max(0, Date.now() - atMs))} ago`
+}
+
+/** `mirroring (2 waiting, 1 failed)` */
+function stateOf({ state, partitions }: MirrorStatus): string {
+  const troubles = (['waiting', 'failed'] as const).flatMap((bad) => {
+    const count = partitions.filter((one) => one.state === bad).length
+    return count === 0 ? [] : `${count} ${bad}`
+  })
+  return troubles.length === 0 ? state : `${state} (${troubles.join(', ')})`
+}
+
+/** Prints each reason once, with its first partition. */
+export function noteProblems({ name, problems, warnings, waitingFor, partitions }: MirrorStatus): void {
+  const reasons = partitions.flatMap((one) => [one.reason, one.gap].flatMap((text) => (text === null ? [] : { one, text })))
+  const ofPartitions = Array.from(
+    Map.groupBy(reasons, ({ text }) => text),
+    ([text, [first, ...more]]) =>
+      `${first!.one.topic}-${first!.one.partition}${more.length === 0 ? '' : ` and ${more.length} more`}: ${text}`,
+  )
+  const waits = waitingFor === null ? [] : [`waiting for ${waitingFor}`]
+  const lines = [...problems, ...ofPartitions.slice(0, MAX_REASONS), ...warnings, ...waits]
+  for (const line of lines) note(`${name}: ${escaped(line)}`)
+}

@@ -1,0 +1,71 @@
+/** `ottla mirror verify`. */
+import type { Kafka, MirrorStatus } from '@ottla/client'
+import { type Comparison, comparePartition } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { withKafka } from '../client/cluster.ts'
+import { counted, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { Progress } from '../client/progress.ts'
+import { named, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+
+const PARTITIONS_AT_ONCE = 8
+
+export function addVerify(command: Command): void {
+  withOutput(withSource(named(command, 'verify', 'compares the checksums of all batches on both sides'))).action(
+    async (name: string, options: SourceOptions & OutputOptions) => {
+      const rows = await withKafka(options, async (kafka) => {
+        const status = await kafka.admin().mirrors.describe(name)
+        return await withSourceKafka(status, options, (source) => compare(source, kafka, status))
+      })
+      printRows(rows, options.output, {
+        TOPIC: (row) => row.topic,
+        PARTITION: (row) => row.partition,
+        FROM: (row) => row.from,
+        TO: (row) => row.to,
+        'EQUAL BATCHES': (row) => row.equal,
+        COMPACTED: (row) => row.compacted,
+        'NOT COPIED': (row) => row.notCopied,
+        RESULT: ({ difference }) => (difference === null ? 'ok' : `offset ${difference.offset}: ${difference.reason}`),
+      })
+      const different = rows.filter(({ difference }) => difference !== null).length
+      if (different > 0) throw new CliError(`the mirror differs from its source in ${counted(different, 'partition')}`)
+      note(`The mirror is a prefix of its source in ${counted(rows.length, 'partition')}.`)
+    },
+  )
+}
+
+/** The offsets that both sides should have. After a switch, they end where the mirror has stopped. */
+async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStatus) {
+  if (partitions.length === 0) return []
+  const list = (kafka: Kafka, position: 'start' | 'end') => kafka.admin().offsets.list(partitions, position)
+  const topics = [...new Set(partitions.map(({ topic }) => topic))].map((name) => ({ type: 'topic', name }) as const)
+  const policies = await mirror.admin().configs.describe(topics, { keys: ['cleanup.policy'] })
+  const compacted = new Set(policies.filter(({ entries }) => entries[0]?.value?.includes('compact')).map(({ name }) => name))
+  // The end of the source is asked last, so it is not below that of the mirror.
+  const [ends, starts] = [await list(mirror, 'end'), await list(mirror, 'start')]
+  const [sourceEnds, sourceStarts] = [await list(source, 'end'), await list(source, 'start')]
+  return partitions.map(({ topic, partition, state, end }, at) => {
+    const to = state === 'stopped' ? end! : ends[at]!.offset
+    const from = Math.min(to, Math.max(starts[at]!.offset, sourceStarts[at]!.offset))
+    const notCopied = Math.max(0, sourceEnds[at]!.offset - to)
+    return { topic, partition, from, to, notCopied, sourceEnd: sourceEnds[at]!.offset, isCompacted: compacted.has(topic) }
+  })
+}
+
+async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
+  const ranges = await rangesOf(source, mirror, status)
+  const progress = new Progress('offsets', ranges.reduce((sum, { from, to }) => sum + to - from, 0))
+  const results: Comparison[] = []
+  const next = ranges.entries()
+  const work = async (): Promise<void> => {
+    for (const [at, range] of next) {
+      const to = Math.min(range.to, range.sourceEnd)
+      const result = await comparePartition({ source: source.engine, mirror: mirror.engine }, { ...range, to })
+      if (to < range.to) result.difference ??= { offset: to, reason: 'the source ends here, and the mirror has more' }
+      results[at] = result
+      progress.done += range.to - range.from
+    }
+  }
+  await Promise.all(Array.from({ length: PARTITIONS_AT_ONCE }, work)).finally(() => progress.end())
+  return ranges.map((range, at) => ({ ...range, ...results[at]! }))
+}
