@@ -68,6 +68,7 @@ export const stages: readonly Stage[] = [
   interop('cluster/controller-failover', 80, BROKER),
   interop('cluster/dead-broker', 70, BROKER),
   interop('cluster/failover', 80, CLUSTER),
+  interop('cluster/mirror', 150, CLUSTER),
   interop('cluster/mixed-quorum', 70, BROKER),
   interop('cluster/network-faults', 70, CLUSTER),
   interop('cluster/placement', 100, BROKER),

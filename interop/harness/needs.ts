@@ -21,6 +21,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/controller-failover': ['kafka', 'kafka-4.3.1'],
   'cluster/dead-broker': ['network-tools'],
   'cluster/failover': LOAD,
+  'cluster/mirror': ['kafka', 'kafka-2.1.1', 'java-client'],
   'cluster/mixed-quorum': ['kafka', 'kafka-4.3.1'],
   'cluster/network-faults': [...LOAD, 'network-tools'],
   'cluster/placement': ['kafka'],

@@ -21,6 +21,8 @@ const NONE: Faults = { cut: 0, delay: 0, corrupt: 0 }
 
 export class Proxy {
   faults: Faults = NONE
+  /** The time in ms that bytes need in each direction. */
+  latencyMs = 0
   readonly happened = { cut: 0, delay: 0, corrupt: 0 }
   readonly #sockets = new Set<Socket>()
   readonly #server = createServer((client) => this.#join(client))
@@ -41,6 +43,8 @@ export class Proxy {
 
   #join(client: Socket): void {
     const broker = connect(this.#to, '127.0.0.1')
+    // A late write can meet a connection that the other side has reset.
+    for (const socket of [client, broker]) socket.on('error', () => {})
     void this.#pass(client, broker)
     void this.#pass(broker, client)
   }
@@ -53,7 +57,8 @@ export class Proxy {
         if (this.#strikes('cut')) break
         if (this.#strikes('delay')) await sleep(Math.random() * MAX_DELAY_MS)
         if (this.#strikes('corrupt')) corrupt(chunk)
-        to.write(chunk)
+        if (this.latencyMs === 0) to.write(chunk)
+        else setTimeout(() => to.destroyed || to.write(chunk), this.latencyMs)
       }
     } catch {
       // The other side ended the connection.

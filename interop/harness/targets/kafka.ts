@@ -92,10 +92,11 @@ export async function startKafka(
 export async function freshKafka(
   version: KafkaVersion = '4.4.0',
   settings: Readonly<Record<string, string>> = {},
+  port?: number,
 ): Promise<Target> {
   if (version === '2.1.1') return await outsideStart(withZooKeeper(version))
   const dir = mkdtempSync(join(tmpdir(), 'interop-kafka-'))
-  const kafkaPort = await freePort()
+  const kafkaPort = port ?? (await freePort())
   const properties = join(dir, 'server.properties')
   const logs = join(dir, 'kafka')
   if (!existsSync(logs)) mkdirSync(logs)

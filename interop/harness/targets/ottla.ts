@@ -93,13 +93,13 @@ export async function freshDev(): Promise<Target> {
 }
 
 /** Starts a new `ottla start` with the same properties as Apache Kafka. `settings` adds and replaces some. */
-export async function freshStart(settings: Readonly<Record<string, string | number>> = {}): Promise<Target> {
+export async function freshStart(settings: Readonly<Record<string, string | number>> = {}, clusterId = 'AAAAAAAAAAAAAAAAAAAAAQ'): Promise<Target> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-ottla-'))
   const port = await freePort()
   const properties = join(dir, 'server.properties')
   const logs = join(dir, 'kafka')
   mkdirSync(logs)
   writeFileSync(properties, combinedProperties(port, await freePort(), logs, settings))
-  await formatOttla(properties, 'AAAAAAAAAAAAAAAAAAAAAQ')
+  await formatOttla(properties, clusterId)
   return await startOttla(dir, properties, `127.0.0.1:${port}`)
 }

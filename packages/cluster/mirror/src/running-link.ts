@@ -1,4 +1,4 @@
-/** The work of one broker for one mirror: the partitions that it leads, their reports, and perhaps the synchronization. */
+/** The work of one broker for one mirror: its partitions, their reports, and perhaps the synchronization. */
 import type { Partition } from '@ottla/broker'
 import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/client/internal'
 import type { MirrorLink, MirrorMark } from '@ottla/protocol'
@@ -88,7 +88,7 @@ export class RunningLink {
       total += topic?.partitions.size ?? 0
       for (const [index, { leader, leaderEpoch }] of topic?.partitions ?? []) {
         const partition = replicas.get(topic!.id, index)
-        // The partition may be ahead of the image. Then the order may have changed too, and another leader may have stopped.
+        // The partition may be ahead of the image. Then an earlier leader may have reported a stop already.
         if (leader !== id || partition?.log == null || partition.leaderEpoch !== leaderEpoch) continue
         let one = this.#partitions.get(partition)
         if (one?.leaderEpoch !== leaderEpoch) {

@@ -12,10 +12,16 @@ const PATIENT = { timeout: 25_000, interval: 100 }
 it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async () => {
   await using old = await startKafka({ topics: ['orders'] })
   await using next = await startKafka()
-  const [a, b] = [['-b', old.bootstrapServers], ['-b', next.bootstrapServers]] as const
+  const [a, b] = [
+    ['-b', old.bootstrapServers],
+    ['-b', next.bootstrapServers],
+  ] as const
   await runWith('1\n2\n', 'produce', 'orders', ...a)
   expect(await output('mirror', 'create', 'dr', '--from', a[1], '--topics', 'ord.*', ...b)).toContain('1 topic from')
-  await vi.waitFor(async () => expect(await output('mirror', 'status', 'dr', ...b)).toMatch(/orders +0 +mirroring +2 +2 +0/), PATIENT)
+  await vi.waitFor(
+    async () => expect(await output('mirror', 'status', 'dr', ...b)).toMatch(/orders +0 +mirroring +2 +2 +0/),
+    PATIENT,
+  )
   expect((await runWith('x\n', 'produce', 'orders', ...b)).err).toContain(`read-only mirror of ${a[1]}`)
   expect(await output('mirror', 'verify', 'dr', ...b)).toMatch(/orders +0 +0 +2 +\d +0 +0 +ok/)
 
@@ -27,7 +33,10 @@ it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async ()
   const saved = join(dir, 'saved.jsonl')
   await output('mirror', 'reverse', 'dr', '--save', saved, '--yes', ...b)
   expect(JSON.parse(readFileSync(saved, 'utf8'))).toMatchObject({ topic: 'orders', offset: 2, value: 'only old' })
-  await vi.waitFor(async () => expect(await output('mirror', 'status', 'dr', ...a)).toMatch(/mirroring +3 +3 +0/), PATIENT)
+  await vi.waitFor(
+    async () => expect(await output('mirror', 'status', 'dr', ...a)).toMatch(/mirroring +3 +3 +0/),
+    PATIENT,
+  )
   expect(await output('consume', 'orders', '-e', ...a)).toBe('1\n2\n3\n')
   await output('mirror', 'delete', 'dr', '--yes', ...a)
   expect(await output('mirror', 'status', '-o', 'json', ...a)).toBe('[]\n')
@@ -35,11 +44,14 @@ it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async ()
 
 it('does not create a mirror whose source cannot be used, and sends a password only where its file says', async () => {
   await using kafka = await startKafka()
-  const create = (...args: string[]) => run('mirror', 'create', 'dr', '--topics', '.*', '-b', kafka.bootstrapServers, ...args)
+  const create = (...args: string[]) =>
+    run('mirror', 'create', 'dr', '--topics', '.*', '-b', kafka.bootstrapServers, ...args)
   expect((await create('--from', kafka.bootstrapServers)).err).toContain('is this cluster itself')
   const file = join(dir, 'source.properties')
   writeFileSync(file, 'bootstrap.servers=real:9092\nsasl.password=secret\n')
-  expect((await create('--from', 'thief:9092', '--from-config', file)).err).toContain('must have the line bootstrap.servers=thief:9092')
+  expect((await create('--from', 'thief:9092', '--from-config', file)).err).toContain(
+    'must have the line bootstrap.servers=thief:9092',
+  )
   expect(await create('--from', 'a:1', '--groups', '(')).toMatchObject({ code: 2 })
   expect(await output('mirror', 'status', '-o', 'json', '-b', kafka.bootstrapServers)).toBe('[]\n')
 })

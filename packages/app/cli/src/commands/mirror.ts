@@ -1,8 +1,8 @@
 /** `ottla mirror`: copies of the topics of another cluster, with the same offsets. */
 import type { Command } from 'commander'
+import { addReverse } from '../mirror/reverse.ts'
 import { addSettings } from '../mirror/settings.ts'
 import { addStatus } from '../mirror/status.ts'
-import { addReverse } from '../mirror/reverse.ts'
 import { addSwitch } from '../mirror/switch.ts'
 import { addVerify } from '../mirror/verify.ts'
 

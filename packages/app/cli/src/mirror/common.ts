@@ -11,10 +11,9 @@ export interface SourceOptions extends ClusterOptions {
 
 /** A subcommand whose argument is the name of a mirror. */
 export function named(parent: Command, name: string, description: string, example = ''): Command {
-  return withCluster(parent.command(name).description(description).argument('<name>', 'the name of the mirror')).addHelpText(
-    'after',
-    `\nExample:\n  ottla mirror ${name} dr${example}`,
-  )
+  return withCluster(
+    parent.command(name).description(description).argument('<name>', 'the name of the mirror'),
+  ).addHelpText('after', `\nExample:\n  ottla mirror ${name} dr${example}`)
 }
 
 /** For commands that talk to the source themselves. */
@@ -29,7 +28,12 @@ export async function withSourceKafka<T>(
   { source = from, sourceConfig }: SourceOptions,
   work: (kafka: Kafka) => Promise<T>,
 ): Promise<T> {
-  const isHere = configFile !== undefined && (await access(configFile).then(() => true, () => false))
+  const isHere =
+    configFile !== undefined &&
+    (await access(configFile).then(
+      () => true,
+      () => false,
+    ))
   const config = sourceConfig ?? (isHere ? configFile : undefined)
   return await withKafka({ brokers: source, X: [], ...(config === undefined ? {} : { config }) }, work)
 }

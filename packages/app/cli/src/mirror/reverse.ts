@@ -22,7 +22,12 @@ const SHOWN_RECORDS = 10
 const SHOWN_CHARACTERS = 200
 
 export function addReverse(command: Command): void {
-  const reverse = named(command, 'reverse', 'after a switch: makes the old source a mirror of this cluster', ' --save only-old.jsonl')
+  const reverse = named(
+    command,
+    'reverse',
+    'after a switch: makes the old source a mirror of this cluster',
+    ' --save only-old.jsonl',
+  )
   withConnection(withSource(reverse), 'this cluster as the old source reaches it (default: the address of -b)')
     .option('--save <file>', 'first saves the records that only the old source has, for `ottla produce --json`')
     .option('--dry-run', 'only shows these records')
@@ -35,7 +40,13 @@ export function addReverse(command: Command): void {
           const plan = await planReverse(current.admin(), old.admin(), name)
           await show(old, plan.extra)
           const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
-          if (!(await confirmChange(`This makes ${counted(plan.marks.size, 'topic')} of the old source read-only${loss}`, options))) return
+          if (
+            !(await confirmChange(
+              `This makes ${counted(plan.marks.size, 'topic')} of the old source read-only${loss}`,
+              options,
+            ))
+          )
+            return
           const begin = () => beginReverse(old.admin(), name, plan, { from, ...Object.fromEntries(connection) })
           await beginAndSave(old, name, plan, begin, options.save)
           await old.admin().mirrors.resume(name)
@@ -46,7 +57,13 @@ export function addReverse(command: Command): void {
     })
 }
 
-async function beginAndSave(old: Kafka, name: string, plan: ReversePlan, begin: () => Promise<Extra>, path: string | undefined): Promise<void> {
+async function beginAndSave(
+  old: Kafka,
+  name: string,
+  plan: ReversePlan,
+  begin: () => Promise<Extra>,
+  path: string | undefined,
+): Promise<void> {
   // An earlier file may be the only copy of earlier records.
   await using file =
     path === undefined
@@ -62,11 +79,16 @@ async function beginAndSave(old: Kafka, name: string, plan: ReversePlan, begin: 
   if (file === null) return
   let count = 0
   // An open transaction would hide all later records. So the file also has the records of aborted transactions.
-  await readRanges(old, extra, async (records) => {
-    await file.appendFile(records.map(recordToJson).join(''))
-    count += records.length
-    return null
-  }, { isolationLevel: 'read_uncommitted' })
+  await readRanges(
+    old,
+    extra,
+    async (records) => {
+      await file.appendFile(records.map(recordToJson).join(''))
+      count += records.length
+      return null
+    },
+    { isolationLevel: 'read_uncommitted' },
+  )
   await file.sync()
   print(`saved ${counted(count, 'record')} to ${path}\n`)
 }
@@ -82,9 +104,16 @@ async function show(old: Kafka, extra: Extra): Promise<void> {
     COUNT: (row) => row.to - row.from,
   })
   const lines: string[] = []
-  await readRanges(old, extra, async (records) => {
-    lines.push(...records.slice(0, SHOWN_RECORDS).map((record) => recordToJson(record).trim().slice(0, SHOWN_CHARACTERS)))
-    return lines.length >= SHOWN_RECORDS ? records.at(-1)! : null
-  }, { isolationLevel: 'read_uncommitted' })
+  await readRanges(
+    old,
+    extra,
+    async (records) => {
+      lines.push(
+        ...records.slice(0, SHOWN_RECORDS).map((record) => recordToJson(record).trim().slice(0, SHOWN_CHARACTERS)),
+      )
+      return lines.length >= SHOWN_RECORDS ? records.at(-1)! : null
+    },
+    { isolationLevel: 'read_uncommitted' },
+  )
   if (lines.length > 0) print(`\nThe first records:\n${lines.slice(0, SHOWN_RECORDS).map(escaped).join('\n')}\n`)
 }

@@ -34,7 +34,9 @@ export function addSettings(command: Command): void {
       const missing = (['from', 'topics'] as const).find((option) => options[option] === undefined)
       if (missing !== undefined) throw new CliError(`add --${missing}, for example:${example}`, { exitCode: 2 })
       const settings = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
-      await withKafka(options, (kafka) => create(kafka, name, Object.fromEntries(settings) as unknown as MirrorSettings))
+      await withKafka(options, (kafka) =>
+        create(kafka, name, Object.fromEntries(settings) as unknown as MirrorSettings),
+      )
     },
   )
   withSettings(named(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB')).action(
@@ -45,14 +47,18 @@ export function addSettings(command: Command): void {
       print(`changed the mirror ${name}\n`)
     },
   )
-  named(command, 'pause', 'stops copying; the topics stay read-only').action(async (name: string, options: ClusterOptions) => {
-    await withKafka(options, (kafka) => kafka.admin().mirrors.pause(name))
-    print(`paused the mirror ${name}\n`)
-  })
-  named(command, 'resume', 'ends a pause, or cancels a promotion').action(async (name: string, options: ClusterOptions) => {
-    await withKafka(options, (kafka) => kafka.admin().mirrors.resume(name))
-    print(`resumed the mirror ${name}\n`)
-  })
+  named(command, 'pause', 'stops copying; the topics stay read-only').action(
+    async (name: string, options: ClusterOptions) => {
+      await withKafka(options, (kafka) => kafka.admin().mirrors.pause(name))
+      print(`paused the mirror ${name}\n`)
+    },
+  )
+  named(command, 'resume', 'ends a pause, or cancels a promotion').action(
+    async (name: string, options: ClusterOptions) => {
+      await withKafka(options, (kafka) => kafka.admin().mirrors.resume(name))
+      print(`resumed the mirror ${name}\n`)
+    },
+  )
 }
 
 function withSettings(command: Command): Command {
@@ -74,7 +80,11 @@ export function withConnection(command: Command, from: string): Command {
 
 /** `none` removes a setting. */
 export function changesOf({ from, fromConfig, topics, groups, schemas, acls, throttle }: SettingsOptions): Changes {
-  const unlessNone = <T>(option: string, text: string | undefined, parse: (text: string) => T): T | null | undefined => {
+  const unlessNone = <T>(
+    option: string,
+    text: string | undefined,
+    parse: (text: string) => T,
+  ): T | null | undefined => {
     try {
       return text === undefined ? undefined : text === NONE ? null : parse(text)
     } catch (error) {

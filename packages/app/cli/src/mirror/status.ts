@@ -63,7 +63,9 @@ function stateOf({ state, partitions }: MirrorStatus): string {
 
 /** Prints each reason once, with its first partition. */
 export function noteProblems({ name, problems, warnings, waitingFor, partitions }: MirrorStatus): void {
-  const reasons = partitions.flatMap((one) => [one.reason, one.gap].flatMap((text) => (text === null ? [] : { one, text })))
+  const reasons = partitions.flatMap((one) =>
+    [one.reason, one.gap].flatMap((text) => (text === null ? [] : { one, text })),
+  )
   const ofPartitions = Array.from(
     Map.groupBy(reasons, ({ text }) => text),
     ([text, [first, ...more]]) =>

@@ -56,17 +56,23 @@ async function promote(kafka: Kafka, name: string, signal: AbortSignal | undefin
     const { state, waitingFor } = await mirrors.describe(name)
     if (state !== 'promoting') return printStop(await mirrors.promote(name, { onStatus: waitNotes() }))
     await mirrors.resume(name)
-    throw new CliError(`the promotion is cancelled. It waited for ${escaped(waitingFor ?? 'the brokers')}`, { exitCode: 6 })
+    throw new CliError(`the promotion is cancelled. It waited for ${escaped(waitingFor ?? 'the brokers')}`, {
+      exitCode: 6,
+    })
   }
 }
 
 async function confirmStop(status: MirrorStatus, { yes }: SwitchOptions): Promise<void> {
   if (status.state === 'stopped') return
-  await confirm(`This stops the mirror ${status.name} for good, and aborts its open transactions. ${lagText(status)}`, yes)
+  await confirm(
+    `This stops the mirror ${status.name} for good, and aborts its open transactions. ${lagText(status)}`,
+    yes,
+  )
 }
 
 function lagText({ lag, lastContactMs }: MirrorStatus): string {
-  const contact = lastContactMs === null ? 'The source has never responded' : `The last contact was ${ago(lastContactMs)}`
+  const contact =
+    lastContactMs === null ? 'The source has never responded' : `The last contact was ${ago(lastContactMs)}`
   return `${contact}. The last known lag is ${lag === null ? 'unknown for some partitions' : counted(lag, 'record')}`
 }
 
@@ -74,8 +80,10 @@ function printStop(status: MirrorStatus): void {
   const { name, partitions, abortedTransactions } = status
   const topics = counted(new Set(partitions.map(({ topic }) => topic)).size, 'topic')
   print(`the mirror ${name} has stopped, and this cluster accepts writes to ${topics}\n${lagText(status)}.\n`)
-  for (const { topic, partition, lag } of partitions) if (lag !== 0) print(`  ${topic}-${partition}: lag ${lag ?? 'unknown'}\n`)
-  if (abortedTransactions > 0) print(`Aborted: ${counted(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
+  for (const { topic, partition, lag } of partitions)
+    if (lag !== 0) print(`  ${topic}-${partition}: lag ${lag ?? 'unknown'}\n`)
+  if (abortedTransactions > 0)
+    print(`Aborted: ${counted(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
   note(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
 }
 
@@ -83,7 +91,8 @@ function printStop(status: MirrorStatus): void {
 function waitNotes(): (status: MirrorStatus) => void {
   let last = { text: '', sinceMs: 0, isShown: true }
   return ({ waitingFor }) => {
-    if ((waitingFor ?? '') !== last.text) last = { text: waitingFor ?? '', sinceMs: Date.now(), isShown: waitingFor === null }
+    if ((waitingFor ?? '') !== last.text)
+      last = { text: waitingFor ?? '', sinceMs: Date.now(), isShown: waitingFor === null }
     if (last.isShown || Date.now() < last.sinceMs + NOTE_AFTER_MS) return
     last.isShown = true
     note(`waiting for ${escaped(last.text)}`)

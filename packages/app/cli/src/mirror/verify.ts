@@ -40,7 +40,9 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
   const list = (kafka: Kafka, position: 'start' | 'end') => kafka.admin().offsets.list(partitions, position)
   const topics = [...new Set(partitions.map(({ topic }) => topic))].map((name) => ({ type: 'topic', name }) as const)
   const policies = await mirror.admin().configs.describe(topics, { keys: ['cleanup.policy'] })
-  const compacted = new Set(policies.filter(({ entries }) => entries[0]?.value?.includes('compact')).map(({ name }) => name))
+  const compacted = new Set(
+    policies.filter(({ entries }) => entries[0]?.value?.includes('compact')).map(({ name }) => name),
+  )
   // The end of the source is asked last, so it is not below that of the mirror.
   const [ends, starts] = [await list(mirror, 'end'), await list(mirror, 'start')]
   const [sourceEnds, sourceStarts] = [await list(source, 'end'), await list(source, 'start')]
@@ -48,13 +50,24 @@ async function rangesOf(source: Kafka, mirror: Kafka, { partitions }: MirrorStat
     const to = state === 'stopped' ? end! : ends[at]!.offset
     const from = Math.min(to, Math.max(starts[at]!.offset, sourceStarts[at]!.offset))
     const notCopied = Math.max(0, sourceEnds[at]!.offset - to)
-    return { topic, partition, from, to, notCopied, sourceEnd: sourceEnds[at]!.offset, isCompacted: compacted.has(topic) }
+    return {
+      topic,
+      partition,
+      from,
+      to,
+      notCopied,
+      sourceEnd: sourceEnds[at]!.offset,
+      isCompacted: compacted.has(topic),
+    }
   })
 }
 
 async function compare(source: Kafka, mirror: Kafka, status: MirrorStatus) {
   const ranges = await rangesOf(source, mirror, status)
-  const progress = new Progress('offsets', ranges.reduce((sum, { from, to }) => sum + to - from, 0))
+  const progress = new Progress(
+    'offsets',
+    ranges.reduce((sum, { from, to }) => sum + to - from, 0),
+  )
   const results: Comparison[] = []
   const next = ranges.entries()
   const work = async (): Promise<void> => {

@@ -141,7 +141,7 @@ export class LeaderRole {
 
   /**
    * Appends batches of magic 2 from another cluster, with their offsets. Only the leader epoch is replaced, in place.
-   * The checksum does not cover it. With the other cluster's epochs, consumers would take this one's metadata for stale.
+   * The checksum does not cover it. With foreign epochs, consumers would take this cluster's metadata for stale.
    */
   appendMirrored(records: Buffer): AppendResult | number {
     if (!this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS

@@ -1,5 +1,5 @@
 /**
- * Fetches the partitions of one mirror that this broker leads, with one request at a time for each broker of the source.
+ * Fetches the partitions of one mirror that this broker leads, with one request at a time for each source broker.
  * It fetches as a consumer with `read_uncommitted`, so it gets committed batches only, with their transaction markers.
  */
 import { type Clock, sleep, ZERO_UUID } from '@ottla/base'
@@ -39,7 +39,7 @@ interface Asked {
 
 export class Fetchers {
   /** The share of this broker in the limit of the mirror. */
-  bytesPerSecond = Infinity
+  bytesPerSecond: number = Infinity
   readonly #clock: Clock
   readonly #source: Source
   readonly #copies = new Map<MirroredPartition, PartitionCopy>()

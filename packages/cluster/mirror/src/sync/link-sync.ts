@@ -1,6 +1,6 @@
 /**
- * The work that one broker does for a whole mirror, in rounds: topics, groups, ACLs and the steps of a switch. An object
- * serves one order. A new order ends its round, so the offsets of groups are not overwritten after a failover.
+ * The work that one broker does for a whole mirror, in rounds: topics, groups, ACLs and the steps of a switch.
+ * An object serves one order. A new order ends its round, so no group is overwritten after a failover.
  */
 import type { Kafka } from '@ottla/client'
 import { type LinkReport, linkReportKey } from '@ottla/client/internal'

@@ -13,6 +13,12 @@ const PROPERTIES = {
   'group.initial.rebalance.delay.ms': '0',
 }
 
+interface Options {
+  readonly sourceNodes?: number
+  readonly targetNodes?: number
+  readonly properties?: Readonly<Record<string, string>>
+}
+
 export const addressOf = (id: number): string => `${hostOf(id)}:9092`
 
 export class TwoClusters {
@@ -29,7 +35,7 @@ export class TwoClusters {
     this.b = target.client()
   }
 
-  static async start({ sourceNodes = 1, targetNodes = 1, properties = {} } = {}): Promise<TwoClusters> {
+  static async start({ sourceNodes = 1, targetNodes = 1, properties = {} }: Options = {}): Promise<TwoClusters> {
     await loadMirrors()
     const format = (seed: number, first: number, count: number, neighbor?: SimCluster): Promise<SimCluster> => {
       const roles = new Map(

@@ -36,8 +36,8 @@ const MIN_PRODUCER_ID_FLOOR = 2 ** 40
 
 /**
  * `admin.mirrors`: read-only copies of the topics of another cluster, with the same offsets. The cluster of this client
- * is the target, and must be Ottla. Changes need ALTER and ALTER_CONFIGS on the cluster. The status needs DESCRIBE_CONFIGS on the
- * cluster, and READ on the topic `_ottla_mirrors`.
+ * is the target, and must be Ottla. Changes need ALTER and ALTER_CONFIGS on the cluster. The status needs
+ * DESCRIBE_CONFIGS on the cluster, and READ on the topic `_ottla_mirrors`.
  *
  * A name that does not exist, and a call that the state of the mirror does not allow, throw INVALID_ARGUMENT.
  */
