@@ -25,14 +25,15 @@ function kept(target: Target): Target {
 }
 
 function javaAt(bootstrap: string): Driver {
-  const driver = clients.find(({ name }) => name === 'java')!.start(bootstrap)
+  const driver = clients.find(({ name }) => name.startsWith('java'))!.start(bootstrap)
   onTestFinished(() => driver.kill())
   return driver
 }
 
 async function startMirror(from: string, ...more: string[]) {
   const target = kept(await freshStart({}, 'AAAAAAAAAAAAAAAAAAAAAg'))
-  const mirror = (command: string, ...args: string[]) => runOttla(['mirror', command, 'dr', '-b', target.bootstrap, ...args])
+  const mirror = (command: string, ...args: string[]) =>
+    runOttla(['mirror', command, 'dr', '-b', target.bootstrap, ...args])
   await mirror('create', '--from', from, '--topics', '.*', '--groups', '.*', ...more)
   const reach = async (what: string, test: (status: MirrorStatus) => boolean): Promise<MirrorStatus> => {
     await using kafka = new Kafka({ brokers: [target.bootstrap] })
@@ -52,7 +53,8 @@ async function distantKafka() {
   proxy.latencyMs = 50
   await proxy.listen(link)
   onTestFinished(() => proxy.close())
-  const listeners = (port: number) => `PLAINTEXT://127.0.0.1:${near},FAR://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controller}`
+  const listeners = (port: number) =>
+    `PLAINTEXT://127.0.0.1:${near},FAR://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controller}`
   const settings = {
     listeners: listeners(far),
     'advertised.listeners': listeners(link),
@@ -71,7 +73,8 @@ test('Apache Kafka 4.4.0 as the source, and on the directory of the mirror', asy
   await java.call('createTopic', { topic: 'orders', partitions: 1 })
   const compaction = { 'cleanup.policy': 'compact', 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0' }
   await java.call('createTopic', { topic: 'prices', partitions: 1, configs: compaction })
-  const price = (value: string) => java.call('produce', { topic: 'prices', records: ['a', 'b', 'a', value].map((key) => ({ key, value })) })
+  const price = (value: string) =>
+    java.call('produce', { topic: 'prices', records: ['a', 'b', 'a', value].map((key) => ({ key, value })) })
   const prices = () => java.call('consume', { topic: 'prices', partition: 0, from: { at: 'start' }, count: 1 })
   await until('the source compacts', LIMIT_MS, async () => {
     await price('old')
@@ -81,8 +84,17 @@ test('Apache Kafka 4.4.0 as the source, and on the directory of the mirror', asy
   await source.restart()
   for (const codec of CODECS) await write('orders', codec, codec)
   for (const commit of [true, false]) {
-    await java.call('begin', { producer: 'p', transactionalId: 't', topic: 'orders', records: [{ key: null, value: `commit ${commit}` }] })
-    await java.call('end', { producer: 'p', commit, ...(commit && { offset: { group: 'billing', topic: 'orders', offset: 99 } }) })
+    await java.call('begin', {
+      producer: 'p',
+      transactionalId: 't',
+      topic: 'orders',
+      records: [{ key: null, value: `commit ${commit}` }],
+    })
+    await java.call('end', {
+      producer: 'p',
+      commit,
+      ...(commit && { offset: { group: 'billing', topic: 'orders', offset: 99 } }),
+    })
   }
 
   const { target, mirror, reach } = await startMirror(from)
@@ -104,7 +116,9 @@ test('Apache Kafka 4.4.0 as the source, and on the directory of the mirror', asy
   const readAsGroup = async (member: string, last: string): Promise<string[]> => {
     await reader.call('join', { member, group: 'billing', topic: 'orders', sessionTimeoutMs: 10_000, commit: true })
     const probe = async () => (await reader.call('status', { member })).values
-    const values = await until(`the group reads ${last}`, LIMIT_MS, async () => ((await probe()).includes(last) ? probe() : undefined))
+    const values = await until(`the group reads ${last}`, LIMIT_MS, async () =>
+      (await probe()).includes(last) ? probe() : undefined,
+    )
     await reader.call('leave', { member })
     return values
   }
@@ -120,7 +134,10 @@ test('Apache Kafka 2.1.1 as the source', async () => {
   const source = kept(await freshKafka('2.1.1'))
   await using kafka = new Kafka({ brokers: [source.bootstrap] })
   await kafka.admin().topics.create({ name: 'orders', partitions: 2, replicationFactor: 1 })
-  await kafka.producer({ compression: 'gzip' }).sendBatch('orders', ['a', 'b', 'c'].map((value) => ({ partition: 1, value })))
+  await kafka.producer({ compression: 'gzip' }).sendBatch(
+    'orders',
+    ['a', 'b', 'c'].map((value) => ({ partition: 1, value })),
+  )
   await kafka.admin().topics.deleteRecords({ topic: 'orders', partition: 1, offset: 1 })
   await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 1, offset: 2 })
   const { target, mirror } = await startMirror(source.bootstrap)
@@ -131,22 +148,29 @@ test('Apache Kafka 2.1.1 as the source', async () => {
 }, 200_000)
 
 test('a source with SASL whose user may only read, and one with TLS', async () => {
-  const source = await securedKafka('4.4.0')
+  const source = await securedKafka('4.4.0', { settings: { 'super.users': 'User:ANONYMOUS' } })
   const { dir } = kept(source.target)
   await using kafka = new Kafka({ brokers: [source.plain] })
   await kafka.admin().topics.create('orders')
   await kafka.producer().send('orders', { value: 'a' })
   const acl = { resource: 'topic', name: 'orders', operation: 'read' } as const
-  await kafka.admin().acls.create([USER.username, 'ANONYMOUS'].map((user) => ({ ...acl, principal: `User:${user}` })))
+  await kafka.admin().acls.create({ ...acl, principal: `User:${USER.username}` })
   const file = join(dir, 'source.properties')
   const login = `sasl.mechanism=PLAIN\nsasl.username=${USER.username}\nsasl.password=${USER.password}`
   writeFileSync(file, `bootstrap.servers=${source.sasl}\nsecurity.protocol=SASL_PLAINTEXT\n${login}`)
   const { mirror, reach } = await startMirror(source.sasl, '--from-config', file)
   const status = await reach('the mirror has the record', (one) => hasAll(one) && one.warnings.length > 0)
-  expect(status).toMatchObject({ problems: [], warnings: [expect.stringContaining('DESCRIBE_CONFIGS')], partitions: [{ end: 1 }] })
+  expect(status).toMatchObject({
+    problems: [],
+    warnings: [expect.stringContaining('DESCRIBE_CONFIGS')],
+    partitions: [{ end: 1 }],
+  })
 
   const other = join(dir, 'tls.properties')
-  writeFileSync(other, `bootstrap.servers=${source.tls}\nsecurity.protocol=SSL\nssl.ca.location=${join(dir, 'cert.pem')}`)
+  writeFileSync(
+    other,
+    `bootstrap.servers=${source.tls}\nsecurity.protocol=SSL\nssl.ca.location=${join(dir, 'cert.pem')}`,
+  )
   await mirror('update', '--from', source.tls, '--from-config', other)
   await mirror('promote')
   expect(await mirror('verify')).toMatch(/orders +0 +0 +1 +1 +0 +0 +ok/)

@@ -93,7 +93,10 @@ export async function freshDev(): Promise<Target> {
 }
 
 /** Starts a new `ottla start` with the same properties as Apache Kafka. `settings` adds and replaces some. */
-export async function freshStart(settings: Readonly<Record<string, string | number>> = {}, clusterId = 'AAAAAAAAAAAAAAAAAAAAAQ'): Promise<Target> {
+export async function freshStart(
+  settings: Readonly<Record<string, string | number>> = {},
+  clusterId = 'AAAAAAAAAAAAAAAAAAAAAQ',
+): Promise<Target> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-ottla-'))
   const port = await freePort()
   const properties = join(dir, 'server.properties')
