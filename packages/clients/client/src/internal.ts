@@ -13,7 +13,6 @@ export {
   offlineReplicasText,
   quorumProblems,
 } from './admin/health.ts'
-export { deserialize } from './consumer/deserialize.ts'
 export {
   type BrokerReport,
   brokerReportKey,
@@ -29,6 +28,7 @@ export { agrees } from './admin/mirrors/same-batch.ts'
 export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
 export { setShareOffsets } from './admin/share-groups.ts'
 export { kafkaOptionsOf } from './client-properties.ts'
+export { deserialize } from './consumer/deserialize.ts'
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
 export { PeerGroup } from './consumer/group/peer-group.ts'
 export { Proofs } from './consumer/group/proofs.ts'

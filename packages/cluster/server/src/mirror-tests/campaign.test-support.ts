@@ -129,7 +129,7 @@ class Run {
     await this.#two.source.startAll()
   }
 
-  /** The main invariant: a mirror is a prefix of its source. After a switch, that is true up to where it has stopped. */
+  /** The main invariant: a mirror is a prefix of its source. After a switch, up to where it has stopped. */
   async checkPrefix(source: Kafka, mirror: Kafka): Promise<void> {
     const { partitions } = await this.#two.run(mirror.admin().mirrors.describe('dr'))
     assert.equal(partitions.length, 3)

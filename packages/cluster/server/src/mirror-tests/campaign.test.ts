@@ -11,8 +11,8 @@ afterEach(() => vi.restoreAllMocks())
 it.for(Array.from({ length: last - first + 1 }, (_, at) => first + at))('seed %i breaks no invariant', runSeed)
 
 it('finds a leader that keeps the epochs of the source', async () => {
-  const { appendMirrored } = LeaderRole.prototype
-  const { append } = PartitionLog.prototype
+  const appendMirrored = Reflect.get(LeaderRole.prototype, 'appendMirrored')
+  const append = Reflect.get(PartitionLog.prototype, 'append')
   vi.spyOn(LeaderRole.prototype, 'appendMirrored').mockImplementation(function (this: LeaderRole, records) {
     const foreign = Buffer.from(records)
     using _ = vi.spyOn(PartitionLog.prototype, 'append').mockImplementation(function (this: PartitionLog, _, options) {

@@ -2,11 +2,12 @@ import type { Broker } from '@ottla/broker'
 import { ConfigResourceType, type MetadataPublisher } from '@ottla/metadata'
 import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import type { NodeContext } from '../lifecycle/parts.ts'
+import type * as Mirrors from './mirrors.ts'
 
-let loaded: typeof import('./mirrors.ts') | null = null
+let loaded: typeof Mirrors | null = null
 
 /** A simulation calls it first. Otherwise its virtual time would pass while the files are read. */
-export async function loadMirrors(): Promise<typeof import('./mirrors.ts')> {
+export async function loadMirrors(): Promise<typeof Mirrors> {
   return (loaded ??= await import('./mirrors.ts'))
 }
 

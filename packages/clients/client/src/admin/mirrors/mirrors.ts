@@ -96,6 +96,7 @@ export class Mirrors {
     return [...links].map(([name, link]) => statusOf({ name, link, ...facts }))
   }
 
+  /** Returns the status of one mirror. Brokers report every two seconds, and at once when a state changes. */
   async describe(name: string, options: AdminCallOptions = {}): Promise<MirrorStatus> {
     const all = await this.list(options)
     return (
