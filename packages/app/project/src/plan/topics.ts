@@ -82,7 +82,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, mostReplicas
     )
   }
   if (replicas !== replicationFactor && replicas !== Math.min(replicationFactor, mostReplicas)) {
-    const advice = `Changing it to ${replicationFactor} moves data, so do that with a reassignment: see \`ottla cluster --help\``
+    const advice = `Changing it to ${replicationFactor} moves data, so apply does not do it. Reassign its partitions with admin.replicas.reassign or kafka-reassign-partitions`
     draft.problems.push(`${place}: topic ${name} has the replication factor ${replicas}. ${advice}`)
   }
   const resource = { type: 'topic', name } as const

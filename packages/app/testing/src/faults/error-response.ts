@@ -77,10 +77,10 @@ export function errorResponse(apiKey: number, version: number, request: Message,
   const mirror = (struct: Struct, asked: unknown): Message => {
     const fields = struct.fields.filter((field) => contains(field.versions, version))
     const message = defaultsOf(struct)
-    for (const { jsonName: name, type } of fields) {
+    for (const { jsonName: name, type, bigint } of fields) {
       if (ERROR_CODE.test(name)) message[name] = errorCode
       else if (name === 'errorMessage') message[name] = errorInfo(errorCode).text
-      else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) message[name] = -1
+      else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) message[name] = bigint ? -1n : -1
       else if (name in IDENTITIES) message[name] = identityOf(name, asked, message[name])
       else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
         const element = type.element.struct

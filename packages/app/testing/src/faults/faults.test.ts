@@ -1,5 +1,17 @@
+import { inspect } from 'node:util'
+import { ZERO_UUID } from '@ottla/base'
 import { Kafka, string, topic } from '@ottla/client'
-import { ApiKey, apiInfo, decodeMessage, ErrorCode, encodeMessage } from '@ottla/protocol'
+import {
+  ApiKey,
+  apiInfo,
+  contains,
+  decodeMessage,
+  ErrorCode,
+  encodeMessage,
+  type Field,
+  messageSchema,
+  type Struct,
+} from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { type RunningKafka, startKafka } from '../index.ts'
 import { errorResponse } from './error-response.ts'
@@ -46,16 +58,32 @@ it('fails a fetch within a session, and requests of the admin client', async () 
   await expect(topics.describe('orders')).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
 })
 
+/** A request with one element in each array. */
+function sampleOf({ fields }: Struct, version: number): Message {
+  const valueOf = (type: Field['type']): unknown => {
+    if (type.kind !== 'primitive')
+      return type.kind === 'array' ? [valueOf(type.element)] : sampleOf(type.struct, version)
+    return type.name === 'string' ? 'a' : type.name === 'uuid' ? ZERO_UUID : 1
+  }
+  const present = fields.filter(({ versions }) => contains(versions, version))
+  return { ...Object.fromEntries(present.map(({ jsonName, type }) => [jsonName, valueOf(type)])), unknownTags: null }
+}
+
 it('has an error response for each version of each API', () => {
   for (const key of Object.values(ApiKey)) {
     const { broker, request, response } = apiInfo(key) ?? {}
     if (broker == null) continue
     for (let version = request!.minVersion; version <= broker.max; version++) {
-      const built = errorResponse(key, version, request!.create() as Message, ErrorCode.REQUEST_TIMED_OUT)
-      expect(
-        () => decodeMessage(response!, encodeMessage(response!, built, version), version),
-        `${response!.name} ${version}`,
-      ).not.toThrow()
+      const built = errorResponse(
+        key,
+        version,
+        sampleOf(messageSchema(request!.name)!.root, version),
+        ErrorCode.REQUEST_TIMED_OUT,
+      )
+      const sent = (): unknown => decodeMessage(response!, encodeMessage(response!, built, version), version)
+      const name = `${response!.name} ${version}`
+      expect(sent, name).not.toThrow()
+      expect(inspect(sent(), { depth: 9 }), name).toMatch(/rrorCode: 7\b/)
     }
   }
   const offsets = { groups: [{ groupId: 'g', topics: [{ name: 't', partitionIndexes: [2] }] }] }
