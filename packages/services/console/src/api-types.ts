@@ -567,8 +567,12 @@ export interface Flow {
   readonly time: number
   readonly topics: readonly FlowTopic[]
   readonly groups: readonly FlowGroup[]
-  /** Applications that only write. null if the console is not inside a broker. */
-  readonly producers: readonly FlowProducer[] | null
+  /** Source connectors, and the clients whose records no group or connector accounts for. */
+  readonly producers: readonly FlowProducer[]
+  /** False if the console is not inside a broker, or the user may not see clients. Then `producers` has no clients. */
+  readonly hasClients: boolean
+  /** Sentences about what the flow lacks at the moment. */
+  readonly gaps: readonly string[]
 }
 
 export interface FlowTopic {
@@ -581,12 +585,16 @@ export interface FlowGroup {
   readonly status: GroupStatus
   readonly lagMs: number | null
   readonly reads: readonly string[]
-  /** The topics that its members write. */
+  /** The name of the sink connector that reads with this group. */
+  readonly connector: string | null
+  /** Its retry and dead letter topics, the sinks of its topology, and the topics of a client with the group's name. */
   readonly writes: readonly string[]
 }
 
 export interface FlowProducer {
+  /** A client id, or the name of a connector. */
   readonly id: string
+  readonly kind: 'client' | 'connector'
   readonly writes: readonly string[]
 }
 

@@ -189,7 +189,7 @@ it('knows the flow of records, and says so when it cannot know the clients', asy
   const base = await serveConsole(server.bootstrapServers)
   expect(await get(`${base}/api/clients`)).toMatchObject({ clients: null })
   const groups = [{ id: 'billing', reads: ['orders'], writes: [] }]
-  expect(await get(`${base}/api/flow`)).toMatchObject({ topics: [{ name: 'orders' }], groups, producers: null })
+  expect(await get(`${base}/api/flow`)).toMatchObject({ topics: [{ name: 'orders' }], groups, hasClients: false })
 })
 
 it('adds permissions, and says which rule decides', async () => {

@@ -7,6 +7,7 @@ import { AllBrokers } from './brokers/others.ts'
 import { FailedConnectors } from './connect/failed.ts'
 import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
+import { DeclaredTopics } from './flow/declared.ts'
 import { type ConsoleApp, consoleApp } from './http/app.ts'
 import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
@@ -54,6 +55,7 @@ export class Console {
     | 'thread'
     | 'leaders'
     | 'volumes'
+    | 'declared'
     | 'demo'
     | 'mover'
     | 'brokers'
@@ -78,6 +80,7 @@ export class Console {
       failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
       leaders,
       volumes: new Volumes(leaders),
+      declared: new DeclaredTopics(),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
       mover: new Mover(kafka.admin(), clock, logger),

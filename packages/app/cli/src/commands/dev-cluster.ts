@@ -40,7 +40,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
       new LocalBroker(node, {
         died: ({ id }, how) =>
           print(`  ${now()} broker ${id} has died (${how}); it starts again in ${RESTART_MS / 1000} s\n`),
-        returned: ({ id, pid }) => print(`  ${now()} broker ${id} is back, as process ${pid}\n`),
+        returned: ({ id, pid, http }) => print(`  ${now()} broker ${id} is back, as process ${pid}, ${http}\n`),
       }),
   )
   const addresses = (): string[] => brokers.map(({ kafka }) => kafka)

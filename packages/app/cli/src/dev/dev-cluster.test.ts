@@ -1,4 +1,6 @@
 /** `ottla dev --brokers 3` as processes. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { Kafka } from '@ottla/client'
 import { afterEach, expect, it } from 'vitest'
 import { failureOf, Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
@@ -30,8 +32,12 @@ async function stopDemoOfOther(starter: string, other: string): Promise<void> {
 }
 
 it('three processes: one is killed, clients go on, and Ctrl-C ends all', async () => {
-  const args = ['dev', '--brokers', '3', '--kafka-port', '0', '--http-port', '0', '--data', scratchDir(), '--json']
-  const running = new Ottla(args)
+  // The first broker does not get the HTTP port of its settings.
+  await using other = createServer()
+  await once(other.listen(0, '127.0.0.1'), 'listening')
+  const ports = ['--kafka-port', '0', '--registry-port', '0', '--connect-port', '0']
+  const taken = String((other.address() as AddressInfo).port)
+  const running = new Ottla(['dev', '--brokers', '3', ...ports, '--http-port', taken, '--data', scratchDir(), '--json'])
   const { kafka: addresses, registry, brokers } = JSON.parse((await running.says('}\n')).split('\n')[0]!) as Banner
   // The console of one broker also shows the clients of the others.
   const connectedTo = async (): Promise<Set<number>> => {
@@ -45,7 +51,7 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
   await kafka.admin().cluster.logDirectories([1, 2, 3])
   await expect.poll(connectedTo, { timeout: 50_000 }).toEqual(new Set([1, 2, 3]))
   for (const path of ['/api/charts', '/api/audit']) {
-    const response = async (): Promise<unknown> => await (await fetch(brokers[0]!.http + path)).json()
+    const response = async (): Promise<unknown> => await (await fetch(brokers[1]!.http + path)).json()
     await expect.poll(response, { timeout: 50_000 }).toMatchObject({ silent: [] })
   }
   await stopDemoOfOther(brokers[0]!.http, brokers[1]!.http)

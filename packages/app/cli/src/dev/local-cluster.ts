@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Address, NetworkError, randomUuid } from '@ottla/base'
+import { CONNECT_PORT, REGISTRY_PORT } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { readMetaProperties } from '@ottla/log'
 import { formatStorage } from '@ottla/raft'
@@ -35,8 +36,8 @@ export async function prepareLocalCluster(options: LocalClusterOptions): Promise
   const ids = Array.from({ length: brokers }, (_, at) => at + 1)
   const kafkaPorts = await portsFrom(kafkaPort, brokers, otherCommand)
   const controllerPorts = await portsFrom(controllerPortFor(kafkaPort), brokers, otherCommand)
-  // The consoles find each other by these ports in the settings, so 0 is not enough.
-  const httpPorts = httpPort === 0 ? await portsFrom(0, brokers, otherCommand) : ids.map((id) => httpPort + id - 1)
+  // With port 0 in its settings, a broker would have another address after each restart.
+  const httpPorts = httpPort === 0 ? await portsFrom(0, brokers, otherCommand) : httpPortsFrom(httpPort, brokers)
   // An even number of controllers survives no more deaths than one less.
   const controllers = Math.min(MAX_CONTROLLERS, brokers - ((brokers + 1) % 2))
   // The voters are in the settings and not in the log, so that the next start can use other ports.
@@ -102,6 +103,15 @@ function propertiesOf(
   })
   properties.delete('controller.quorum.bootstrap.servers')
   return properties
+}
+
+/** The registry and Connect keep their usual ports. */
+function httpPortsFrom(first: number, count: number): number[] {
+  const ports = [first]
+  for (let port = first + 1; ports.length < count; port++) {
+    if (port !== REGISTRY_PORT && port !== CONNECT_PORT) ports.push(port)
+  }
+  return ports
 }
 
 function controllerPortFor(kafkaPort: number): number {

@@ -11,7 +11,7 @@ import {
   NetworkError,
 } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
-import type { BrokerConfig } from '@ottla/metadata'
+import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import {
   addProcessMetrics,
@@ -37,6 +37,8 @@ import { outliveOutput } from '../process/output.ts'
 import { StopWish } from '../process/stop-wish.ts'
 import type { DevServices } from '../services/dev-services.ts'
 import type { LazyService } from '../services/lazy-service.ts'
+
+const HTTP_ADDRESS = 'ottla.http.address'
 
 export interface RunOptions {
   readonly config: BrokerConfig
@@ -118,7 +120,7 @@ export class RunningNode {
     try {
       node = await KafkaNode.start({
         recordRules: schemaRules,
-        config: options.config,
+        config: withBoundPort(config, http),
         world: {
           clock: options.clock,
           random: new NodeRandom(),
@@ -268,6 +270,17 @@ async function openHttp(
     if (!(error instanceof NetworkError)) throw error
     throw new CliError(`HTTP: cannot listen on ${formatAddress(http)}: ${error.code}`)
   }
+}
+
+/**
+ * The consoles of the other brokers find this one with DescribeConfigs. So the setting must have the port that the
+ * server really uses.
+ */
+function withBoundPort(config: BrokerConfig, http: HttpServer | null): BrokerConfig {
+  const given = config.properties.get(HTTP_ADDRESS)?.trim()
+  if (http === null || given === undefined) return config
+  const bound = given.replace(/\d+$/, String(http.address.port))
+  return bound === given ? config : new BrokerConfig(new Map(config.properties).set(HTTP_ADDRESS, bound))
 }
 
 /** The port for Kafka clients. */

@@ -1,13 +1,8 @@
-/** Who is connected, and where records go. */
-import type { BrokerFacts, ClientList, ClientRow, Flow } from '../api-types.ts'
+/** Who is connected. */
+import type { BrokerFacts, ClientList, ClientRow } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { timeLagOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
-import { groupRow } from './rows.ts'
-
-/** A streams application writes these topics for itself. They would hide the way of the records. */
-const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
 
 export const clientRoutes: readonly Route[] = [
   {
@@ -31,13 +26,6 @@ export const clientRoutes: readonly Route[] = [
       const [brokers, clusterId] = await ownBroker(call)
       return await brokers.own(clusterId)
     },
-  },
-  {
-    method: 'GET',
-    path: '/api/flow',
-    summary: 'Which applications write which topics, and which groups read them',
-    answer: 'Flow',
-    run: flow,
   },
 ]
 
@@ -75,33 +63,4 @@ function groupsOf(clientId: string, groups: Round['groups']): string[] {
   return Array.from(groups.values())
     .filter(({ members }) => members.some((member) => member.clientId === clientId))
     .map(({ groupId }) => groupId)
-}
-
-async function flow({ watcher, brokers, signal }: Call): Promise<Flow> {
-  const round = await watcher.latest()
-  const facts = (await brokers?.ask(round.cluster, signal)) ?? null
-  const rows = facts === null ? null : clientRows(facts.known, round)
-  const topics = Array.from(round.topics.values(), ({ info }) => info).filter(
-    ({ name, isInternal }) => !isInternal && !OF_STREAMS.test(name),
-  )
-  const isShown = new Set(topics.map(({ name }) => name))
-  const shown = (names: readonly string[]): string[] => names.filter((name) => isShown.has(name))
-  return {
-    time: round.time,
-    topics: topics.map(({ name }) => ({ name, perSecond: watcher.history.speed(`written ${name}`, round.time) })),
-    groups: Array.from(round.groups.values(), (group) => ({
-      id: group.groupId,
-      status: groupRow(group, round, watcher).status,
-      lagMs: timeLagOf(group),
-      reads: shown(group.topics),
-      writes: shown(
-        (rows ?? []).filter(({ groups }) => groups.includes(group.groupId)).flatMap(({ writes }) => writes),
-      ),
-    })),
-    // A client that writes only hidden topics would have no arrow. The schema registry is such a client.
-    producers:
-      rows
-        ?.filter(({ writes, groups }) => shown(writes).length > 0 && groups.length === 0)
-        .map(({ id, writes }) => ({ id, writes: shown(writes) })) ?? null,
-  }
 }

@@ -153,7 +153,7 @@ async function list(call: Call): Promise<ConnectorList> {
 }
 
 /** A sink names its topics. For a source, the worker remembers them, unless its administrator has switched that off. */
-async function topicsOf(call: Call, name: string, { info, status }: Expanded): Promise<readonly string[]> {
+export async function topicsOf(call: Call, name: string, { info, status }: Expanded): Promise<readonly string[]> {
   const named = info.config['topics'] ?? ''
   if (status.type === 'sink' && named !== '') return named.split(',').map((topic) => topic.trim())
   const path = `/connectors/${encodeURIComponent(name)}/topics`

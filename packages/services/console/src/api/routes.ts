@@ -11,6 +11,7 @@ import { clusterRoutes } from './cluster.ts'
 import { connectorRoutes } from './connectors.ts'
 import { demoRoutes, hasDemo } from './demo.ts'
 import { failureRoutes } from './failures.ts'
+import { flowRoutes } from './flow.ts'
 import { groupRoutes } from './groups.ts'
 import { moveRoutes } from './moves.ts'
 import { openApi } from './openapi.ts'
@@ -48,6 +49,7 @@ export const routes: readonly Route[] = [
     answer: 'Description',
     run: async () => openApi(routes),
   },
+  ...flowRoutes,
   ...demoRoutes,
   ...topicRoutes,
   ...groupRoutes,

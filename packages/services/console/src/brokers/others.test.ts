@@ -50,3 +50,21 @@ it('sends the password to another machine only if a setting allows it', async ()
     expect(await requests(address, { authorization: null })).toEqual(both)
   }
 })
+
+it('finds a broker that has another port after a restart', async () => {
+  let [port, now] = [8081, 0]
+  const sent = vi.spyOn(globalThis, 'fetch').mockImplementation((url) => {
+    if (url !== `http://127.0.0.1:${port}/api/broker`) return Promise.reject(new Error('refused'))
+    return Promise.resolve(Response.json({ broker: 2, clusterId: 'c', port }))
+  })
+  onTestFinished(() => sent.mockRestore())
+  const describe = () => Promise.resolve([{ entries: [{ value: `127.0.0.1:${port}`, source: 'static-broker' }] }])
+  const own = { id: 1, facts: () => ({}), authorization: null } as unknown as OwnBroker
+  const all = new AllBrokers({ configs: { describe } } as unknown as Admin, { monotonic: () => now } as NodeClock, own)
+  const brokers = [1, 2].map((id) => ({ id, host: 'localhost', isFenced: false }))
+  const ask = () => all.ask({ clusterId: 'c', brokers } as unknown as ClusterDescription, new AbortController().signal)
+  expect(await ask()).toMatchObject({ known: [{}, { port: 8081 }], silent: [] })
+  port = 8090
+  now += 12_000
+  expect(await ask()).toMatchObject({ known: [{}, { port: 8090 }], silent: [] })
+})

@@ -7,11 +7,15 @@ import type { BrokerFacts } from '../api-types.ts'
 import type { OwnBroker } from './facts.ts'
 
 const TIMEOUT_MS = 1000
+/** The first request to a broker starts the process of its console. */
+const START_MS = 5000
 /** A change may wait for the cluster. */
 const CHANGE_MS = 60_000
 const ADDRESS_TIMEOUT_MS = 2000
 /** Addresses only change when a broker starts again. */
 const KEPT_MS = 30_000
+/** A broker that is not at its address is looked up again, at most once in this time. */
+const LOOKUP_MS = 1000
 /**
  * A busy broker may miss one question. Its last response counts for this time in ms, so that its clients do not vanish
  * from the pages.
@@ -38,6 +42,9 @@ export class AllBrokers {
   /** Addresses of consoles, by the id of the broker. */
   #addresses: ReadonlyMap<number, string> = new Map()
   #readAtMs = -Infinity
+  #lookup: Promise<void> = Promise.resolve()
+  /** When each broker got its first request since it was last missing. */
+  readonly #firstAskedMs = new Map<number, number>()
   /** The last responses, by the id of the broker and the path. */
   readonly #last = new Map<string, { readonly facts: Signed; readonly atMs: number }>()
 
@@ -57,14 +64,16 @@ export class AllBrokers {
 
   /** Asks the consoles of the other brokers for `path`. `own` is the response of this broker. */
   async gather<T extends Signed>(
-    { clusterId, brokers }: ClusterDescription,
+    cluster: ClusterDescription,
     path: string,
     own: T,
     signal: AbortSignal,
   ): Promise<AllResponses<T>> {
-    if (this.#clock.monotonic() - this.#readAtMs > KEPT_MS) await this.#findAddresses(brokers)
+    const { brokers } = cluster
+    await this.#lookUp(brokers, KEPT_MS)
+    for (const { id, isFenced } of brokers) if (isFenced) this.#firstAskedMs.delete(id)
     const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
-    const responses = await Promise.all(others.map(async ({ id }) => await this.#askOne(id, path, clusterId, signal)))
+    const responses = await Promise.all(others.map(async ({ id }) => await this.#askOne(id, path, cluster, signal)))
     return {
       known: [own, ...(responses.filter((one) => one !== null) as T[])],
       silent: others.filter((_, at) => responses[at] === null).map(({ id }) => id),
@@ -91,25 +100,53 @@ export class AllBrokers {
     await Promise.allSettled(Array.from(this.#addresses.values(), send))
   }
 
-  async #askOne(id: number, path: string, clusterId: string, signal: AbortSignal): Promise<Signed | null> {
+  async #askOne(id: number, path: string, cluster: ClusterDescription, signal: AbortSignal): Promise<Signed | null> {
     const address = this.#addresses.get(id)
-    if (address === undefined) return null
+    let facts = await this.#request(id, path, cluster.clusterId, signal)
+    if (facts === 'missing') {
+      this.#firstAskedMs.delete(id)
+      // After a restart, the broker may have another port.
+      await this.#lookUp(cluster.brokers, LOOKUP_MS)
+      if (this.#addresses.get(id) !== address) facts = await this.#request(id, path, cluster.clusterId, signal)
+    }
+    const [key, atMs] = [`${id} ${path}`, this.#clock.monotonic()]
+    if (typeof facts !== 'string') this.#last.set(key, { facts, atMs })
+    const last = this.#last.get(key)
+    return last !== undefined && atMs - last.atMs < LAST_MS ? last.facts : null
+  }
+
+  /** `missing`: the console of this broker is not at the known address. */
+  async #request(
+    id: number,
+    path: string,
+    clusterId: string,
+    signal: AbortSignal,
+  ): Promise<Signed | 'missing' | 'slow'> {
+    const address = this.#addresses.get(id)
+    if (address === undefined) return 'missing'
     const { authorization } = this.self
+    const now = this.#clock.monotonic()
+    const firstMs = this.#firstAskedMs.get(id) ?? now
+    this.#firstAskedMs.set(id, firstMs)
+    const limit = AbortSignal.any([
+      signal,
+      AbortSignal.timeout(Math.ceil(Math.max(TIMEOUT_MS, firstMs + START_MS - now))),
+    ])
     try {
-      const response = await fetch(`http://${address}${path}`, {
-        headers: authorization === null ? {} : { authorization },
-        redirect: 'error',
-        signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-      })
+      const headers = authorization === null ? {} : { authorization }
+      const response = await fetch(`http://${address}${path}`, { headers, redirect: 'error', signal: limit })
       const facts = parseJson(await responseText(response)) as Signed
       // Another application may have the port now.
-      if (facts.broker !== id || facts.clusterId !== clusterId) return null
-      this.#last.set(`${id} ${path}`, { facts, atMs: this.#clock.monotonic() })
-      return facts
+      return facts.broker === id && facts.clusterId === clusterId ? facts : 'missing'
     } catch {
-      const last = this.#last.get(`${id} ${path}`)
-      return last !== undefined && this.#clock.monotonic() - last.atMs < LAST_MS ? last.facts : null
+      return limit.aborted ? 'slow' : 'missing'
     }
+  }
+
+  /** Concurrent requests wait for the same lookup. */
+  #lookUp(brokers: Brokers, maxAgeMs: number): Promise<void> {
+    if (this.#clock.monotonic() - this.#readAtMs > maxAgeMs) this.#lookup = this.#findAddresses(brokers)
+    return this.#lookup
   }
 
   async #findAddresses(brokers: Brokers): Promise<void> {

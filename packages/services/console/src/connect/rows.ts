@@ -15,7 +15,7 @@ export function connectorRow(
 ): ConnectorRow {
   const { tasks, type } = status
   const failed = [status.connector, ...tasks].filter(({ state }) => state === 'FAILED')
-  const groupId = config['consumer.override.group.id'] ?? `connect-${name}`
+  const groupId = sinkGroup(name, config)
   const group = type === 'sink' ? round.groups.get(groupId) : undefined
   // Before its first commit, nobody knows how far the sink is.
   const unread = group === undefined || group.lag?.length === 0 ? null : unreadOf(group)
@@ -38,6 +38,10 @@ export function connectorRow(
     unread: unread === null ? null : String(unread),
     lagMs: group === undefined ? null : timeLagOf(group),
   }
+}
+
+export function sinkGroup(name: string, config: Expanded['info']['config']): string {
+  return config['consumer.override.group.id'] ?? `connect-${name}`
 }
 
 function wordOf({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {

@@ -2240,25 +2240,31 @@ export const schemas: Readonly<Record<string, object>> = {
         }
       },
       "producers": {
-        "anyOf": [
-          {
-            "type": "array",
-            "items": {
-              "$ref": "#/components/schemas/FlowProducer"
-            }
-          },
-          {
-            "type": "null"
-          }
-        ],
-        "description": "Applications that only write. null if the console is not inside a broker."
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/FlowProducer"
+        },
+        "description": "Source connectors, and the clients whose records no group or connector accounts for."
+      },
+      "hasClients": {
+        "type": "boolean",
+        "description": "False if the console is not inside a broker, or the user may not see clients. Then `producers` has no clients."
+      },
+      "gaps": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "Sentences about what the flow lacks at the moment."
       }
     },
     "required": [
       "time",
       "topics",
       "groups",
-      "producers"
+      "producers",
+      "hasClients",
+      "gaps"
     ],
     "description": "Where records go: from applications to topics, and from there to consumer groups."
   },
@@ -2309,12 +2315,23 @@ export const schemas: Readonly<Record<string, object>> = {
           "type": "string"
         }
       },
+      "connector": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The name of the sink connector that reads with this group."
+      },
       "writes": {
         "type": "array",
         "items": {
           "type": "string"
         },
-        "description": "The topics that its members write."
+        "description": "Its retry and dead letter topics, the sinks of its topology, and the topics of a client with the group's name."
       }
     },
     "required": [
@@ -2322,6 +2339,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "status",
       "lagMs",
       "reads",
+      "connector",
       "writes"
     ]
   },
@@ -2329,7 +2347,18 @@ export const schemas: Readonly<Record<string, object>> = {
     "type": "object",
     "properties": {
       "id": {
-        "type": "string"
+        "type": "string",
+        "description": "A client id, or the name of a connector."
+      },
+      "kind": {
+        "anyOf": [
+          {
+            "const": "client"
+          },
+          {
+            "const": "connector"
+          }
+        ]
       },
       "writes": {
         "type": "array",
@@ -2340,6 +2369,7 @@ export const schemas: Readonly<Record<string, object>> = {
     },
     "required": [
       "id",
+      "kind",
       "writes"
     ]
   },

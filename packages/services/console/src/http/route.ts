@@ -6,6 +6,7 @@ import type { AllBrokers } from '../brokers/others.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
+import type { DeclaredTopics } from '../flow/declared.ts'
 import type { Mover } from '../moves/mover.ts'
 import type { Leaders } from '../records/leaders.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
@@ -23,6 +24,7 @@ export interface Call {
   readonly searchLimit: SearchLimit
   readonly leaders: Leaders
   readonly volumes: Volumes
+  readonly declared: DeclaredTopics
   readonly demo: Demo
   readonly mover: Mover
   /** null if this console does not manage connectors. */

@@ -16,7 +16,7 @@ import { Picture } from './picture.tsx'
 
 /** With more boxes, people cannot follow the lines. */
 const MAX_BOXES = 36
-const PAGES = { producer: '/clients?filter=', topic: '/topics/', group: '/groups/' } as const
+const PAGES = { producer: '/clients?filter=', connector: '/connectors/', topic: '/topics/', group: '/groups/' } as const
 const VIEWS = [
   { id: '', label: 'Picture' },
   { id: 'list', label: 'List' },
@@ -32,14 +32,19 @@ export function Flow(): VNode {
       </div>
       <p class="facts">
         <span>
-          {data?.producers === null
-            ? `From topics to consumer groups. ${isUser ? 'You may not see who writes.' : 'Apache Kafka does not tell who writes.'}`
+          {data?.hasClients === false
+            ? `From topics to consumer groups. ${isUser ? 'You may not see which clients write.' : 'Only the console of an Ottla broker knows which clients write.'}`
             : 'From applications through topics to consumer groups.'}{' '}
           Choose a name to follow its records.
           {query('view') !== 'list' && <span class="wide"> A thick line carries many records.</span>}
         </span>
       </p>
       {error !== null && <Failure text={error} />}
+      {data?.gaps.map((gap) => (
+        <p key={gap} class="warn-text">
+          {gap}
+        </p>
+      ))}
       {data?.topics.length === 0 && (
         <section class="empty">
           <h2>No topics yet</h2>

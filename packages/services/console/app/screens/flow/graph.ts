@@ -1,11 +1,11 @@
 /** The applications and topics of a cluster, and the part of them that the page shows. */
-import type { Flow } from '../../../src/api-types.ts'
+import type { Flow, FlowProducer } from '../../../src/api-types.ts'
 import { duration, rate } from '../../format.ts'
 
 export interface Box {
   /** `topic:orders`, `group:billing`, `producer:shop` */
   readonly key: string
-  readonly kind: 'producer' | 'topic' | 'group'
+  readonly kind: 'producer' | 'connector' | 'topic' | 'group'
   readonly name: string
   /** How it is doing. */
   readonly note: string
@@ -34,13 +34,13 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
     speed,
   })
   const boxes = [
-    ...(producers ?? []).map(({ id }) => box('producer', id, 'writes')),
+    ...producers.map(({ id, kind }) => box(kindOf(kind), id, kind === 'client' ? 'client' : 'source connector')),
     ...topics.map(({ name, perSecond }) => box('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
-    ...groups.map(({ id, status, lagMs }) =>
+    ...groups.map(({ id, status, lagMs, connector }) =>
       box(
         'group',
         id,
-        status === 'behind' ? `${duration(lagMs)} behind` : status,
+        (connector === null ? '' : 'sink, ') + (status === 'behind' ? `${duration(lagMs)} behind` : status),
         status === 'behind' || status === 'stopped',
       ),
     ),
@@ -48,17 +48,17 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
   const written = (from: string, names: readonly string[]): Edge[] =>
     names.map((name) => ({ from, to: `topic:${name}` }))
   const edges = [
-    ...(producers ?? []).flatMap(({ id, writes }) => written(`producer:${id}`, writes)),
+    ...producers.flatMap(({ id, kind, writes }) => written(`${kindOf(kind)}:${id}`, writes)),
     ...groups.flatMap(({ id, reads, writes }) => [
       ...reads.map((name) => ({ from: `topic:${name}`, to: `group:${id}` })),
       ...written(`group:${id}`, writes),
     ]),
   ]
-  // Several instances of an application have the same client id.
-  return {
-    boxes: [...new Map(boxes.map((one) => [one.key, one])).values()],
-    edges: [...new Map(edges.map((one) => [JSON.stringify(one), one])).values()],
-  }
+  return { boxes, edges }
+}
+
+function kindOf(kind: FlowProducer['kind']): Box['kind'] {
+  return kind === 'client' ? 'producer' : kind
 }
 
 export interface Part extends Graph {

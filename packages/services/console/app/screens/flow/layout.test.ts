@@ -5,16 +5,23 @@ import { graphOf, islandsOf, partOf } from './graph.ts'
 import { layoutOf } from './layout.ts'
 
 const group = (id: string, reads: readonly string[], writes: readonly string[] = []) =>
-  ({ id, reads, writes, status: 'keeps up', lagMs: 0 }) as const
+  ({ id, reads, writes, status: 'keeps up', lagMs: 0, connector: null }) as const
 
-function flowOf(names: readonly string[], groups: Flow['groups'], producers: Flow['producers'] = null): Flow {
-  return { time: 0, topics: names.map((name) => ({ name, perSecond: 0 })), groups, producers }
+function flowOf(names: readonly string[], groups: Flow['groups'], producers: Flow['producers'] = []): Flow {
+  return {
+    time: 0,
+    topics: names.map((name) => ({ name, perSecond: 0 })),
+    groups,
+    producers,
+    hasClients: true,
+    gaps: [],
+  }
 }
 
 const shop = flowOf(
   ['orders', 'payments', 'failed'],
   [group('billing', ['orders'], ['payments', 'failed']), group('shipping', ['payments']), group('audit', ['orders'])],
-  [{ id: 'shop', writes: ['orders'] }],
+  [{ id: 'shop', kind: 'client', writes: ['orders'] }],
 )
 
 it('places each application after the topics that it reads', () => {

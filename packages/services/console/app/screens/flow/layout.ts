@@ -127,7 +127,7 @@ function columnsOf({ boxes, edges }: Graph): ReadonlyMap<string, number> {
   }
   for (const { key } of boxes) visit(key)
   // Topics without a known writer stand beside those with one.
-  const columns = new Map(boxes.map(({ key, kind }) => [key, ['producer', 'topic', 'group'].indexOf(kind)]))
+  const columns = new Map(boxes.map(({ key, kind }) => [key, ['topic', 'group'].indexOf(kind) + 1]))
   for (const [at, key] of order.entries()) {
     for (const { to } of targets.get(key) ?? []) {
       if (order.indexOf(to) > at) columns.set(to, Math.max(columns.get(to)!, columns.get(key)! + 1))

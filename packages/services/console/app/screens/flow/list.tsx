@@ -15,7 +15,9 @@ export function FlowList({ graph, kind: classes }: { readonly graph: Graph; read
           <a class="name" href={focusOn(key)}>
             {name}
           </a>{' '}
-          <span class={isBad ? 'warn-text' : 'soft'}>{kind === 'producer' ? kind : `${kind}, ${note}`}</span>
+          <span class={isBad ? 'warn-text' : 'soft'}>
+            {kind === 'producer' || kind === 'connector' ? note : `${kind}, ${note}`}
+          </span>
           <Names
             words={kind === 'topic' ? '← written by' : '← reads'}
             boxes={boxes.filter((one) => linked(one.key, key))}

@@ -1,0 +1,130 @@
+/** Where records go. */
+import type { Flow } from '../api-types.ts'
+import { sinkGroup } from '../connect/rows.ts'
+import type { Expanded } from '../connect/worker.ts'
+import { type Writer, writersOf } from '../flow/arrows.ts'
+import type { Use } from '../flow/declared.ts'
+import type { Call, Route } from '../http/route.ts'
+import { timeLagOf } from '../watch/group-status.ts'
+import type { GroupState, Round, TopicState } from '../watch/round.ts'
+import { topicsOf } from './connectors.ts'
+import { exported } from './records.ts'
+import { groupRow } from './rows.ts'
+
+/** A streams application writes these topics for itself. They would hide the way of the records. */
+const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
+/** The page shows the rest if a worker or a topic needs longer. */
+const WAIT_MS = 10_000
+
+export const flowRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/api/flow',
+    summary: 'Which clients, connectors and groups write which topics, and which groups read them',
+    answer: 'Flow',
+    run: flow,
+  },
+]
+
+async function flow(given: Call): Promise<Flow> {
+  const { watcher, brokers, declared } = given
+  const round = await watcher.latest()
+  const call = { ...given, signal: AbortSignal.any([given.signal, AbortSignal.timeout(WAIT_MS)]) }
+  const [facts, connect, found] = await Promise.all([
+    brokers?.ask(round.cluster, given.signal),
+    connectorsOf(call, round),
+    declared.of({
+      round,
+      isDeadLetter: (topic) => watcher.deadLetters.isDeadLetter(topic),
+      newest: (topic, limit) =>
+        exported({ ...call, path: { topic }, query: new URLSearchParams({ limit: `${limit}` }) }),
+    }),
+  ])
+  const uses = Map.groupBy([...found.uses, ...connect.uses], ({ group, does }) => `${does} ${group}`)
+  const used = (does: Use['does'], group: string): string[] =>
+    (uses.get(`${does} ${group}`) ?? []).map(({ topic }) => topic)
+  const groups = Array.from(round.groups.values(), (group) => ({
+    id: group.groupId,
+    clientIds: group.members.map(({ clientId }) => clientId),
+    reads: [...readsOf(group), ...used('reads', group.groupId)],
+    declared: used('writes', group.groupId),
+  }))
+  const { byGroup, producers } = writersOf(
+    groups,
+    connect.sources,
+    facts?.known.flatMap((one) => one.connections) ?? [],
+  )
+  const names = new Set([...round.topics.values()].filter(isShown).map(({ info }) => info.name))
+  const shown = (topics: Iterable<string>): string[] => [...new Set(topics)].filter((name) => names.has(name)).sort()
+  return {
+    time: round.time,
+    topics: Array.from(names, (name) => ({ name, perSecond: watcher.history.speed(`written ${name}`, round.time) })),
+    groups: groups.map(({ id, reads }) => ({
+      id,
+      status: groupRow(round.groups.get(id)!, round, watcher).status,
+      lagMs: timeLagOf(round.groups.get(id)!),
+      reads: shown(reads),
+      connector: connect.sinks.get(id) ?? null,
+      writes: shown(byGroup.get(id)!),
+    })),
+    // A client that writes only hidden topics would have no arrow. The schema registry is such a client.
+    producers: producers
+      .map((one) => ({ ...one, writes: shown(one.writes) }))
+      .filter(({ kind, writes }) => kind === 'connector' || writes.length > 0)
+      .sort((a, b) => (a.id < b.id ? -1 : 1)),
+    hasClients: facts !== undefined,
+    gaps: [
+      ...(facts?.silent ?? []).map(
+        (id) => `The clients of broker ${id} are missing, because its console does not respond.`,
+      ),
+      ...connect.gaps,
+      ...(found.unread.length === 0
+        ? []
+        : [`Arrows may be missing. These topics cannot be read: ${found.unread.join(', ')}.`]),
+    ],
+  }
+}
+
+/** Each consumer with a dead letter topic has a topic for redrives, which is usually empty. */
+function isShown({ info: { name, isInternal }, ends }: TopicState): boolean {
+  if (isInternal || OF_STREAMS.test(name)) return false
+  if (name.endsWith('.retry.0')) return [...ends.values()].some((end) => end > 0)
+  return !name.endsWith('.redriven')
+}
+
+/** A group keeps the offsets of topics that it does not read any more. */
+function readsOf({ state, members, topics }: GroupState): readonly string[] {
+  const assigned = members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic))
+  return state.toLowerCase() === 'stable' && assigned.length > 0 ? assigned : topics
+}
+
+interface Connectors {
+  readonly sources: Writer[]
+  /** The name of each sink, by its group. */
+  readonly sinks: Map<string, string>
+  readonly uses: Use[]
+  readonly gaps: string[]
+}
+
+async function connectorsOf(call: Call, { hasConnect }: Round): Promise<Connectors> {
+  const found: Connectors = { sources: [], sinks: new Map(), uses: [], gaps: [] }
+  // In `ottla dev`, a request would start the worker.
+  if (!hasConnect || call.connectWorker === null || !call.isAdministrator) return found
+  const add = async ([name, one]: [string, Expanded]): Promise<void> => {
+    const topics = await topicsOf(call, name, one)
+    if (one.status.type !== 'sink') return void found.sources.push({ id: name, writes: topics })
+    const group = sinkGroup(name, one.info.config)
+    found.sinks.set(group, name)
+    const topic = one.info.config['errors.deadletterqueue.topic.name']
+    if (topic !== undefined) found.uses.push({ group, topic, does: 'writes' })
+  }
+  try {
+    const path = '/connectors?expand=status&expand=info'
+    await Promise.all(
+      Object.entries(await call.connectWorker.get<Record<string, Expanded>>(path, call.signal)).map(add),
+    )
+  } catch (error) {
+    found.gaps.push(`The source connectors are missing: ${(error as Error).message}.`)
+  }
+  return found
+}

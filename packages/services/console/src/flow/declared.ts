@@ -1,0 +1,78 @@
+/** What the records of the cluster tell about groups: the topologies of Streams, and whose dead letters a topic has. */
+import { failureOf } from '@ottla/client/dead-letter-headers'
+import type { RecordRow } from '../record-types.ts'
+import { reportTopic, topologyOf } from '../streams/reports.ts'
+import type { Round, TopicState } from '../watch/round.ts'
+
+export interface Use {
+  readonly group: string
+  readonly topic: string
+  readonly does: 'reads' | 'writes'
+}
+
+export interface Sources {
+  readonly round: Round
+  readonly isDeadLetter: (topic: TopicState) => boolean
+  /** The newest record comes first. */
+  readonly newest: (topic: string, limit: number) => AsyncIterable<RecordRow>
+}
+
+const DEAD_LETTERS = 200
+const REPORTS = 50
+/** Reports come every few seconds, but a topology changes only with a new version of the application. */
+const TOPOLOGY_MS = 30_000
+
+interface Read {
+  readonly ends: string
+  readonly time: number
+  readonly uses: readonly Use[]
+}
+
+export class DeclaredTopics {
+  /** By topic id. A topic is read again only after it has grown. */
+  readonly #read = new Map<string, Read>()
+
+  /** `unread` has the topics that cannot be read at the moment. */
+  async of({ round, isDeadLetter, newest }: Sources): Promise<{ uses: Use[]; unread: string[] }> {
+    const ids = new Set(Array.from(round.topics.values(), ({ info }) => info.id))
+    for (const id of this.#read.keys()) if (!ids.has(id)) this.#read.delete(id)
+    const reporters = new Map(Array.from(round.groups.keys(), (group) => [reportTopic(group), group]))
+    const unread: string[] = []
+    for (const [name, topic] of round.topics) {
+      const group = reporters.get(name)
+      if (group === undefined && !isDeadLetter(topic)) continue
+      const [old, ends] = [this.#read.get(topic.info.id), [...topic.ends].join()]
+      const hasTopology = group !== undefined && old !== undefined && old.uses.length > 0
+      if (old?.ends === ends || (hasTopology && round.time - old.time < TOPOLOGY_MS)) continue
+      try {
+        const uses = await (group === undefined
+          ? failedGroups(
+              name,
+              newest(name, DEAD_LETTERS),
+              (old?.uses ?? []).filter((use) => round.groups.has(use.group)),
+            )
+          : endsOfTopology(group, newest(name, REPORTS), round.time))
+        this.#read.set(topic.info.id, { ends, time: round.time, uses })
+      } catch {
+        unread.push(name)
+      }
+    }
+    return { uses: [...this.#read.values()].flatMap(({ uses }) => uses), unread }
+  }
+}
+
+async function failedGroups(topic: string, records: AsyncIterable<RecordRow>, known: readonly Use[]): Promise<Use[]> {
+  const groups = new Set(known.map(({ group }) => group))
+  for await (const { allHeaders = [] } of records) {
+    const { group } = failureOf(allHeaders.map(({ name, value }) => ({ key: name, value })))
+    if (group !== null) groups.add(group)
+  }
+  return Array.from(groups, (group) => ({ group, topic, does: 'writes' }))
+}
+
+async function endsOfTopology(group: string, records: AsyncIterable<RecordRow>, now: number): Promise<Use[]> {
+  const { steps } = await topologyOf(records, now)
+  return steps.flatMap(({ type, topics }) =>
+    topics.map((topic): Use => ({ group, topic, does: type === 'sink' ? 'writes' : 'reads' })),
+  )
+}
