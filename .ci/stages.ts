@@ -61,6 +61,7 @@ export const stages: readonly Stage[] = [
   interop('clients/broker-faults', 170, 'all'),
   interop('clients/consumer-groups', 120, CLIENT),
   interop('clients/flink-spark', 150, 'all'),
+  interop('clients/frameworks', 70, [...STREAMS, ...PACKAGING, 'packages/clients/schema/', 'packages/app/']),
   interop('clients/franz-go', 210, 'all'),
   interop('clients/kafkajs-suite', 5, 'all'),
   interop('clients/kafkajs-types', 10, CLIENT),

@@ -4,13 +4,14 @@
  * folders are in `dist/npm`.
  */
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { build, type Metafile } from 'esbuild'
 import { bundleCommand, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
 import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
 import { dependencyOf, entryName, type Manifest, type Package, readPackages, root } from './build/packages.ts'
+import { conditionsOf, hiddenPackageOf, hideNativePackages, NOT_KAFKAJS, writeCommonJs } from './build/portable.ts'
 import { requiredBuiltins } from './build/required-builtins.ts'
 
 /** Few programs need these packages, and npm warns everybody about their install scripts. */
@@ -20,11 +21,12 @@ const OPTIONAL: ReadonlySet<string> = new Set(['lmdb'])
  * Folders below `packages/` that become tarballs. Their entry points are the `exports` of their package.json; a folder
  * that does not exist yet is left out. All other packages of the workspace are bundled into these.
  */
-const PUBLISHED: readonly string[] = ['app/ottla', 'clients/client']
+const PUBLISHED: readonly string[] = ['app/ottla', 'clients/client', 'app/kafkajs']
 /** The package with the `ottla` command. */
 const COMMAND_PACKAGE = 'ottla'
 
-const dist = join(root, 'dist')
+/** A test names another folder, so that it can run beside others. */
+const dist = process.argv[2] ?? join(root, 'dist')
 
 async function main(): Promise<void> {
   rmSync(dist, { recursive: true, force: true })
@@ -57,6 +59,11 @@ async function writePackage(
     bundles.push(await bundleCommand(to), await bundleConsole(join(to, 'console')))
   }
   copyDeclarations(join(dist, 'types'), to, folder, packages)
+  if (basename(folder) !== 'kafkajs') appendFileSync(join(to, 'index.js'), NOT_KAFKAJS)
+  await writeCommonJs(
+    to,
+    Object.keys(bundles[0]!.outputs).map((file) => relative(to, join(root, file))),
+  )
   copyFileSync(join(root, 'LICENSE'), join(to, 'LICENSE'))
   copyFileSync(join(from, 'README.md'), join(to, 'README.md'))
   writeFileSync(join(to, 'THIRD-PARTY.txt'), licencesOf(bundles))
@@ -70,8 +77,16 @@ async function writePackage(
     engines: manifest.engines,
     ...(isCommand ? { bin: { ottla: './launcher.mjs' } } : {}),
     exports: publishedExports(manifest),
-    // For compilers that ignore `exports`. They find the other entry points by their file names.
+    // For tools that ignore `exports`.
+    typesVersions: {
+      '*': Object.fromEntries(
+        Object.entries(manifest.exports)
+          .slice(1)
+          .map(([subpath, file]) => [subpath.slice(2), [`./${entryName(file)}.d.ts`]]),
+      ),
+    },
     types: './index.d.ts',
+    main: './cjs/index.js',
     ...dependenciesOf(exactVersions(bundles, versions)),
   }
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
@@ -95,8 +110,7 @@ function dependenciesOf(versions: Readonly<Record<string, string>>): object {
 function publishedExports(manifest: Manifest): Record<string, unknown> {
   const published: Record<string, unknown> = {}
   for (const [subpath, file] of Object.entries(manifest.exports)) {
-    const name = entryName(file)
-    published[subpath] = { types: `./${name}.d.ts`, default: `./${name}.js` }
+    published[subpath] = conditionsOf(entryName(file))
   }
   published['./package.json'] = './package.json'
   return published
@@ -107,18 +121,18 @@ function publishedExports(manifest: Manifest): Record<string, unknown> {
  * becomes one file.
  */
 async function bundleExports(from: string, to: string, manifest: Manifest): Promise<Metafile> {
-  const files = Object.values(manifest.exports)
+  const files = [...new Set(Object.values(manifest.exports))]
   const { metafile } = await build({
     entryPoints: files.map((file) => ({ in: join(from, file), out: entryName(file) })),
     outdir: to,
     bundle: true,
-    splitting: files.length > 1,
+    splitting: true,
     chunkNames: 'shared-[hash]',
     format: 'esm',
     platform: 'node',
     target: TARGET,
     external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
-    plugins: [requiredBuiltins],
+    plugins: [hideNativePackages, requiredBuiltins],
     metafile: true,
     absWorkingDir: root,
   })
@@ -147,7 +161,8 @@ function licencesOf(bundles: readonly Metafile[]): string {
 function exactVersions(bundles: readonly Metafile[], versions: ReadonlyMap<string, string>): Record<string, string> {
   const outputs = bundles.flatMap((bundle) => Object.values(bundle.outputs))
   const imports = outputs.flatMap((output) => output.imports.filter(({ external }) => external === true))
-  const names = new Set(imports.map(({ path }) => dependencyOf(path)).filter((name) => name !== null))
+  const hidden = bundles.flatMap(({ inputs }) => Object.keys(inputs).map(hiddenPackageOf))
+  const names = new Set([...imports.map(({ path }) => dependencyOf(path)), ...hidden].filter((name) => name !== null))
   return Object.fromEntries(
     [...names].sort().map((name) => {
       const version = versions.get(name)

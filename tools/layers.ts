@@ -194,6 +194,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     ),
     tests: below('http', 'registry', 'streams'),
   },
+  kafkajs: { level: 7, pure: false, imports: below('client') },
   ottla: {
     level: 7,
     pure: false,

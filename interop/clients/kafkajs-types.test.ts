@@ -8,28 +8,30 @@ import { expect, test } from 'vitest'
 import { npmModules, rootDir } from '../harness/cache.ts'
 import { runCommand } from '../harness/process.ts'
 
-const INSIDE = 'is for requests to single brokers, which ottla/kafkajs does not offer'
 /** Types that differ, with the reason. */
 const KNOWN: Readonly<Record<string, string>> = {
-  ApiVersions: INSIDE,
-  Broker: INSIDE,
-  ConsumerGroup: INSIDE,
-  CoordinatorMetadata: INSIDE,
   Cluster: 'has no functions that return a Broker',
   PartitionAssigner: 'has a Cluster as parameter',
   ConsumerConfig: 'contains PartitionAssigner',
 }
 
 function checks(declarations: string): { name: string; code: string }[] {
-  const types = [...declarations.matchAll(/^export (?:type|interface) (\w+)(<)?/gm)].map(([, name, generic]) => {
-    const type = `${name}${generic === undefined ? '' : '<null>'}`
-    const code = `(ours: Ours.${type}, theirs: Theirs.${type}) => { to<Theirs.${type}>(ours); to<Ours.${type}>(theirs) }`
-    return { name: name!, code }
-  })
+  const types = [...declarations.matchAll(/^(?:export )?(?:type|interface) (\w+)(<[^>]*>)?/gm)].map(
+    ([, name, generic]) => {
+      const type = `${name}${generic?.replaceAll(/\w+/g, 'null') ?? ''}`
+      const code = `(ours: Ours.${type}, theirs: Theirs.${type}) => { to<Theirs.${type}>(ours); to<Ours.${type}>(theirs) }`
+      return { name: name!, code }
+    },
+  )
   const values = [...declarations.matchAll(/^export (?:class|enum|const|var) (\w+)/gm)].map(([, name]) => {
     return { name: name!, code: `(ours: typeof Ours.${name}) => { to<typeof Theirs.${name}>(ours) }` }
   })
-  return [...types, ...values]
+  const members = [...declarations.matchAll(/^export enum (\w+) \{([^}]*)/gm)].flatMap(([, name, body]) =>
+    Array.from(body!.matchAll(/(\w+) = (\d+)/g), ([, member, value]) => {
+      return { name: `${name}_${member}`, code: `(ours: Ours.${name}.${member}) => { to<${value}>(ours) }` }
+    }),
+  )
+  return [...types, ...values, ...members]
 }
 
 test('only the known types differ', async () => {

@@ -153,6 +153,7 @@ const INSTALLERS = {
   spark: (): void => maven('spark', 'SparkReader'),
   apicurio: (): void => maven('apicurio', 'Apicurio'),
   npm: (): void => npm('npm'),
+  'npm-frameworks': (): void => npm('npm-frameworks'),
   'npm-schemas': (): void => npm('npm-schemas'),
   python: (): void => pip('python', 'requirements.txt'),
   'python-schemas': (): void => pip('python-schemas', 'schemas.txt'),

@@ -14,6 +14,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'clients/broker-faults': ['kafka', 'kcat'],
   'clients/consumer-groups': ['kafka', ...LOAD, 'npm'],
   'clients/flink-spark': ['kafka', 'java-client', 'kcat', 'flink', 'spark'],
+  'clients/frameworks': ['npm-frameworks'],
   'clients/franz-go': ['kafka', 'franz-go'],
   'clients/kafkajs-suite': ['kafka-3.9.2'],
   'clients/kafkajs-types': ['npm'],

@@ -38,7 +38,9 @@ export function copyDeclarations(emitted: string, to: string, folder: string, pa
     mkdirSync(dirname(file), { recursive: true })
     // The entry point `streams/testing` is in a folder of its own.
     const up = '../'.repeat(name.split('/').length - 1)
-    writeFileSync(file, `export * from './${up}types/${path}.js'\n`)
+    const from = `from './${up}types/${path}.js'\n`
+    const hasDefault = /^export (?:default|\{ default \})/m.test(readFileSync(sourceOf(emitted, path), 'utf8'))
+    writeFileSync(file, `export * ${from}${hasDefault ? `export { default } ${from}` : ''}`)
   }
   const seen = new Set(waiting)
   for (const path of waiting) {

@@ -60,6 +60,7 @@ export default {
         '/docs/client/consumer': 'Consumer',
         '/docs/dead-letters': 'Dead letters',
         '/docs/client/admin': 'Admin',
+        '/docs/client/tracing': 'Tracing',
         '/docs/client/kafkajs': 'Migrate from KafkaJS',
         '/docs/share-groups': 'Share groups',
         '/docs/schema-registry': 'Schema Registry',

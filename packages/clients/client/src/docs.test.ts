@@ -21,6 +21,7 @@ const pages: Readonly<Record<string, { readonly prints: readonly unknown[][]; re
     ],
     end: 'await kafka.close()',
   },
+  'tracing.md': { prints: [['a book']], end: 'await kafka.close()' },
   'kafkajs.md': { prints: [['anna orders a book']], end: 'export { consumer }' },
 }
 

@@ -80,4 +80,5 @@ export {
   type TypedTopic,
   topic,
 } from './topic.ts'
+export { inTraceOf } from './tracing/spans.ts'
 export type { ClientWorld } from './world.ts'

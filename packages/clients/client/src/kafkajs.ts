@@ -2,16 +2,17 @@
  * Import this instead of KafkaJS 2.2.4. The rest of the application stays the same. It uses the client of this package.
  * docs/client/kafkajs.md lists the differences.
  */
-export { AssignerProtocol } from './kafkajs/assigner-protocol.ts'
-export { PartitionAssigners } from './kafkajs/assigners.ts'
-export { CompressionCodecs } from './kafkajs/compression.ts'
-export * from './kafkajs/constants.ts'
-export * from './kafkajs/errors.ts'
-export { Kafka } from './kafkajs/kafka.ts'
-export { Partitioners } from './kafkajs/partitioners.ts'
+import * as values from './kafkajs/values.ts'
+
 export type * from './kafkajs/types/admin.ts'
 export type * from './kafkajs/types/assigner.ts'
+export type * from './kafkajs/types/broker.ts'
 export type * from './kafkajs/types/client.ts'
 export type * from './kafkajs/types/consumer.ts'
 export type * from './kafkajs/types/offsets.ts'
 export type * from './kafkajs/types/producer.ts'
+export * from './kafkajs/values.ts'
+
+/** KafkaJS is CommonJS, so its default export is an object with all others. Tests can replace its properties. */
+const kafkajs: typeof values = { ...values }
+export default kafkajs

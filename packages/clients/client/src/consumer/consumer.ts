@@ -2,6 +2,7 @@ import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
+import { Spans } from '../tracing/spans.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
 import { Feed } from './feed.ts'
 import { Fetcher } from './fetcher.ts'
@@ -59,7 +60,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     const retry = retryPolicyOf(engine, options)
     this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${consumers++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
-    this.#feed = new Feed<R>(engine, this.#fetcher, this.#forms, retry)
+    const spans = new Spans(engine, options.groupId, options.isTraced)
+    this.#feed = new Feed<R>(engine, this.#fetcher, this.#forms, retry, spans)
+    this.#feed.onSkipped = options.onSkipped
     this.#topics = [...(options.topics ?? []), ...(retry?.topics ?? [])]
     this.#create = options.allowAutoTopicCreation ?? true
     const group = groupSettingsOf(options)

@@ -2,6 +2,7 @@ import { type Clock, type RegistryConnection, scheduleAt, settledWithin, type Ti
 import type { Engine } from '../engine/engine.ts'
 import type { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
+import type { Spans } from '../tracing/spans.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { Batch } from './batch.ts'
 import { type Deserialized, deserialize } from './deserialize.ts'
@@ -23,17 +24,21 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #forms: ReadonlyMap<string, Topic<unknown, unknown>>
   /** The handling of records whose processing fails. null if such a failure stops the consumer. */
   readonly retry: RetryPolicy | null
+  readonly spans: Spans
   #waiting: (() => void)[] = []
   readonly #timers = new Set<Timer>()
   #stopped = false
+  onSkipped: ((partition: AssignedPartition) => void) | undefined
 
   constructor(
     engine: Engine,
     fetcher: Fetcher,
     forms: ReadonlyMap<string, Topic<unknown, unknown>>,
     retry: RetryPolicy | null,
+    spans: Spans,
   ) {
     this.retry = retry
+    this.spans = spans
     this.#clock = engine.world.clock
     this.#registry = engine.options.registry
     this.#fetcher = fetcher
@@ -88,6 +93,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.wake()
   }
 
+  /** Calls the user's function with one record of a batch. Returns a promise unless the record is processed. */
+  process(batch: Batch<R>, raw: ConsumerRecord, record: R, call: (record: R) => unknown): unknown {
+    if (this.retry !== null) return this.retry.process(raw, record, call, this.spans, () => batch.isStale)
+    const span = this.spans.process(record)
+    return span === null ? call(record) : span.around(() => call(record))
+  }
+
   /** Delivers the records from `offset` on again. */
   rewind(partition: AssignedPartition, offset: number): void {
     partition.seek(offset)
@@ -112,13 +124,15 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   /** Returns null if the fetched records are not for the user. */
   async #read(partition: AssignedPartition, limit: number): Promise<Batch<R> | null> {
-    const isProcessed = partition.processed === partition.position
+    const { position: before } = partition
+    const isProcessed = partition.processed === before
     const raw = this.#due(partition, partition.read(limit))
     this.#fetcher.wake()
     if (raw.length === 0) {
       // For example, the marker of a transaction. Nobody processes it, and without this line the group would always lag
       // behind by one.
       if (isProcessed) partition.processed = partition.position
+      if (partition.position > before) this.onSkipped?.(partition)
       return null
     }
     partition.held = true
@@ -149,7 +163,9 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     if (this.retry === null) throw error
     const { version } = partition
     const [bad, ...others] = partition.read(1)
-    await this.retry.putAside(bad!, error, false)
+    const span = this.spans.process(this.retry.original(bad!))
+    span?.fail(error)
+    await this.retry.putAside(bad!, error, false, span)
     if (partition.version !== version) return
     partition.giveBack(others)
     partition.resolve(bad!.offset + 1, bad!.leaderEpoch, bad!.timestamp)

@@ -1,4 +1,5 @@
 import type { Topic } from '../topic.ts'
+import type { AssignedPartition } from './assigned-partition.ts'
 import type { GroupOptions } from './group/options.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryOptions } from './retry.ts'
@@ -106,4 +107,8 @@ export interface ConsumerOptions<S extends Subscription = string> extends FetchO
   readonly retry?: RetryOptions
   /** When this signal aborts, the consumer stops, as after `stop`. */
   readonly signal?: AbortSignal
+  /** @internal false if the owner of the consumer makes the spans, or if the records are not the application's. */
+  readonly isTraced?: boolean
+  /** @internal Called when the consumer has passed offsets without a record, such as a transaction marker. */
+  readonly onSkipped?: (partition: AssignedPartition) => void
 }

@@ -36,7 +36,12 @@ export async function readRanges(
       .map((range) => [`${range.topic}/${range.partition}`, range]),
   )
   if (open.size === 0) return
-  await using consumer = kafka.consumer({ ...options, autoOffsetReset: 'earliest', ...(signal && { signal }) })
+  await using consumer = kafka.consumer({
+    ...options,
+    isTraced: false,
+    autoOffsetReset: 'earliest',
+    ...(signal && { signal }),
+  })
   consumer.assign(Array.from(open.values(), ({ topic, partition, from }) => ({ topic, partition, offset: from })))
   const { clock } = kafka.engine.world
   let busy = false

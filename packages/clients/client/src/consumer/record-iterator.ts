@@ -1,3 +1,4 @@
+import type { OpenSpan } from '../tracing/spans.ts'
 import type { Batch } from './batch.ts'
 import { type Feed, RECORDS_AT_A_TIME } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -11,6 +12,8 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   readonly #begin: () => Promise<void>
   #batch: Batch<R> | null = null
   #next = 0
+  /** The span of the record that the loop has. */
+  #span: OpenSpan | null = null
 
   /** Calls `begin` before it delivers the first record. */
   constructor(feed: Feed<R>, begin: () => Promise<void>) {
@@ -23,11 +26,12 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   }
 
   next(): Promise<IteratorResult<R, undefined>> {
+    this.#span?.end()
     const batch = this.#batch
     if (batch !== null) {
       batch.resolve(batch.raw[this.#next - 1]!)
       if (this.#next < batch.records.length && !batch.isStale) {
-        return Promise.resolve({ done: false, value: batch.records[this.#next++]! })
+        return Promise.resolve(this.#deliver(batch))
       }
     }
     return this.#more()
@@ -47,11 +51,18 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
       this.#batch = batch
       this.#next = 0
       // The partition may have been paused or removed while its records were deserialized.
-      if (!batch.isStale) return { done: false, value: batch.records[this.#next++]! }
+      if (!batch.isStale) return this.#deliver(batch)
     }
   }
 
+  #deliver(batch: Batch<R>): IteratorResult<R, undefined> {
+    const value = batch.records[this.#next++]!
+    this.#span = this.#feed.spans.process(value)
+    return { done: false, value }
+  }
+
   #release(): void {
+    this.#span?.end()
     if (this.#batch !== null) this.#feed.release(this.#batch, this.#next)
     this.#batch = null
   }

@@ -5,6 +5,7 @@ import { HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
+import type { OpenSpan, Spans } from '../tracing/spans.ts'
 import type { ConsumerOptions, FetchOptions, Subscription } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
 
@@ -57,7 +58,7 @@ export class RetryPolicy {
     this.#groupId = groupId
     this.#options = options
     this.#subscription = subscription
-    this.#producer = new Producer(engine)
+    this.#producer = new Producer(engine, { traced: 'adopted' })
     this.#stages = new Map((options.delaysMs ?? []).map((delayMs) => [`${groupId}.retry.${delayMs}`, delayMs]))
     this.#redriveTopic = options.deadLetterTopic === undefined ? null : redriveTopicOf(groupId)
   }
@@ -143,17 +144,20 @@ export class RetryPolicy {
     raw: ConsumerRecord,
     record: R,
     call: (record: R) => unknown,
+    spans: Spans,
     isStale: () => boolean,
   ): Promise<void> {
     const { attempts = 1 } = this.#options
     for (let failed = 0; ; failed++) {
       const attempt = record.attempt + failed
+      const shown = failed === 0 ? record : { ...record, attempt }
+      const span = spans.process(shown)
       try {
-        await call(failed === 0 ? record : { ...record, attempt })
+        await (span === null ? call(shown) : span.around(() => call(shown)))
         return
       } catch (error) {
         const again = !isNonRetriable(error)
-        if (!again || failed + 1 >= attempts || isStale()) return await this.putAside(raw, error, again, attempt)
+        if (!again || failed + 1 >= attempts || isStale()) return await this.putAside(raw, error, again, span, attempt)
         await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
       }
     }
@@ -161,9 +165,16 @@ export class RetryPolicy {
 
   /**
    * Moves a record to the next retry topic, or to the dead letter topic. If `again` is false, another attempt is
-   * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic.
+   * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic. The record
+   * stays in the trace of `span`, the failed attempt.
    */
-  async putAside(raw: ConsumerRecord, error: unknown, again: boolean, attempt?: number): Promise<void> {
+  async putAside(
+    raw: ConsumerRecord,
+    error: unknown,
+    again: boolean,
+    span: OpenSpan | null,
+    attempt?: number,
+  ): Promise<void> {
     const stages = this.topics
     const next = again ? stages[stages.indexOf(raw.topic) + 1] : undefined
     const to = next ?? this.#options.deadLetterTopic
@@ -180,7 +191,9 @@ export class RetryPolicy {
       [HEADER.count]: String(attempt ?? first),
       [HEADER.message]: reason,
     }
-    await this.#producer.send(to, { key: raw.key, value: raw.value, headers })
+    const record = { key: raw.key, value: raw.value, headers }
+    span?.adopt(record)
+    await this.#producer.send(to, record)
     this.#engine.world.logger.log('warn', 'a record could not be processed', { topic, partition, offset, to, reason })
   }
 

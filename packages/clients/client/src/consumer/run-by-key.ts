@@ -83,7 +83,7 @@ export class KeyedRun<R extends AnyRecord> {
       const { batch } = one
       try {
         if (!this.#hasFailed() && !batch.isVoid) {
-          await this.#call(one)
+          await this.#feed.process(batch, one.raw, one.record, this.#eachRecord)
           one.done = true
           resolveFirst(one.row)
         }
@@ -97,12 +97,6 @@ export class KeyedRun<R extends AnyRecord> {
     }
     this.#queues.delete(key)
     this.#wake()
-  }
-
-  async #call({ batch, record, raw }: Started<R>): Promise<void> {
-    const { retry } = this.#feed
-    if (retry === null) await this.#eachRecord(record)
-    else await retry.process(raw, record, this.#eachRecord, () => batch.isStale)
   }
 
   #rowOf({ from }: Batch<R>): Started<R>[] {

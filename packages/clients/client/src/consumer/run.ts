@@ -70,8 +70,7 @@ async function processRecords<R extends AnyRecord>(
     while (done < records.length && !batch.isStale && !isOver()) {
       const record = records[done]!
       const raw = batch.raw[done]!
-      const work =
-        feed.retry === null ? eachRecord(record) : feed.retry.process(raw, record, eachRecord, () => batch.isStale)
+      const work = feed.process(batch, raw, record, eachRecord)
       if (work instanceof Promise) await work
       batch.resolve(raw)
       done++
@@ -89,7 +88,8 @@ async function processBatch<R extends AnyRecord>(
 ): Promise<void> {
   try {
     if (batch.isStale) return
-    await eachBatch(batch)
+    const span = feed.spans.processBatch(batch.records)
+    await (span === null ? eachBatch(batch) : span.around(() => eachBatch(batch)))
     if (autoResolve && batch.resolvedOffset < 0 && !batch.wasSeenStale) batch.resolve(batch.raw.at(-1)!)
   } finally {
     const first = batch.records.findIndex((record) => record.offset > batch.resolvedOffset)

@@ -52,11 +52,12 @@ export class TopicLog {
     this.#kafka = kafka
     this.#options = options
     this.#consumer = kafka.consumer({
+      isTraced: false,
       isolationLevel: 'read_committed',
       // Otherwise one such batch would stop every program that shares the topic, also after a restart.
       onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'an oversized batch is skipped', batch),
     })
-    this.#producer = kafka.producer()
+    this.#producer = kafka.producer({ traced: 'none' })
   }
 
   /** Creates the topic if it is missing. Resolves when all its records were applied. */

@@ -74,6 +74,8 @@ export class Writer {
       transactionalId: ledger.name,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
       allowAutoTopicCreation: false,
+      // A redriven record stays in the trace of its failure.
+      traced: 'none',
     })
     const { left, end } = await this.#producer.transact(async (transaction) => {
       // Earlier writers are fenced now, so the ledger is complete. It stays so until this one is fenced.

@@ -16,10 +16,12 @@ export class Channels {
   readonly #byAddress = new WeakMap<Address, Channel>()
   /** When `avoid` was last called for each address. Monotonic ms. */
   readonly #avoidedAt = new Map<string, number>()
+  readonly #open: (options: ChannelOptions) => Channel
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
     const { clientId = DEFAULT_CLIENT_ID, requestTimeoutMs, connectTimeoutMs, authenticate, onExchange } = options
+    this.#open = options.openChannel ?? ((own) => new Channel(own))
     this.#options = {
       network: world.network,
       clock: world.clock,
@@ -48,7 +50,7 @@ export class Channels {
     let channel = this.#channels.get(key)
     if (channel === undefined) {
       this.#options.clock.follow?.(address)
-      channel = new Channel({ ...this.#options, address, onTimeout: () => this.avoid(address) })
+      channel = this.#open({ ...this.#options, address, onTimeout: () => this.avoid(address) })
       this.#channels.set(key, channel)
     }
     if (lane === '') this.#byAddress.set(address, channel)

@@ -1,5 +1,5 @@
 import type { RegistryConnection } from '@ottla/base'
-import type { Exchange, PeerConnection } from '@ottla/net'
+import type { Channel, ChannelOptions, Exchange, PeerConnection } from '@ottla/net'
 
 /** How a client reaches the cluster, and how long it waits. */
 export interface ConnectionOptions {
@@ -23,6 +23,8 @@ export interface ConnectionOptions {
    * created. Default 5 s.
    */
   readonly missingTopicTimeoutMs?: number
+  /** If the application has OpenTelemetry, the client makes spans and passes their context. false turns that off. */
+  readonly tracing?: boolean
 }
 
 export interface EngineOptions extends ConnectionOptions {
@@ -32,6 +34,8 @@ export interface EngineOptions extends ConnectionOptions {
   readonly registry?: RegistryConnection
   /** Called after each response of a broker, and after each request that has timed out. */
   readonly onExchange?: (exchange: Exchange) => void
+  /** Creates each channel. The default is a plain `Channel`. */
+  readonly openChannel?: (options: ChannelOptions) => Channel
 }
 
 export const DEFAULT_CLIENT_ID = 'ottla'

@@ -1,18 +1,19 @@
 import { type ConnectionOptions, SocketNetwork } from '@ottla/io-node'
-import type { Exchange } from '@ottla/net'
+import type { ChannelOptions, Exchange } from '@ottla/net'
 import { ApiKey, MetadataRequestType } from '@ottla/protocol'
 import { clientAuthenticator } from '../authenticator.ts'
 import { anyBroker } from '../engine/destination.ts'
 import { Engine } from '../engine/engine.ts'
 import { nodeWorld } from '../node-world.ts'
 import type { ClientWorld } from '../world.ts'
+import { type ChannelHooks, KafkaJsChannel } from './channel.ts'
 import { kafkaJsError } from './convert-error.ts'
-import { KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
+import { KafkaJSConnectionError, KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
 import { Events } from './events.ts'
 import { engineLogger } from './logger.ts'
 import { type Retry, retrying, retryOf, totalTimeMs } from './retry.ts'
 import { saslOptions } from './sasl.ts'
-import type { KafkaConfig, Logger, RetryOptions } from './types/client.ts'
+import type { BrokersFunction, KafkaConfig, Logger, RetryOptions } from './types/client.ts'
 
 /** The events of producers, consumers and admins. */
 interface CommonEvents {
@@ -20,6 +21,7 @@ interface CommonEvents {
   readonly DISCONNECT: string
   readonly REQUEST: string
   readonly REQUEST_TIMEOUT: string
+  readonly REQUEST_QUEUE_SIZE: string
 }
 
 export interface ClientOptions<Names extends CommonEvents> {
@@ -30,6 +32,11 @@ export interface ClientOptions<Names extends CommonEvents> {
   readonly events: Names
   readonly retry?: RetryOptions | undefined
   readonly metadataMaxAge?: number | undefined
+  readonly maxInFlightRequests?: number | undefined
+  /** False if another library makes the spans. */
+  readonly tracing?: boolean
+  /** Called before each request. */
+  readonly onRequest?: ChannelHooks['onRequest']
   /** Called after each answered request. */
   readonly onExchange?: (exchange: Exchange) => void
 }
@@ -77,7 +84,12 @@ export class Client<Names extends CommonEvents> {
     const { engine } = this
     const ask = async () => await engine.attempt(MetadataRequestType, request, anyBroker)
     try {
-      await retrying(this.world, this.retry, ask)
+      await retrying(this.world, this.retry, ask, (reason, progress) => {
+        this.logger.error(
+          `Failed to connect to seed broker, trying another broker from the list: ${reason.message}`,
+          progress,
+        )
+      })
     } catch (error) {
       // After `disconnect`, another `connect` may already use a new engine.
       if (this.#engine !== engine) throw error
@@ -114,12 +126,20 @@ export class Client<Names extends CommonEvents> {
   }
 
   #open(): Engine {
-    const { config, metadataMaxAge, logger } = this.#options
+    const { config, metadataMaxAge, logger, tracing = true, onRequest = () => {} } = this.#options
     const { brokers, clientId = 'kafkajs', connectionTimeout = DEFAULT_CONNECT_TIMEOUT_MS, sasl } = config
     const authenticate =
       sasl === undefined ? {} : { authenticate: clientAuthenticator(saslOptions(sasl, logger), this.world) }
+    const hooks: ChannelHooks = {
+      maxInFlight: this.#options.maxInFlightRequests || Infinity,
+      onQueueSize: (broker, queueSize) =>
+        this.events.emit(this.events.names.REQUEST_QUEUE_SIZE, { broker, clientId, queueSize }),
+      onRequest,
+    }
     const options = {
-      brokers: typeof brokers === 'function' ? brokers : checked(brokers),
+      brokers: typeof brokers === 'function' ? () => askFor(brokers) : checked(brokers),
+      tracing,
+      openChannel: (own: ChannelOptions) => new KafkaJsChannel(own, hooks),
       clientId,
       connectTimeoutMs: connectionTimeout,
       requestTimeoutMs: config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS,
@@ -128,7 +148,11 @@ export class Client<Names extends CommonEvents> {
       ...(metadataMaxAge === undefined ? {} : { metadataMaxAgeMs: metadataMaxAge }),
       ...authenticate,
     }
-    return new Engine(options, this.world)
+    try {
+      return new Engine(options, this.world)
+    } catch (error) {
+      throw kafkaJsError(error)
+    }
   }
 
   #report(exchange: Exchange, clientId: string): void {
@@ -165,6 +189,16 @@ function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logg
     socketFactory({ host, port, ssl: options, onConnect }),
   )
   return { ...world, network }
+}
+
+async function askFor(brokers: BrokersFunction): Promise<readonly string[]> {
+  let list: string[]
+  try {
+    list = await brokers()
+  } catch (error) {
+    throw new KafkaJSConnectionError(`Failed to connect: "config.brokers" threw: ${(error as Error).message}`)
+  }
+  return checked(list)
 }
 
 /** Checks `brokers`, because JavaScript programs have no types. */

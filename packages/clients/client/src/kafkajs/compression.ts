@@ -1,10 +1,20 @@
-import { compress, decompress } from '@ottla/protocol'
+import {
+  BATCH_HEADER_SIZE,
+  batchAttributes,
+  batchCodec,
+  batchError,
+  batchMagic,
+  compress,
+  computeCrc,
+  decompress,
+  type FetchResponse,
+  inOnePiece,
+  nextBatch,
+  type ProduceRequest,
+} from '@ottla/protocol'
 import { CompressionTypes } from './constants.ts'
 
-/**
- * In KafkaJS, programs add missing codecs to this object. This client has all codecs, and always uses its own. So
- * programs can still add codecs here, but it has no effect.
- */
+/** This client has all codecs. If a program replaces one here, its own is used. */
 export const CompressionCodecs: {
   [CompressionTypes.GZIP]: () => unknown
   [CompressionTypes.Snappy]: () => unknown
@@ -17,9 +27,71 @@ export const CompressionCodecs: {
   [CompressionTypes.ZSTD]: codec(CompressionTypes.ZSTD),
 }
 
+const BUILT_IN = { ...CompressionCodecs }
+const IDS = [CompressionTypes.GZIP, CompressionTypes.Snappy, CompressionTypes.LZ4, CompressionTypes.ZSTD]
+/** The positions in the header of a batch. */
+const AT = { length: 8, crc: 17, attributes: 21 }
+
+type Codec = ReturnType<ReturnType<typeof codec>>
+
 function codec(type: CompressionTypes) {
   return () => ({
     compress: async (encoder: { buffer: Buffer }): Promise<Buffer> => compress(type, encoder.buffer),
     decompress: async (bytes: Buffer): Promise<Buffer> => decompress(type, bytes),
   })
+}
+
+export function hasOwnCodecs(): boolean {
+  return IDS.some((id) => CompressionCodecs[id] !== BUILT_IN[id])
+}
+
+/** The producer has used the built-in codecs, because they return at once. This compresses those batches again. */
+export async function withOwnCompression(request: ProduceRequest): Promise<ProduceRequest> {
+  for (const partition of request.topicData.flatMap(({ partitionData }) => partitionData)) {
+    const batch = inOnePiece(partition.records ?? [])
+    const own = ownCodecOf(batch)
+    if (own === null) continue
+    const buffer = decompress(batchCodec(batch, 0), batch.subarray(BATCH_HEADER_SIZE))
+    Object.assign(partition, { records: rebuilt(batch, await own.compress({ buffer }), batchAttributes(batch, 0)) })
+  }
+  return request
+}
+
+/** Replaces the batches that the program's codecs can read by uncompressed ones. */
+export async function withOwnDecompression(response: FetchResponse): Promise<FetchResponse> {
+  for (const partition of response.responses.flatMap(({ partitions }) => partitions)) {
+    const bytes = inOnePiece(partition.records ?? [])
+    const batches: Buffer[] = []
+    let [at, total] = [0, 0]
+    for (let size = nextBatch(bytes, 0); size > 0 && total < MAX_BYTES; at += size, size = nextBatch(bytes, at)) {
+      let batch = bytes.subarray(at, at + size)
+      const own = ownCodecOf(batch)
+      // A damaged batch must not get a new checksum.
+      if (own !== null && batchError(batch, 0) === null) {
+        const attributes = batchAttributes(batch, 0) ^ batchCodec(batch, 0)
+        batch = rebuilt(batch, await own.decompress(batch.subarray(BATCH_HEADER_SIZE)), attributes)
+      }
+      batches.push(batch)
+      total += batch.length
+    }
+    if (total < MAX_BYTES) batches.push(bytes.subarray(at))
+    if (bytes.length > 0) Object.assign(partition, { records: Buffer.concat(batches) })
+  }
+  return response
+}
+
+/** After this many uncompressed bytes of a partition, the rest is left for the next fetch. */
+const MAX_BYTES = 16 * 1024 * 1024
+
+function ownCodecOf(batch: Buffer): Codec | null {
+  const id = batchMagic(batch, 0) < 2 ? undefined : IDS.find((one) => one === batchCodec(batch, 0))
+  return id === undefined || CompressionCodecs[id] === BUILT_IN[id] ? null : (CompressionCodecs[id]() as Codec)
+}
+
+function rebuilt(batch: Buffer, records: Uint8Array, attributes: number): Buffer {
+  const whole = Buffer.concat([batch.subarray(0, BATCH_HEADER_SIZE), records])
+  whole.writeInt32BE(whole.length - AT.length - 4, AT.length)
+  whole.writeInt16BE(attributes, AT.attributes)
+  whole.writeUInt32BE(computeCrc(whole, 0), AT.crc)
+  return whole
 }

@@ -2,6 +2,7 @@ import { NetworkError } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 import {
+  KafkaJSConnectionClosedError,
   KafkaJSConnectionError,
   KafkaJSError,
   KafkaJSNonRetriableError,
@@ -17,6 +18,9 @@ import { protocolError } from './protocol-errors.ts'
  * error becomes KafkaJSNumberOfRetriesExceeded, and its `cause` is the reason.
  */
 export function kafkaJsError(error: unknown): Error {
+  // The time for a record is over because of a connection. KafkaJS wraps that error like this.
+  const last = error instanceof KafkaError && error.request === 'Produce' ? reasonOf(error.cause) : null
+  if (last instanceof KafkaJSConnectionError) return new KafkaJSNonRetriableError(last, { cause: last })
   const reason = reasonOf(error)
   return error instanceof KafkaError && reason instanceof KafkaJSError && reason.retriable
     ? new KafkaJSNumberOfRetriesExceeded(reason)
@@ -31,7 +35,7 @@ export function reasonOf(error: unknown): Error {
     if (cause.code === 'ETIMEDOUT' && error.request !== null && !cause.message.startsWith('connect')) {
       return new KafkaJSRequestTimeoutError(error, address === null ? {} : { broker: address })
     }
-    return new KafkaJSConnectionError(error, { code: cause.code, ...(address === null ? {} : { broker: address }) })
+    return connectionError(cause, address)
   }
   if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR && error.code !== 'UNKNOWN_SERVER_ERROR') {
     return new KafkaJSNonRetriableError(error, { cause: error })
@@ -44,4 +48,20 @@ export function reasonOf(error: unknown): Error {
     return new KafkaJSServerDoesNotSupportApiKey(error, error.request === null ? {} : { apiName: error.request })
   }
   return protocolError(errorCode, error)
+}
+
+function connectionError({ code, message, cause }: NetworkError, address: string | null): KafkaJSConnectionError {
+  const broker = address === null ? {} : { broker: address }
+  if (cause === undefined && code === 'ETIMEDOUT') return new KafkaJSConnectionError('Connection timeout', broker)
+  if (cause === undefined && code === 'ECONNRESET' && address !== null) {
+    const colon = address.lastIndexOf(':')
+    const place = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) }
+    return new KafkaJSConnectionClosedError('Closed connection', place)
+  }
+  // Node's error for a name with several addresses has no message.
+  const own = (cause ?? {}) as { readonly code?: string; readonly message?: string }
+  return new KafkaJSConnectionError(`Connection error: ${own.message || message}`, {
+    ...broker,
+    code: own.code ?? code,
+  })
 }

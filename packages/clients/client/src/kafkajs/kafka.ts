@@ -22,11 +22,11 @@ export class Kafka {
   }
 
   producer(config: ProducerConfig = {}): Producer {
-    return createProducer(this.#config, this.#logger, config)
+    return createProducer(this.#config, this.#logger, config, !isInstrumented(this, 'producer'))
   }
 
   consumer(config: ConsumerConfig): Consumer {
-    return createConsumer(this.#config, this.#logger, config)
+    return createConsumer(this.#config, this.#logger, config, !isInstrumented(this, 'consumer'))
   }
 
   admin(config: AdminConfig = {}): Admin {
@@ -36,4 +36,9 @@ export class Kafka {
   logger(): Logger {
     return this.#logger
   }
+}
+
+/** `@opentelemetry/instrumentation-kafkajs` marks the methods that it wraps. Then it makes the spans. */
+function isInstrumented(kafka: Kafka, method: 'producer' | 'consumer'): boolean {
+  return '__wrapped' in kafka[method]
 }

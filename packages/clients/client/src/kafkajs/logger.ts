@@ -48,3 +48,10 @@ export function engineLogger(logger: Logger): EngineLogger {
     child: (name) => engineLogger(logger.namespace(name)),
   }
 }
+
+/** Adds fields to all entries of a logger and of its namespaces. */
+export function withFields(logger: Logger, fields: object): Logger {
+  const at = (level: LogLevel) => (message: string, extra?: object) => logger[level](message, { ...fields, ...extra })
+  const namespace: Logger['namespace'] = (name, level) => withFields(logger.namespace(name, level), fields)
+  return { ...logger, error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug'), namespace }
+}

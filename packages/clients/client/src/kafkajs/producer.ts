@@ -31,9 +31,23 @@ const EVENTS: ProducerEvents = {
   REQUEST_QUEUE_SIZE: 'producer.network.request_queue_size',
 }
 
-export function createProducer(config: KafkaConfig, logger: Logger, options: ProducerConfig): Producer {
-  const { retry, metadataMaxAge, idempotent = false } = options
-  const client = new Client({ config, logger, role: 'producer', events: EVENTS, retry, metadataMaxAge })
+export function createProducer(
+  config: KafkaConfig,
+  logger: Logger,
+  options: ProducerConfig,
+  tracing: boolean,
+): Producer {
+  const { retry, metadataMaxAge, maxInFlightRequests, idempotent = false } = options
+  const client = new Client({
+    config,
+    logger,
+    role: 'producer',
+    events: EVENTS,
+    retry,
+    metadataMaxAge,
+    maxInFlightRequests,
+    tracing,
+  })
   if (idempotent && client.retry.retries < 1) {
     throw new KafkaJSNonRetriableError('Idempotent producer must allow retries to protect against transient errors')
   }

@@ -47,6 +47,7 @@ export async function retrying<T>(
   world: { readonly clock: Clock; readonly random: Random },
   retry: Retry,
   work: () => Promise<T>,
+  onFailure: (reason: Error, progress: object) => void = () => {},
 ): Promise<T> {
   const jittered = (time: number): number => time * (1 - retry.factor + 2 * retry.factor * world.random.float())
   let retryTime = jittered(retry.initialRetryTime)
@@ -55,7 +56,9 @@ export async function retrying<T>(
       return await work()
     } catch (error) {
       const reason = reasonOf(error)
-      if (!(reason instanceof KafkaJSError) || !reason.retriable) throw reason
+      // An error that is not the client's comes from a function of the application.
+      if (reason === error || !(reason instanceof KafkaJSError) || !reason.retriable) throw reason
+      onFailure(reason, { retryCount, retryTime })
       if (retryCount >= retry.retries) throw new KafkaJSNumberOfRetriesExceeded(reason, { retryCount, retryTime })
       await sleep(world.clock, retryTime)
       retryTime = Math.min(jittered(retryTime) * retry.multiplier, retry.maxRetryTime)

@@ -36,6 +36,8 @@ export interface ProducerOptions {
   readonly transactionTimeoutMs?: number
   /** Lets the broker create missing topics, if its configuration allows that. Default true. */
   readonly allowAutoTopicCreation?: boolean
+  /** @internal The records that get a span. Default `all`. See `Spans.send`. */
+  readonly traced?: 'all' | 'adopted' | 'none'
 }
 
 export type CompressionName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'

@@ -3,6 +3,7 @@ import { abortedError, untilAborted } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.ts'
+import { Spans } from '../tracing/spans.ts'
 import { Accumulator } from './accumulator.ts'
 import type { ProducerOptions, ProducerSettings } from './options.ts'
 import type { ProducerRecord, RecordOptions, SendOptions } from './record.ts'
@@ -25,6 +26,8 @@ export class Producer {
   readonly #sender: Sender
   readonly #accumulator: Accumulator
   readonly #topics = new Map<string, TopicQueue>()
+  readonly #spans: Spans
+  readonly #tracesOnlyAdopted: boolean
   #transaction: Transaction | null = null
   #closed = false
 
@@ -32,6 +35,8 @@ export class Producer {
   constructor(engine: Engine, options: ProducerOptions = {}) {
     this.#engine = engine
     this.#settings = settingsOf(options)
+    this.#spans = new Spans(engine, undefined, options.traced !== 'none')
+    this.#tracesOnlyAdopted = options.traced === 'adopted'
     this.#sender = new Sender(engine, this.#settings)
     this.#accumulator = new Accumulator(engine.world.clock, this.#settings, this.#sender)
   }
@@ -177,6 +182,16 @@ export class Producer {
   }
 
   #add<K, V>(
+    topic: string | Topic<K, V>,
+    records: readonly ProducerRecord<K, V>[],
+    options?: RecordOptions,
+  ): Promise<RecordMetadata[]> {
+    if (!this.#spans.isActive) return this.#enqueue(topic, records, options)
+    const name = typeof topic === 'string' ? topic : topic.name
+    return this.#spans.send(name, records, this.#tracesOnlyAdopted, (traced) => this.#enqueue(topic, traced, options))
+  }
+
+  #enqueue<K, V>(
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
     { compression }: RecordOptions = {},

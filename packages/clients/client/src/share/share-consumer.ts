@@ -7,6 +7,7 @@ import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
+import { Spans } from '../tracing/spans.ts'
 import { ShareMember } from './share-member.ts'
 import { Acknowledge, type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
 
@@ -57,6 +58,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   readonly #engine: Engine
   readonly #options: ShareConsumerOptions<string | Topic<unknown, unknown>>
   readonly #member: ShareMember
+  readonly #spans: Spans
   readonly #lane = `share-${consumers++}`
   readonly #sessions = new Map<number, { readonly session: ShareSession; readonly done: Promise<void> }>()
   readonly #forms: ReadonlyMap<string, Topic<unknown, unknown>>
@@ -75,6 +77,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   constructor(engine: Engine, options: ShareConsumerOptions<string | Topic<unknown, unknown>>) {
     this.#engine = engine
     this.#options = options
+    this.#spans = new Spans(engine, options.groupId)
     const names = options.topics.map((topic) => (typeof topic === 'string' ? topic : topic.name))
     this.#forms = new Map(options.topics.flatMap((topic) => (typeof topic === 'string' ? [] : [[topic.name, topic]])))
     this.#member = new ShareMember(engine, options.groupId, names, (partitions) => {
@@ -144,6 +147,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     { record, deliveryCount, acknowledge }: AcquiredRecord,
     eachRecord: ShareRunOptions<R>['eachRecord'],
   ): Promise<void> {
+    const span = this.#spans.process(record)
     try {
       const form = this.#forms.get(record.topic)
       const { records, error } =
@@ -151,13 +155,15 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
           ? { records: [record], error: null }
           : await deserialize(form, [record], this.#engine.options.registry)
       if (error !== null) throw error
-      const verdict = await eachRecord({
+      const shown = {
         ...records[0],
         attempt: deliveryCount,
         deliveryCount,
-      } as unknown as SharedRecord<R>)
+      } as unknown as SharedRecord<R>
+      const verdict = await (span === null ? eachRecord(shown) : span.adopt(shown).around(() => eachRecord(shown)))
       acknowledge(Acknowledge[verdict ?? 'accept'])
     } catch (error) {
+      span?.fail(error)
       const { topic, partition, offset } = record
       const reason = error instanceof Error ? error.message : String(error)
       this.#engine.world.logger.log('warn', 'a record could not be processed', {

@@ -277,6 +277,6 @@ export class KafkaStreams {
 
 /** The published package does not install the database, because most applications do not need it. */
 function withAdvice(cause: NodeJS.ErrnoException): never {
-  if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause
+  if (cause.code?.endsWith('MODULE_NOT_FOUND') !== true) throw cause
   throw new Error('`stateDir` needs a package that is not installed. Run: npm install lmdb@3', { cause })
 }

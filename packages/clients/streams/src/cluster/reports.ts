@@ -69,7 +69,7 @@ export class Reports {
 
   constructor(options: ReportOptions) {
     this.#options = options
-    this.#producer = options.kafka.producer({ acks: 1, allowAutoTopicCreation: false })
+    this.#producer = options.kafka.producer({ traced: 'none', acks: 1, allowAutoTopicCreation: false })
   }
 
   start(): void {

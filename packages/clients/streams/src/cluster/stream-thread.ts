@@ -1,5 +1,6 @@
 import type { Clock, RegistryConnection } from '@ottla/base'
 import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
+import { Spans } from '@ottla/client/internal'
 import type { StateDir } from '@ottla/streams-state'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
 import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
@@ -91,7 +92,7 @@ export class StreamThread {
       topics: sourceTopics(applicationId, topology, part),
       hasState: storesOf(topology, part).length > 0,
     }))
-    this.#producer = kafka.producer(transactionalId === null ? {} : { transactionalId })
+    this.#producer = kafka.producer({ traced: 'adopted', ...(transactionalId === null ? {} : { transactionalId }) })
     this.#saved = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
     this.#restoring = { kafka, applicationId, isolationLevel: this.#isolationLevel, saved: this.#saved, metrics }
@@ -109,6 +110,7 @@ export class StreamThread {
       topics: this.#topics,
       autoOffsetReset: 'earliest',
       autoCommit: false,
+      isTraced: false,
       allowAutoTopicCreation: false,
       ...(sessionTimeoutMs !== undefined && {
         sessionTimeoutMs,
@@ -349,6 +351,7 @@ export class StreamThread {
       handlers,
       metrics,
       counts: this.#counts,
+      spans: new Spans(kafka.engine, applicationId),
       partitionCount: (topic) =>
         kafka.engine.metadata.topic(topic)?.partitions.length ??
         kafka.engine.topics([topic], { create: true }).then(([info]) => info!.partitions.length),

@@ -1,4 +1,5 @@
 import type { Logger, RegistryConnection } from '@ottla/base'
+import type { Spans } from '@ottla/client/internal'
 import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
 import { isRegistryFailure, ProcessingError } from '../errors.ts'
@@ -14,6 +15,7 @@ import { OffsetMetadata } from './offset-metadata.ts'
 import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 import { Punctuations } from './punctuations.ts'
+import { TaskSpans } from './task-spans.ts'
 import { changelogTopic, sourceTopics, topicName } from './topic-names.ts'
 
 export interface TaskOptions {
@@ -43,6 +45,8 @@ export interface TaskOptions {
   readonly startsLater?: boolean
   /** Called when an async function has ended. */
   readonly wake?: () => void
+  /** Without it, the task makes no spans. */
+  readonly spans?: Spans
 }
 
 /** The numbers of all tasks of an application. */
@@ -83,6 +87,8 @@ export class Task {
   readonly #counts: Map<string, StepCounts>
   readonly #byStreamTime = new Punctuations()
   readonly #byWallClock = new Punctuations()
+  /** null until a record arrives while the application has OpenTelemetry. */
+  #spans: TaskSpans | null = null
   #streamTime = -1
   #open = 0
   #error: Error | null = null
@@ -156,7 +162,9 @@ export class Task {
     const source = this.#sources.get(record.topic)!
     // The time of a record counts also if the record cannot be read.
     if (source.read === undefined) this.#advance(record.timestamp)
-    source.process(record)
+    const { spans } = this.#options
+    if (spans?.isActive === true) (this.#spans ??= new TaskSpans(spans)).process(record, source.process)
+    else source.process(record)
     this.#byStreamTime.run(this.#streamTime)
   }
 
@@ -234,7 +242,8 @@ export class Task {
   }
 
   #sink(node: SinkNode, context: ProcessorContext): Step {
-    const { topology, applicationId, send, handlers, partitionCount } = this.#options
+    const { topology, applicationId, handlers, partitionCount } = this.#options
+    const send = (record: OutputRecord): void => this.#options.send(this.#spans?.adopt(record) ?? record)
     const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
     const refused = canSkip ? (origin: Origin, error: unknown) => this.#skip(node, origin, error) : undefined
     const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
@@ -251,7 +260,10 @@ export class Task {
         if (to !== undefined) this.#steps.get(to)!(record)
         else for (const step of next) step(record)
       },
-      call: (record, run, use) => calls.call(record, run, use),
+      call: (record, run, use) =>
+        this.#spans === null
+          ? calls.call(record, run, use)
+          : calls.call(record, ...this.#spans.call(record.origin, run, use)),
       store: <S extends StateStore>(name: string) =>
         (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
@@ -297,11 +309,14 @@ export class Task {
     // A later step has decided already.
     if (cause instanceof ProcessingError) throw cause
     const { handlers, send } = this.#options
+    this.#spans?.fail(origin, cause)
     const error = new ProcessingError(node.name, origin, cause)
     if (isRegistryFailure(cause) || !canContinue(handlers, node.type, error)) throw error
     this.#drop(node, origin, error.message)
     const topic = handlers.errorsDeadLetterQueueTopicName
-    if (topic !== undefined) send(deadLetter(topic, origin, error))
+    if (topic === undefined) return
+    const letter = deadLetter(topic, origin, error)
+    send(this.#spans?.adopt(letter, origin) ?? letter)
   }
 
   #drop(node: TopologyNode, { topic, partition, offset }: Origin, reason: string): void {

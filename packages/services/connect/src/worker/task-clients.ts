@@ -30,13 +30,17 @@ export class TaskClients {
 
   /** Throws a ConfigError, as the other methods do. */
   producer(own: ProducerOptions = {}): Producer {
-    return this.kafka('producer').producer({ ...optionsOf(producerConfig, this.#settings('producer')), ...own })
+    return this.kafka('producer').producer({
+      ...optionsOf(producerConfig, this.#settings('producer')),
+      traced: 'none',
+      ...own,
+    })
   }
 
   get consumerOptions(): ConsumerOptions<never> & { readonly groupId: string } {
     const given = optionsOf(consumerConfig, this.#settings('consumer'))
     const groupId = groupOf(this.#host, this.#props)
-    return { autoOffsetReset: 'earliest', isolationLevel: 'read_committed', ...given, groupId }
+    return { autoOffsetReset: 'earliest', isolationLevel: 'read_committed', ...given, groupId, isTraced: false }
   }
 
   get maxPollRecords(): number {

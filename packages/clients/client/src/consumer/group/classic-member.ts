@@ -96,6 +96,8 @@ export class ClassicMember implements Membership, RebalanceHandler {
     this.#tellAssignor(userData)
     // KafkaJS gives each member partitions of all topics, also of those that the member has not subscribed to.
     const assigned = partitions.filter(({ topic }) => this.#topics.includes(topic))
+    if (assigned.length < partitions.length)
+      this.#assignee.unsubscribed?.([...new Set(partitions.map(({ topic }) => topic))], this.#topics)
     const { owned } = this.#assignee
     const wanted = new Set(assigned.map(({ topic, partition }) => keyOf(topic, partition)))
     const had = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))

@@ -189,6 +189,10 @@ export class GroupSession implements Assignee {
     await this.read(partitions, () => this.#hook(this.#settings.hooks.onPartitionsAssigned?.(partitions)))
   }
 
+  unsubscribed(assigned: readonly string[], subscribed: readonly string[]): void {
+    this.#settings.hooks.onUnsubscribedTopics?.(assigned, subscribed)
+  }
+
   /** Begins to read partitions at the committed offsets. No record is delivered before `ready` resolves. */
   async read(partitions: readonly TopicPartition[], ready: () => unknown = () => {}): Promise<void> {
     const former = this.#starts.takeLost(partitions)

@@ -23,6 +23,8 @@ export interface Assignee {
   revoked(partitions: readonly TopicPartition[]): Promise<void>
   /** Removes partitions that another member may already read. Their offsets can no longer be committed. */
   lost(partitions: readonly TopicPartition[]): Promise<void>
+  /** The assignment has topics that this member has not subscribed to. It does not read them. */
+  unsubscribed?(assigned: readonly string[], subscribed: readonly string[]): void
   /** The membership has ended with an error that a retry cannot repair. */
   failed(error: Error): void
 }

@@ -79,6 +79,8 @@ export interface GroupOptions {
    * already read the partitions.
    */
   readonly onPartitionsLost?: (partitions: readonly TopicPartition[]) => unknown
+  /** @internal Called with the topics of a classic assignment, if this member has not subscribed to all of them. */
+  readonly onUnsubscribedTopics?: (assigned: readonly string[], subscribed: readonly string[]) => void
 }
 
 export interface GroupSettings {
@@ -93,7 +95,7 @@ export interface GroupSettings {
   readonly assignors: readonly PartitionAssignor[]
   readonly autoCommit: boolean
   readonly autoCommitIntervalMs: number
-  readonly hooks: Pick<GroupOptions, 'onPartitionsAssigned' | 'onPartitionsRevoked' | 'onPartitionsLost'>
+  readonly hooks: GroupOptions
 }
 
 /** Adds the defaults. Returns null if there is no group. Throws INVALID_ARGUMENT. */

@@ -1,8 +1,8 @@
-import type { Exchange } from '@ottla/net'
 import { describeGroup } from '../admin/groups.ts'
 import { Client } from '../client.ts'
 import { kafkaJsError } from '../convert-error.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
+import { withFields } from '../logger.ts'
 import type { KafkaConfig, Logger } from '../types/client.ts'
 import type { Consumer, ConsumerConfig, ConsumerEvents } from '../types/consumer.ts'
 import { checkCommit, checkSeek, checkSelection } from './check.ts'
@@ -27,7 +27,7 @@ const EVENTS: ConsumerEvents = {
   REQUEST_QUEUE_SIZE: 'consumer.network.request_queue_size',
 }
 
-export function createConsumer(config: KafkaConfig, logger: Logger, options: ConsumerConfig): Consumer {
+export function createConsumer(config: KafkaConfig, root: Logger, options: ConsumerConfig, tracing: boolean): Consumer {
   if (!options?.groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
   const { heartbeatInterval = 3000, sessionTimeout = 30_000 } = options
   if (heartbeatInterval >= sessionTimeout) {
@@ -35,9 +35,20 @@ export function createConsumer(config: KafkaConfig, logger: Logger, options: Con
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
     )
   }
-  const { retry, metadataMaxAge } = options
-  const onExchange = (exchange: Exchange): void => session.sawExchange(exchange)
-  const client = new Client({ config, logger, role: 'consumer', events: EVENTS, retry, metadataMaxAge, onExchange })
+  const { groupId, retry, metadataMaxAge, maxInFlightRequests } = options
+  const logger = withFields(root, { groupId })
+  const client: Client<ConsumerEvents> = new Client({
+    config,
+    logger,
+    role: 'consumer',
+    events: EVENTS,
+    retry,
+    metadataMaxAge,
+    maxInFlightRequests,
+    tracing,
+    onRequest: (apiKey, address) => session.sawRequest(apiKey, address),
+    onExchange: (exchange) => session.sawExchange(exchange),
+  })
   const session = new Session(client, options)
   return {
     events: EVENTS,

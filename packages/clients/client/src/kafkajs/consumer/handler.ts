@@ -1,7 +1,9 @@
 import type { Clock } from '@ottla/base'
+import type { AssignedPartition } from '../../consumer/assigned-partition.ts'
 import type { Batch as EngineBatch, RecordBatch } from '../../consumer/batch.ts'
 import { isNotMember, type OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { ConsumerRecord } from '../../consumer/record.ts'
+import type { Spans } from '../../tracing/spans.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import { batchOf, messageOf } from './batch.ts'
@@ -12,6 +14,7 @@ type Batch = EngineBatch<ConsumerRecord>
 /** The functions of the consumer that handlers of the application use. */
 export interface Host {
   readonly progress: Progress
+  readonly spans: Spans
   readonly clock: Clock
   readonly logger: Logger
   isRunning(): boolean
@@ -52,9 +55,16 @@ export class Handler {
     const begin = this.#host.clock.now()
     this.#host.emit('START_BATCH_PROCESS', event)
     try {
-      if (!this.#config.eachMessage) await this.#eachBatch(batch, track)
-      else await this.#eachMessage(batch, track)
+      if (this.#config.eachMessage) await this.#eachMessage(batch, track)
+      else {
+        const span = this.#host.spans.processBatch(records)
+        await (span === null ? this.#eachBatch(batch, track) : span.around(() => this.#eachBatch(batch, track)))
+      }
     } catch (error) {
+      const offset = String(records.find((one) => one.offset > batch.resolvedOffset)?.offset ?? event.lastOffset)
+      const fields = { topic, partition, offset, stack: (error as Error | null)?.stack, error }
+      const name = this.#config.eachMessage ? 'eachMessage' : 'eachBatch'
+      this.#host.logger.namespace('Runner').error(`Error when calling ${name}`, fields)
       forgetIfVoid(batch, track)
       // The messages before the failed one are done. The next owner of the partition must not get them again.
       if (this.#config.autoCommit !== false) await this.#commit()
@@ -62,6 +72,9 @@ export class Handler {
     }
     forgetIfVoid(batch, track)
     this.#host.emit('END_BATCH_PROCESS', { ...event, duration: this.#host.clock.now() - begin })
+    const last = records.at(-1)!.offset
+    if (!batch.isVoid && batch.resolvedOffset === last && batch.from.position > last + 1)
+      reportSkipped(batch.from, (name, payload) => this.#host.emit(name, payload))
     if (this.#config.autoCommit !== false) await this.#commit()
   }
 
@@ -70,7 +83,9 @@ export class Handler {
     const common = { topic, partition, heartbeat: heartbeatOf(batch), pause: () => this.#host.pause(topic, partition) }
     for (const record of records) {
       if (batch.isStale) return
-      await this.#config.eachMessage!({ ...common, message: messageOf(record) })
+      const payload = { ...common, message: messageOf(record) }
+      const span = this.#host.spans.process(record)
+      await (span === null ? this.#config.eachMessage!(payload) : span.around(() => this.#config.eachMessage!(payload)))
       this.#resolve(batch, track, record)
       await this.#commitIfNecessary()
     }
@@ -126,6 +141,25 @@ export class Handler {
     }
     this.#host.progress.committed(tracks.map((track, index) => ({ track, offset: places[index]!.offset })))
   }
+}
+
+/** KafkaJS reports transaction markers and aborted messages as an empty batch. Programs wait for its lag of 0. */
+export function reportSkipped(
+  { topic, partition, highWatermark, position }: AssignedPartition,
+  emit: Host['emit'],
+): void {
+  const event = {
+    topic,
+    partition,
+    highWatermark: String(highWatermark),
+    offsetLag: String(Math.max(0, highWatermark - position)),
+    offsetLagLow: '0',
+    batchSize: 0,
+    firstOffset: null,
+    lastOffset: String(position - 1),
+  }
+  emit('START_BATCH_PROCESS', event)
+  emit('END_BATCH_PROCESS', { ...event, duration: 0 })
 }
 
 /** The consumer has moved to another offset, for example in a topic that was created again. */

@@ -1,16 +1,18 @@
-import type { Timer } from '@ottla/base'
+import type { Address, Timer } from '@ottla/base'
 import { sleep } from '@ottla/base'
 import type { Exchange } from '@ottla/net'
 import { ApiKey } from '@ottla/protocol'
 import { Consumer as EngineConsumer } from '../../consumer/consumer.ts'
 import type { OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { Spans } from '../../tracing/spans.ts'
 import type { Client } from '../client.ts'
 import { reasonOf } from '../convert-error.ts'
 import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
 import type { ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import type { TopicPartitionOffset, TopicPartitions } from '../types/offsets.ts'
-import { Handler } from './handler.ts'
+import { FetchEvents } from './fetch-events.ts'
+import { Handler, reportSkipped } from './handler.ts'
 import { engineOptions } from './options.ts'
 import { Pauses } from './pauses.ts'
 import { offsetsOf, Progress } from './progress.ts'
@@ -36,7 +38,8 @@ export class Session {
   #closing: Promise<void> = Promise.resolve()
   /** The number of `stop` calls. */
   #stops = 0
-  #idle: Timer | null = null
+  /** null unless the consumer has joined its group. */
+  #fetches: FetchEvents | null = null
   /** False if the application has no function for messages. */
   #reads = true
   #roundBegan = 0
@@ -87,8 +90,12 @@ export class Session {
 
   #close(consumer: EngineConsumer): Promise<void> {
     this.#consumer = null
-    this.#idle?.cancel()
-    const closed = consumer.close().then(() => this.#emit('STOP'))
+    this.#fetches?.close()
+    this.#fetches = null
+    const closed = consumer.close().then(() => {
+      this.#emit('STOP')
+      this.#client.logger.info('Stopped')
+    })
     this.#closing = closed.catch(() => {})
     return closed
   }
@@ -115,37 +122,16 @@ export class Session {
     this.#emit('COMMIT_OFFSETS', { ...this.#member(consumer), ...offsetsOf(offsets) })
   }
 
-  /** Emits the events that KafkaJS has for requests. */
+  /** Emits the events that KafkaJS has before requests. */
+  sawRequest(apiKey: number, address: Address): void {
+    if (apiKey === ApiKey.Fetch) this.#fetches?.began(address)
+    if (apiKey === ApiKey.JoinGroup && this.#consumer !== null) this.#rebalancing(this.#consumer)
+  }
+
+  /** Emits the events that KafkaJS has after responses. */
   sawExchange({ apiKey, address, durationMs }: Exchange): void {
-    const consumer = this.#consumer
-    if (consumer === null) return
-    if (apiKey === ApiKey.Heartbeat) this.#emit('HEARTBEAT', this.#member(consumer))
-    if (apiKey !== ApiKey.Fetch) return
-    const { metadata } = this.#client.engine
-    const brokers = [...metadata.brokers.values()]
-    const id = brokers.find(({ host, port }) => host === address.host && port === address.port)?.id ?? -1
-    const read = consumer.assignment.filter(({ topic, partition }) => metadata.leader(topic, partition)?.leader === id)
-    this.#fetched(id, read.length, Math.round(durationMs))
-  }
-
-  #fetched(id: number, numberOfBatches: number, duration: number): void {
-    // KafkaJS declares this id as a number, but it is a string.
-    const nodeId = String(id)
-    this.#emit('FETCH_START', { nodeId })
-    this.#emit('FETCH', { nodeId, numberOfBatches, duration })
-  }
-
-  /**
-   * Emits the events for fetches also while all partitions are paused, or while there are none. KafkaJS does that, and
-   * programs use these events to see that a consumer is alive.
-   */
-  #reportIdle(consumer: EngineConsumer): void {
-    const { maxWaitTimeInMs = 5000 } = this.#options
-    this.#idle = this.#client.world.clock.schedule(maxWaitTimeInMs, () => {
-      const [id = -1] = this.#client.engine.metadata.brokers.keys()
-      if (consumer.paused.length === consumer.assignment.length) this.#fetched(id, 0, maxWaitTimeInMs)
-      this.#reportIdle(consumer)
-    })
+    if (apiKey === ApiKey.Fetch) this.#fetches?.ended(address, durationMs)
+    if (apiKey === ApiKey.Heartbeat && this.#consumer !== null) this.#emit('HEARTBEAT', this.#member(this.#consumer))
   }
 
   #need(): EngineConsumer {
@@ -167,12 +153,16 @@ export class Session {
     this.#roundBegan = world.clock.monotonic()
     const consumer: EngineConsumer = new EngineConsumer(engine, {
       ...engineOptions(this.#options, config, this.#subscriptions, engine, logger),
+      isTraced: false,
+      onSkipped: (partition) => reportSkipped(partition, (event, payload) => this.#emit(event, payload)),
+      onUnsubscribedTopics: (assigned, subscribed) => this.#unsubscribed(consumer, assigned, subscribed),
       onPartitionsAssigned: (partitions) => this.#assigned(consumer, partitions),
       onPartitionsRevoked: (partitions) => this.#gone(consumer, partitions),
       onPartitionsLost: (partitions) => this.#gone(consumer, partitions),
     })
     this.#consumer = consumer
-    this.#reportIdle(consumer)
+    logger.info('Starting')
+    this.#emit('CONNECT')
     await new Promise<void>((resolve) => {
       this.#onJoined = resolve
       void this.#work(consumer, config).finally(resolve)
@@ -193,7 +183,7 @@ export class Session {
     const { groupId, memberId, leaderId = '', assignor = '' } = consumer.groupMetadata
     const memberAssignment: Record<string, number[]> = {}
     for (const { topic, partition } of consumer.assignment) (memberAssignment[topic] ??= []).push(partition)
-    this.#emit('GROUP_JOIN', {
+    const payload = {
       groupId,
       memberId,
       leaderId,
@@ -201,15 +191,40 @@ export class Session {
       memberAssignment,
       groupProtocol: assignor,
       duration: Math.round(this.#client.world.clock.monotonic() - this.#roundBegan),
-    })
+    }
+    this.#emit('GROUP_JOIN', payload)
+    this.#client.logger.namespace('ConsumerGroup').info('Consumer has joined the group', payload)
+    const { maxWaitTimeInMs = 5000 } = this.#options
+    if (this.#consumer === consumer) this.#fetches ??= new FetchEvents(this.#client, consumer, maxWaitTimeInMs)
     this.#onJoined()
+  }
+
+  #unsubscribed(
+    consumer: EngineConsumer,
+    assignedTopics: readonly string[],
+    topicsSubscribed: readonly string[],
+  ): void {
+    const { groupId, memberId, generationId } = consumer.groupMetadata
+    const topicsNotSubscribed = assignedTopics.filter((topic) => !topicsSubscribed.includes(topic))
+    const payload = { groupId, generationId, memberId, assignedTopics, topicsSubscribed, topicsNotSubscribed }
+    this.#emit('RECEIVED_UNSUBSCRIBED_TOPICS', payload)
+    this.#client.logger.namespace('ConsumerGroup').warn('Consumer group received unsubscribed topics', payload)
   }
 
   #gone(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
     for (const place of partitions) this.#progress.forget(place)
+    this.#rebalancing(consumer)
+  }
+
+  /** Does something only once for each rebalance, and not for the first join. */
+  #rebalancing(consumer: EngineConsumer): void {
+    if (this.#consumer !== consumer || this.#fetches === null) return
+    this.#fetches.close()
+    this.#fetches = null
     this.#roundBegan = this.#client.world.clock.monotonic()
     const { groupId, memberId } = consumer.groupMetadata
-    if (this.#consumer === consumer) this.#emit('REBALANCING', { groupId, memberId })
+    this.#client.logger.namespace('Runner').warn('The group is rebalancing, re-joining', { memberId })
+    this.#emit('REBALANCING', { groupId, memberId })
   }
 
   #applyPauses(consumer: EngineConsumer): void {
@@ -225,6 +240,7 @@ export class Session {
     const handler = new Handler(config, {
       isRunning,
       progress: this.#progress,
+      spans: new Spans(this.#client.engine, this.#options.groupId),
       clock: world.clock,
       logger: this.#client.logger,
       emit: (event, payload) => this.#emit(event, payload),

@@ -53,7 +53,7 @@ export interface ISocketFactoryArgs {
   onConnect: () => void
 }
 
-interface SASLMechanismOptionsMap {
+export interface SASLMechanismOptionsMap {
   plain: { username: string; password: string }
   'scram-sha-256': { username: string; password: string }
   'scram-sha-512': { username: string; password: string }
@@ -61,7 +61,13 @@ interface SASLMechanismOptionsMap {
   oauthbearer: { oauthBearerProvider: () => Promise<OauthbearerProviderResponse> }
 }
 export type SASLMechanism = keyof SASLMechanismOptionsMap
-export type SASLOptions = { [M in SASLMechanism]: { mechanism: M } & SASLMechanismOptionsMap[M] }[SASLMechanism]
+export type SASLMechanismOptions<T> = T extends SASLMechanism ? { mechanism: T } & SASLMechanismOptionsMap[T] : never
+export type SASLOptions = SASLMechanismOptions<SASLMechanism>
+export type SaslAuthenticationRequest = SaslAuthenticateArgs<unknown>['request']
+export type SaslAuthenticationResponse<ParseResult> = NonNullable<SaslAuthenticateArgs<ParseResult>['response']>
+export type ValueOf<T> = T[keyof T]
+export type Without<T, U> = Partial<Record<Exclude<keyof T, keyof U>, never>>
+export type XOR<T, U> = T | U extends object ? (T & Without<U, T>) | (U & Without<T, U>) : T | U
 export interface OauthbearerProviderResponse {
   value: string
 }

@@ -59,11 +59,11 @@ interface StoredMessage {
   attributes: number
   offset: string
 }
-interface MessageSetEntry extends StoredMessage {
+export interface MessageSetEntry extends StoredMessage {
   size: number
   headers?: never
 }
-interface RecordBatchEntry extends StoredMessage {
+export interface RecordBatchEntry extends StoredMessage {
   headers: IHeaders
   size?: never
 }
@@ -172,7 +172,7 @@ export type ConsumerGroupJoinEvent = InstrumentationEvent<{
 }>
 export type ConsumerFetchStartEvent = InstrumentationEvent<{ nodeId: number }>
 export type ConsumerFetchEvent = InstrumentationEvent<{ numberOfBatches: number; duration: number; nodeId: number }>
-interface BatchProcess {
+export interface IBatchProcessEvent {
   topic: string
   partition: number
   highWatermark: string
@@ -182,8 +182,8 @@ interface BatchProcess {
   firstOffset: string
   lastOffset: string
 }
-export type ConsumerStartBatchProcessEvent = InstrumentationEvent<BatchProcess>
-export type ConsumerEndBatchProcessEvent = InstrumentationEvent<BatchProcess & { duration: number }>
+export type ConsumerStartBatchProcessEvent = InstrumentationEvent<IBatchProcessEvent>
+export type ConsumerEndBatchProcessEvent = InstrumentationEvent<IBatchProcessEvent & { duration: number }>
 /** `restart` is true if the consumer restarts by itself. */
 export type ConsumerCrashEvent = InstrumentationEvent<{ error: Error; groupId: string; restart: boolean }>
 export type ConsumerRebalancingEvent = InstrumentationEvent<{ groupId: string; memberId: string }>

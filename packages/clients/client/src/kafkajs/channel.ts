@@ -1,0 +1,74 @@
+import { formatAddress } from '@ottla/base'
+import { Channel, type ChannelOptions } from '@ottla/net'
+import { ApiKey, type FetchResponse, type ProduceRequest, type RequestType } from '@ottla/protocol'
+import { hasOwnCodecs, withOwnCompression, withOwnDecompression } from './compression.ts'
+
+export interface ChannelHooks {
+  /** `maxInFlightRequests` */
+  readonly maxInFlight: number
+  onQueueSize(broker: string, queueSize: number): void
+  onRequest(apiKey: number, address: ChannelOptions['address']): void
+}
+
+type Body<Q> = Q | ((version: number) => Q)
+
+/** A connection with what only KafkaJS has: a queue for requests, and the application's own codecs. */
+export class KafkaJsChannel extends Channel {
+  readonly #hooks: ChannelHooks
+  readonly #waiting: (() => void)[] = []
+  #inFlight = 0
+  /** Resolves when the last Produce request is compressed. Requests must keep their order. */
+  #compressed: Promise<unknown> = Promise.resolve()
+
+  constructor(options: ChannelOptions, hooks: ChannelHooks) {
+    super(options)
+    this.#hooks = hooks
+  }
+
+  override request<Q, R>(
+    type: RequestType<Q, R>,
+    body: Body<Q>,
+    options?: Parameters<Channel['request']>[2],
+  ): Promise<R> {
+    this.#hooks.onRequest(type.key, this.address)
+    const send = (ready: Body<Q>): Promise<R> => this.#inTurn(() => super.request(type, ready, options))
+    if (type.key !== ApiKey.Fetch || !hasOwnCodecs()) return this.#prepared(type, body, send)
+    return send(body).then(async (response) => (await withOwnDecompression(response as FetchResponse)) as R)
+  }
+
+  override sendOnly<Q>(
+    type: RequestType<Q, unknown>,
+    body: Body<Q>,
+    options?: Parameters<Channel['sendOnly']>[2],
+  ): Promise<void> {
+    return this.#prepared(type, body, (ready) => super.sendOnly(type, ready, options))
+  }
+
+  #prepared<Q, T>({ key }: { readonly key: number }, body: Body<Q>, send: (body: Body<Q>) => Promise<T>): Promise<T> {
+    if (key !== ApiKey.Produce || !hasOwnCodecs()) return send(body)
+    const ready = this.#compressed.then(() => withOwnCompression(body as ProduceRequest))
+    const sent = ready.then((request) => send(request as Q))
+    this.#compressed = ready.catch(() => {})
+    return sent
+  }
+
+  #inTurn<T>(send: () => Promise<T>): Promise<T> {
+    if (this.#hooks.maxInFlight === Infinity) return send()
+    const start = (): Promise<T> => {
+      this.#inFlight++
+      return send().finally(() => {
+        this.#inFlight--
+        this.#waiting.shift()?.()
+      })
+    }
+    if (this.#inFlight < this.#hooks.maxInFlight) return start()
+    const report = (): void => this.#hooks.onQueueSize(formatAddress(this.address), this.#waiting.length)
+    return new Promise((resolve) => {
+      this.#waiting.push(() => {
+        resolve(start())
+        report()
+      })
+      report()
+    })
+  }
+}

@@ -1,0 +1,70 @@
+import type { Address, Timer } from '@ottla/base'
+import type { Consumer } from '../../consumer/consumer.ts'
+import type { Client } from '../client.ts'
+import type { ConsumerEvents } from '../types/consumer.ts'
+
+/**
+ * FETCH_START and FETCH, between a join and the next rebalance. Programs wait for FETCH to know that the consumer has
+ * its positions, and then send a message. So it must not come earlier.
+ */
+export class FetchEvents {
+  readonly #client: Client<ConsumerEvents>
+  readonly #consumer: Consumer
+  readonly #maxWaitMs: number
+  #idle: Timer
+  /** A listener can stop the consumer. */
+  #isClosed = false
+
+  constructor(client: Client<ConsumerEvents>, consumer: Consumer, maxWaitMs: number) {
+    this.#client = client
+    this.#consumer = consumer
+    this.#maxWaitMs = maxWaitMs
+    this.#idle = client.world.clock.schedule(0, () => this.#whileIdle())
+  }
+
+  began(address?: Address): void {
+    const { events } = this.#client
+    events.emit(events.names.FETCH_START, { nodeId: this.#idOf(address) })
+  }
+
+  ended(address: Address | undefined, durationMs: number): void {
+    const consumer = this.#consumer
+    const unknown = consumer.assignment.filter((partition) => consumer.position(partition) === null)
+    const { metadata } = this.#client.engine
+    const paused = new Set(unknown.length === 0 ? [] : consumer.paused.map((one) => JSON.stringify(one)))
+    if (unknown.some((one) => !paused.has(JSON.stringify(one)) && metadata.leader(one.topic, one.partition) !== null))
+      return
+    const { events } = this.#client
+    // KafkaJS does not count the batches either.
+    events.emit(events.names.FETCH, {
+      nodeId: this.#idOf(address),
+      numberOfBatches: 0,
+      duration: Math.round(durationMs),
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#idle.cancel()
+  }
+
+  /** KafkaJS also has the events while there is nothing to fetch. Programs use them to see that a consumer is alive. */
+  #whileIdle(): void {
+    const isIdle = (): boolean => this.#consumer.paused.length === this.#consumer.assignment.length
+    const wasIdle = isIdle()
+    this.#idle = this.#client.world.clock.schedule(Math.max(1, this.#maxWaitMs), () => {
+      if (wasIdle && isIdle()) this.ended(undefined, this.#maxWaitMs)
+      if (!this.#isClosed) this.#whileIdle()
+    })
+    if (wasIdle) this.began()
+  }
+
+  /** KafkaJS declares this id as a number, but it is a string. */
+  #idOf(address: Address | undefined): string {
+    const brokers = [...this.#client.engine.metadata.brokers.values()]
+    const found = brokers.find(
+      ({ host, port }) => address === undefined || (host === address.host && port === address.port),
+    )
+    return String(found?.id ?? -1)
+  }
+}

@@ -1,0 +1,8 @@
+/** All that exists at run time. It is also the default export. */
+export { AssignerProtocol } from './assigner-protocol.ts'
+export { PartitionAssigners } from './assigners.ts'
+export { CompressionCodecs } from './compression.ts'
+export * from './constants.ts'
+export * from './errors.ts'
+export { Kafka } from './kafka.ts'
+export { Partitioners } from './partitioners.ts'

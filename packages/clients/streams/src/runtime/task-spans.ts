@@ -1,0 +1,69 @@
+import { adoptByHeaders, type OpenSpan, type Spans } from '@ottla/client/internal'
+import type { InputRecord, Origin, OutputRecord, RawRecord } from '../record.ts'
+
+interface Processing {
+  readonly span: OpenSpan
+  /** The calls for this record that have not ended. The span ends with the last one. */
+  open: number
+}
+
+/**
+ * Gives each input record of a task a span. Steps can be async, and caches pass records on later. So the span follows
+ * the origin of a record, and not the call stack.
+ */
+export class TaskSpans {
+  readonly #spans: Spans
+  readonly #byInput = new WeakMap<RawRecord, Processing>()
+  #current: Processing | undefined
+
+  constructor(spans: Spans) {
+    this.#spans = spans
+  }
+
+  process(input: InputRecord, run: (input: InputRecord) => void): void {
+    const processing = { span: this.#spans.process(input)!, open: 1 }
+    this.#byInput.set(input, processing)
+    try {
+      this.#enter(processing, () => run(input))
+    } finally {
+      release(processing)
+    }
+  }
+
+  /** Returns both functions of a call so that they run in the span of their record. */
+  call<T>(origin: Origin, run: () => T | Promise<T>, use: (result: T) => void): [typeof run, typeof use] {
+    const processing = origin.record && this.#byInput.get(origin.record)
+    if (processing !== undefined) processing.open++
+    const useAndRelease = (result: T): void => {
+      this.#enter(processing, () => use(result))
+      if (processing !== undefined) release(processing)
+    }
+    return [() => this.#enter(processing, run), useAndRelease]
+  }
+
+  fail({ record }: Origin, error: unknown): void {
+    if (record !== undefined) this.#byInput.get(record)?.span.fail(error)
+  }
+
+  /** Asks the producer for a span. The records of changelogs get none. Without `origin`, the running call counts. */
+  adopt(output: OutputRecord, origin?: Origin): OutputRecord {
+    const processing = origin === undefined ? this.#current : origin.record && this.#byInput.get(origin.record)
+    if (processing === undefined) adoptByHeaders(output)
+    else processing.span.adopt(output)
+    return output
+  }
+
+  #enter<T>(processing: Processing | undefined, run: () => T): T {
+    const before = this.#current
+    this.#current = processing
+    try {
+      return processing === undefined ? run() : processing.span.enter(run)
+    } finally {
+      this.#current = before
+    }
+  }
+}
+
+function release(processing: Processing): void {
+  if (--processing.open === 0) processing.span.end()
+}
