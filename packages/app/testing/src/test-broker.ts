@@ -123,6 +123,8 @@ export class TestBroker implements RunningBroker {
     this.#run = null
     this.#options.gate.brokerEnds(this.id)
     await run.node.stop()
+    // A real process would exit now. Work that still waits for another node must not keep the test alive.
+    run.clock.stop()
   }
 
   async kill(): Promise<void> {
