@@ -131,6 +131,19 @@ it('ends the lock of a record in a share group', async () => {
   expect(await again.promise).toMatchObject({ value: 'a', deliveryCount: 2 })
 })
 
+it.each([
+  [{}, true],
+  [{ 'transactional.id.expiration.ms': '7d' }, false],
+])('with %j, an idle transactional id survives a week: %s', async (config, survives) => {
+  await using cluster = await startKafka({ topics: [orders], config })
+  await using kafka = clientOf(cluster)
+  const transaction = await kafka.producer({ transactionalId: 'idle' }).beginTransaction()
+  await transaction.send(orders, { value: 'a' })
+  await transaction.commit()
+  await cluster.clock.advance('8d')
+  expect(await kafka.admin().transactions.list()).toHaveLength(survives ? 1 : 0)
+})
+
 it('gives each cluster its own clock', async () => {
   await using one = await startKafka({ topics: [orders] })
   await using two = await startKafka({ topics: [orders] })

@@ -25,6 +25,8 @@ export async function skipTime(broker: Broker, skipped: SkippedTime): Promise<vo
   }
   broker.shares.partitions.skipTime(ms)
   const { groups, transactions } = broker.coordinators
-  const work = Promise.all([groups.skipTime(ms, goneMembers), transactions.skipTime()])
+  // A producer fails for good when its id expires. Most tests that skip a week go on with their producers.
+  const expiresIds = broker.config.properties.has('transactional.id.expiration.ms')
+  const work = Promise.all([groups.skipTime(ms, goneMembers), transactions.skipTime(expiresIds)])
   await Promise.race([work, settledWithin(broker.clock, commitLimitMs, work)])
 }

@@ -23,6 +23,7 @@ import { described, listed, type TransactionFilter, unknownStates } from './tran
 import { MarkerDelivery, type WriteMarkers } from './transaction/marker-delivery.ts'
 import { type TransactionStateRecord, transactionRecordCodec } from './transaction/records.ts'
 import {
+  ABORT_TIMER,
   failure,
   NEEDS_PRODUCER_ID,
   type ProducerIdentity,
@@ -83,9 +84,9 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     await this.#hosts.whenLoaded(this.partitionFor(transactionalId))
   }
 
-  /** For a test that has advanced the clock. Aborts transactions that have timed out, and expires ids. */
-  async skipTime(): Promise<void> {
-    await this.#hosts.hasten(() => Infinity)
+  /** For a test that has advanced the clock. Aborts transactions that have timed out. */
+  async skipTime(expiresIds: boolean): Promise<void> {
+    await this.#hosts.hasten((key) => (expiresIds || key === ABORT_TIMER ? Infinity : 0))
     await this.#markers.whenAllDone()
   }
 

@@ -42,7 +42,7 @@ export type ProducerReply = ProducerResult | typeof NEEDS_PRODUCER_ID
 
 type Decided<T> = Decision<TransactionStateRecord, T>
 
-const ABORT_TIMER = 'abort-timed-out'
+export const ABORT_TIMER = 'abort-timed-out'
 const EXPIRY_TIMER = 'expire-ids'
 /** The maximum number of records in one write of a timer. The rest follows in the next write. */
 const MAX_AT_ONCE = 500
