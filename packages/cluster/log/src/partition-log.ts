@@ -466,7 +466,9 @@ export class PartitionLog {
   async rollIfDue(): Promise<void> {
     if (this.state !== 'online' || !this.#appender.isRollDue()) return
     this.roll()
-    await this.flush()
+    // The writer finishes the old segment before it runs a job.
+    await this.#writer.exclusively(async () => {})
+    await this.#writer.whenIdle()
   }
 
   /** Starts a new segment unless the active one is empty. */
