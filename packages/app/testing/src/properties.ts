@@ -82,3 +82,7 @@ export class ClusterProperties {
 export function hostOf(brokerId: number): string {
   return `broker-${brokerId}`
 }
+
+export function isNodeHost(host: string): boolean {
+  return host === CONTROLLER.host || /^broker-\d+$/.test(host)
+}

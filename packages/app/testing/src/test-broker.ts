@@ -6,7 +6,7 @@ import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeNetwork, NodeRandom, nodeSecurity } from '@ottla/server'
 import type { Gate } from './faults/gate.ts'
-import type { ClusterProperties } from './properties.ts'
+import { type ClusterProperties, isNodeHost } from './properties.ts'
 
 export interface RunningBroker {
   /** `node.id`. */
@@ -151,6 +151,7 @@ export class TestBroker implements RunningBroker {
 function withPeers(clients: Network, host: SimHost): Network {
   return {
     listen: (address, accept) => (address.host === host.name ? host : clients).listen(address, accept),
-    connect: (address) => host.connect(address),
+    // The source of a mirror is outside.
+    connect: (address) => (isNodeHost(address.host) ? host : clients).connect(address),
   }
 }

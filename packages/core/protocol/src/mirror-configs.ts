@@ -15,6 +15,9 @@ export const MAX_PRODUCER_ID_FLOOR: number = 2 ** 52
 /** The compacted topic in which brokers report the progress of mirrors. */
 export const MIRROR_STATUS_TOPIC = '_ottla_mirrors'
 
+/** A worker of Kafka Connect in the target would start the connectors of the source from these topics. */
+export const DEFAULT_MIRROR_EXCLUDE = 'connect-(configs|offsets|status)|mm2-.*\\.internal'
+
 /**
  * - `promoting`: mirrors on, and goes to `stopping` when nothing is missing.
  * - `stopping`: makes the topics writable. It is the last state, and stays when they are.
@@ -32,6 +35,7 @@ export interface MirrorLink {
   readonly configFile?: string
   /** Patterns (RE2) for whole names. */
   readonly topics: string
+  readonly exclude?: string
   readonly groups?: string
   readonly schemas: boolean
   readonly acls: boolean
@@ -75,6 +79,7 @@ const LINK: Readonly<Record<keyof MirrorLink, Check>> = {
   from: isString,
   configFile: optional(isString),
   topics: isString,
+  exclude: optional(isString),
   groups: optional(isString),
   schemas: isBoolean,
   acls: isBoolean,

@@ -5,6 +5,7 @@ import { parseSize } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/protocol'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { counted, escaped, note, print } from '../client/print.ts'
@@ -15,6 +16,7 @@ interface SettingsOptions extends ClusterOptions {
   readonly from?: string
   readonly fromConfig?: string
   readonly topics?: string
+  readonly exclude?: string
   readonly groups?: string
   readonly schemas?: boolean
   readonly acls?: boolean
@@ -64,6 +66,7 @@ export function addSettings(command: Command): void {
 function withSettings(command: Command): Command {
   return withConnection(command, 'some brokers of the source, as the brokers of the target reach them')
     .option('--topics <regex>', 'the topics, by their whole names')
+    .option('--exclude <regex>', `topics to leave out (default: ${DEFAULT_MIRROR_EXCLUDE})`)
     .option('--groups <regex>', `the groups whose offsets are copied (default: ${NONE})`)
     .option('--schemas', 'also mirror the topic of the schema registry (the default)')
     .option('--no-schemas', 'leave that topic out')
@@ -79,7 +82,16 @@ export function withConnection(command: Command, from: string): Command {
 }
 
 /** `none` removes a setting. */
-export function changesOf({ from, fromConfig, topics, groups, schemas, acls, throttle }: SettingsOptions): Changes {
+export function changesOf({
+  from,
+  fromConfig,
+  topics,
+  exclude,
+  groups,
+  schemas,
+  acls,
+  throttle,
+}: SettingsOptions): Changes {
   const unlessNone = <T>(
     option: string,
     text: string | undefined,
@@ -96,6 +108,7 @@ export function changesOf({ from, fromConfig, topics, groups, schemas, acls, thr
     from,
     configFile: unlessNone('--from-config', fromConfig, resolve),
     topics: unlessNone('--topics', topics, pattern),
+    exclude: exclude === NONE ? '' : unlessNone('--exclude', exclude, pattern),
     groups: unlessNone('--groups', groups, pattern),
     schemas,
     acls,

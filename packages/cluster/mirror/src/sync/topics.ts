@@ -21,7 +21,7 @@ const TOPICS_AT_ONCE = 50
 
 export async function syncTopics(round: Round, source: Kafka): Promise<void> {
   const { broker } = round.world
-  const pattern = new Pattern(round.link.topics)
+  const [pattern, excluded] = [new Pattern(round.link.topics), new Pattern(round.link.exclude ?? '')]
   const { clusterId } = await source.admin().cluster.describe(round.call)
   if (clusterId === broker.clusterId) throw new Error(`the source ${round.link.from} is this cluster itself`)
   const other = round.topics().find(({ mark }) => mark.sourceClusterId !== clusterId)
@@ -31,7 +31,7 @@ export async function syncTopics(round: Round, source: Kafka): Promise<void> {
   const isWanted = (name: string): boolean =>
     name === SCHEMAS_TOPIC
       ? round.link.schemas
-      : pattern.matches(name) && !name.startsWith('__') && name !== MIRROR_STATUS_TOPIC
+      : pattern.matches(name) && !excluded.matches(name) && !name.startsWith('__') && name !== MIRROR_STATUS_TOPIC
   const listed = (await source.admin().topics.list(round.call)).filter(
     ({ name }) => mirrored.has(name) || isWanted(name),
   )
@@ -111,7 +111,7 @@ async function checkFree(round: Round, { name, partitions }: TopicInfo): Promise
   if (round.world.broker.metadata.image.topics.topic(name) === undefined) return
   const ends = await round.local.offsets.list(name, 'end', round.call)
   if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return
-  const option = name === SCHEMAS_TOPIC ? '--no-schemas' : '--topics REGEX'
+  const option = name === SCHEMAS_TOPIC ? '--no-schemas' : '--exclude REGEX'
   throw new Error(
     `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${round.name} ${option}`,
   )

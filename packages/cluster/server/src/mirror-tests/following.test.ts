@@ -37,9 +37,9 @@ describe('a mirror', () => {
 
   it('follows new topics and partitions, configs, the log start and groups', async () => {
     const two = await withOrders()
-    await two.mirror({ topics: 'orders|new', groups: 'billing' })
+    await two.mirror({ topics: 'orders|new|connect.*', groups: 'billing' })
     const [a, b] = [two.a.admin(), two.b.admin()]
-    await two.run(a.topics.create(['new', 'other']))
+    await two.run(a.topics.create(['new', 'other', 'connect-configs']))
     await two.run(a.topics.addPartitions('orders', 3))
     await two.run(
       a.configs.change({ type: 'topic', name: 'orders' }, { set: { 'segment.ms': '777777', 'flush.ms': '9' } }),

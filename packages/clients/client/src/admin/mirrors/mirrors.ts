@@ -1,5 +1,6 @@
 import { sleep } from '@ottla/base'
 import {
+  DEFAULT_MIRROR_EXCLUDE,
   MAX_PRODUCER_ID_FLOOR,
   MIRROR_LINK_PREFIX,
   MIRROR_TOPIC_PREFIX,
@@ -68,7 +69,14 @@ export class Mirrors {
   ): Promise<void> {
     if (!NAME.test(name)) throw invalid(`"${name}" is no name for a mirror. Use letters, digits, ".", "_" and "-"`)
     const { random } = this.#engine.world
-    const link = checked({ schemas: true, acls: false, ...settings, id: random.bytes(8).toString('hex'), order })
+    const link = checked({
+      exclude: DEFAULT_MIRROR_EXCLUDE,
+      schemas: true,
+      acls: false,
+      ...settings,
+      id: random.bytes(8).toString('hex'),
+      order,
+    })
     const { links, hasFloor } = await this.stored(options)
     if (links.has(name)) throw invalid(`the mirror "${name}" exists already`)
     const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }

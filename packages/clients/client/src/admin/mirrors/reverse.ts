@@ -11,12 +11,12 @@ export interface ReversePlan {
   /** The records that only the old source has. It removes them when its mirror is resumed. */
   readonly extra: readonly (PartitionRange & { readonly to: number })[]
   readonly marks: ReadonlyMap<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>
-  readonly settings: Pick<MirrorSettings, 'topics' | 'groups' | 'schemas' | 'acls'>
+  readonly settings: Pick<MirrorSettings, 'topics' | 'exclude' | 'groups' | 'schemas' | 'acls'>
 }
 
 /** `current` has the stopped mirror `name`. Changes nothing. Throws INVALID_ARGUMENT if there is no way back. */
 export async function planReverse(current: Admin, old: Admin, name: string): Promise<ReversePlan> {
-  const { state, topics, groups, schemas = true, acls = false } = await current.mirrors.describe(name)
+  const { state, topics, exclude = '', groups, schemas = true, acls = false } = await current.mirrors.describe(name)
   if (state !== 'stopped') throw invalid(`the mirror "${name}" is ${state}. Promote it first, or fail over`)
   const [stored, own, theirs] = await Promise.all([
     current.mirrors.stored(),
@@ -39,7 +39,7 @@ export async function planReverse(current: Admin, old: Admin, name: string): Pro
     }
     marks.set(topic, { sourceClusterId: own.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }
-  const settings = { topics, schemas, acls, ...(groups === undefined ? {} : { groups }) }
+  const settings = { topics, exclude, schemas, acls, ...(groups === undefined ? {} : { groups }) }
   return { extra: await extraRecords(old, marks), marks, settings }
 }
 
