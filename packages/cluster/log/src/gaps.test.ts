@@ -132,6 +132,23 @@ it('the copy of a compacted log is no damage, also if the topic is not compacted
   expect([again.segmentCount, again.endOffset, again.damage]).toEqual([4, 60, null])
 })
 
+it('a copied batch can follow a gap that the index of an empty segment cannot hold', async () => {
+  const world = await stopped('clean')
+  const manager = await start(world)
+  const log = manager.get('t', 0)!
+  await world.clock.drive(log.truncateFullyAndStartAt(20))
+  const far = 2 ** 33
+  for (const baseOffset of [far, far + 1])
+    log.append(batch([VALUE], { baseOffset, leaderEpoch: 0 }), { origin: 'raft', leaderEpoch: 0 })
+  await world.clock.settle()
+  log.updateHighWatermark(log.endOffset)
+  await world.clock.drive(manager.shutdown(1))
+  world.sim.deleteAtRest('/logs/.kafka_cleanshutdown')
+  const again = (await start(world)).get('t', 0)!
+  expect([again.logStartOffset, again.endOffset, again.damage]).toEqual([20, far + 2, null])
+  expect((await world.clock.drive(Promise.resolve(again.read(20, 1)))).baseOffset).toBe(far)
+})
+
 const CHANGES: Record<string, (log: PartitionLog) => Promise<unknown>> = {
   retention: (log) => log.deleteSegmentsBelow(9),
   'a truncation': (log) => log.truncateTo(2),

@@ -197,7 +197,8 @@ export class LogAppender {
 
   #mustRoll(size: number, lastOffset: number, maxTimestamp: number): boolean {
     const { config, active: segment } = this.#log
-    if (segment.size === 0) return false
+    // A copy of a compacted log can have a gap of any size.
+    if (segment.size === 0) return this.#log.endOffset - segment.nextOffset > MAX_LEADING_GAP
     if (segment.size > config.segmentBytes - size || !segment.offsetIndex!.canHold(lastOffset)) return true
     if (segment.offsetIndex!.isFull(config.segmentIndexBytes) || segment.timeIndex!.isFull(config.segmentIndexBytes))
       return true

@@ -4,6 +4,7 @@ import type { Kafka } from '@ottla/client'
 import { agrees, brokerError } from '@ottla/client/internal'
 import {
   batchBaseOffset,
+  batchLastOffsetDelta,
   batchMagic,
   batchNextOffset,
   CORRUPT_BATCH,
@@ -20,6 +21,9 @@ const MAX_UNCOMMITTED = 3
 const FIRST_BACKOFF_MS = 50
 const MAX_BACKOFF_MS = 2000
 const ACKS_LEADER = 1
+/** Far above real values. A number holds such an offset exactly, and the index of a segment such a batch. */
+const MAX_OFFSET = 2 ** 52
+const MAX_RECORDS = 2 ** 30
 
 export class PartitionCopy {
   readonly mirrored: MirroredPartition
@@ -132,7 +136,12 @@ export class PartitionCopy {
 function wholeBatches(records: Buffer): Buffer {
   let end = 0
   let size = nextBatch(records, 0)
-  while (size > 0 && batchMagic(records, end) === 2) size = nextBatch(records, (end += size))
+  while (size > 0 && batchMagic(records, end) === 2) {
+    const isPossible = batchNextOffset(records, end) <= MAX_OFFSET && batchLastOffsetDelta(records, end) < MAX_RECORDS
+    if (!isPossible) throw new Error('the source has sent a batch with impossible offsets')
+    end += size
+    size = nextBatch(records, end)
+  }
   if (end === 0 && size === CORRUPT_BATCH) throw new Error('the source has sent a damaged batch')
   if (end === 0 && size > 0)
     throw new Error('the source has messages in the format from before Kafka 0.11. Use MirrorMaker for this topic')
