@@ -1,5 +1,5 @@
 /** `ottla dlq`: shows dead letters, and redrives them. */
-import type { DeadLetter, Kafka, RedriveOptions, RedriveResult } from '@ottla/client'
+import type { DeadLetter, Kafka, KafkaError, RedriveOptions, RedriveResult } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, InvalidArgumentError } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
@@ -37,7 +37,12 @@ function addLs(command: Command): void {
         const { deadLetters } = kafka.admin()
         const rows = []
         for (const topic of await deadLetters.topics()) {
-          const all = await deadLetters.summarize(topic)
+          const all = await deadLetters.summarize(topic).catch((error: KafkaError) => {
+            if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
+            note(`${topic} is left out: ${error.message}`)
+            return null
+          })
+          if (all === null) continue
           const sum = (field: 'waiting' | 'redriven'): number => all.reduce((total, one) => total + one[field], 0)
           const groups = [...new Set(all.flatMap(({ group }) => group ?? []))].sort()
           const newest = all.length === 0 ? null : Math.max(...all.map((one) => one.newest))

@@ -1,7 +1,7 @@
 import { silentLogger } from '@ottla/base'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
-import { type ConsumerRecord, Kafka, NonRetriableError, type RetryOptions } from '../index.ts'
+import { type ConsumerRecord, Kafka, type NewAcl, NonRetriableError, type RetryOptions } from '../index.ts'
 import { Transaction } from '../producer/transaction.ts'
 
 const WAIT = { timeout: 50_000, interval: 10 }
@@ -151,4 +151,59 @@ it('forgets what was redriven when the dead letter topic is created again', asyn
     expect(await deadLetters.redrive('again.dlq', { toOriginal: 'again' })).toMatchObject({ redriven: 1 })
     await topics.delete('again.dlq')
   }
+})
+
+it('needs only the documented ACLs, on three brokers that create no topics', async () => {
+  const config = {
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'listener.name.sasl_plaintext.plain.sasl.jaas.config':
+      'org.apache.kafka.common.security.plain.PlainLoginModule required user_root="x" user_app="x" user_operator="x";',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:root',
+    'auto.create.topics.enable': 'false',
+  }
+  await using cluster = await startKafka({ brokers: 3, config, topics: ['orders', 'pay.dead'] })
+  const clientOf = (username: string): Kafka =>
+    new Kafka({ brokers: cluster.brokers, sasl: { mechanism: 'plain', username, password: 'x' }, logger: silentLogger })
+  await using root = clientOf('root')
+  await using app = clientOf('app')
+  await using operator = clientOf('operator')
+  const allow = (
+    user: string,
+    what: Pick<NewAcl, 'resource' | 'name' | 'pattern'>,
+    ...operations: NewAcl['operation'][]
+  ) => operations.map((operation) => ({ ...what, operation, principal: `User:${user}` }))
+  const acls = [
+    ...allow('app', { resource: 'topic', name: 'orders' }, 'read'),
+    ...allow('app', { resource: 'group', name: 'pay' }, 'read'),
+    ...allow('app', { resource: 'topic', name: 'pay.dead' }, 'write'),
+    ...allow('app', { resource: 'topic', name: 'pay.retry.', pattern: 'prefixed' }, 'read', 'write', 'create'),
+    ...allow('operator', { resource: 'topic', name: 'pay.dead', pattern: 'prefixed' }, 'read'),
+    ...allow('operator', { resource: 'topic', name: 'pay.dead.redriven' }, 'write', 'create'),
+    ...allow('operator', { resource: 'transactional-id', name: 'pay.dead.redriven' }, 'write'),
+    ...allow('operator', { resource: 'topic', name: 'pay.retry.0' }, 'write'),
+  ]
+  await root.admin().acls.create(acls)
+  // All brokers must know the ACLs.
+  await cluster.createTopics('later')
+  await root.producer().send('orders', { value: 'a' })
+  const attempts: number[] = []
+  const consumer = app.consumer({
+    groupId: 'pay',
+    topics: ['orders'],
+    autoOffsetReset: 'earliest',
+    retry: { deadLetterTopic: 'pay.dead' },
+  })
+  const done = consumer.run(({ attempt }) => {
+    if (attempts.push(attempt) === 1) throw new Error('no')
+  })
+  const { deadLetters } = operator.admin()
+  await expect.poll(() => deadLetters.summarize('pay.dead'), WAIT).toMatchObject([{ waiting: 1 }])
+  expect(await deadLetters.topics()).toEqual(['pay.dead'])
+  expect(await deadLetters.redrive('pay.dead')).toMatchObject({ redriven: 1 })
+  expect(await deadLetters.redrive('pay.dead')).toMatchObject({ redriven: 0 })
+  await expect.poll(() => attempts, WAIT).toEqual([1, 2])
+  await consumer.close()
+  await done
 })
