@@ -37,6 +37,20 @@ it('the registry of the target has the schemas of the source, and takes new ones
   expect(await (await register(target.registryUrl, 'second')).json()).toMatchObject({ id: 2 })
 })
 
+it('dead letters that were redriven in the source are not redriven again', async () => {
+  await using source = await startKafka({ topics: ['billing.dead', 'billing.retry.0'] })
+  await using target = await startKafka()
+  await using a = new Kafka({ brokers: source.brokers })
+  await using b = new Kafka({ brokers: target.brokers })
+  const fail = () => a.producer().send('billing.dead', { value: 'order', headers: { '__dlq.errors.group': 'billing' } })
+  await fail()
+  await a.admin().deadLetters.redrive('billing.dead')
+  await fail()
+  await b.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: '.*' })
+  await b.admin().mirrors.promote('dr')
+  expect(await b.admin().deadLetters.redrive('billing.dead')).toMatchObject({ redriven: 1 })
+})
+
 it('a share group goes on where it was', async () => {
   await using source = await startKafka({ topics: ['orders'] })
   await using target = await startKafka()

@@ -3,7 +3,8 @@
  * could not do that: they expire, and they cannot leave out the records of other groups.
  *
  * The key of an entry is `TOPIC-ID/PARTITION/FIRST-OFFSET`, and its value is a JSON list of spans. A topic that is
- * created again has another id, so old entries do not count for it.
+ * created again has another id, so old entries do not count for it. A mirror has another id too, but the entries of its
+ * source count.
  */
 import {
   AbortedBatches,
@@ -14,6 +15,7 @@ import {
   nextBatch,
   RecordCursor,
 } from '@ottla/protocol'
+import { Mirrors } from '../admin/mirrors/mirrors.ts'
 import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -41,6 +43,9 @@ export class Ledger {
   /** The partition and the last offset of each entry, by its key. */
   readonly #entries = new Map<string, { readonly partition: number; readonly to: number }>()
   #spanCount = 0
+  /** The id of the topic that this one mirrors. undefined until an entry has an unknown id. */
+  #sourceId: string | null | undefined
+  #hasUnknownId = false
   /** The entries before this offset are read. */
   position = 0
 
@@ -113,8 +118,26 @@ export class Ledger {
       const fetched = await committedAt(this.#engine, range, this.#options)
       if (typeof fetched === 'number') this.position = fetched
       else this.#read(fetched)
+      if (this.#hasUnknownId && this.#sourceId === undefined) {
+        this.#sourceId = await this.#findSourceId()
+        if (this.#sourceId !== null) this.position = 0
+      }
     }
     for (const [partition, spans] of this.#spans) this.#spans.set(partition, joined(spans))
+  }
+
+  async #findSourceId(): Promise<string | null> {
+    const { id, name } = this.#info
+    try {
+      const mark = (await new Mirrors(this.#engine).stored(this.#options)).marks.get(name)
+      return mark !== undefined && (mark.writableTopicId ?? id) === id ? mark.sourceTopicId : null
+    } catch (error) {
+      if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
+      const message =
+        `"${this.name}" has entries for another topic id, so it is unknown which records are redriven. If "${name}" was a mirror, ` +
+        `you need DESCRIBE_CONFIGS on the cluster. If it was created again, delete "${this.name}"`
+      throw new KafkaError(error.code, message, { topic: this.name, cause: error })
+    }
   }
 
   async #exists(): Promise<boolean> {
@@ -140,7 +163,7 @@ export class Ledger {
 
   #add(key: string, value: Buffer | null): void {
     const [id, number] = key.split('/')
-    if (id !== this.#info.id) return
+    if (id !== this.#info.id && id !== this.#sourceId) return void (this.#hasUnknownId = true)
     if (value === null) return void this.#entries.delete(key)
     const spans = spansOf(value)
     this.#spanCount += spans?.length ?? 0
