@@ -5,7 +5,14 @@ import { parseSync } from 'oxc-parser'
 
 const source = new URL('../packages/services/console/src/', import.meta.url)
 const target = new URL('generated/schemas.ts', source)
-const FILES = ['api-types.ts', 'record-types.ts', 'operation-types.ts', 'schema-types.ts', 'team-types.ts']
+const FILES = [
+  'api-types.ts',
+  'record-types.ts',
+  'operation-types.ts',
+  'schema-types.ts',
+  'team-types.ts',
+  'mirror-types.ts',
+]
 
 type Schema = Readonly<Record<string, unknown>>
 

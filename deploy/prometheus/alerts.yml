@@ -78,3 +78,34 @@ groups:
         annotations:
           summary: "{{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"
           description: The group reads more slowly than others write, or it does not run. `ottla group describe` shows its members.
+
+      - alert: KafkaMirrorFailed
+        expr: sum by (mirror, topic) (ottla_mirror_failedpartitioncount) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} no longer copies {{ $value }} partitions of {{ $labels.topic }}"
+          description: They do not go on by themselves. `ottla mirror status NAME` shows the reason.
+
+      - alert: KafkaMirrorWaiting
+        expr: sum by (mirror, topic) (ottla_mirror_waitingpartitioncount) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.topic }} wait in the mirror {{ $labels.mirror }}"
+          description: They go on when their reason is gone. `ottla mirror status NAME` shows it.
+
+      - alert: KafkaMirrorBehind
+        expr: max by (mirror) (ottla_mirror_lagms) / 1000 > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind its source"
+          description: A failover would lose these records. Check whether the mirror is paused, its throttle, and the network.
+
+      - alert: KafkaMirrorLostContact
+        expr: min by (mirror) (ottla_mirror_mssincelastcontact) / 1000 > 30
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The source of the mirror {{ $labels.mirror }} has not responded for {{ $value | humanizeDuration }}"
+          description: The source is down, it refuses the brokers, or the mirror is paused. `ottla mirror status NAME` tells which.

@@ -7,6 +7,7 @@ import { nodeBinary } from '../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { accessProblems, type Browser, launchBrowser, type Page } from './browser.ts'
+import { switchClusters } from './checks/clusters.ts'
 import { finishProblems } from './checks/finish.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './checks/groups.ts'
 import { hangOneBroker } from './checks/hanging.ts'
@@ -84,6 +85,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/topics', 'demo-orders'],
   ['/topics/demo-orders', 'Partition:offset'],
   ['/topics/demo-orders?record=0:0', 'Where the groups are'],
+  ['/topics/demo-orders?chart=on', 'records per'],
   ['/topics/demo-orders/write', 'Copies'],
   ['/topics/demo-payments-dlq/failures', 'Failed records'],
   ['/topics/demo-orders/overview', 'Records since'],
@@ -106,6 +108,8 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/create-connector', 'A record for each line of a file'],
   ['/clients', 'Clients'],
   ['/cluster', 'Controllers'],
+  ['/mirrors', 'No mirrors yet'],
+  ['/demo', 'The demo shop is running'],
   ['/charts', 'written'],
   ['/alerts', 'A partition has no leader'],
   ['/audit', /^Done$|Nobody can ask/],
@@ -329,6 +333,24 @@ test('users see only what they may, after a login', async () =>
   await logInAndOut((await open(browser, secured.address)).page))
 test('a topic shows who may use it, and through which rule', async () =>
   await readTopicAccess((await open(browser, secured.address)).page))
+test('one console shows several clusters', async () => {
+  const args = ['dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0', '--topic', 'only-here']
+  const main = await startOttla(args, /"kafka":"([^"]+)"/)
+  const schemas = /"registry":"([^"]+)"/.exec(main.child.output())![1]!
+  const clusters = [`main=${main.address}`, `other=${kafka.bootstrap}`, 'down=127.0.0.1:1'].flatMap((one) => [
+    '-b',
+    one,
+  ])
+  const all = await startOttla(
+    ['console', ...clusters, '--registry', `main=${schemas}`, '--port', '0'],
+    /(http:\/\/[^/]+)\//,
+  )
+  try {
+    await switchClusters((await open(browser, all.address)).page)
+  } finally {
+    await Promise.all([stopChild(all.child), stopChild(main.child)])
+  }
+})
 test('a banner names a broker that hangs, until it responds again', () => hangOneBroker(withConsole))
 
 test('a cluster that does not respond is named, and the last numbers stay', async () => {

@@ -80,6 +80,38 @@ const group = ['kafka', 'console-consumer', '--bootstrap-server', address, '--to
 const slow = await runCommand(nodeBinary, [MAIN, ...group, '--from-beginning', '--max-messages', '3'])
 if (slow.code !== 0) throw new Error(slow.stderr)
 
+const source = startChild(nodeBinary, [
+  MAIN,
+  'dev',
+  '--memory',
+  '--json',
+  '--topic',
+  'copied',
+  '--kafka-port',
+  '0',
+  '--http-port',
+  '0',
+])
+const from = await until(
+  'the source is ready',
+  LIMIT_MS,
+  () => /"kafka":"([^"]+)"/.exec(source.output())?.[1],
+  () => source.output(),
+)
+const mirror = await runCommand(nodeBinary, [
+  MAIN,
+  'mirror',
+  'create',
+  'dr',
+  '--from',
+  from,
+  '--topics',
+  'copied',
+  '-b',
+  address,
+])
+if (mirror.code !== 0) throw new Error(mirror.stderr)
+
 for (const [name, query] of queries()) {
   test(`${name}: ${query}`, async () => {
     await until('the query finds data', LIMIT_MS, async () => {
@@ -91,7 +123,7 @@ for (const [name, query] of queries()) {
 
 afterAll(async () => {
   clearInterval(writing)
-  for (const child of [producer, reader, prometheus, broker]) await stopChild(child)
+  for (const child of [producer, reader, prometheus, broker, source]) await stopChild(child)
 })
 
 test('Prometheus evaluates all alerts, and none fires', async () => {

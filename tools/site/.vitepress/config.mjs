@@ -52,7 +52,8 @@ export default {
       section('Start', {
         '/': 'What is Ottla?',
         '/docs/getting-started': 'Getting started',
-        '/docs/commands': 'Command line and console',
+        '/docs/commands': 'Command line',
+        '/docs/console': 'Console',
         '/docs/glossary': 'Glossary',
       }),
       section('Build', {

@@ -51,9 +51,13 @@ export interface Problem {
     | 'behind'
     | 'stopped'
     | 'failed-records'
+    | 'mirror-failed'
+    | 'mirror-waiting'
+    | 'mirror-lag'
+    | 'mirror-contact'
     | 'connector'
   readonly isBad: boolean
-  /** A topic, a group, a connector or the id of a broker. */
+  /** A topic, a group, a connector, a mirror or the id of a broker. */
   readonly subject: string
   readonly text: string
   /** null if it began before the console was opened. */
@@ -91,6 +95,8 @@ export interface TopicRow {
   readonly isInternal: boolean
   /** True if the name says that the topic has failed records. */
   readonly isDeadLetter: boolean
+  /** The name of the mirror that makes it read-only. null if there is none, or if the user may not see mirrors. */
+  readonly mirror: string | null
   readonly partitions: number
   readonly replicas: number
   /**
@@ -103,6 +109,7 @@ export interface TopicRow {
   /** Records per second. */
   readonly written: number | null
   readonly recent: Recent
+  /** When the console saw the topic grow. Before that, the newest timestamp of its records. */
   readonly lastWrite: number | null
   /** `delete`, `compact` or both. */
   readonly cleanup: string | null

@@ -28,11 +28,11 @@ export interface ConsoleOptions {
   readonly bootstrap: string
   /** `ottla` as the user types it. */
   readonly command: string
-  /** The URL of the schema registry that has the schemas of the records. */
-  readonly registry: string
+  /** The URL of the schema registry that has the schemas of the records. null: the cluster has none. */
+  readonly registry: string | null
   /** The URL of a worker of Kafka Connect. null: the console does not manage connectors. */
   readonly worker: string | null
-  /** All consoles of a process get the same one. */
+  /** All consoles of a cluster in one process get the same one. */
   readonly searchLimit: SearchLimit
   /** The person who has logged in. Missing if the console has no login. */
   readonly user?: string

@@ -74,6 +74,10 @@ export type AlertKind =
   | 'behind'
   | 'stopped'
   | 'failed-records'
+  | 'mirror-failed'
+  | 'mirror-waiting'
+  | 'mirror-lag'
+  | 'mirror-contact'
 
 export interface AlertRule {
   readonly kind: AlertKind
@@ -86,7 +90,7 @@ export interface AlertRule {
 
 export interface AlertRow {
   readonly kind: AlertKind
-  /** A topic, a group or the id of a broker. Empty for a disk and for an outage. */
+  /** A topic, a group, a mirror or the id of a broker. Empty for a disk and for an outage. */
   readonly subject: string
   readonly text: string
   readonly since: number

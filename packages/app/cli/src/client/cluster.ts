@@ -26,7 +26,7 @@ export function withCluster(command: Command): Command {
     .option('--profile <name>', 'a cluster from `ottla profile ls`')
 }
 
-export function collect(value: string, before: readonly string[]): string[] {
+export function collect(value: string, before: readonly string[] = []): string[] {
   return [...before, value]
 }
 

@@ -1,20 +1,18 @@
 /** `ottla console`: the console for any Kafka cluster. */
 import { MetricRegistry } from '@ottla/base'
-import { Kafka } from '@ottla/client'
-import { Console, SearchLimit } from '@ottla/console'
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import { Console, clusterPath, clustersApp, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
-import { defaultConnect, defaultRegistry } from '@ottla/host/addresses'
 import { ConsoleLogin, hasCredentials } from '@ottla/host/login'
 import { ottlaCommand, StopWish } from '@ottla/host/process'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
-import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
+import { clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ChosenCluster, type ClusterChoice, chosenClusters } from '../client/console-clusters.ts'
 import { port } from '../input/port.ts'
 
-interface ConsoleOptions extends ClusterOptions {
+interface ConsoleOptions extends ClusterChoice {
   readonly port: number
-  readonly registry?: string
-  readonly connect?: string
   readonly searchBytesPerSecond?: string
 }
 
@@ -22,13 +20,21 @@ const HOST = '127.0.0.1'
 
 export function webConsole(command: Command): void {
   withCluster(command)
-    .description('shows a cluster in the browser: topics, consumers, brokers')
+    .description('shows one or several clusters in the browser: topics, consumers, brokers')
     .option('--port <port>', 'port of the console; if it is in use, the next free one from 8090 on', port, 8080)
-    .option('--registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
-    .option('--connect <url>', 'a worker of Kafka Connect (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
+    .option(
+      '--registry <[name=]url>',
+      'the schema registry (default for one cluster: $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
+      collect,
+    )
+    .option(
+      '--connect <[name=]url>',
+      'a worker of Kafka Connect (default for one cluster: $OTTLA_CONNECT, then http://127.0.0.1:8083)',
+      collect,
+    )
     .option(
       '--search-bytes-per-second <bytes>',
-      'the limit for all searches together, or unlimited (default: 50000000)',
+      'the limit for all searches in a cluster together, or unlimited (default: 50000000)',
     )
     .addHelpText(
       'after',
@@ -36,10 +42,16 @@ export function webConsole(command: Command): void {
 The console is only for this machine. If the client has a password or a certificate, the console asks for a login.
 \`ottla dev\` has its own console.
 
-Example:
-  ottla console -b kafka-1:9092`,
+Repeat --profile or -b for several clusters. -b NAME=host:port gives a cluster its name.
+
+Examples:
+  ottla console -b kafka-1:9092
+  ottla console --profile prod --profile test --registry prod=https://schemas.example.com
+  ottla console -b eu=kafka-eu:9092 -b us=kafka-us:9092`,
     )
     .action(show)
+  for (const option of command.options)
+    if (option.long === '--brokers' || option.long === '--profile') option.argParser(collect)
 }
 
 /**
@@ -50,25 +62,13 @@ const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
 
 async function show(options: ConsoleOptions): Promise<void> {
   const bytesPerSecond = searchLimitOf('--search-bytes-per-second', options.searchBytesPerSecond)
+  const chosen = await chosenClusters(options)
+  const isOne = chosen.length === 1
   // A wrong address is an error now, and not only when the first page is opened.
-  await withKafka(options, async () => {})
-  const cluster = await clusterOf(options)
-  const [bootstrap] = cluster.options.brokers as readonly [string]
-  const clock = new NodeClock()
-  const login = hasCredentials(cluster.options) ? new ConsoleLogin(cluster.options, clock) : null
-  const shown = new Console({
-    connect: (clientId) =>
-      new Kafka({ ...cluster.options, clientId, ...(clientId.startsWith('demo-') ? FOR_DEMO : {}) }),
-    clock,
-    logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
-    bootstrap,
-    command: ottlaCommand(),
-    searchLimit: new SearchLimit(clock, bytesPerSecond),
-    registry: options.registry ?? defaultRegistry(),
-    worker: options.connect ?? defaultConnect(),
-    ...(login === null ? {} : { user: login.principal }),
-  })
-  const app = login?.protect(shown.app) ?? shown.app
+  if (isOne) await withKafka(chosen[0]!.options, async () => {})
+  const clients = await Promise.all(chosen.map(async (one) => (await clusterOf(one.options)).options))
+  const all = chosen.map((one, at) => open(one, clients[at]!, isOne ? '' : clusterPath(one.name), bytesPerSecond))
+  const app = isOne ? all[0]!.app : clustersApp(new Map(all.map((one) => [one.name, one.app])))
   const http = await startHttp({
     host: HOST,
     port: options.port,
@@ -78,12 +78,56 @@ async function show(options: ConsoleOptions): Promise<void> {
   })
   const { port: actual } = http.address
   const note = options.port === 0 || actual === options.port ? '' : `   (port ${options.port} is in use)`
-  process.stdout.write(`console of ${bootstrap}: http://${HOST}:${actual}${note}\n`)
-  if (login !== null) process.stdout.write(`${login.advice}\n`)
+  const lines = all.map(({ title, path, login }) => {
+    return `console of ${title}: http://${HOST}:${actual}${path}${note}\n${login === null ? '' : `${login.advice}\n`}`
+  })
+  process.stdout.write(lines.join(''))
   const stop = new StopWish()
   await stop.wanted
   stop.close()
-  login?.close()
-  await shown.close()
+  for (const { login } of all) login?.close()
+  await Promise.all(all.map(({ shown }) => shown.close()))
   await http.close()
+}
+
+interface Opened {
+  readonly name: string
+  readonly title: string
+  /** '' for the only cluster. */
+  readonly path: string
+  readonly shown: Console
+  readonly login: ConsoleLogin | null
+  readonly app: ReturnType<ConsoleLogin['protect']> | Console['app']
+}
+
+/** It connects with the first request, so a cluster that is down does not delay the others. */
+function open(
+  { name, registry, worker }: ChosenCluster,
+  client: KafkaOptions,
+  path: string,
+  bytesPerSecond: number,
+): Opened {
+  const [bootstrap] = client.brokers as readonly [string]
+  const clock = new NodeClock()
+  const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
+  const login = hasCredentials(client) ? new ConsoleLogin(client, clock, path || '/') : null
+  const shown = new Console({
+    connect: (clientId) => new Kafka({ ...client, clientId, ...(clientId.startsWith('demo-') ? FOR_DEMO : {}) }),
+    clock,
+    logger: path === '' ? logger : logger.child(name),
+    bootstrap,
+    command: ottlaCommand(),
+    searchLimit: new SearchLimit(clock, bytesPerSecond),
+    registry,
+    worker,
+    ...(login === null ? {} : { user: login.principal }),
+  })
+  return {
+    name,
+    title: path === '' ? bootstrap : name,
+    path,
+    shown,
+    login,
+    app: login?.protect(shown.app) ?? shown.app,
+  }
 }

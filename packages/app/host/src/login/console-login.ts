@@ -18,14 +18,15 @@ export class ConsoleLogin {
   readonly advice: string
   readonly #login: HttpLogin<ServiceUser>
 
-  constructor({ sasl }: KafkaOptions, clock: Clock) {
+  /** `path` is where the browser sees this console. */
+  constructor({ sasl }: KafkaOptions, clock: Clock, path: string) {
     const random = new NodeRandom()
     const own = sasl !== undefined && 'password' in sasl ? sasl : null
     const name = own?.username ?? 'console'
     const password = own?.password ?? random.bytes(18).toString('base64url')
     this.principal = `User:${name}`
     this.advice = `log in as ${name} with the password ${own === null ? password : 'of this user'}`
-    this.#login = new HttpLogin({ find: findAmong([{ name, password, mayChange: true }]), clock, random })
+    this.#login = new HttpLogin({ find: findAmong([{ name, password, mayChange: true }]), clock, random, path })
   }
 
   /** Returns the console behind the login. The pages contain no data, so only the API needs it. */

@@ -46,6 +46,8 @@ export interface HttpLoginOptions<U extends HttpUser> {
   readonly ended?: (user: U) => void
   /** Gets a login for each new session. */
   readonly audit?: () => AuditLog | null
+  /** Browsers send the cookie only with requests below this path. Default: `/`. */
+  readonly path?: string
   readonly clock: Clock
   readonly random: Random
 }
@@ -107,12 +109,16 @@ export class HttpLogin<U extends HttpUser> {
     const user = await this.#attempt(cookieKey(token), given, this.clientHostOf(request))
     if (user === THROTTLED) return refuseForNow()
     if (user === null) return refuse(401, 'WRONG_PASSWORD', 'The name or the password is wrong')
-    return json(200, { user: user.principal }, { 'set-cookie': cookie(request, token, LONGEST_MS / 1000) })
+    return json(
+      200,
+      { user: user.principal },
+      { 'set-cookie': cookie(request, token, LONGEST_MS / 1000, this.#options.path) },
+    )
   }
 
   logOut(request: IncomingMessage): Response {
     this.#end(cookieKey(tokenOf(request)))
-    return json(200, { user: null }, { 'set-cookie': cookie(request, '', 0) })
+    return json(200, { user: null }, { 'set-cookie': cookie(request, '', 0, this.#options.path) })
   }
 
   /** Ends all sessions. */
@@ -258,9 +264,9 @@ function tokenOf(request: IncomingMessage): string {
   return found?.slice(begin.length) ?? ''
 }
 
-function cookie(request: IncomingMessage, value: string, seconds: number): string {
+function cookie(request: IncomingMessage, value: string, seconds: number, path = '/'): string {
   const secure = request.headers.origin?.startsWith('https:') === true ? '; Secure' : ''
-  return `${cookieName(request)}=${value}; Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`
+  return `${cookieName(request)}=${value}; Path=${path}; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`
 }
 
 function basicCredentials(header: string): Credentials | null {

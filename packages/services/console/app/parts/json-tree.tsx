@@ -19,6 +19,7 @@ interface Row {
 
 /** More rows than this need a click, because nobody reads them all. */
 const MAX_ROWS = 300
+const COLOURS = { text: 'syntax-string', number: 'syntax-number', word: 'syntax-keyword' } as const
 const OPEN_DEPTH = 2
 const OPEN_ENTRIES = 20
 
@@ -70,7 +71,7 @@ function Value({ value }: { readonly value: Json }): VNode {
     const word = value.kind === 'array' ? 'item' : 'field'
     return <span class="dim">{plural(value.entries.length, word)}</span>
   }
-  return <span class={value.kind}>{value.kind === 'text' ? JSON.stringify(value.text) : value.text}</span>
+  return <span class={COLOURS[value.kind]}>{value.kind === 'text' ? JSON.stringify(value.text) : value.text}</span>
 }
 
 function rowsOf(json: Json, isOpen: (row: Row) => boolean, limit: number): Row[] {

@@ -1,9 +1,9 @@
 import { computed } from '@preact/signals'
 import type { VNode } from 'preact'
-import { saved } from '../state/saved.ts'
+import { savedForCluster } from '../state/saved.ts'
 
 /** Names of topics. A topic's name never contains a space. */
-const starred = saved('starred')
+const starred = savedForCluster('starred')
 const names = computed(() => new Set(starred.value.split(' ')))
 
 export function isStarred(name: string): boolean {

@@ -3,7 +3,7 @@ import type { ConnectorRow, ConnectorStatusWord, GroupStatus } from '../../src/a
 
 const GROUP: Readonly<Record<GroupStatus, readonly [string, string]>> = {
   'keeps up': ['ok', 'Keeps up'],
-  'not late yet': ['idle', 'Not late yet'],
+  'not late yet': ['idle', 'Lag grows'],
   behind: ['warn', 'Falling behind'],
   stopped: ['warn', 'Stopped'],
   'no members': ['idle', 'No members'],

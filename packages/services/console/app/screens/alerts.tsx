@@ -23,7 +23,7 @@ const WAITS = [
 
 /** With these problems, clients cannot work. */
 function shapeOf(kind: AlertKind): string {
-  return kind === 'outage' || kind === 'offline' || kind === 'broker' ? 'bad' : 'warn'
+  return kind === 'outage' || kind === 'offline' || kind === 'broker' || kind === 'mirror-failed' ? 'bad' : 'warn'
 }
 
 function when(time: number, now: number): string {

@@ -40,7 +40,7 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
   },
   { id: 'address', head: 'Address', kind: 'data wide', cell: ({ address }) => address },
   { id: 'rack', head: 'Rack', kind: 'soft wide', cell: ({ rack }) => rack ?? UNKNOWN },
-  { id: 'leads', head: 'Leads', kind: 'n wide', by: ({ leads }) => leads, cell: ({ leads }) => count(leads) },
+  { id: 'leads', head: 'Leaders', kind: 'n wide', by: ({ leads }) => leads, cell: ({ leads }) => count(leads) },
   {
     id: 'replicas',
     head: 'Replicas',
@@ -73,7 +73,7 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
 
 const drainColumn: Column<BrokerRow> = {
   id: 'drain',
-  head: <span class="hidden">Empty</span>,
+  head: <span class="hidden">Drain</span>,
   kind: 'n wide',
   cell: ({ id, replicas }) =>
     replicas > 0 && (
@@ -146,7 +146,7 @@ const directoryColumns: readonly Column<DirectoryRow>[] = [
       </>
     ),
   },
-  { id: 'copies', head: 'Replicas', kind: 'n wide', cell: (one) => count(one.error === null ? one.replicas : null) },
+  { id: 'replicas', head: 'Replicas', kind: 'n wide', cell: (one) => count(one.error === null ? one.replicas : null) },
   { id: 'stored', head: 'Stored', kind: 'n', cell: (one) => <Size of={one.error === null ? one.bytes : null} /> },
   { id: 'free', head: 'Disk free', kind: 'n wide', cell: ({ freeBytes }) => <Size of={freeBytes} /> },
   { id: 'used', head: 'Disk used', kind: 'n wide', cell: ({ disk }) => percent(disk) },

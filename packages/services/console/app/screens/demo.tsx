@@ -3,6 +3,7 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { Action } from '../parts/action.tsx'
 import { call } from '../state/api.ts'
+import { overview } from '../state/overview.ts'
 
 interface SwitchProps {
   readonly label: string
@@ -40,7 +41,21 @@ export function StartDemo(): VNode {
   return <Switch label="Start the demo" kind="main" />
 }
 
-/** For a cluster with only a few topics. */
+/** The palette leads here. A wrong key must not create topics, so the demo starts only with the button. */
+export function DemoPage(): VNode {
+  return (
+    <>
+      <div class="head">
+        <h1>Demo</h1>
+      </div>
+      <p class="facts">
+        A small shop writes and reads topics whose names begin with “demo-”. It does not touch other topics.
+      </p>
+      {overview.value.data?.isDemoRunning === true ? <DemoRuns /> : <OfferDemo />}
+    </>
+  )
+}
+
 export function OfferDemo(): VNode {
   return (
     <p class="bar demo">

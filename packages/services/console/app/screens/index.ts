@@ -16,6 +16,7 @@ import { ConnectorSettings, ConnectorTasks } from './connect/connector.tsx'
 import { CreateConnector } from './connect/create.tsx'
 import { Connectors } from './connect/list.tsx'
 import { CreateTopic } from './create-topic.tsx'
+import { DemoPage } from './demo.tsx'
 import type * as GroupPages from './group/group.tsx'
 import { MoveGroup } from './group/move.tsx'
 import { Groups } from './groups.tsx'
@@ -57,6 +58,7 @@ export const screens: readonly Screen[] = [
   { path: '/connectors', title: 'Connect', show: Connectors, key: 'n' },
   { path: '/clients', title: 'Clients', show: Clients, key: 'l' },
   { path: '/cluster', title: 'Cluster', show: Cluster, key: 'b' },
+  { path: '/mirrors', title: 'Mirrors', show: lazy(async () => (await import('./mirrors.tsx')).Mirrors), key: 'r' },
   { path: '/charts', title: 'Charts', show: Charts, key: 'm' },
   { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w' },
   { path: '/access', title: 'Access', show: Rules, key: 'a' },
@@ -66,6 +68,7 @@ export const screens: readonly Screen[] = [
   { path: '/access/check', title: 'Check access', show: CheckAccess },
   { path: '/access/add', title: 'Add a permission', show: AddRules },
   { path: '/move-partitions', title: 'Move partitions', show: PlanMoves, within: '/cluster' },
+  { path: '/demo', title: 'Start the demo', show: DemoPage, within: '/' },
   { path: '/create-topic', title: 'Create a topic', show: CreateTopic, within: '/topics' },
   { path: '/create-connector', title: 'Create a connector', show: CreateConnector, within: '/connectors' },
   { path: '/create-schema', title: 'Register a schema', show: schemaPage('NewSubject'), within: '/schemas' },

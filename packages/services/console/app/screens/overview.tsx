@@ -13,7 +13,7 @@ import { FirstMinute } from './first-minute.tsx'
 import { LoadTiles } from './load.tsx'
 import { KINDS } from './problem-kinds.ts'
 
-/** Somebody with fewer topics is probably new here. Connect alone has three topics. */
+/** Somebody with fewer topics is probably new here, and sees the demo first. Connect alone has three topics. */
 const FEW_TOPICS = 10
 
 export function Overview(): VNode {
@@ -29,10 +29,11 @@ export function Overview(): VNode {
 }
 
 function Sections({ data }: { readonly data: OverviewData }): VNode {
+  const offersDemo = data.topics > 0 && !data.isDemoRunning && data.hasAllGroups
   return (
     <>
       {data.isDemoRunning && <DemoRuns />}
-      {data.topics > 0 && data.topics < FEW_TOPICS && !data.isDemoRunning && data.hasAllGroups && <OfferDemo />}
+      {offersDemo && data.topics < FEW_TOPICS && <OfferDemo />}
       {data.problems.length > 0 && <Attention data={data} />}
       {data.topics === 0 ? (
         <FirstMinute data={data} />
@@ -43,6 +44,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
             <Events events={data.events} />
           </div>
           <LoadTiles load={data.load} />
+          {offersDemo && data.topics >= FEW_TOPICS && <OfferDemo />}
         </>
       )}
     </>
@@ -201,7 +203,7 @@ function Readers({ data }: { readonly data: OverviewData }): VNode {
     <section aria-labelledby="readers">
       <div class="bar">
         <h2 id="readers">Consumer lag</h2>
-        <span class="soft wide">How far each group is behind the newest record</span>
+        <span class="soft wide">The lag of each group, in time and in records</span>
       </div>
       {data.groups === 0 ? (
         <p class="soft">

@@ -15,5 +15,9 @@ export const KINDS: Readonly<
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],
   'failed-records': ['Failed records', 'Review records', '/topics/'],
+  'mirror-failed': ['Mirror failed', 'Open mirror', '/mirrors#'],
+  'mirror-waiting': ['Mirror waits', 'Open mirror', '/mirrors#'],
+  'mirror-lag': ['Mirror lag', 'Open mirror', '/mirrors#'],
+  'mirror-contact': ['Mirror lost contact', 'Open mirror', '/mirrors#'],
   connector: ['Connector failed', 'Open connector', '/connectors/'],
 }

@@ -4,8 +4,10 @@ import { useEffect, useRef } from 'preact/hooks'
 import { count, UNKNOWN } from '../format.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
+import { cluster } from '../state/cluster.ts'
 import { overview } from '../state/overview.ts'
 import { address } from '../state/route.ts'
+import { ClusterSwitch } from './cluster-switch.tsx'
 import { KeyList } from './key-list.tsx'
 import { Login } from './login.tsx'
 import { Logo } from './logo.tsx'
@@ -21,7 +23,7 @@ export function Frame(): VNode {
 
 function Page(): VNode {
   const found = screenAt(address.value.pathname)
-  document.title = `${found?.name || found?.screen.title || 'Not found'} · Ottla`
+  document.title = `${found?.name || found?.screen.title || 'Not found'} · ${cluster ?? 'Ottla'}`
   return (
     <div class="frame">
       <a class="skip button" href="#main" onClick={skip}>
@@ -76,7 +78,7 @@ function Rail(): VNode {
         Ottla
       </a>
       <div class="cluster" title={data === null ? '' : `Cluster ${data.clusterId}`}>
-        <b>{data?.bootstrap ?? '…'}</b>
+        {cluster === null ? <b>{data?.bootstrap ?? '…'}</b> : <ClusterSwitch />}
       </div>
       <nav aria-label="Main" ref={links}>
         {screens

@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { Failure } from '../parts/notice.tsx'
 import { logIn } from '../state/session.ts'
+import { ClusterSwitch } from './cluster-switch.tsx'
 import { Logo } from './logo.tsx'
 
 /** Takes the place of every page until somebody has logged in. Then the page appears that was wanted. */
@@ -26,6 +27,7 @@ export function Login(): VNode {
         <Logo />
         Ottla
       </p>
+      <ClusterSwitch />
       <h1>Log in</h1>
       <p class="soft">Use the name and the password of a Kafka client. You see and change what this user may.</p>
       <form class="form" onSubmit={(event) => void send(event)}>

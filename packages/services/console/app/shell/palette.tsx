@@ -7,7 +7,7 @@ import type { SubjectList } from '../../src/schema-types.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { call } from '../state/api.ts'
 import { address, go } from '../state/route.ts'
-import { saved } from '../state/saved.ts'
+import { savedForCluster } from '../state/saved.ts'
 import {
   brokerGoal,
   findGoals,
@@ -51,7 +51,7 @@ function ifUsed(topic: string, load: () => Promise<readonly Goal[]>): (topics: T
 
 const isOpen = signal(false)
 /** An address in each line. The palette shows only those that are among the goals of this user. */
-const choices = saved('recent')
+const choices = savedForCluster('recent')
 const HINTS = { '>': 'commands', '#': 'topics', '@': 'groups', '=': 'times' }
 
 export function openPalette(): void {

@@ -1,6 +1,7 @@
 /** Calls the API of the console. */
 import { type Signal, signal } from '@preact/signals'
 import type { ApiFailure } from '../../src/api-types.ts'
+import { inCluster } from './cluster.ts'
 
 /** What went wrong, in words for the user. */
 export class CallError extends Error {
@@ -38,7 +39,7 @@ export async function connect(path: string, options: CallOptions): Promise<Respo
   const sent = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
   let response: Response
   try {
-    response = await fetch(path, { ...rest, ...sent })
+    response = await fetch(inCluster(path), { ...rest, ...sent })
   } catch (error) {
     if (options.signal?.aborted === true) throw error
     throw new CallError('Ottla does not respond. Is it still running?')

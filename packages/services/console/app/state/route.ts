@@ -1,7 +1,20 @@
 /** The address of the page holds all of its state, so that every view can be shared and the back button works. */
 import { type Signal, signal } from '@preact/signals'
+import { splitPath } from '../../src/http/cluster-path.ts'
+import { inCluster } from './cluster.ts'
 
-export const address: Signal<URL> = signal(new URL(window.location.href))
+/** Its path does not have the cluster. */
+export const address: Signal<URL> = signal(withoutCluster(new URL(window.location.href)))
+
+function withoutCluster(url: URL): URL {
+  url.pathname = splitPath(url.pathname).rest
+  return url
+}
+
+/** The address of this page, as the browser shows it. */
+export function fullAddress({ origin, pathname, search, hash }: URL = address.value): string {
+  return origin + inCluster(pathname) + search + hash
+}
 
 /**
  * A change of the browser's history takes longer than drawing the page. So while the user types, it waits for a pause
@@ -12,13 +25,13 @@ let waiting: ReturnType<typeof setTimeout> | undefined
 
 function writeAddress(): void {
   clearTimeout(waiting)
-  if (waiting !== undefined) window.history.replaceState(null, '', address.value)
+  if (waiting !== undefined) window.history.replaceState(null, '', fullAddress())
   waiting = undefined
 }
 
 /** Shows another address of the console. `replace` keeps the back button short, for example while the user types. */
 export function go(href: string, replace = false): void {
-  const next = new URL(href, address.value)
+  const next = withoutCluster(new URL(href, address.value))
   if (next.href === address.value.href) return
   const isNewPage = next.pathname !== address.value.pathname
   if (replace && !isNewPage) {
@@ -26,7 +39,7 @@ export function go(href: string, replace = false): void {
     waiting = setTimeout(writeAddress, PAUSE_MS)
   } else {
     writeAddress()
-    window.history[replace ? 'replaceState' : 'pushState'](null, '', next)
+    window.history[replace ? 'replaceState' : 'pushState'](null, '', fullAddress(next))
   }
   address.value = next
   if (!isNewPage) return
@@ -54,7 +67,7 @@ export function withQuery(changes: Readonly<Record<string, string>>): string {
 /** Links are ordinary links. A click on one changes the page without loading it again. */
 export function followLinks(): void {
   window.addEventListener('popstate', () => {
-    address.value = new URL(window.location.href)
+    address.value = withoutCluster(new URL(window.location.href))
   })
   document.addEventListener('click', (event) => {
     const link = (event.target as Element).closest('a')

@@ -1,5 +1,11 @@
 /** What this browser remembers. */
 import { type Signal, signal } from '@preact/signals'
+import { cluster } from './cluster.ts'
+
+/** For names of topics and groups, and all else that belongs to one cluster. */
+export function savedForCluster(name: string): Signal<string> {
+  return saved(cluster === null ? name : `${name} ${cluster}`)
+}
 
 export function saved(name: string): Signal<string> {
   const value = signal(read(name))

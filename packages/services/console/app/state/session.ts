@@ -1,5 +1,6 @@
 /** The login of the person who looks at the pages. Only brokers whose users have passwords ask for one. */
 import { call, needsLogin } from './api.ts'
+import { inCluster } from './cluster.ts'
 
 /** Rejects with a CallError. */
 export async function logIn(name: string, password: string): Promise<void> {
@@ -10,5 +11,5 @@ export async function logIn(name: string, password: string): Promise<void> {
 export async function logOut(): Promise<void> {
   await call('/api/session', { method: 'DELETE' })
   // A new page has none of the data that this user has seen.
-  window.location.assign('/')
+  window.location.assign(inCluster('/'))
 }

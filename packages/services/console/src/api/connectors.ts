@@ -123,8 +123,11 @@ export const connectorRoutes: readonly Route[] = [
   },
 ]
 
-function workerOf({ connectWorker, isAdministrator }: Call): ConnectWorker {
+function workerOf({ connectWorker, isAdministrator, authorizer }: Call): ConnectWorker {
   if (connectWorker !== null && isAdministrator) return connectWorker
+  if (connectWorker === null && authorizer === null) {
+    throw new ApiError(404, 'NO_CONNECT', 'This cluster has no worker: start the console with --connect NAME=URL')
+  }
   const message =
     connectWorker === null
       ? 'Connectors can read the files of their machine. To let administrators manage connectors here, start the broker with the URL of a worker in OTTLA_CONNECT'

@@ -34,7 +34,7 @@ export function overview(
       unread: history.levels('unread', time),
       stored: history.levels('stored', time),
       disk: history.levels('disk', time),
-      latencyMs: history.levels('answer', time),
+      latencyMs: history.levels('latency', time),
     },
     silent: [...round.silent.keys()],
     outage,

@@ -13,6 +13,7 @@ import { demoRoutes, hasDemo } from './demo.ts'
 import { failureRoutes } from './failures.ts'
 import { flowRoutes } from './flow.ts'
 import { groupRoutes } from './groups.ts'
+import { mirrorRoutes } from './mirrors.ts'
 import { moveRoutes } from './moves.ts'
 import { openApi } from './openapi.ts'
 import { overview } from './overview.ts'
@@ -50,6 +51,7 @@ export const routes: readonly Route[] = [
     run: async () => openApi(routes),
   },
   ...flowRoutes,
+  ...mirrorRoutes,
   ...demoRoutes,
   ...topicRoutes,
   ...groupRoutes,

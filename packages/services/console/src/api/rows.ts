@@ -15,7 +15,10 @@ export function topicRow(topic: TopicState, round: Round, watcher: Watcher): Top
 }
 
 /** Sizes and readers are collected once for all topics. */
-function rowsOf(round: Round, { deadLetters, history, lastWrites }: Watcher): (topic: TopicState) => TopicRow {
+function rowsOf(
+  round: Round,
+  { deadLetters, history, lastWrites, earlierWrites, mirrors }: Watcher,
+): (topic: TopicState) => TopicRow {
   const sizes = sizesOf(round)
   const readers = readersOf(round)
   const speeds = (series: string): Pick<TopicRow, 'written' | 'recent'> => ({
@@ -32,12 +35,13 @@ function rowsOf(round: Round, { deadLetters, history, lastWrites }: Watcher): (t
       name,
       isInternal,
       isDeadLetter: deadLetters.isDeadLetter(topic),
+      mirror: mirrors.mirrorOf(name),
       partitions: partitions.length,
       replicas: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
       records: recordsOf(topic),
       bytes: size === undefined ? null : String(size),
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
-      lastWrite: lastWrites.get(name) ?? null,
+      lastWrite: lastWrites.get(name) ?? earlierWrites.of(topic.info.id),
       ...(round.slow.configs.get(name) ?? UNKNOWN),
       groups: round.hasAllGroups ? (groups?.count ?? 0) : null,
       lagMs: groups?.lagMs ?? null,

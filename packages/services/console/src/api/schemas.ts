@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { integer, optionalString } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
+import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import type { NewSchema, Subjects } from '../schemas/subjects.ts'
 import { done } from './topics.ts'
 
@@ -143,6 +144,7 @@ function needing(
 ): Route['run'] {
   return async (call) => {
     const mayWrite = await checkSchemaRight(call, permission)
+    if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY)
     // The parsers of schemas are large, and most consoles never need them.
     const [library, { topics }] = await Promise.all([import('../schemas/subjects.ts'), call.watcher.latest()])
     try {

@@ -162,6 +162,18 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "failed-records"
           },
           {
+            "const": "mirror-failed"
+          },
+          {
+            "const": "mirror-waiting"
+          },
+          {
+            "const": "mirror-lag"
+          },
+          {
+            "const": "mirror-contact"
+          },
+          {
             "const": "connector"
           }
         ]
@@ -171,7 +183,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "subject": {
         "type": "string",
-        "description": "A topic, a group, a connector or the id of a broker."
+        "description": "A topic, a group, a connector, a mirror or the id of a broker."
       },
       "text": {
         "type": "string"
@@ -294,6 +306,17 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "boolean",
         "description": "True if the name says that the topic has failed records."
       },
+      "mirror": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The name of the mirror that makes it read-only. null if there is none, or if the user may not see mirrors."
+      },
       "partitions": {
         "type": "number"
       },
@@ -344,7 +367,8 @@ export const schemas: Readonly<Record<string, object>> = {
           {
             "type": "null"
           }
-        ]
+        ],
+        "description": "When the console saw the topic grow. Before that, the newest timestamp of its records."
       },
       "cleanup": {
         "anyOf": [
@@ -417,6 +441,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "name",
       "isInternal",
       "isDeadLetter",
+      "mirror",
       "partitions",
       "replicas",
       "records",
@@ -3737,6 +3762,18 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "failed-records"
+      },
+      {
+        "const": "mirror-failed"
+      },
+      {
+        "const": "mirror-waiting"
+      },
+      {
+        "const": "mirror-lag"
+      },
+      {
+        "const": "mirror-contact"
       }
     ]
   },
@@ -3773,7 +3810,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "subject": {
         "type": "string",
-        "description": "A topic, a group or the id of a broker. Empty for a disk and for an outage."
+        "description": "A topic, a group, a mirror or the id of a broker. Empty for a disk and for an outage."
       },
       "text": {
         "type": "string"
@@ -4366,6 +4403,215 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "filters",
       "problem"
+    ]
+  },
+  "MirrorList": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number"
+      },
+      "mirrors": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/MirrorRow"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the user may not see mirrors. Apache Kafka has none."
+      }
+    },
+    "required": [
+      "time",
+      "mirrors"
+    ],
+    "description": "What the API returns about mirrors. Times are in ms since 1970."
+  },
+  "MirrorProgress": {
+    "type": "object",
+    "properties": {
+      "lag": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "In records. null if it is unknown."
+      },
+      "lagMs": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The time since the mirror last had all records. null if it never had them."
+      },
+      "lastContactMs": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The last response of the source."
+      }
+    },
+    "required": [
+      "lag",
+      "lagMs",
+      "lastContactMs"
+    ]
+  },
+  "MirrorRow": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "from": {
+        "type": "string",
+        "description": "Brokers of the source."
+      },
+      "topics": {
+        "type": "string",
+        "description": "A regular expression."
+      },
+      "state": {
+        "anyOf": [
+          {
+            "const": "mirroring"
+          },
+          {
+            "const": "paused"
+          },
+          {
+            "const": "promoting"
+          },
+          {
+            "const": "stopping"
+          },
+          {
+            "const": "stopped"
+          }
+        ]
+      },
+      "problems": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "What the mirror should copy, and does not."
+      },
+      "warnings": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "waitingFor": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "What a promotion or a stop waits for."
+      },
+      "partitions": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/MirrorPartitionRow"
+        }
+      }
+    },
+    "required": [
+      "name",
+      "from",
+      "topics",
+      "state",
+      "problems",
+      "warnings",
+      "waitingFor",
+      "partitions"
+    ]
+  },
+  "MirrorPartitionRow": {
+    "type": "object",
+    "properties": {
+      "topic": {
+        "type": "string"
+      },
+      "partition": {
+        "type": "number"
+      },
+      "state": {
+        "anyOf": [
+          {
+            "const": "mirroring"
+          },
+          {
+            "const": "paused"
+          },
+          {
+            "const": "waiting"
+          },
+          {
+            "const": "failed"
+          },
+          {
+            "const": "truncating"
+          },
+          {
+            "const": "stopping"
+          },
+          {
+            "const": "stopped"
+          }
+        ]
+      },
+      "reason": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "gap": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Describes records that the source has deleted before they were copied."
+      }
+    },
+    "required": [
+      "topic",
+      "partition",
+      "state",
+      "reason",
+      "gap"
     ]
   }
 }

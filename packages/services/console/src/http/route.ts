@@ -45,8 +45,8 @@ export interface Call {
   readonly bootstrap: string
   /** `ottla` as the user types it. */
   readonly command: string
-  /** The URL of the schema registry. */
-  readonly registry: string
+  /** The URL of the schema registry. null if the cluster has none. */
+  readonly registry: string | null
   /** The parts of the path in braces. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams

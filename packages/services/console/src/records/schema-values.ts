@@ -2,6 +2,7 @@
  * Encodes and makes up values with a schema. This runs in the thread of the console, because large schemas and many
  * values take time.
  */
+import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 export interface ValuesJob {
@@ -26,7 +27,8 @@ export interface ValuesResult {
 const JOB_MS = 200
 const JOB_BYTES = 4 * 1024 * 1024
 
-export async function schemaValues(job: ValuesJob, registry: string): Promise<ValuesResult> {
+export async function schemaValues(job: ValuesJob, registry: string | null): Promise<ValuesResult> {
+  if (registry === null) throw new Error(NO_REGISTRY)
   const { schemaId, texts, isExample, now } = job
   const { RegistryClient, encodedText, valueMaker } = await import('@ottla/schema')
   const known = await new RegistryClient(registry, REGISTRY_TIMEOUT_MS).byId(schemaId)

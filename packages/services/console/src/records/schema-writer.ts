@@ -1,10 +1,12 @@
 /** Turns JSON into bytes with a schema of the registry. */
 import { ApiError, type Call } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema } from '../record-types.ts'
+import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 /** The newest schema for the values of a topic. The registry may be missing, because most topics have no schema. */
-export async function newestSchema(registry: string, topic: string): Promise<TopicSchema> {
+export async function newestSchema(registry: string | null, topic: string): Promise<TopicSchema> {
+  if (registry === null) return { id: null, text: '', problem: NO_REGISTRY }
   const { RegistryClient } = await import('@ottla/schema')
   const path = `/subjects/${encodeURIComponent(`${topic}-value`)}/versions/latest`
   try {

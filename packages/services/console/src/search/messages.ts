@@ -16,7 +16,7 @@ export interface Question {
   readonly id: number
   readonly job: SearchJob | RecordJob | ValuesJob
   /** The URL of the schema registry. */
-  readonly registry: string
+  readonly registry: string | null
 }
 
 /** `id` is that of the question. */

@@ -4,6 +4,7 @@ import type * as Library from '@ottla/schema'
 import type { KnownSchema, RegistryClient, SchemaName } from '@ottla/schema'
 import { checkJson, checkText, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
+import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 /** Bytes may look as if they had a schema. The registry must not be asked about all of them. */
@@ -16,7 +17,7 @@ const TOO_LARGE = 'the record is too large to decode'
 const NAMES: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
 
 export class SchemaTexts {
-  readonly #url: string
+  readonly #url: string | null
   /** Loaded with the first record that seems to have a schema. */
   #library: typeof Library | null = null
   #client: RegistryClient | null = null
@@ -29,7 +30,7 @@ export class SchemaTexts {
   /** Questions that the registry has not answered in time, and that are still open. */
   #overdue = 0
 
-  constructor(url: string) {
+  constructor(url: string | null) {
     this.#url = url
   }
 
@@ -76,13 +77,14 @@ export class SchemaTexts {
     if (!this.#mayHaveSchemas) return false
     if (this.#library === null) {
       this.#library = await import('@ottla/schema')
-      this.#client = new this.#library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS)
+      if (this.#url === null) this.#failure = NO_REGISTRY
+      else this.#client = new this.#library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS)
       return true
     }
     const wanted = [...this.#wanted]
     this.#wanted.clear()
     // Otherwise each job of a search would wait again.
-    if (wanted.length === 0 || this.#overdue > 0) return false
+    if (wanted.length === 0 || this.#overdue > 0 || this.#client === null) return false
     const responses = Promise.all(wanted.map(([id, { name }]) => this.#ask(id, name)))
     const found = await Promise.race([responses, setTimeout(WAIT_MS, null, { ref: false })])
     // Another look also shows that a schema does not exist. After a full list, it would only bring more questions.

@@ -16,13 +16,13 @@ interface Waiting {
 /** Searches in a thread of its own. It starts with the first job. */
 export class SearchThread {
   readonly #clock: Clock
-  readonly #registry: string
+  readonly #registry: string | null
   readonly #waiting = new Map<number, Waiting>()
   #worker: Worker | null = null
   #lastId = 0
   #isClosed = false
 
-  constructor(clock: Clock, registry: string) {
+  constructor(clock: Clock, registry: string | null) {
     this.#clock = clock
     this.#registry = registry
   }

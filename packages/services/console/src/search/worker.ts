@@ -13,7 +13,7 @@ const LOW_PRIORITY = 10
 
 let texts: SchemaTexts | null = null
 
-async function search(job: SearchJob | RecordJob, registry: string): Promise<SearchResult | RecordResult> {
+async function search(job: SearchJob | RecordJob, registry: string | null): Promise<SearchResult | RecordResult> {
   const known = (texts ??= new SchemaTexts(registry))
   const look = (): SearchResult | RecordResult => ('offset' in job ? findRecord(job, known) : searchBatches(job, known))
   let result = look()

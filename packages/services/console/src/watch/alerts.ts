@@ -8,7 +8,7 @@ import { Watcher } from './watcher.ts'
 export interface Alert {
   /** `outage`: no broker responds. */
   readonly kind: AlertKind
-  /** A topic, a group or the id of a broker. Empty for a disk and for an outage. */
+  /** A topic, a group, a mirror or the id of a broker. Empty for a disk and for an outage. */
   readonly subject: string
   readonly isOver: boolean
   /** In ms since 1970. */
@@ -32,6 +32,10 @@ const NOUNS: Readonly<Record<ClusterProblem['kind'], string>> = {
   'failed-records': 'Topic ',
   behind: 'Group ',
   stopped: 'Group ',
+  'mirror-failed': 'Mirror ',
+  'mirror-waiting': 'Mirror ',
+  'mirror-lag': 'Mirror ',
+  'mirror-contact': 'Mirror ',
   disk: '',
   controller: '',
   directory: '',

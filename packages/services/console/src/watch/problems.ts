@@ -2,6 +2,7 @@
 import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/client/internal'
 import type { Problem } from '../api-types.ts'
 import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
+import { MIRROR_CONTACT_MS, MIRROR_LAG_MS } from './mirror-watch.ts'
 import type { GroupState, Round, TopicState } from './round.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
@@ -23,6 +24,10 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect get more time`,
   stopped: 'A group has lost its last member and has unread records',
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
+  'mirror-failed': 'A partition of a mirror has failed',
+  'mirror-waiting': 'A partition of a mirror waits, or the mirror cannot copy something that it should',
+  'mirror-lag': `The lag of a mirror has grown to ${MIRROR_LAG_MS / 1000} s`,
+  'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_MS / 1000} s`,
 }
 
 /** The worst first. */
@@ -35,6 +40,7 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
     ...Array.from(round.topics.values(), (topic) => topicProblem(topic, round)).filter((one) => one !== null),
     ...Array.from(round.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(round.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
+    ...watcher.mirrors.problems,
   ]
   const full = fullestDisk(round)
   if (full !== null && full >= FULL_DISK) {

@@ -4,10 +4,12 @@ import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { Pulse } from '../brokers/pulse.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
+import { EarlierWrites } from './earlier-writes.ts'
 import { eventsBetween } from './events.ts'
 import { timeLagOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
+import { MirrorWatch } from './mirror-watch.ts'
 import { PartitionWrites } from './partition-writes.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RebalanceLog } from './rebalances.ts'
@@ -20,7 +22,7 @@ const IDLE_AFTER_MS = 30_000
 /** The watcher works at most this part of the time. So a large cluster is asked less often. */
 const MAX_SHARE = 0.1
 const MAX_INTERVAL_MS = 30_000
-const DEAD_LETTERS_MS = 250
+const EXTRAS_MS = 250
 const MAX_EVENTS = 100
 
 export class Watcher {
@@ -33,10 +35,12 @@ export class Watcher {
   readonly active: Set<string> = new Set()
   /** When the newest record of a topic was written, for topics that grew since the first round. */
   readonly lastWrites: Map<string, number> = new Map()
+  readonly earlierWrites: EarlierWrites = new EarlierWrites()
   readonly partitionWrites: PartitionWrites = new PartitionWrites()
   readonly rebalances: RebalanceLog = new RebalanceLog()
   readonly quorum: QuorumWatch = new QuorumWatch()
   readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
+  readonly mirrors: MirrorWatch
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -59,6 +63,7 @@ export class Watcher {
   constructor(kafka: Kafka, clock: Clock, looked: () => void = () => {}) {
     this.#looked = looked
     this.#kafka = kafka
+    this.mirrors = new MirrorWatch(kafka)
     this.pulse = new Pulse(kafka.engine, clock)
     this.#clock = clock
   }
@@ -123,8 +128,13 @@ export class Watcher {
       this.#latest = round
       this.outage = null
       void this.quorum.ask(this.#kafka, round)
-      // The first page must have the dead letters, but a slow topic must not delay it.
-      await settledWithin(this.#clock, DEAD_LETTERS_MS, this.deadLetters.ask(this.#kafka, round))
+      // The first page must have these, but a slow topic must not delay it.
+      const extras = Promise.all([
+        this.deadLetters.ask(this.#kafka, round),
+        this.earlierWrites.ask(this.#kafka, round),
+        this.mirrors.ask(round),
+      ])
+      await settledWithin(this.#clock, EXTRAS_MS, extras)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }
@@ -151,6 +161,7 @@ export class Watcher {
       const growth = writtenSince(before, topic)
       this.#count(`written ${name}`, growth)
       if (!topic.info.isInternal) this.#count('written', growth)
+      if (before?.topics.get(name)?.info.id !== topic.info.id) this.lastWrites.delete(name)
       if (growth > 0) this.lastWrites.set(name, round.time)
     }
     let readByAll = 0
@@ -175,7 +186,7 @@ export class Watcher {
     const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
     history.set('stored', round.silent.size > 0 ? null : sum(sizes))
     history.set('disk', fullestDisk(round))
-    history.set('answer', round.latencyMs)
+    history.set('latency', round.latencyMs)
     if (before !== null) this.events.unshift(...eventsBetween(before, round))
     this.events.length = Math.min(this.events.length, MAX_EVENTS)
   }

@@ -76,7 +76,7 @@ const taskColumns: readonly Column<ConnectorPart>[] = [
 
 const positionColumns: readonly Column<ConnectorPosition>[] = [
   { id: 'part', head: 'Reads', kind: 'data', cell: ({ part }) => <span class="name">{part}</span> },
-  { id: 'position', head: 'Has read until', kind: 'data', cell: ({ position }) => position },
+  { id: 'position', head: 'Offset', kind: 'data', cell: ({ position }) => position },
 ]
 
 /** Tasks often fail for the same reason. */
@@ -149,7 +149,7 @@ function Facts({ of: { group, type, kind, topics, perSecond, unread, lagMs } }: 
       {unread !== null && (
         <span>
           <a class="link" title={exact(unread)} href={`/groups/${encodeURIComponent(group ?? '')}`}>
-            {Number(unread) === 0 ? 'no unread records' : `${count(unread)} records behind`}
+            {Number(unread) === 0 ? 'no lag' : `a lag of ${count(unread)} records`}
           </a>
           {lagMs !== null && Number(unread) > 0 && (
             <>

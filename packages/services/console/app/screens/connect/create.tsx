@@ -26,7 +26,7 @@ const columns: readonly Column<ConnectorKind>[] = [
     by: ({ type }) => type,
     cell: ({ type }) => (type === 'source' ? 'into topics' : 'out of topics'),
   },
-  { id: 'says', head: 'Brings', kind: 'soft wide', cell: ({ name }) => explanationOf(name) },
+  { id: 'says', head: 'Description', kind: 'soft wide', cell: ({ name }) => explanationOf(name) },
 ]
 
 export function CreateConnector(): VNode {

@@ -6,7 +6,7 @@ import { overview } from '../../state/overview.ts'
 /** Without a worker, the page says how to start one. */
 export function ConnectFailure({ text }: { readonly text: string }): VNode {
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
-  if (text.startsWith('Connectors can read the files')) {
+  if (/^(Connectors can read the files|This cluster has no worker)/.test(text)) {
     return (
       <section class="empty">
         <h2>This console does not manage connectors</h2>

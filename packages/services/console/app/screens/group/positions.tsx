@@ -76,13 +76,13 @@ function Topic({ topic, data }: TopicProps): VNode {
 function summary(parts: readonly GroupPart[], members: readonly MemberRow[], lateMs: number): string {
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
-  if (late.length === 0) return `${plural(parts.length, 'partition')}, ${plural(unread, 'record')} to read`
+  if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`
   const guilty = new Set(late.map(({ memberId }) => memberId))
   const name = members.find(({ id }) => guilty.has(id))?.clientId
   if (guilty.size === 1 && members.length > 1 && name !== undefined) {
-    return `All of the delay is in ${plural(late.length, 'partition')} of ${name}.`
+    return `All of the lag is in ${plural(late.length, 'partition')} of ${name}.`
   }
-  return `${late.length} of ${plural(parts.length, 'partition')} ${late.length === 1 ? 'is' : 'are'} late.`
+  return `${late.length} of ${plural(parts.length, 'partition')} ${late.length === 1 ? 'lags' : 'lag'} behind.`
 }
 
 interface ReaderProps {

@@ -21,7 +21,7 @@ const partColumns: readonly Column<GroupPart>[] = [
     ),
   },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
-  { id: 'start', head: 'Done up to', kind: 'n data wide', cell: ({ committed }) => committed ?? UNKNOWN },
+  { id: 'start', head: 'Start offset', kind: 'n data wide', cell: ({ committed }) => committed ?? UNKNOWN },
   { id: 'end', head: 'End', kind: 'n data wide', cell: ({ end }) => end },
   {
     id: 'work',
@@ -32,7 +32,7 @@ const partColumns: readonly Column<GroupPart>[] = [
   },
   {
     id: 'open',
-    head: 'Not done',
+    head: 'Lag',
     kind: 'n',
     by: ({ unread }) => Number(unread),
     cell: ({ unread }) => <Count of={unread} />,

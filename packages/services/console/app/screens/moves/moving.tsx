@@ -13,7 +13,7 @@ const columns: readonly Column<MovingPartition>[] = [
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'from', head: 'From brokers', kind: 'wide', cell: ({ from }) => from.join(', ') },
   { id: 'to', head: 'To brokers', cell: ({ to }) => to.join(', ') },
-  { id: 'share', head: 'Copied', kind: 'n', by: ({ share }) => share, cell: ({ share }) => percent(share) },
+  { id: 'share', head: 'Replicated', kind: 'n', by: ({ share }) => share, cell: ({ share }) => percent(share) },
 ]
 
 function percent(share: number | null): string {

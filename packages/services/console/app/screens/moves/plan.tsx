@@ -30,7 +30,7 @@ const change =
 
 const brokerColumns: readonly Column<PlannedBroker>[] = [
   { id: 'broker', head: 'Broker', cell: ({ id }) => <span class="name">{id}</span> },
-  { id: 'leads', head: 'Leads', kind: 'n', cell: change(({ leads }) => count(leads)) },
+  { id: 'leads', head: 'Leaders', kind: 'n', cell: change(({ leads }) => count(leads)) },
   { id: 'replicas', head: 'Replicas', kind: 'n', cell: change(({ replicas }) => count(replicas)) },
   {
     id: 'bytes',

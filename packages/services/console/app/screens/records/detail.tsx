@@ -9,7 +9,7 @@ import { Copy } from '../../parts/copy.tsx'
 import { handFocusTo } from '../../parts/focus.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
-import { address, go, query, withQuery } from '../../state/route.ts'
+import { address, fullAddress, go, query, withQuery } from '../../state/route.ts'
 import { isCut, PayloadView, readable } from './payload.tsx'
 import { placeOf } from './search.ts'
 import { TRANSACTIONS } from './transaction.tsx'
@@ -170,7 +170,7 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
       )}
       <p class="bar">
         {value !== null && <Copy label="Copy value" text={() => (isCut(value) ? wholeValue() : readable(value))} />}
-        <Copy label="Copy link" text={() => address.value.href} />
+        <Copy label="Copy link" text={() => fullAddress()} />
         <a class="button" href={`${address.value.pathname}/write?from=${record.partition}:${record.offset}`}>
           Edit and resend
         </a>

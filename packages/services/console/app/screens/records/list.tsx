@@ -5,6 +5,7 @@ import type { RecordRow } from '../../../src/record-types.ts'
 import { count, exact, moment, plural, rate, UNKNOWN } from '../../format.ts'
 import { inOneLine } from '../../json.ts'
 import { Choice } from '../../parts/choice.tsx'
+import { Highlighted } from '../../parts/highlighted.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
@@ -91,7 +92,8 @@ function Value({
   if (value === '') return <span class="dim">empty</span>
   // Without its brace and quotes, an object that has no end would look correct.
   const isBroken = size === value.length && !value.trimEnd().endsWith('}')
-  return <>{(isBroken ? value : inOneLine(value)).slice(0, letters)}</>
+  const text = (isBroken ? value : inOneLine(value)).slice(0, letters)
+  return !isBroken && /^\s*\{/.test(value) ? <Highlighted text={text} language="json" /> : <>{text}</>
 }
 
 interface ListProps {

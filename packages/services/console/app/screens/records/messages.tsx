@@ -7,7 +7,7 @@ import { query } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
 import { LeftOutNotice, UndecodedNotice, without } from './left-out.tsx'
 import { RecordList } from './list.tsx'
-import { QueryBar } from './query-bar.tsx'
+import { hasChart, QueryBar } from './query-bar.tsx'
 import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
@@ -71,7 +71,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
       )}
       <LeftOutNotice leftOut={search.value.leftOut} />
       <UndecodedNotice reason={search.value.undecoded} />
-      <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />
+      {hasChart() && <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />}
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
         {prompt === undefined ? (
           <RecordList

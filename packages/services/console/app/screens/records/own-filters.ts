@@ -1,9 +1,9 @@
 /** The filters that only this browser keeps. */
 import type { NamedFilter } from '../../../src/team-types.ts'
-import { saved } from '../../state/saved.ts'
+import { savedForCluster } from '../../state/saved.ts'
 
 /** Each line has a topic, a space, a filter, a tab and a name. In a line without a tab, the filter is also the name. */
-const stored = saved('filters')
+const stored = savedForCluster('filters')
 
 export function ownFilters(topic: string): NamedFilter[] {
   return stored.value.split('\n').flatMap((line) => {

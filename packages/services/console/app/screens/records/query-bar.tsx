@@ -13,6 +13,11 @@ const STARTS = [
   ['group', 'Where a group reads'],
 ] as const
 
+/** The records come first, so the chart appears only on request, or to choose a time in it. */
+export function hasChart(): boolean {
+  return query('chart') === '' ? query('start') === 'time' : query('chart') === 'on'
+}
+
 /** Decides what the page searches. The address holds all of it. */
 export function QueryBar({ topic }: { readonly topic: string }): VNode {
   const start = query('start')
@@ -61,6 +66,9 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         aria-current={isLive}
       >
         {isLive ? 'Stop following' : 'Follow live'}
+      </a>
+      <a class="button" href={withQuery({ chart: hasChart() ? 'off' : 'on' })} aria-current={hasChart()}>
+        Histogram
       </a>
     </form>
   )

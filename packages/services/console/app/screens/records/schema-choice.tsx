@@ -2,6 +2,7 @@ import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicSchema } from '../../../src/record-types.ts'
+import { Highlighted } from '../../parts/highlighted.tsx'
 import { call } from '../../state/api.ts'
 
 interface ChosenSchema {
@@ -65,7 +66,9 @@ function Found({ found, isUsed }: Pick<ChosenSchema, 'found'> & { readonly isUse
   return (
     <details>
       <summary>The schema</summary>
-      <pre class="data schema">{found.text}</pre>
+      <pre class="data schema">
+        <Highlighted text={found.text} />
+      </pre>
     </details>
   )
 }

@@ -1,10 +1,13 @@
 /** Two versions of a subject: who can read whose records, and the lines that differ. */
+
 import type { VNode } from 'preact'
 import type { SchemaChanges, SchemaLine, SchemaProblem, SubjectPage } from '../../../src/schema-types.ts'
 import { plural } from '../../format.ts'
+import { Highlighted } from '../../parts/highlighted.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { query } from '../../state/route.ts'
+import { languageOf } from '../../tokens.ts'
 import { SubjectFrame } from './head.tsx'
 import { Problems } from './problems.tsx'
 import { chosenVersion, VersionChoice, versionPath } from './version.tsx'
@@ -68,6 +71,7 @@ function Reading({ direction, reader, writer, problems }: ReadingProps): VNode {
 function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
   const isChanged = ({ change }: SchemaLine): boolean => change !== 'same'
   if (!lines.some(isChanged)) return <p class="more">Both have the same text.</p>
+  const language = languageOf(lines[0]!.text)
   const shown: VNode[] = []
   let skipped = 0
   const endGap = (): void => {
@@ -78,7 +82,11 @@ function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
     if (lines.slice(Math.max(0, at - NEAR_LINES), at + NEAR_LINES + 1).some(isChanged)) {
       endGap()
       const Line = ({ same: 'span', removed: 'del', added: 'ins' } as const)[change]
-      shown.push(<Line>{text || ' '}</Line>)
+      shown.push(
+        <Line>
+          <Highlighted text={text || ' '} language={language} />
+        </Line>,
+      )
     } else skipped++
   }
   endGap()

@@ -1,6 +1,7 @@
 /** What the pages about schemas show if something is wrong. */
 import type { VNode } from 'preact'
 import type { SchemaProblem } from '../../../src/schema-types.ts'
+import { NO_REGISTRY } from '../../../src/schemas/no-registry.ts'
 import { Command } from '../../parts/command.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { overview } from '../../state/overview.ts'
@@ -31,6 +32,14 @@ export function RegistryFailure({ text }: { readonly text: string }): VNode {
       <section class="empty">
         <h2>You may not see schemas</h2>
         <p>{text}.</p>
+      </section>
+    )
+  }
+  if (text === NO_REGISTRY) {
+    return (
+      <section class="empty">
+        <h2>No schema registry</h2>
+        <p>T{text.slice(1)}.</p>
       </section>
     )
   }

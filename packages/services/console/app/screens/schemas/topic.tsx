@@ -1,7 +1,9 @@
 /** The tab of a topic with the newest schemas of its keys and values. */
+
 import type { VNode } from 'preact'
 import type { SchemaVersion, TopicSubjects } from '../../../src/schema-types.ts'
 import { Copy } from '../../parts/copy.tsx'
+import { Highlighted } from '../../parts/highlighted.tsx'
 import { useLive } from '../../state/live.ts'
 import { TopicFrame } from '../topic/head.tsx'
 import { RegistryFailure } from './problems.tsx'
@@ -79,7 +81,11 @@ function Part({ title, subject, newest, mayChange }: PartProps): VNode {
           </>
         )}
       </div>
-      {newest !== null && <pre class="data source">{newest.text}</pre>}
+      {newest !== null && (
+        <pre class="data source">
+          <Highlighted text={newest.text} />
+        </pre>
+      )}
     </section>
   )
 }

@@ -1,7 +1,9 @@
 /** One version of a subject: its text, or its types for TypeScript. */
+
 import type { ComponentChildren, VNode } from 'preact'
 import type { SchemaTypeScript, SchemaVersion, SubjectPage } from '../../../src/schema-types.ts'
 import { Copy } from '../../parts/copy.tsx'
+import { Highlighted } from '../../parts/highlighted.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { go, query, withQuery } from '../../state/route.ts'
@@ -95,7 +97,11 @@ function Source({ page, text, error, children }: SourceProps): VNode {
         {error === null && children}
         {error === null && text !== null && <Copy label="Copy" kind="quiet" text={() => text} />}
       </div>
-      {error === null ? <pre class="data source">{text}</pre> : <Failure text={error} />}
+      {error === null ? (
+        <pre class="data source">{text !== null && <Highlighted text={text} />}</pre>
+      ) : (
+        <Failure text={error} />
+      )}
     </>
   )
 }

@@ -4,11 +4,11 @@ import { count } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { call } from '../../state/api.ts'
 import { go } from '../../state/route.ts'
-import { EmptyTopic } from './empty.tsx'
+import { PurgeTopic } from './purge.tsx'
 
 /** What can be done with a whole topic. */
 export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | null {
-  const { name, partitions, records, isInternal, groups } = topic
+  const { name, partitions, records, isInternal, groups, mirror } = topic
   // Kafka itself uses internal topics.
   if (isInternal) return null
   const path = `/api/topics/${encodeURIComponent(name)}`
@@ -21,6 +21,15 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
   }
   const readers =
     groups === 0 || groups === null ? '' : ` ${groups === 1 ? 'One group reads' : `${groups} groups read`} this topic.`
+  const deletion = (
+    <Action label="Delete" title={`Delete the topic ${name}`} typed={name} run={remove}>
+      <p>
+        The topic and about {count(records)} records are lost for ever.{readers}
+      </p>
+    </Action>
+  )
+  // The records and the partitions of a mirror topic come from its source.
+  if (mirror !== null) return <div class="bar">{deletion}</div>
   return (
     <div class="bar">
       <a class="button" href={`/topics/${encodeURIComponent(name)}/write`}>
@@ -41,12 +50,8 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
           />
         </label>
       </Action>
-      <EmptyTopic topic={topic} readers={readers} />
-      <Action label="Delete" title={`Delete the topic ${name}`} typed={name} run={remove}>
-        <p>
-          The topic and about {count(records)} records are lost for ever.{readers}
-        </p>
-      </Action>
+      <PurgeTopic topic={topic} readers={readers} />
+      {deletion}
     </div>
   )
 }

@@ -21,6 +21,11 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
       <div class="head">
         <h1>{name}</h1>
         {live.data !== null && <Health topic={live.data.topic} />}
+        {live.data?.topic.mirror != null && (
+          <a class="is idle" href="/mirrors">
+            Read-only: mirror {live.data.topic.mirror}
+          </a>
+        )}
         <span class="end" />
         {live.data !== null && <TopicActions topic={live.data.topic} />}
       </div>

@@ -54,7 +54,7 @@ function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): 
     <dl>
       <div>
         <dt>Last write</dt>
-        <dd>{topic.lastWrite === null ? 'none seen yet' : <Ago time={topic.lastWrite} now={time} />}</dd>
+        <dd>{topic.lastWrite === null ? UNKNOWN : <Ago time={topic.lastWrite} now={time} />}</dd>
       </div>
       <div>
         <dt>One record on disk</dt>

@@ -9,13 +9,13 @@ import { call } from '../../state/api.ts'
  * Deletes all records of a topic, or the old ones of one partition. `readers` is a sentence about the groups that read
  * it.
  */
-export function EmptyTopic({ topic, readers }: { readonly topic: TopicRow; readonly readers: string }): VNode {
+export function PurgeTopic({ topic, readers }: { readonly topic: TopicRow; readonly readers: string }): VNode {
   const run = async (fields: FormData): Promise<void> => {
     const body = fields.has('before') ? { partition: fields.get('partition'), before: fields.get('before') } : {}
     await call(`/api/topics/${encodeURIComponent(topic.name)}/records`, { method: 'DELETE', body })
   }
   return (
-    <Action label="Empty" title={`Delete records of ${topic.name}`} typed={topic.name} run={run}>
+    <Action label="Purge" title={`Delete records of ${topic.name}`} typed={topic.name} run={run}>
       <Amount topic={topic} />
       <p>The records are lost for ever. The topic and its settings stay.{readers}</p>
     </Action>

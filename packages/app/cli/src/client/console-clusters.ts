@@ -1,0 +1,106 @@
+/** Which clusters `ottla console` shows, and the registry and the worker of each. */
+import { isClusterName } from '@ottla/console'
+import { defaultConnect, defaultRegistry } from '@ottla/host/addresses'
+import { CliError } from '@ottla/host/process'
+import { type ClusterOptions, propertiesOf } from './cluster.ts'
+import { CONSOLE_URLS } from './properties.ts'
+
+export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile'> {
+  readonly brokers?: readonly string[]
+  readonly profile?: readonly string[]
+  readonly registry?: readonly string[]
+  readonly connect?: readonly string[]
+}
+
+export interface ChosenCluster {
+  readonly name: string
+  readonly options: ClusterOptions
+  readonly registry: string | null
+  readonly worker: string | null
+}
+
+/**
+ * With several clusters, nothing applies to all of them. So no cluster gets the password or the schemas of another one.
+ * Throws CliError.
+ */
+export async function chosenClusters(choice: ClusterChoice): Promise<ChosenCluster[]> {
+  const clusters = clustersOf(choice)
+  const names = clusters.map(({ name }) => name)
+  const isOne = clusters.length === 1
+  const [registries, workers] = [urlsOf('registry', choice, names), urlsOf('connect', choice, names)]
+  if (!isOne) checkSeveral(names, choice)
+  return await Promise.all(
+    clusters.map(async ({ name, options }) => {
+      const properties = await propertiesOf(options)
+      const registry = registries.get(name) ?? properties.get(CONSOLE_URLS.registry)
+      const worker = workers.get(name) ?? properties.get(CONSOLE_URLS.connect)
+      return {
+        name,
+        options,
+        registry: registry ?? (isOne ? defaultRegistry() : null),
+        worker: worker ?? (isOne ? defaultConnect() : null),
+      }
+    }),
+  )
+}
+
+function clustersOf({
+  brokers = [],
+  profile = [],
+  X,
+  config,
+}: ClusterChoice): Pick<ChosenCluster, 'name' | 'options'>[] {
+  const shared = { X, ...(config === undefined ? {} : { config }) }
+  const addresses = brokers.map(named)
+  // As in other commands, `-b` replaces the brokers of the profile.
+  if (profile.length === 1 && addresses.length === 1 && addresses[0]!.name === undefined) {
+    return [{ name: profile[0]!, options: { ...shared, profile: profile[0]!, brokers: brokers[0]! } }]
+  }
+  const all = [
+    ...profile.map((name) => ({ name, options: { ...shared, profile: name } })),
+    ...addresses.map(({ name, value }) => ({
+      name:
+        name ??
+        value
+          .split(',')[0]!
+          .replace(/[^\w.]+/g, '-')
+          .replace(/^\W+/, ''),
+      options: { ...shared, brokers: value },
+    })),
+  ]
+  return all.length === 0 ? [{ name: 'default', options: shared }] : all
+}
+
+function checkSeveral(names: readonly string[], { X, config }: ClusterChoice): void {
+  if (X.length > 0 || config !== undefined) {
+    throw wrong(
+      '-X and --config work with one cluster only. Give each cluster its properties with `ottla profile create`',
+    )
+  }
+  for (const [at, name] of names.entries()) {
+    if (!isClusterName(name)) throw wrong(`"${name}" cannot name a cluster. Use letters, digits, _, - and .`)
+    if (names.indexOf(name) < at) throw wrong(`two clusters have the name ${name}`)
+  }
+}
+
+function urlsOf(option: 'registry' | 'connect', choice: ClusterChoice, names: readonly string[]): Map<string, string> {
+  const urls = new Map<string, string>()
+  for (const { name = names.length === 1 ? names[0] : undefined, value } of (choice[option] ?? []).map(named)) {
+    if (name === undefined || !names.includes(name)) {
+      throw wrong(`write --${option} NAME=URL with the name of a cluster: ${names.join(', ')}`)
+    }
+    if (urls.has(name)) throw wrong(`--${option} is given twice for ${name}`)
+    urls.set(name, value)
+  }
+  return urls
+}
+
+/** `NAME=VALUE` or `VALUE`. A URL may have a `=` too, but only after its `:`. */
+function named(text: string): { readonly name: string | undefined; readonly value: string } {
+  const [, name, value = text] = /^([^:=]*)=(.*)$/.exec(text) ?? []
+  return { name, value }
+}
+
+function wrong(message: string): CliError {
+  return new CliError(message, { exitCode: 2 })
+}

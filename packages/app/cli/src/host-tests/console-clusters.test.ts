@@ -1,0 +1,75 @@
+/** `ottla console` with several clusters. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { startKafka } from '@ottla/testing'
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
+import { type ClusterChoice, chosenClusters } from '../client/console-clusters.ts'
+
+afterEach(() => {
+  vi.unstubAllEnvs()
+  removeScratch()
+})
+
+function useProfiles(profiles: object): void {
+  const home = scratchDir()
+  mkdirSync(join(home, 'ottla'))
+  writeFileSync(join(home, 'ottla', 'profiles.json'), JSON.stringify({ current: null, profiles }))
+  vi.stubEnv('XDG_CONFIG_HOME', home)
+}
+
+it('keeps topics, logins and registries apart, and works while a cluster is down', async () => {
+  await using open = await startKafka({ topics: ['orders'] })
+  const login = {
+    'bootstrap.servers': '127.0.0.1:1',
+    'security.protocol': 'SASL_PLAINTEXT',
+    'sasl.mechanism': 'PLAIN',
+    'sasl.username': 'ann',
+  }
+  useProfiles({ eu: { ...login, 'sasl.password': 'one' }, us: { ...login, 'sasl.password': 'two' } })
+  const args = ['--profile', 'eu', '--profile', 'us', '-b', `local=${open.bootstrapServers}`, '--port', '0']
+  const started = new Ottla(['console', ...args, '--registry', 'eu=http://127.0.0.1:1'])
+  onTestFinished(async () => {
+    started.child.kill()
+    await started.ended
+  })
+  const [base] = /http:\/\/[^/]+/.exec(await started.says('console of local'))!
+  const get = (path: string, cookie = ''): Promise<Response> =>
+    fetch(base + path, { headers: { cookie }, redirect: 'manual' })
+  const post = (path: string, body: object): Promise<Response> =>
+    fetch(base + path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
+  expect(await (await get('/api/clusters')).json()).toEqual({ clusters: ['eu', 'us', 'local'] })
+  expect((await get('/topics?filter=a')).headers.get('location')).toBe('/clusters/eu/topics?filter=a')
+  for (const path of ['/api/topics', '/clusters/other/api/topics']) expect((await get(path)).status).toBe(404)
+  expect(await (await get('/clusters/local/api/topics')).json()).toMatchObject({ topics: [{ name: 'orders' }] })
+  expect(await (await get('/clusters/local/api/schemas')).text()).toContain('has no schema registry')
+  expect(await (await get('/clusters/local/api/connectors')).text()).toContain('has no worker')
+
+  expect((await post('/clusters/us/api/session', { name: 'ann', password: 'one' })).status).toBe(401)
+  const given = (await post('/clusters/eu/api/session', { name: 'ann', password: 'one' })).headers.get('set-cookie')!
+  expect(given).toContain('Path=/clusters/eu;')
+  expect((await get('/clusters/eu/api/session', given.split(';')[0])).status).toBe(200)
+  expect((await get('/clusters/us/api/session', given.split(';')[0])).status).toBe(401)
+})
+
+it('gives each cluster only its own services, and refuses options that would apply to all', async () => {
+  useProfiles({ eu: { 'bootstrap.servers': 'eu:1', 'console.registry.url': 'http://eu' } })
+  vi.stubEnv('OTTLA_REGISTRY', 'http://any')
+  const choose = (choice: Partial<ClusterChoice>): Promise<unknown> => chosenClusters({ X: [], ...choice })
+  expect(await choose({ profile: ['eu'], brokers: ['a:1,b:1', 'us=c:1'], connect: ['us=http://c?d=e'] })).toMatchObject(
+    [
+      { name: 'eu', registry: 'http://eu', worker: null },
+      { name: 'a-1', registry: null, worker: null },
+      { name: 'us', registry: null, worker: 'http://c?d=e', options: { brokers: 'c:1' } },
+    ],
+  )
+  expect(await choose({ brokers: ['a:1'] })).toMatchObject([{ registry: 'http://any' }])
+  expect(await choose({ profile: ['eu'], brokers: ['a:1'] })).toMatchObject([
+    { options: { profile: 'eu', brokers: 'a:1' } },
+  ])
+  const brokers = ['a=a:1', 'b=b:1']
+  await expect(choose({ brokers, X: ['sasl.password=x'] })).rejects.toThrow('one cluster only')
+  await expect(choose({ brokers, registry: ['http://a'] })).rejects.toThrow('NAME=URL with the name of a cluster: a, b')
+  await expect(choose({ brokers: ['a=a:1', 'a=b:1'] })).rejects.toThrow('two clusters have the name a')
+  await expect(choose({ brokers: ['a=a:1', '..=b:1'] })).rejects.toThrow('cannot name a cluster')
+})

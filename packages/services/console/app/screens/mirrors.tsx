@@ -1,0 +1,153 @@
+/** The mirrors that copy topics of other clusters into this one. */
+import type { VNode } from 'preact'
+import type { MirrorList, MirrorPartitionRow, MirrorRow } from '../../src/mirror-types.ts'
+import { count, plural } from '../format.ts'
+import { Command } from '../parts/command.tsx'
+import { Ago, Duration } from '../parts/duration.tsx'
+import { Failure } from '../parts/notice.tsx'
+import { type Column, Table } from '../parts/table.tsx'
+import { useLive } from '../state/live.ts'
+import { overview } from '../state/overview.ts'
+
+type State = MirrorRow['state'] | MirrorPartitionRow['state']
+
+const SHAPES: Readonly<Partial<Record<State, string>>> = { mirroring: 'ok', waiting: 'warn', failed: 'bad' }
+
+function Status({ state }: { readonly state: State }): VNode {
+  return <span class={`is ${SHAPES[state] ?? 'idle'}`}>{state.charAt(0).toUpperCase() + state.slice(1)}</span>
+}
+
+const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
+  {
+    id: 'topic',
+    head: 'Topic',
+    by: ({ topic }) => topic,
+    cell: ({ topic }) => (
+      <a class="name" href={`/topics/${encodeURIComponent(topic)}`}>
+        {topic}
+      </a>
+    ),
+  },
+  { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
+  { id: 'state', head: 'State', by: ({ state }) => state, cell: ({ state }) => <Status state={state} /> },
+  { id: 'lag', head: 'Lag', kind: 'n', by: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  {
+    id: 'time',
+    head: 'Time lag',
+    kind: 'n wide',
+    by: ({ lagMs }) => lagMs,
+    cell: ({ lagMs }) => <Duration ms={lagMs} />,
+  },
+  {
+    id: 'contact',
+    head: 'Last contact',
+    kind: 'n soft wide',
+    cell: (one) => <Ago time={one.lastContactMs} now={now} />,
+  },
+]
+
+export function Mirrors(): VNode {
+  const { data, error } = useLive<MirrorList>('/api/mirrors').value
+  return (
+    <>
+      <div class="head">
+        <h1>Mirrors</h1>
+      </div>
+      <p class="facts">Read-only copies of the topics of other clusters, with the same offsets.</p>
+      {error !== null && <Failure text={error} />}
+      {data?.mirrors === null && (
+        <section class="empty">
+          <h2>You may not see mirrors</h2>
+          <p>You need the permission DESCRIBE_CONFIGS for the cluster, and READ for the topic _ottla_mirrors.</p>
+        </section>
+      )}
+      {data?.mirrors?.length === 0 && <NoMirrors />}
+      {data?.mirrors?.map((mirror) => (
+        <Mirror key={mirror.name} mirror={mirror} now={data.time} />
+      ))}
+    </>
+  )
+}
+
+function NoMirrors(): VNode {
+  const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
+  return (
+    <section class="empty">
+      <h2>No mirrors yet</h2>
+      <p>Use one to move to Ottla, or for disaster recovery. If this cluster is Ottla, this command creates one:</p>
+      <Command text={`${command} mirror create dr --from kafka-1:9092 --topics '.*' --groups '.*' -b ${bootstrap}`} />
+    </section>
+  )
+}
+
+function Mirror({ mirror, now }: { readonly mirror: MirrorRow; readonly now: number }): VNode {
+  const { name, from, state, lag, lagMs, lastContactMs, partitions } = mirror
+  const weight = (one: MirrorPartitionRow): number => ['waiting', 'failed'].indexOf(one.state)
+  return (
+    <section id={name} aria-label={`Mirror ${name}`}>
+      <h2>{name}</h2>
+      <p class="facts">
+        <Status state={state} />
+        <span>
+          from <b>{from}</b>
+        </span>
+        <span>
+          lag <b>{count(lag)}</b> {lag === 1 ? 'record' : 'records'}
+        </span>
+        <span>
+          time lag{' '}
+          <b>
+            <Duration ms={lagMs} />
+          </b>
+        </span>
+        <span>
+          last contact <b>{lastContactMs === null ? 'never' : <Ago time={lastContactMs} now={now} />}</b>
+        </span>
+      </p>
+      <Notes mirror={mirror} />
+      {partitions.length === 0 ? (
+        <p class="more">It has no topic yet. It copies those that match {mirror.topics}</p>
+      ) : (
+        <Table
+          label={`Partitions of ${name}`}
+          kind=""
+          columns={columns(now)}
+          rows={partitions.toSorted((a, b) => weight(b) - weight(a))}
+          keyOf={({ topic, partition }) => `${topic}-${partition}`}
+        />
+      )}
+    </section>
+  )
+}
+
+const MAX_NOTES = 20
+
+/** Many partitions often have the same reason, so each reason appears once. */
+function Notes({ mirror: { problems, warnings, waitingFor, partitions } }: { readonly mirror: MirrorRow }): VNode {
+  const reasons = partitions.flatMap((one) =>
+    [one.reason, one.gap].flatMap((text) => (text === null ? [] : { one, text })),
+  )
+  const ofPartitions = Array.from(
+    Map.groupBy(reasons, ({ text }) => text),
+    ([text, [first, ...more]]) => {
+      const others = more.length === 0 ? '' : ` and ${plural(more.length, 'other partition')}`
+      return `${first!.one.topic}-${first!.one.partition}${others}: ${text}`
+    },
+  )
+  const notes = [
+    ...problems,
+    ...(waitingFor === null ? [] : [`Waiting for ${waitingFor}`]),
+    ...ofPartitions,
+    ...warnings,
+  ]
+  return (
+    <div class="gap">
+      {notes.slice(0, MAX_NOTES).map((text) => (
+        <p key={text} class="warn-text mirror-note">
+          {text}
+        </p>
+      ))}
+      {notes.length > MAX_NOTES && <p class="soft">And {count(notes.length - MAX_NOTES)} more.</p>}
+    </div>
+  )
+}

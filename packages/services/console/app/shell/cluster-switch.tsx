@@ -1,0 +1,42 @@
+import { signal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { CLUSTERS_PATH, clusterPath } from '../../src/http/cluster-path.ts'
+import { screens } from '../screens/index.ts'
+import { call } from '../state/api.ts'
+import { cluster } from '../state/cluster.ts'
+import { address } from '../state/route.ts'
+
+const names = signal(cluster === null ? [] : [cluster])
+
+/** If it fails, the page shows the same failure for its other calls. */
+export async function loadClusters(): Promise<void> {
+  if (cluster === null) return
+  const found = await call<{ clusters: string[] }>(window.location.origin + CLUSTERS_PATH).catch(() => null)
+  if (found !== null) names.value = found.clusters
+}
+
+/** Opens the same part of the console in another cluster. That one may not have this topic or group. */
+function switchTo(name: string): void {
+  const section = `/${address.value.pathname.split('/')[1]!}`
+  window.location.assign(clusterPath(name) + (screens.some(({ path }) => path === section) ? section : '/'))
+}
+
+export function ClusterSwitch(): VNode | null {
+  if (cluster === null) return null
+  return (
+    <select
+      aria-label="Cluster"
+      value={cluster}
+      onChange={({ currentTarget }) => {
+        const name = currentTarget.value
+        // The back button may restore this page as it is now.
+        currentTarget.value = cluster!
+        switchTo(name)
+      }}
+    >
+      {names.value.map((name) => (
+        <option key={name}>{name}</option>
+      ))}
+    </select>
+  )
+}

@@ -1,0 +1,49 @@
+/** Splits JSON, Protobuf and TypeScript into the parts that have a colour. The text may be incomplete or invalid. */
+
+export interface Token {
+  readonly kind: 'comment' | 'key' | 'string' | 'number' | 'keyword' | 'type' | null
+  readonly text: string
+}
+
+export type Language = 'json' | 'code'
+
+/** A longer text has no colours, because each token is an element of the page. */
+const MAX_LENGTH = 200_000
+/** A string or a comment without its end also matches. So no part of the text is scanned twice. */
+const TOKEN = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|-?\d[\w.+-]*|[A-Za-z_$][\w$]*/g
+const BEFORE_COLON = /\s{0,8}\??:/y
+const LITERAL = /^(?:true|false|null|undefined)$/
+const KEYWORD =
+  /^(?:syntax|edition|package|import|option|message|enum|oneof|optional|repeated|required|reserved|extend|service|rpc|returns|map|export|interface|type|readonly|from|const)$/
+const TYPE =
+  /^(?:[A-Z].*|string|bytes|bool|boolean|number|bigint|unknown|never|double|float|[su]?(?:int|fixed)(?:32|64))$/
+
+/** Avro and JSON Schema are JSON. */
+export function languageOf(text: string): Language {
+  return /^\s*[{["]/.test(text) ? 'json' : 'code'
+}
+
+/** The texts of the tokens together are `text`. */
+export function tokensOf(text: string, language: Language): Token[] {
+  const tokens: Token[] = []
+  let end = 0
+  for (const { 0: word, index } of text.length > MAX_LENGTH ? [] : text.matchAll(TOKEN)) {
+    BEFORE_COLON.lastIndex = index + word.length
+    const kind = kindOf(word, BEFORE_COLON.test(text), language)
+    if (kind === null) continue
+    if (index > end) tokens.push({ kind: null, text: text.slice(end, index) })
+    tokens.push({ kind, text: word })
+    end = index + word.length
+  }
+  return end < text.length ? [...tokens, { kind: null, text: text.slice(end) }] : tokens
+}
+
+function kindOf(word: string, isBeforeColon: boolean, language: Language): Token['kind'] {
+  if (word.startsWith('/')) return language === 'code' ? 'comment' : null
+  if (isBeforeColon) return 'key'
+  if (/^["']/.test(word)) return 'string'
+  if (/^[-\d]/.test(word)) return 'number'
+  if (LITERAL.test(word)) return 'keyword'
+  if (language === 'json') return null
+  return KEYWORD.test(word) ? 'keyword' : TYPE.test(word) ? 'type' : null
+}

@@ -1,0 +1,32 @@
+/** Passes each request to the console of the cluster that its path names. These consoles share nothing. */
+import { type App, createApp, respond } from '@ottla/http'
+import { CLUSTERS_PATH, clusterPath, splitPath } from './cluster-path.ts'
+import { SECURITY_HEADERS } from './headers.ts'
+import { sendPage } from './pages.ts'
+
+/** The keys are names that pass `isClusterName`. A page without a cluster leads to the first one. */
+export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>): App {
+  const clusters = [...consoles.keys()]
+  const json = (status: number, value: object): Response =>
+    respond(status, 'application/json', JSON.stringify(value), SECURITY_HEADERS)
+  const app = createApp()
+  app.get(CLUSTERS_PATH, () => json(200, { clusters }))
+  app.get('/assets/*', ({ req }) => sendPage(req.path))
+  app.all('*', async ({ req, env }) => {
+    const url = new URL(req.url)
+    const { cluster, rest } = splitPath(url.pathname)
+    const shown = cluster === null ? undefined : consoles.get(cluster)
+    if (shown !== undefined) {
+      url.pathname = rest
+      const { method, headers, body } = req.raw
+      return await shown.fetch(new Request(url, { method, headers, body, duplex: 'half' }), env)
+    }
+    // A call of the API never goes to a cluster that it has not named.
+    if (cluster === null && !rest.startsWith('/api/')) {
+      return respond(302, 'text/plain', '', { location: clusterPath(clusters[0]!) + rest + url.search })
+    }
+    const message = `this console has several clusters. Begin the path with one of ${clusters.map(clusterPath).join(', ')}`
+    return json(404, { error: { code: 'NO_SUCH_CLUSTER', message } })
+  })
+  return app
+}

@@ -1,0 +1,40 @@
+/** What the API returns about mirrors. Times are in ms since 1970. */
+
+export interface MirrorList {
+  readonly time: number
+  /** null if the user may not see mirrors. Apache Kafka has none. */
+  readonly mirrors: readonly MirrorRow[] | null
+}
+
+export interface MirrorProgress {
+  /** In records. null if it is unknown. */
+  readonly lag: number | null
+  /** The time since the mirror last had all records. null if it never had them. */
+  readonly lagMs: number | null
+  /** The last response of the source. */
+  readonly lastContactMs: number | null
+}
+
+export interface MirrorRow extends MirrorProgress {
+  readonly name: string
+  /** Brokers of the source. */
+  readonly from: string
+  /** A regular expression. */
+  readonly topics: string
+  readonly state: 'mirroring' | 'paused' | 'promoting' | 'stopping' | 'stopped'
+  /** What the mirror should copy, and does not. */
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+  /** What a promotion or a stop waits for. */
+  readonly waitingFor: string | null
+  readonly partitions: readonly MirrorPartitionRow[]
+}
+
+export interface MirrorPartitionRow extends MirrorProgress {
+  readonly topic: string
+  readonly partition: number
+  readonly state: 'mirroring' | 'paused' | 'waiting' | 'failed' | 'truncating' | 'stopping' | 'stopped'
+  readonly reason: string | null
+  /** Describes records that the source has deleted before they were copied. */
+  readonly gap: string | null
+}

@@ -1,0 +1,42 @@
+/** Finds the newest timestamp of each topic, for topics that get no records while the console looks. */
+import { type Kafka, partial } from '@ottla/client'
+import { CALL, type Round } from './round.ts'
+
+/** A broker reads a batch for each partition. So a large cluster needs several rounds. */
+const PARTITIONS_IN_ROUND = 500
+
+export class EarlierWrites {
+  /** By topic id. null if the brokers cannot tell it. */
+  readonly #times = new Map<string, number | null>()
+  #isBusy = false
+
+  /** In ms since 1970. null if it is unknown, or if the topic has no records. */
+  of(topicId: string): number | null {
+    return this.#times.get(topicId) ?? null
+  }
+
+  /** Does not reject. After a retriable error, the next round tries again. */
+  async ask(kafka: Kafka, round: Round): Promise<void> {
+    if (this.#isBusy) return
+    const ids = new Set(Array.from(round.topics.values(), ({ info }) => info.id))
+    for (const id of this.#times.keys()) if (!ids.has(id)) this.#times.delete(id)
+    const wanted: { topic: string; partition: number }[] = []
+    for (const [topic, { info, starts, ends }] of round.topics) {
+      if (this.#times.has(info.id) || ends.size < info.partitions.length) continue
+      for (const [partition, end] of ends) if (end > (starts.get(partition) ?? 0)) wanted.push({ topic, partition })
+      if (wanted.length >= PARTITIONS_IN_ROUND) break
+    }
+    if (wanted.length === 0) return
+    this.#isBusy = true
+    const options = { ...CALL, lane: 'console-earlier-writes' }
+    const result = await partial(kafka.admin().offsets.list(wanted, 'max-timestamp', options)).catch(() => null)
+    this.#isBusy = false
+    if (result === null || [...result.failed.values()].some(({ retriable }) => retriable)) return
+    const found = Map.groupBy(result.succeeded, ({ topic }) => topic)
+    for (const topic of new Set(wanted.map((one) => one.topic))) {
+      const newest = (found.get(topic) ?? []).reduce((most, { timestamp }) => Math.max(most, timestamp ?? -1), -1)
+      // A producer can choose a timestamp in the future.
+      this.#times.set(round.topics.get(topic)!.info.id, newest < 0 ? null : Math.min(newest, round.time))
+    }
+  }
+}

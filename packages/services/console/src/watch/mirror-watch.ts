@@ -1,0 +1,93 @@
+/** Asks for the status of the mirrors beside the rounds, and finds their problems. */
+import { type Admin, type Kafka, KafkaError } from '@ottla/client'
+import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+import type { MirrorRow } from '../mirror-types.ts'
+import type { ClusterProblem } from './problems.ts'
+import { CALL, type Round } from './round.ts'
+
+export const MIRROR_LAG_MS = 60_000
+export const MIRROR_CONTACT_MS = 30_000
+const OPTIONS = { ...CALL, lane: 'console-mirrors' }
+
+export class MirrorWatch {
+  /** The problems at the time of the last response. */
+  problems: readonly ClusterProblem[] = []
+  /** It follows the reports of the brokers, so one object serves all calls. */
+  readonly #admin: Admin
+  /** The name of the mirror, for each topic that is read-only. */
+  #byTopic: ReadonlyMap<string, string> = new Map()
+  #isAsking = false
+
+  constructor(kafka: Kafka) {
+    this.#admin = kafka.admin()
+  }
+
+  /** null if the topic accepts writes, or if the user may not see mirrors. */
+  mirrorOf(topic: string): string | null {
+    return this.#byTopic.get(topic) ?? null
+  }
+
+  /** Resolves to null if the user may not see mirrors. */
+  async list(): Promise<MirrorRow[] | null> {
+    try {
+      const all = await this.#admin.mirrors.list(OPTIONS)
+      return all.map(
+        ({ name, from, topics, state, lag, lagMs, lastContactMs, problems, warnings, waitingFor, partitions }) => ({
+          ...{ name, from, topics, state, lag, lagMs, lastContactMs, problems, warnings, waitingFor },
+          partitions: partitions.map(({ end: _end, sourceEnd: _sourceEnd, ...partition }) => partition),
+        }),
+      )
+    } catch (error) {
+      if (error instanceof KafkaError && error.code.endsWith('AUTHORIZATION_FAILED')) return null
+      throw error
+    }
+  }
+
+  /** Does not reject. After a failure, the last status stays. */
+  async ask({ topics, time }: Round): Promise<void> {
+    if (this.#isAsking) return
+    this.#isAsking = true
+    try {
+      // Most clusters have no mirror, and most users may not see them. Each refusal would be in the audit log.
+      const mirrors = (topics.has(MIRROR_STATUS_TOPIC) ? await this.list() : null) ?? []
+      this.problems = mirrors.flatMap((mirror) => mirrorProblems(mirror, time))
+      this.#byTopic = new Map(
+        mirrors.flatMap(({ name, partitions }) =>
+          partitions.filter(({ state }) => state !== 'stopped').map(({ topic }) => [topic, name]),
+        ),
+      )
+    } catch {
+      // The page of the mirrors shows the error.
+    }
+    this.#isAsking = false
+  }
+}
+
+export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[] {
+  const { name: subject, state, lastContactMs, partitions, problems } = mirror
+  const found: ClusterProblem[] = []
+  const add = (kind: ClusterProblem['kind'], text: string): void =>
+    void found.push({ kind, isBad: kind === 'mirror-failed', subject, text, since: null })
+  const sentenceOf = (wanted: 'failed' | 'waiting'): string | null => {
+    const some = partitions.filter((one) => one.state === wanted)
+    if (some.length === 0) return null
+    const { topic, partition, reason } = some[0]!
+    const count = `${some.length} ${wanted} ${some.length === 1 ? 'partition' : 'partitions'}`
+    return `has ${count}. ${topic}-${partition}: ${reason ?? wanted}.`
+  }
+  const failed = sentenceOf('failed')
+  if (failed !== null) add('mirror-failed', failed)
+  // An operator has paused or stopped it, and knows that the lag grows.
+  if (state !== 'mirroring' && state !== 'promoting') return found
+  if (lastContactMs !== null && now - lastContactMs >= MIRROR_CONTACT_MS) {
+    // The waiting partitions and the lag have the same cause.
+    add('mirror-contact', `has had no response from ${mirror.from} for ${Math.round((now - lastContactMs) / 1000)} s.`)
+    return found
+  }
+  const waiting = sentenceOf('waiting') ?? (problems.length === 0 ? null : `does not copy everything: ${problems[0]!}.`)
+  if (waiting !== null) add('mirror-waiting', waiting)
+  // The lag of the whole mirror is unknown as soon as that of one partition is.
+  const lagMs = partitions.reduce((most, one) => Math.max(most, one.state === 'mirroring' ? (one.lagMs ?? 0) : 0), 0)
+  if (lagMs >= MIRROR_LAG_MS) add('mirror-lag', `is ${Math.round(lagMs / 1000)} s behind ${mirror.from}.`)
+  return found
+}
