@@ -17,8 +17,10 @@ interface Options {
 
 export function nodeConsoleApp({ logger, login, node, serve }: Options): App {
   const app = createApp()
-  app.onError((error, { req }) => {
-    logger.log('error', 'console: a request has failed', { path: req.path, error: error.message })
+  app.onError((error, { req, env }) => {
+    // A browser cancels its requests when the user opens another page.
+    if (!env.outgoing.destroyed)
+      logger.log('error', 'console: a request has failed', { path: req.path, error: error.message })
     return respond(500, 'text/plain', 'the request has failed; the log of the broker says why\n')
   })
   app.use(async (_, next) => (node() === null ? starting() : (login?.unavailable() ?? (await next()))))

@@ -14,6 +14,7 @@ import {
   type TopicInfo,
   type TopicPartition,
 } from '@ottla/client'
+import { isRedriveHelper } from '@ottla/client/dead-letter-headers'
 import type { Pulse, Silence } from '../brokers/pulse.ts'
 
 export interface Round {
@@ -273,5 +274,7 @@ async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise
   const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
   const isDescribed = described.succeeded.length > 0
   const topics = [...new Set([...(lag?.succeeded ?? []), ...leftOut].map(({ topic }) => topic))]
+  // Pages that have room for only one topic must show the one that the group is about.
+  topics.sort((a, b) => Number(isRedriveHelper(a)) - Number(isRedriveHelper(b)))
   return { ...listed, state, members, assignor, isDescribed, topics, lag: isUnknown ? null : lag.succeeded }
 }

@@ -34,7 +34,7 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
     speed,
   })
   const boxes = [
-    ...producers.map(({ id, kind }) => box(kindOf(kind), id, kind === 'client' ? 'client' : 'source connector')),
+    ...producers.map(({ id, kind }) => box(kindOf(kind), id, kind === 'client' ? 'client' : 'source')),
     ...topics.map(({ name, perSecond }) => box('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
     ...groups.map(({ id, status, lagMs, connector }) =>
       box(

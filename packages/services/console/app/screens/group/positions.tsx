@@ -95,10 +95,11 @@ interface ReaderProps {
 
 /** How a member is doing in its partitions of one topic. */
 function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>): VNode {
+  const hasLag = parts.some(({ unread }) => Number(unread) > 0)
   const isLate = parts.some(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   return (
     <p>
-      <GroupState status={isLate ? 'behind' : isGrowing ? 'not late yet' : 'keeps up'} />
+      <GroupState status={isLate ? 'behind' : isGrowing && hasLag ? 'not late yet' : 'keeps up'} />
     </p>
   )
 }
