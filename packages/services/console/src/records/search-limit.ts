@@ -4,8 +4,8 @@ import type { Clock } from '@ottla/base'
 const BURST_MS = 100
 
 /**
- * One rate limit for all searches of a process in one cluster, whoever has started them. The size of a fetch is known only afterwards.
- * So a fetch waits until all earlier ones are paid for, and only those in flight can exceed the limit.
+ * One rate limit for all searches of a process in one cluster, whoever has started them. The size of a fetch is known
+ * only afterwards. So a fetch waits until all earlier ones are paid for, and only those in flight can exceed the limit.
  */
 export class SearchLimit {
   readonly #clock: Clock

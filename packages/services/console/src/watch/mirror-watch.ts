@@ -33,7 +33,16 @@ export class MirrorWatch {
       const all = await this.#admin.mirrors.list(OPTIONS)
       return all.map(
         ({ name, from, topics, state, lag, lagMs, lastContactMs, problems, warnings, waitingFor, partitions }) => ({
-          ...{ name, from, topics, state, lag, lagMs, lastContactMs, problems, warnings, waitingFor },
+          name,
+          from,
+          topics,
+          state,
+          lag,
+          lagMs,
+          lastContactMs,
+          problems,
+          warnings,
+          waitingFor,
           partitions: partitions.map(({ end: _end, sourceEnd: _sourceEnd, ...partition }) => partition),
         }),
       )
