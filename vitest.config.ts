@@ -3,7 +3,7 @@ import { configDefaults, defineConfig } from 'vitest/config'
 const ALL = [
   'packages/*/*/{src,app}/**/*.test.ts',
   'tools/**/*.test.ts',
-  'examples/**/*.test.ts',
+  'examples/*/*.test.ts',
   'bench/*.test.ts',
   '.ci/*.test.ts',
 ]

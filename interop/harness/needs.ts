@@ -49,6 +49,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'operations/metrics': ['prometheus', 'kcat'],
   'operations/otlp': ['python-otlp'],
   'operations/share-tools': ['kafka'],
+  'project/shop': ['postgresql'],
   'protocol/differential': ['kafka'],
   'protocol/scenarios': ['kafka', ...DRIVERS],
   'registry/apicurio': ['apicurio'],

@@ -3,7 +3,6 @@ import { outOfRange, positions } from './consume.ts'
 import { crash, requestTimeout, restart } from './failures.ts'
 import { flights } from './flights.ts'
 import { consumerGroupOfThree, groupAdmin, groupOfThree, mixedGroupOfThree } from './groups.ts'
-import { orders } from './orders.ts'
 import { printed } from './printed.ts'
 import { codecs, idempotent, large, records, tooLarge } from './produce.ts'
 import { badBatches, fencedEpoch, sequences } from './raw.ts'
@@ -37,7 +36,6 @@ export const scenarios: readonly Scenario[] = [
   printed,
   hangingTransaction,
   flights,
-  orders,
   requestTimeout,
   restart,
   crash,

@@ -52,6 +52,7 @@ export default {
       section('Start', {
         '/': 'What is Ottla?',
         '/docs/getting-started': 'Getting started',
+        '/docs/tutorial': 'Tutorial: build a shop',
         '/docs/commands': 'Command line',
         '/docs/console': 'Console',
         '/docs/glossary': 'Glossary',
@@ -59,6 +60,7 @@ export default {
       section('Build', {
         '/docs/client/producer': 'Producer',
         '/docs/client/consumer': 'Consumer',
+        '/docs/project': 'Project file',
         '/docs/dead-letters': 'Dead letters',
         '/docs/client/admin': 'Admin',
         '/docs/client/tracing': 'Tracing',
@@ -74,6 +76,8 @@ export default {
       section('Operate', {
         '/docs/configuration': 'Configuration',
         '/docs/cluster': 'Clusters and replication',
+        '/docs/mirroring': 'Mirroring',
+        '/docs/runbook': 'Runbook',
         '/docs/deployment': 'Deployment',
         '/docs/security': 'Security',
         '/docs/security-checks': 'Security checks',

@@ -94,4 +94,9 @@ export class TestOutputTopic<K, V> {
   async readKeyValuesToList(): Promise<[K | null, V | null][]> {
     return (await this.readRecordsToList()).map(({ key, value }) => [key, value])
   }
+
+  /** Returns the values of all unread records, the oldest first. */
+  async readValuesToList(): Promise<(V | null)[]> {
+    return (await this.readRecordsToList()).map(({ value }) => value)
+  }
 }

@@ -1,0 +1,20 @@
+import { NonRetriableError } from 'ottla/client'
+import type { Charge } from './payment.ts'
+
+/** A bank for the demo. The first charge of an order fails for Ben and for Cleo. */
+export function demoBank(log: (line: string) => void): Charge {
+  const known = new Set<string>()
+  return async (id, { customer, cents }) => {
+    const isFirst = !known.has(id)
+    known.add(id)
+    if (isFirst && customer === 'ben@example.com') {
+      log(`bank: timeout for ${customer}`)
+      throw new Error('the bank does not respond')
+    }
+    if (isFirst && customer === 'cleo@example.com') {
+      log(`bank: the card of ${customer} is blocked`)
+      throw new NonRetriableError('the card is blocked')
+    }
+    log(`bank: charged ${customer} ${cents} cents`)
+  }
+}

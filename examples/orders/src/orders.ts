@@ -1,0 +1,10 @@
+import type { Producer } from 'ottla/client'
+import type { z } from 'zod'
+import { type Order, orders } from './events.ts'
+
+/** Resolves to the id of the order when Kafka has stored it. Rejects if the order does not fit its schema. */
+export async function placeOrder(producer: Producer, order: z.input<typeof Order>): Promise<string> {
+  const id = crypto.randomUUID()
+  await producer.send(orders, { key: id, value: order })
+  return id
+}

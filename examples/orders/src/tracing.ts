@@ -1,0 +1,26 @@
+import { SpanStatusCode, trace } from '@opentelemetry/api'
+import { NodeTracerProvider, type ReadableSpan } from '@opentelemetry/sdk-trace-node'
+
+// The demo keeps all spans in memory. A real shop has a BatchSpanProcessor with an exporter here.
+const spans: ReadableSpan[] = []
+const nothing = async () => {}
+const keep = { onStart: (span: ReadableSpan) => spans.push(span), onEnd() {}, forceFlush: nothing, shutdown: nothing }
+new NodeTracerProvider({ spanProcessors: [keep] }).register()
+
+/** Runs `work` in a new trace. Resolves to a function that draws what the trace has by then. */
+export function traced(name: string, work: () => Promise<unknown>): Promise<() => string> {
+  return trace.getTracer('shop').startActiveSpan(name, async (span) => {
+    await work().finally(() => span.end())
+    return () => [name, ...linesBelow(span.spanContext().spanId, '  ')].join('\n')
+  })
+}
+
+function linesBelow(parentId: string, indent: string): string[] {
+  const children = spans.filter((span) => span.parentSpanContext?.spanId === parentId)
+  return children.flatMap((span) => {
+    const group = span.attributes['messaging.consumer.group.name']
+    const failure = span.status.code === SpanStatusCode.ERROR ? ` failed: ${span.status.message}` : ''
+    const line = `${indent}${span.name}${group ? ` (${group})` : ''}${failure}`
+    return [line, ...linesBelow(span.spanContext().spanId, `${indent}  `)]
+  })
+}

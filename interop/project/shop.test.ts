@@ -1,0 +1,108 @@
+// Follows docs/tutorial.md in an empty folder, with the packed package. That runs the shop and its tests on one broker.
+// Then the same folder runs on three brokers with TLS, SCRAM and ACLs.
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
+import { freePort } from '../../tools/free-port.mjs'
+import { type Step, tutorialSteps } from '../../tools/tutorial/steps.ts'
+import { PASSWORD, startPostgres, USER } from '../connect/servers/postgres.ts'
+import { rootDir } from '../harness/cache.ts'
+import { startSecureCluster } from './secure-cluster.ts'
+import { type Env, Terminal } from './terminal.ts'
+
+// Not `mkdtemp`'s own folder: under root, PostgreSQL runs as another user, who must reach its programs.
+const dir = join(tmpdir(), `interop-shop-${crypto.randomUUID()}`)
+const [dist, project] = [join(dir, 'dist'), join(dir, 'shop')]
+const steps = tutorialSteps()
+const NPM = { npm_config_prefer_offline: 'true', npm_config_audit: 'false', npm_config_ignore_scripts: 'true' }
+
+beforeAll(async () => {
+  mkdirSync(project, { recursive: true })
+  await new Terminal(`node tools/build.ts ${dist}`, rootDir, {}).succeeds()
+})
+
+afterAll(() => {
+  Terminal.killAll()
+  rmSync(dir, { recursive: true, force: true })
+})
+
+/** The commands differ from those of the tutorial only in the path of the package, and in their ports. */
+async function terminalFor(): Promise<(command: string) => Terminal> {
+  const [kafka, registry] = [await freePort(), await freePort()]
+  const ports = `--kafka-port ${kafka} --registry-port ${registry} --http-port 0 --connect-port 0`
+  const cluster = { OTTLA_BROKERS: `127.0.0.1:${kafka}`, OTTLA_REGISTRY: `http://127.0.0.1:${registry}` }
+  return (written) => {
+    const command = written
+      .replace('PATH/TO', dist)
+      .replace(/^npx ottla dev$/, `$& ${ports}`)
+      .replace(/^npm start$/, `$& -- ${ports}`)
+    return new Terminal(command, project, /^npm |--test/.test(command) ? NPM : cluster)
+  }
+}
+
+test('the tutorial works, and its shop has no type errors', async () => {
+  const start = await terminalFor()
+  const running: Terminal[] = []
+  const follow = async (step: Step): Promise<void> => {
+    if (step.kind === 'file')
+      return (step.isAdded ? appendFileSync : writeFileSync)(join(project, step.path), step.text)
+    if (step.kind === 'output') return running.at(-1)!.prints(step.output)
+    if (step.kind === 'ctrl-c') {
+      while (running.length > 0) await running.pop()!.ctrlC()
+      return
+    }
+    const terminal = start(step.command)
+    if (step.stays) running.push(terminal)
+    else if (step.command.endsWith('# fails')) expect(await terminal.ended()).not.toBe(0)
+    else await terminal.succeeds()
+    await terminal.prints(step.output)
+    console.log('DEBUG', new Date().toISOString(), step.command, '\n', terminal.output.slice(0, 700))
+  }
+  for (const step of steps) await follow(step)
+  await start(`${join(rootDir, 'node_modules', '.bin', 'tsc')} -p .`).succeeds()
+})
+
+test('the shop and its test work on three secure brokers, as a user with the ACLs of the project file', async () => {
+  const postgres = await startPostgres()
+  onTestFinished(() => postgres.stop())
+  const database = { PGHOST: '127.0.0.1', PGPORT: String(postgres.port), PGUSER: USER, PGPASSWORD: PASSWORD }
+  const { admin, shop, terminals } = await startSecureCluster(project, { ...database, PGDATABASE: 'postgres' })
+  onTestFailed(() => console.log(terminals.map(({ output }) => output.slice(-3000)).join('\n-----\n')))
+  const start = (command: string, env: Env): Terminal => new Terminal(command, project, env)
+  const ottla = (args: string): Promise<Terminal> =>
+    start(`node_modules/.bin/ottla ${args} --config secure/client.properties`, admin).succeeds()
+
+  await start(`node -e "import('./src/database.ts').then((database) => database.openDatabase())"`, admin).succeeds()
+  await ottla('apply')
+  await (await ottla('apply')).prints(['No changes. …'])
+  await (await start('node --test test/shop.test.ts', shop).succeeds()).prints(['ℹ pass 1'])
+
+  const main = start('node src/main.ts', shop)
+  const { output } = steps.find((step) => step.kind === 'command' && step.command === 'npm start') as Step & {
+    kind: 'command'
+  }
+  await main.prints([...output.filter((line) => !line.startsWith('The shop runs')), '… to="payment.dead" …'])
+  await ottla('dlq redrive payment.dead --yes')
+  await main.prints(['sales: 3 x Desk lamp, 7500 cents', 'mail to cleo@example.com: …'])
+  await main.ctrlC()
+  console.log(
+    'DEBUG',
+    main.output,
+    terminals
+      .map(({ output }) =>
+        output
+          .split('\n')
+          .filter((l) => /warn|error/i.test(l))
+          .join('\n')
+          .slice(-2500),
+      )
+      .join('\n-----\n'),
+  )
+  expect(main.output.match(/^bank: charged/gm)).toHaveLength(3)
+  // The services have hit no missing permission, and no other fault that they only log.
+  expect(main.output.split('\n').filter((line) => / (warn|error) (?!.*could not be processed)/.test(line))).toEqual([])
+
+  const forbidden = `import('./src/kafka.ts').then(({ connect }) => connect().producer().send('products', { key: 'a' }))`
+  await start(`node -e "${forbidden}"`, shop).prints(['…TOPIC_AUTHORIZATION_FAILED…'])
+})
