@@ -59,4 +59,5 @@ acls:
   - { user: shop, allow: [read, write, create], topic: payment., prefix: true }
   - { user: shop, allow: [write], transactionalId: payment.dead.redriven }
   # Streams names its internal topics and its transactions after the application.
-  - { user: shop, allow: [all], topic: analytics-, transactionalId: analytics-, prefix: true }
+  - { user: shop, allow: [all], topic: analytics-, prefix: true }
+  - { user: shop, allow: [write], transactionalId: analytics-, prefix: true }

@@ -53,6 +53,6 @@ async function startNodes(project: string): Promise<{ brokers: string; nodes: Te
   await new Terminal(`${OTTLA} secure init ${addresses.join(' ')}`, project, {}).succeeds()
   const command = `../../${OTTLA} start -c server.properties --override ottla.http.address=127.0.0.1:0`
   const nodes = [1, 2, 3].map((id) => new Terminal(command, join(project, 'secure', `node-${id}`), {}))
-  for (const node of nodes) await node.prints(['…READY…'])
+  for (const node of nodes) await node.prints(['ottla node … ready in …'])
   return { brokers: addresses.join(','), nodes }
 }

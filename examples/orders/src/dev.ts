@@ -4,13 +4,10 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { openDatabase } from './database.ts'
 
-await openDatabase()
+const database = await openDatabase()
 const args = ['dev', '--memory', '--json', ...process.argv.slice(2)]
 const ottla = spawn('ottla', args, { stdio: ['ignore', 'pipe', 'inherit'] })
-ottla.on('exit', (code) => {
-  process.exitCode = code ?? 1
-  process.kill(process.pid, 'SIGINT')
-})
+ottla.on('exit', (code) => database.stop().finally(() => process.exit(code ?? 1)))
 process.on('exit', () => ottla.kill())
 
 const [banner] = await once(createInterface(ottla.stdout), 'line')

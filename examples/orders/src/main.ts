@@ -15,6 +15,7 @@ await using kafka = connect()
 await using streams = analytics(kafka)
 const mailToBen = Promise.withResolvers<void>()
 const saleOfChairs = Promise.withResolvers<void>()
+const saleOfLamps = Promise.withResolvers<void>()
 
 // Each service runs until the client closes. If one fails, the process ends with its error.
 void payment(kafka, demoBank(console.log))
@@ -28,6 +29,7 @@ void kafka.consumer({ topics: [sales], autoOffsetReset: 'earliest', isolationLev
   eachRecord: ({ key: product, value: sold }) => {
     if (sold !== null) console.log(`sales: ${sold.quantity} x ${sold.name}, ${sold.cents} cents`)
     if (product === 'chair') saleOfChairs.resolve()
+    if (product === 'lamp') saleOfLamps.resolve()
   },
 })
 
@@ -37,7 +39,7 @@ await placeOrder(producer, { customer: 'cleo@example.com', product: 'lamp', cent
 const drawTrace = await traced("Ben's order", () =>
   placeOrder(producer, { customer: 'ben@example.com', product: 'chair', cents: 8000 }),
 )
-await Promise.all([mailToBen.promise, saleOfChairs.promise])
+await Promise.all([mailToBen.promise, saleOfChairs.promise, saleOfLamps.promise])
 console.log(`\n${drawTrace()}\n`)
 
 console.log('database: the lamp gets a new name')

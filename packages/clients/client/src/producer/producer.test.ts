@@ -1,7 +1,7 @@
 import { CreateTopicsRequestType } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { Kafka, type ProducerOptions, string, topic } from '../index.ts'
+import { Kafka, type ProducerOptions, string, type Topic, topic } from '../index.ts'
 import { controller } from '../internal.ts'
 import { readPartition } from './read-topic.test-support.ts'
 
@@ -35,6 +35,27 @@ describe('the producer with a real node', () => {
       { key: 'a', value: 'ä', headers: ['h=1', 'h=2', 'n=null'] },
       { key: 'a', value: null, headers: [] },
     ])
+  })
+
+  const later = { serialize: (value: unknown) => Promise.resolve(value as string), deserialize: String }
+  it.each<[string | Topic<unknown, unknown>, object, string]>([
+    ['wrong', { key: 'a' }, 'a record needs a `value`'],
+    ['wrong', { value: { total: 1 } }, 'the value for topic "wrong" must be a string, a Uint8Array or null'],
+    ['wrong', { key: 7, value: 'a' }, 'the key for topic "wrong"'],
+    ['wrong', { value: new Uint16Array(2) }, 'the value for topic "wrong"'],
+    ['wrong', { value: 'a', headers: { n: ['1', undefined] } }, 'the header "n"'],
+    ['wrong', { value: 'a', timestamp: new Date() }, '`timestamp` must be a number'],
+    ['wrong', { value: 'a', partition: 0.5 }, '`partition` must be an integer'],
+    [topic('wrong', { value: string() }), { value: 7 }, 'the serialized value'],
+    [topic('wrong', { value: later }), { value: 7 }, 'the serialized value'],
+    [topic('wrong', { key: later }), { key: 7 }, 'a record needs a `value`'],
+  ])('refuses a record with a wrong type, and sends the next one: %# %o', async (to, record, message) => {
+    const producer = kafka.producer()
+    const refused = producer.send(to, record as { value: null })
+    await expect(refused).rejects.toThrow(message)
+    await expect(refused).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })
+    await producer.send('wrong', { value: 'right' })
+    expect(new Set(await values('wrong'))).toEqual(new Set(['right']))
   })
 
   it.each<ProducerOptions>([

@@ -235,18 +235,22 @@ export class Producer {
     const now = this.#engine.world.clock.now()
     const { registry } = this.#engine.options
     const placed: PlacedRecord[] = []
-    const slow: Promise<unknown>[] = []
+    const slow: (() => Promise<unknown>)[] = []
     for (const record of records) {
       const { partition = -1, timestamp = now } = record
+      if (!Number.isInteger(Number(partition))) throw invalid(`\`partition\` must be an integer, but is ${partition}.`)
+      if (typeof timestamp !== 'bigint' && !Number.isFinite(timestamp)) {
+        throw invalid(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
+      }
       const headers = record.headers === undefined ? [] : headersOf(record.headers)
       const key = encode(topic, 'key', record.key ?? null, headers, registry)
       const value = encode(topic, 'value', record.value, headers, registry)
       const one = { key, value, headers, partition, timestamp }
       placed.push(one as PlacedRecord)
-      if (key instanceof Promise) slow.push(key.then((bytes) => Object.assign(one, { key: bytes })))
-      if (value instanceof Promise) slow.push(value.then((bytes) => Object.assign(one, { value: bytes })))
+      if (key instanceof Promise) slow.push(async () => Object.assign(one, { key: await key }))
+      if (value instanceof Promise) slow.push(async () => Object.assign(one, { value: await value }))
     }
-    return slow.length === 0 ? placed : Promise.all(slow).then(() => placed)
+    return slow.length === 0 ? placed : Promise.all(slow.map((finish) => finish())).then(() => placed)
   }
 }
 
@@ -264,20 +268,52 @@ function encode<K, V>(
   value: K | V | null,
   headers: HeaderList,
   registry: RegistryConnection | undefined,
-): Encoded | null | Promise<Encoded> {
-  if (value === null || typeof topic === 'string') return value as Encoded | null
-  return (topic[part] as Serde<K | V>).serialize(value, {
+): Encoded | null | Promise<Encoded | null> {
+  if (value === null) return null
+  if (value === undefined) throw invalid('a record needs a `value`. For a tombstone, use `value: null`.')
+  if (typeof topic === 'string') {
+    if (isEncoded(value)) return value
+    throw notEncoded(
+      `the ${part} for topic "${topic}"`,
+      value,
+      ' Convert it, or send it to a typed topic with a serde.',
+    )
+  }
+  const result = (topic[part] as Serde<K | V>).serialize(value, {
     topic: topic.name,
     part,
     registry,
-    addHeader: (name, one) => void headers.push([name, one]),
+    addHeader: (name, one) => void headers.push(header(name, one)),
   })
+  if (isEncoded(result)) return result
+  const check = (bytes: unknown): Encoded | null => {
+    if (bytes === null || isEncoded(bytes)) return bytes
+    throw notEncoded(`the serialized ${part} for topic "${topic.name}"`, bytes)
+  }
+  if (typeof (result as Promise<unknown> | undefined)?.then !== 'function') return check(result)
+  const later = Promise.resolve(result).then(check)
+  // A later record of the same call may throw, and then nobody waits for this one.
+  later.catch(() => {})
+  return later
+}
+
+/** JavaScript has no compiler that checks this. Later, in a batch, a wrong type would break other records too. */
+function isEncoded(value: unknown): value is Encoded {
+  // `instanceof` would refuse the bytes of another realm, such as those of Jest.
+  return typeof value === 'string' || (ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1)
+}
+
+function notEncoded(what: string, value: unknown, advice = ''): KafkaError {
+  return invalid(`${what} must be a string, a Uint8Array or null, but has the type ${typeof value}.${advice}`)
+}
+
+function header(name: string, value: unknown): HeaderList[number] {
+  if (value === null || isEncoded(value)) return [name, value]
+  throw notEncoded(`the header "${name}"`, value)
 }
 
 function headersOf(headers: NonNullable<ProducerRecord['headers']>): HeaderList {
   return Object.entries(headers).flatMap(([name, value]) =>
-    Array.isArray(value)
-      ? (value as (Encoded | null)[]).map((one) => [name, one] as const)
-      : [[name, value as Encoded | null] as const],
+    Array.isArray(value) ? value.map((one) => header(name, one)) : [header(name, value)],
   )
 }
