@@ -61,6 +61,7 @@ export const stages: readonly Stage[] = [
     'packages/app/',
     'examples/orders/',
     'docs/tutorial.md',
+    'tools/tutorial/',
   ]),
   interop('protocol/differential', 270, 'always'),
   interop('protocol/scenarios', 720, CLUSTER),

@@ -38,7 +38,7 @@ connectors:
     # Keep only the new row, take its id as the key, and write to the topic "products".
     transforms: row,key,topic
     transforms.row.type: io.debezium.transforms.ExtractNewRecordState
-    transforms.row.delete.tombstone.handling.mode: tombstone
+    transforms.row.delete.tombstone.handling.mode: delete-to-tombstone
     transforms.key.type: org.apache.kafka.connect.transforms.ExtractField$Key
     transforms.key.field: id
     transforms.topic.type: org.apache.kafka.connect.transforms.RegexRouter

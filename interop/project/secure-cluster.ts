@@ -11,6 +11,7 @@ export interface SecureCluster {
   /** The environment of the administrator, and that of the user `shop`. */
   readonly admin: Env
   readonly shop: Env
+  /** The three nodes, and then the services. */
   readonly terminals: readonly Terminal[]
 }
 

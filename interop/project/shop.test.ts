@@ -62,7 +62,7 @@ test('the tutorial works, and its shop has no type errors', async () => {
   await start(`${join(rootDir, 'node_modules', '.bin', 'tsc')} -p .`).succeeds()
 })
 
-test('the shop and its test work on three secure brokers, as a user with the ACLs of the project file', async () => {
+test('the shop and its tests work on three secure brokers with the ACLs of the project file, and after a kill', async () => {
   const postgres = await startPostgres()
   onTestFinished(async () => {
     // PostgreSQL would wait until the connector has confirmed the end of its log.
@@ -78,7 +78,7 @@ test('the shop and its test work on three secure brokers, as a user with the ACL
 
   await start(`node -e "import('./src/database.ts').then((database) => database.openDatabase())"`, admin).succeeds()
   await ottla('apply')
-  await (await start('node --test test/shop.test.ts', shop).succeeds()).prints(['ℹ pass 1'])
+  await (await start('npm test', shop).succeeds()).prints(['ℹ pass 4'])
 
   const main = start('node src/main.ts', shop)
   const { output } = steps.find((step) => step.kind === 'command' && step.command === 'npm start') as Step & {
@@ -87,6 +87,9 @@ test('the shop and its test work on three secure brokers, as a user with the ACL
   await main.prints([...output.filter((line) => !line.startsWith('The shop runs')), '… to="payment.dead" …'])
   await ottla('dlq redrive payment.dead --yes')
   await main.prints(['sales: 3 x Desk lamp, 7500 cents', 'mail to cleo@example.com: …'])
+  terminals[0]!.kill()
+  await postgres.sql("UPDATE products SET name = 'Armchair' WHERE id = 'chair'; DELETE FROM products WHERE id = 'lamp'")
+  await main.prints(['sales: 1 x Armchair, 8000 cents', 'sales: lamp was deleted'])
   await main.ctrlC()
   expect(main.output.match(/^bank: charged/gm)).toHaveLength(3)
   // A client may only log a missing permission.

@@ -42,7 +42,11 @@ export class Terminal {
   }
 
   static killAll(): void {
-    for (const terminal of Terminal.#open) terminal.#signal('SIGKILL')
+    for (const terminal of Terminal.#open) terminal.kill()
+  }
+
+  kill(): void {
+    this.#signal('SIGKILL')
   }
 
   get output(): string {

@@ -27,7 +27,8 @@ void notification(kafka, (to, text) => {
 })
 void kafka.consumer({ topics: [sales], autoOffsetReset: 'earliest', isolationLevel: 'read_committed' }).run({
   eachRecord: ({ key: product, value: sold }) => {
-    if (sold !== null) console.log(`sales: ${sold.quantity} x ${sold.name}, ${sold.cents} cents`)
+    if (sold === null) return console.log(`sales: ${product} was deleted`)
+    console.log(`sales: ${sold.quantity} x ${sold.name}, ${sold.cents} cents`)
     if (product === 'chair') saleOfChairs.resolve()
     if (product === 'lamp') saleOfLamps.resolve()
   },
