@@ -65,6 +65,17 @@ describe('a channel', () => {
     await expect(server.clock.drive(unknown)).rejects.toMatchObject({ name: 'UnsupportedRequestError' })
   })
 
+  it('closes a connection whose peer does not respond to the handshake', async () => {
+    const { server, channel } = await world()
+    const requests: RequestFrame<Context>[] = []
+    server.handler.onRequest = (request) => void requests.push(request)
+    channel.connect().catch(() => {})
+    await server.clock.runFor(100)
+    channel.close()
+    await server.clock.runFor(100)
+    expect(requests.map(({ connection }) => connection.closed)).toEqual([true])
+  })
+
   it('knows a damaged response of a Kafka node from a response of another program', async () => {
     const codes = [true, false].map(async (isKnown) => {
       const { server, channel } = await world()

@@ -99,6 +99,8 @@ export class Channel {
   readonly address: Address
   readonly #options: ChannelOptions
   #connection: PeerConnection | null = null
+  /** A connection whose handshake is not done. `close` must not wait for a peer that says nothing. */
+  #opening: PeerConnection | null = null
   /** True while the channel connects, authenticates, or waits before the next attempt. */
   #busy = false
   #queue: QueuedRequest[] = []
@@ -204,6 +206,7 @@ export class Channel {
     if (this.#closed) return
     this.#closed = true
     this.#timer?.cancel()
+    this.#opening?.close()
     this.#connection?.close()
     this.#connection = null
     this.#failQueue(closedHere())
@@ -331,18 +334,20 @@ export class Channel {
     this.#busy = true
     let connection: PeerConnection | null = null
     try {
-      connection = await this.#connectInTime()
+      connection = this.#opening = await this.#connectInTime()
       if (this.#closed) throw closedHere()
       await connection.apiVersions(this.#options.softwareName, this.#options.softwareVersion)
       await this.#authenticate(connection)
       if (this.#closed) throw closedHere()
     } catch (error) {
       connection?.close()
+      this.#opening = null
       this.#busy = false
       const wasDamaged = isNonsense(error) && this.#knownNodes.has(this.#name)
       this.#failed(wasDamaged ? new NetworkError(error.message, 'EBADMSG') : (error as Error))
       return
     }
+    this.#opening = null
     this.#busy = false
     this.#knownNodes.add(this.#name)
     if (this.#failures > 1) this.#log('info', 'the node can be reached again', {})
