@@ -25,6 +25,8 @@ it('the registry of the target has the schemas of the source, and takes new ones
   await using source = await startKafka({ registry: true })
   await using target = await startKafka({ registry: true })
   await using kafka = new Kafka({ brokers: target.brokers })
+  // The target keeps its own time.
+  await source.clock.advance('1d')
   await register(source.registryUrl, 'first')
   await kafka.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders' })
   await vi.waitFor(
@@ -33,7 +35,8 @@ it('the registry of the target has the schemas of the source, and takes new ones
   )
   expect(await (await register(target.registryUrl, 'first')).json()).toMatchObject({ id: 1 })
   expect(await (await register(target.registryUrl, 'second')).text()).toContain('read-only mirror')
-  await kafka.admin().mirrors.failover('dr')
+  const { lastContactMs } = await kafka.admin().mirrors.failover('dr')
+  expect(lastContactMs).toBeLessThanOrEqual(target.clock.now())
   expect(await (await register(target.registryUrl, 'second')).json()).toMatchObject({ id: 2 })
 })
 

@@ -2,6 +2,7 @@
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
 export { parseJaas } from '@ottla/net'
+export { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'
 export {
   checkHealth,
@@ -16,6 +17,7 @@ export {
 export {
   type BrokerReport,
   brokerReportKey,
+  groupReportKey,
   type LinkReport,
   linkReportKey,
   MirrorReports,

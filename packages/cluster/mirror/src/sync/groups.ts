@@ -1,10 +1,14 @@
 /**
  * Copies the committed offsets of groups. They are committed without a leader epoch, because the epochs of the source
  * mean nothing here.
+ *
+ * A group may have moved to this cluster, and have no member for a moment. Its old offsets in the source must not take
+ * it back. So an offset moves back only if it has changed in the source. The status topic remembers the copied ones.
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
-import { commitOffsets, committedOffsets, setShareOffsets } from '@ottla/client/internal'
+import { commitOffsets, committedOffsets, groupReportKey, setShareOffsets } from '@ottla/client/internal'
+import type { StatusTopic } from '../status-topic.ts'
 import { chunksOf, nameOf, type Round } from './round.ts'
 
 const GROUPS_AT_ONCE = 50
@@ -23,7 +27,12 @@ type Ranges = ReadonlyMap<string, { readonly start: number; readonly end: number
 export class GroupSync {
   /** The groups of the source that match. */
   names: readonly string[] = []
+  readonly #status: StatusTopic
   #written = new Map<string, { readonly offsets: string; readonly atMs: number }>()
+
+  constructor(status: StatusTopic) {
+    this.#status = status
+  }
 
   /** `healthy` has the partitions whose offsets mean the same in both clusters, as `topic-partition`. */
   async run(round: Round, source: Kafka, healthy: ReadonlySet<string>): Promise<void> {
@@ -33,6 +42,11 @@ export class GroupSync {
     this.names = groups.map(({ groupId }) => groupId)
     const names = new Set(this.names)
     this.#written = new Map([...this.#written].filter(([groupId]) => names.has(groupId)))
+    const prefix = groupReportKey(round.link.id, '')
+    const gone = this.#status.reports
+      .keys()
+      .filter((key) => key.startsWith(prefix) && !names.has(key.slice(prefix.length)))
+    await Promise.all(gone.map((key) => this.#status.write(key, null)))
     const ranges = groups.length === 0 ? new Map() : await rangesOf(round, healthy)
     for (const some of chunksOf(groups, GROUPS_AT_ONCE)) {
       await Promise.all(
@@ -43,26 +57,41 @@ export class GroupSync {
 
   async #copy(round: Round, source: Kafka, { groupId, type }: ListedGroup, ranges: Ranges): Promise<void> {
     const isShared = type.toLowerCase() === 'share'
-    const committed = isShared
-      ? await source.admin().groups.committed(groupId, round.call)
-      : await committedOffsets(source.engine, groupId, round.call)
-    const offsets = committed.flatMap((one): CommittedOffset[] => {
-      const range = ranges.get(nameOf(one))
-      return range === undefined ? [] : [{ ...one, offset: Math.max(range.start, Math.min(one.offset, range.end)) }]
+    const committedIn = (kafka: Kafka): Promise<CommittedOffset[]> =>
+      isShared
+        ? kafka.admin().groups.committed(groupId, round.call)
+        : committedOffsets(kafka.engine, groupId, round.call)
+    const committed = (await committedIn(source)).filter((one) => ranges.has(nameOf(one)))
+    const offsets = committed.map((one) => {
+      const { start, end } = ranges.get(nameOf(one))!
+      return { ...one, offset: Math.max(start, Math.min(one.offset, end)) }
     })
-    const { clock } = round.world.broker
-    const next = { offsets: JSON.stringify(offsets), atMs: clock.monotonic() }
+    const { local, broker } = round.world
+    const next = { offsets: JSON.stringify([committed, offsets]), atMs: broker.clock.monotonic() }
     const last = this.#written.get(groupId)
     if (offsets.length === 0 || (last?.offsets === next.offsets && next.atMs < last.atMs + RENEW_MS)) return
+    const before = this.#status.reports.ofGroup(round.link.id, groupId)
+    const now = byName(committed)
+    const isSame = (name: string): boolean => before[name] === now[name]
+    const own = Object.keys(now).some(isSame) ? byName(await committedIn(local)) : {}
+    const due = offsets.filter((one) => !isSame(nameOf(one)) || one.offset >= (own[nameOf(one)] ?? 0))
     try {
-      if (isShared) await setShareOffsets(round.world.local.engine, groupId, offsets, round.call)
-      else await commitOffsets(round.world.local.engine, groupId, offsets, round.call)
+      if (due.length > 0) await (isShared ? setShareOffsets : commitOffsets)(local.engine, groupId, due, round.call)
       this.#written.set(groupId, next)
     } catch (error) {
       if (!(error instanceof KafkaError) || !HAS_MEMBERS.has(error.code)) throw error
       round.warnings.push(`group ${groupId} has members in this cluster, so its offsets are not copied`)
     }
+    if (Object.keys(now).every(isSame)) return
+    await this.#status.write(groupReportKey(round.link.id, groupId), { ...before, ...now }).catch((error: unknown) => {
+      this.#written.delete(groupId)
+      throw error
+    })
   }
+}
+
+function byName(offsets: readonly CommittedOffset[]): Record<string, number> {
+  return Object.fromEntries(offsets.map((one) => [nameOf(one), one.offset]))
 }
 
 async function rangesOf(round: Round, healthy: ReadonlySet<string>): Promise<Ranges> {

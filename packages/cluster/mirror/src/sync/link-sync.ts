@@ -29,7 +29,7 @@ export class LinkSync {
   readonly #first: MirrorLink
   readonly #abort = new AbortController()
   readonly #loop: Loop
-  readonly #groups = new GroupSync()
+  readonly #groups: GroupSync
   readonly #promotion = new Promotion()
   #acls: readonly string[] | null = null
   #reported = ''
@@ -40,6 +40,7 @@ export class LinkSync {
     this.#source = source
     this.#name = name
     this.#first = link
+    this.#groups = new GroupSync(status)
     this.#loop = new Loop(world.broker.clock, () => this.#step())
   }
 

@@ -31,6 +31,22 @@ describe('a promotion', () => {
     expect(await two.run(two.b.admin().groups.committed('billing'))).toMatchObject([{ offset: 6 }])
   })
 
+  it('does not take back a group that has moved already, unless the source commits again', async () => {
+    const two = await mirrored()
+    const commit = async (kafka: typeof two.a, group: string, offset: number): Promise<void> => {
+      await two.run(kafka.admin().groups.commit(group, { ...ORDERS, offset }))
+      await two.source.clock.runFor(3000)
+    }
+    for (const group of ['moved', 'reset']) {
+      await commit(two.a, group, 1)
+      await commit(two.b, group, 2)
+    }
+    await commit(two.a, 'reset', 0)
+    await two.run(two.b.admin().mirrors.promote('dr'))
+    expect(await two.run(two.b.admin().groups.committed('moved'))).toMatchObject([{ offset: 2 }])
+    expect(await two.run(two.b.admin().groups.committed('reset'))).toMatchObject([{ offset: 0 }])
+  })
+
   it('does not happen while the source is gone', async () => {
     const two = await mirrored()
     two.source.kill(1)

@@ -1,6 +1,6 @@
 /** Runs the mirrors of a broker. It is loaded when the cluster has its first mirror. */
 import { readFile, stat } from 'node:fs/promises'
-import { formatAddress, type Logger, parseProperties, silentLogger } from '@ottla/base'
+import { type Clock, formatAddress, type Logger, parseProperties, silentLogger } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { kafkaOptionsOf } from '@ottla/client/internal'
@@ -14,7 +14,8 @@ const MAX_FILE_BYTES = 1 << 20
 const CALL_TIMEOUT_MS = 10_000
 
 export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker): { update(): void; close(): void } {
-  const { clock, network } = options.world
+  const { network } = options.world
+  const clock = withoutFollowing(options.world.clock)
   const logger: Logger = options.world.logger.child('mirror')
   const random = options.world.random.fork('mirror')
   // The status of the mirror has the errors of these clients.
@@ -39,6 +40,16 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
       mirrors.close()
       local.engine.close()
     },
+  }
+}
+
+/** In a test, a client makes its clock follow that of its cluster. The broker must not get the time of its source. */
+function withoutFollowing(clock: Clock): Clock {
+  return {
+    now: () => clock.now(),
+    monotonic: () => clock.monotonic(),
+    schedule: (delayMs, fire) => clock.schedule(delayMs, fire),
+    defer: (run) => clock.defer(run),
   }
 }
 

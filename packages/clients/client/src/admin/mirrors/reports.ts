@@ -68,7 +68,11 @@ export interface LinkReport {
   readonly acls: readonly string[]
 }
 
+/** The offsets that a group had in the source when they were last copied, by `topic-partition`. */
+export type GroupReport = Readonly<Record<string, number>>
+
 export const linkReportKey = (linkId: string): string => `${linkId}/link`
+export const groupReportKey = (linkId: string, groupId: string): string => `${linkId}/group/${groupId}`
 export const brokerReportKey = (linkId: string, brokerId: number): string => `${linkId}/broker/${brokerId}`
 
 const PARTITION = { topic: MIRROR_STATUS_TOPIC, partition: 0 }
@@ -99,6 +103,10 @@ export class MirrorReports {
   ofLink(linkId: string): LinkReport | null {
     const report = this.#parsed(linkReportKey(linkId)) as Partial<LinkReport> | null
     return [report?.problems, report?.warnings, report?.acls].every(Array.isArray) ? (report as LinkReport) : null
+  }
+
+  ofGroup(linkId: string, groupId: string): GroupReport {
+    return (this.#parsed(groupReportKey(linkId, groupId)) as GroupReport | null) ?? {}
   }
 
   /** The report of the latest leader of each partition, by `reportedName`. */
