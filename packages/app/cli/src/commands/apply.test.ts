@@ -56,6 +56,17 @@ it('applies the file of init with all its examples, and a second time changes no
   expect(await run('apply', '-f', file)).toMatchObject({ code: 0, out: '' })
 })
 
+it('neither changes nor prunes the topics of a mirror', async () => {
+  await using source = await startKafka({ topics: ['orders', 'payments'] })
+  await using target = await startKafka()
+  use(target)
+  await output('mirror', 'create', 'dr', '--from', source.bootstrapServers, '--topics', '.*')
+  await vi.waitFor(async () => expect(await output('topic', 'ls')).toMatch(/orders.*payments/s), { timeout: 60_000 })
+  const { code, out, err } = await apply('topics: { orders: { configs: { retention.ms: 1h } } }', '--prune', '--yes')
+  expect({ code, out }).toEqual({ code: 0, out: '' })
+  expect(err).toContain('topic orders is skipped, because the mirror dr copies it')
+})
+
 it('reports all impossible changes, and makes none', async () => {
   const project = fileWith(`topics:\n  orders: { partitions: 3 }\n${schemaWith('')}`)
   await using cluster = await startKafka({ project })

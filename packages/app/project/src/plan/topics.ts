@@ -1,6 +1,7 @@
 import { sleep } from '@ottla/base'
 import { didYouMean } from '@ottla/base/similar'
 import { KafkaError, PartialError, partial, type TopicInfo } from '@ottla/client'
+import { MIRROR_STATUS_TOPIC } from '@ottla/client/internal'
 import { topicConfigs } from '@ottla/metadata'
 import type { DeclaredTopic, Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
@@ -23,8 +24,16 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   const { brokers } = await admin.cluster.describe()
   // In production, a missing broker must not lower the replication factor.
   const mostReplicas = draft.isLocal === true || brokers.length === 1 ? brokers.length : Infinity
+  const mirrored = existing.has(MIRROR_STATUS_TOPIC) ? await mirrorTopics(draft) : new Map<string, string>()
   for (const topic of topics) {
     const found = existing.get(topic.name)
+    if (mirrored.has(topic.name)) {
+      const mirror = mirrored.get(topic.name)!
+      draft.notes.push(
+        `topic ${topic.name} is skipped, because the mirror ${mirror} copies it. Apply the file to its source`,
+      )
+      continue
+    }
     try {
       await (found === undefined
         ? planNew(topic, mostReplicas, draft)
@@ -39,12 +48,27 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   const isPruned = draft.prune === true && sections.has('topics')
   const audit = isPruned ? await auditTopic(draft, brokers[0]!.id) : null
   for (const { name, isInternal } of existing.values()) {
-    if (!isPruned || isInternal || isInternalTopic(name) || name === audit) kept.add(name)
+    if (!isPruned || isInternal || isInternalTopic(name) || name === audit || mirrored.has(name)) kept.add(name)
     if (kept.has(name)) continue
     const apply = (): Promise<unknown> => admin.topics.delete(name)
     draft.changes.push({ action: 'delete', kind: 'topic', name, details: ['with all its records'], apply })
   }
   return kept
+}
+
+/** The name of the mirror of each read-only topic. A mirror would undo changes, and a deletion would lose its copy. */
+async function mirrorTopics({ kafka, notes }: Draft): Promise<Map<string, string>> {
+  try {
+    const { marks } = await kafka.admin().mirrors.stored()
+    return new Map(
+      [...marks].flatMap(([topic, mark]) => (mark.writableTopicId === undefined ? [[topic, mark.mirror]] : [])),
+    )
+  } catch (error) {
+    const refusal = error instanceof PartialError ? [...error.failed.values()][0] : error
+    if (!(refusal instanceof KafkaError) || refusal.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
+    notes.push('mirror topics count as ordinary ones, because you lack DESCRIBE_CONFIGS on the cluster')
+    return new Map()
+  }
 }
 
 async function planNew(topic: DeclaredTopic, mostReplicas: number, draft: Draft): Promise<void> {
