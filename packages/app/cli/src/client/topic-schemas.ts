@@ -34,7 +34,7 @@ export interface TopicSchemas {
 export async function schemasOf(
   kafka: Kafka,
   topic: string,
-  options: RegistryOption & { readonly json?: boolean },
+  options: RegistryOption & { readonly json?: boolean; readonly message?: string },
 ): Promise<TopicSchemas> {
   const registry = await registryFor(kafka, options)
   const encoders = new Map<Part, Encode>()
@@ -43,7 +43,7 @@ export async function schemasOf(
     if (last !== null && hasSchemaId(last)) encoders.set('value', () => withoutRegistry(topic))
   } else {
     for (const part of PARTS) {
-      const encode = await encoderOf(kafka, registry, topic, part)
+      const encode = await encoderOf(kafka, registry, topic, part, part === 'value' ? options.message : undefined)
       if (encode !== null) encoders.set(part, encode)
     }
   }
@@ -77,7 +77,13 @@ async function registryFor(kafka: Kafka, options: RegistryOption): Promise<Regis
   return new RegistryClient(defaultRegistry())
 }
 
-async function encoderOf(kafka: Kafka, registry: RegistryClient, topic: string, part: Part): Promise<Encode | null> {
+async function encoderOf(
+  kafka: Kafka,
+  registry: RegistryClient,
+  topic: string,
+  part: Part,
+  named: string | undefined,
+): Promise<Encode | null> {
   const subject = `${topic}-${part}`
   let id: number
   try {
@@ -88,12 +94,14 @@ async function encoderOf(kafka: Kafka, registry: RegistryClient, topic: string, 
     throw new CliError(`${error.message}, so the schema of ${topic} is unknown. ${RAW}`, { cause: error })
   }
   const known = await registry.byId(id)
-  const message = known.schemaType === 'PROTOBUF' ? await lastMessage(kafka, registry, topic, part) : undefined
+  const isProtobuf = known.schemaType === 'PROTOBUF'
+  const message = isProtobuf ? (named ?? (await lastMessage(kafka, registry, topic, part))) : undefined
+  const remedy = isProtobuf && part === 'value' ? `For another message of the file, add --message NAME. ${RAW}` : RAW
   return (text) => {
     try {
       return encodedAsPrinted(text, id, known, message)
     } catch (error) {
-      const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : RAW
+      const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : remedy
       const reason = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message
       throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })
     }

@@ -20,6 +20,7 @@ interface ProduceOptions extends ClusterOptions {
   readonly compression: CompressionName
   readonly quiet?: boolean
   readonly raw?: boolean
+  readonly message?: string
   readonly registry?: string
 }
 
@@ -36,6 +37,10 @@ export function produce(command: Command): void {
       new Option('-z, --compression <type>', 'compression of the batches').choices(compressions).default('none'),
     )
     .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
+    .option(
+      '--message <name>',
+      'the Protobuf message of the values (default: that of the last record, or the first one)',
+    )
     .option('--raw', 'send the bytes of the lines, also if the topic has a schema')
     .option('-q, --quiet', 'do not say how many records were sent')
     .addHelpText(

@@ -119,6 +119,15 @@ describe('ottla produce', () => {
     expect(await output('consume', name, '-o', '4', '-e')).toBe('hello\n')
   })
 
+  it('takes the name of a Protobuf message for a topic without records', async () => {
+    const body = JSON.stringify({ schemaType: 'PROTOBUF', schema: proto })
+    const headers = { 'content-type': 'application/json' }
+    await fetch(`${registry}/subjects/second-value/versions`, { method: 'POST', body, headers })
+    expect((await runWith(JSON.stringify(order), 'produce', 'second')).err).toContain('add --message NAME')
+    await runWith(JSON.stringify(order), 'produce', 'second', '--message', 'Order')
+    expect(JSON.parse(await output('consume', 'second', '-e'))).toEqual(order)
+  })
+
   it('does not write strings into a topic with a schema whose registry is unknown', async () => {
     await using kafka = new Kafka({ brokers, registry })
     await kafka.producer().send(topic('guarded', { value: avro('"int"') }), { value: 1 })

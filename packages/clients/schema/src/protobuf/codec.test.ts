@@ -12,6 +12,16 @@ it('keeps all digits of large numbers', () => {
   expect(decodeProto(parsed, message, encodeProto(parsed, message, value))).toEqual(value)
 })
 
+it('takes a Date for a Timestamp, also before 1970', () => {
+  const file =
+    'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message T { google.protobuf.Timestamp at = 1; }'
+  const times = (protobufFormat.parse(file, []) as ProtobufSchema).parsed
+  const type = times.file.messageType[0]!
+  const bytes = encodeProto(times, type, { at: new Date(-1250) })
+  expect(decodeProto(times, type, bytes)).toEqual({ at: { seconds: -2, nanos: 750_000_000 } })
+  expect(() => encodeProto(times, type, { at: new Date(NaN) })).toThrow(TypeError)
+})
+
 it('does not take a string for a list of its characters', () => {
   const tags = (
     protobufFormat.parse('syntax = "proto3"; message T { repeated string tags = 1; }', []) as ProtobufSchema

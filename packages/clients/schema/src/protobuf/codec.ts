@@ -7,7 +7,7 @@ import type { MakeTime } from '../times.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
 import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
 import { ENUM, LABEL, MESSAGE, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './descriptor.ts'
-import { logicalValue } from './logical.ts'
+import { logicalValue, storedMessage } from './logical.ts'
 import type { ParsedProto } from './parse.ts'
 
 type Value = Readonly<Record<string, unknown>>
@@ -89,7 +89,7 @@ function writeField(
   const type = TYPES[field.type]!
   if (field.type === MESSAGE) {
     writer.uint32(field.number * 8 + LENGTH).fork()
-    writeMessage(parsed, entry ?? parsed.message(field.typeName!)!, value, writer, path)
+    writeMessage(parsed, entry ?? parsed.message(field.typeName!)!, storedMessage(field.typeName!, value), writer, path)
     writer.ldelim()
   } else if (field.type === ENUM) {
     const number = parsed.enumeration(field.typeName!)!.value.find(({ name }) => name === value)?.number ?? value

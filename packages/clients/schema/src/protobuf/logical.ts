@@ -19,3 +19,12 @@ export function logicalValue(typeName: string, message: Readonly<Record<string, 
   if (typeName === '.confluent.type.Decimal' && value instanceof Uint8Array) return Decimal.fromBytes(value, scale)
   return typeName === '.google.type.Decimal' && typeof value === 'string' ? Decimal.of(value || '0') : message
 }
+
+/** The message for a valid `Date` in a Timestamp, or in a Date, which gets its day in UTC. Other values stay. */
+export function storedMessage(typeName: string, value: unknown): unknown {
+  if (!(value instanceof Date) || Number.isNaN(value.getTime())) return value
+  const seconds = Math.floor(value.getTime() / 1000)
+  if (typeName === '.google.protobuf.Timestamp') return { seconds, nanos: (value.getTime() - seconds * 1000) * 1e6 }
+  if (typeName !== '.google.type.Date') return value
+  return { year: value.getUTCFullYear(), month: value.getUTCMonth() + 1, day: value.getUTCDate() }
+}
