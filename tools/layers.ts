@@ -94,7 +94,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'http', 'client', 'schema'),
     tests: below('testing'),
-    entryPoints: ['/authoring', '/http'],
+    entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },
   sql: {
     level: 5,

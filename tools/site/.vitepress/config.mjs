@@ -90,10 +90,9 @@ export default {
       section(
         'API reference',
         Object.fromEntries(
-          ['client', 'schema', 'streams', 'streams/testing', 'connect', 'testing', 'kafkajs'].map((name) => [
-            `/reference/${name}`,
-            `ottla/${name}`,
-          ]),
+          ['client', 'schema', 'streams', 'streams/testing', 'connect', 'mirror-maker', 'testing', 'kafkajs'].map(
+            (name) => [`/reference/${name}`, `ottla/${name}`],
+          ),
         ),
       ),
       section('Contribute', {

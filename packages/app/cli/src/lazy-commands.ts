@@ -80,6 +80,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/mirror.ts')).mirror,
   },
   {
+    name: 'mirror-maker',
+    description: 'runs an mm2.properties: flows in both directions, from many clusters, or to any Kafka',
+    define: async () => (await import('./commands/mirror-maker.ts')).mirrorMaker,
+  },
+  {
     name: 'console',
     description: 'shows a cluster in the browser',
     define: async () => (await import('./commands/console.ts')).webConsole,

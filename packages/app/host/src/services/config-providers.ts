@@ -46,6 +46,15 @@ export async function resolveReferences(worker: Props, props: Props): Promise<Pr
   return resolved
 }
 
+/** For a file that refers to its own providers. Its author needs no permission, so by default they read everything. */
+export async function resolveOwnReferences(props: Props): Promise<Props> {
+  const open = LIST.read(props['config.providers'] ?? '').flatMap((name) => [
+    [`config.providers.${name}.param.allowed.paths`, sep],
+    [`config.providers.${name}.param.allowlist.pattern`, '.*'],
+  ])
+  return await resolveReferences({ ...(Object.fromEntries(open) as Props), ...props }, props)
+}
+
 async function lookUp(worker: Props, name: string, path: string, key: string): Promise<string> {
   const needed = (rest: string): string => {
     const value = worker[`config.providers.${name}.${rest}`]

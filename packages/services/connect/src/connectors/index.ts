@@ -9,6 +9,9 @@ import { httpSource } from './http-source.ts'
 import { debeziumJdbcSink } from './jdbc/debezium-sink.ts'
 import { jdbcSink } from './jdbc/sink.ts'
 import { jdbcSource } from './jdbc/source.ts'
+import { mirrorCheckpoint } from './mirror/checkpoint.ts'
+import { mirrorHeartbeat } from './mirror/heartbeat.ts'
+import { mirrorSource } from './mirror/source.ts'
 import { mongoSink } from './mongodb/sink.ts'
 import { mongoSource } from './mongodb/source.ts'
 import { mqttSink } from './mqtt/sink.ts'
@@ -32,6 +35,9 @@ export const connectors: readonly Connector[] = [
   mariaDbChanges,
   mySqlChanges,
   postgresChanges,
+  mirrorSource,
+  mirrorCheckpoint,
+  mirrorHeartbeat,
   mongoSink,
   mongoSource,
   mqttSink,

@@ -45,7 +45,8 @@ export class OffsetsToStore {
       }
     }
     this.#records = finish()
-    if (this.#unstored > limit) await this.#records
+    // The newest records stay on their way, so that the producer has work while the source reads.
+    if (this.#unstored > limit) await earlier
   }
 
   /** The offsets were stored with their records. */

@@ -1,16 +1,19 @@
 /** Runs a task of a source: reads records, transforms and converts them, sends them, and stores the offsets. */
 import { settledWithin } from '@ottla/base'
-import { KafkaError, type Producer, type ProducerRecord } from '@ottla/client'
+import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from '@ottla/client'
 import { readConfig } from '../config/read.ts'
 import type { SourceConnector, SourceProgress, SourceRecord } from '../connector.ts'
-import type { Data } from '../data/schema.ts'
+import { bytesConverter } from '../converters/simple.ts'
+import type { Data, Schema } from '../data/schema.ts'
 import type { Fields } from '../data/values.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { chainOf } from './chain.ts'
+import type { RawRecord, RawRecords } from './cluster-source.ts'
 import { type Converters, convertersOf, type SourceConfig, sourceConfig } from './connector-config.ts'
 import type { OffsetStore, SourceOffset } from './offset-store.ts'
 import { OffsetsToStore } from './offsets-to-store.ts'
+import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { during, StageError, Tolerance } from './tolerance.ts'
@@ -19,7 +22,15 @@ import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
 /** The source waits if more records than this are not stored yet. */
 const MAX_UNSTORED = 5000
 
-type Sent = readonly [topic: string, record: ProducerRecord]
+/** Raw records count by their size: so many bytes are like one record. */
+const BYTES_PER_RECORD = 2048
+const BYTES: Schema = { type: 'bytes', optional: true }
+
+interface Sent {
+  readonly topic: string
+  readonly records: readonly ProducerRecord[]
+  readonly onPlaced?: (placed: readonly RecordMetadata[]) => void
+}
 
 /** Resolves when the source has ended, or after `signal`. Rejects if the task has failed. */
 export async function runSource(host: TaskHost, connector: SourceConnector, task: Task): Promise<void> {
@@ -45,6 +56,8 @@ class SourceRun {
   readonly #tolerance: Tolerance
   readonly #producer: Producer
   readonly #isExactlyOnce: boolean
+  /** True if bytes would come out of the transformations and converters as they went in. */
+  readonly #keepsBytes: boolean
   readonly #offsets: OffsetsToStore
   readonly #topics = new Set<string>()
 
@@ -57,9 +70,12 @@ class SourceRun {
     this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf(task.props, worker, host.workerProps)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
-    this.#isExactlyOnce = worker['exactly.once.source.support'] === 'enabled'
-    const transactionalId = `${worker['group.id']}-${task.connector}-${task.task}`
-    this.#producer = clients.producer(this.#isExactlyOnce ? { transactionalId } : {})
+    const { key, value, header } = this.#converters
+    this.#keepsBytes =
+      this.#config.transforms.length === 0 && [key, value, header].every((one) => one === bytesConverter)
+    const transactionalId = transactionalIdOf(host, task.connector, task.task)
+    this.#isExactlyOnce = transactionalId !== null
+    this.#producer = clients.producer(transactionalId === null ? {} : { transactionalId })
     this.#offsets = new OffsetsToStore(kafka.engine.world.clock, worker['offset.flush.interval.ms'], (offsets) =>
       host.offsets.write(task.connector, offsets),
     )
@@ -69,19 +85,25 @@ class SourceRun {
     const { signal, connector: name } = this.#task
     // From here on, the brokers refuse an earlier task that still runs somewhere. So nobody writes offsets that this
     // task has not read.
-    if (this.#isExactlyOnce) await (await this.#producer.beginTransaction()).abort()
+    if (this.#isExactlyOnce) {
+      await (await this.#producer.beginTransaction()).abort()
+      // A task that starts late must not undo the fencing of `storeTasks`.
+      if (!(await this.#task.isCurrent())) return
+    }
     await this.#host.offsets.catchUp()
     const failed = new AbortController()
-    const chunks = connector.read({
+    const context = {
+      kafka: this.#host.kafka,
       config: readConfig(connector.config, this.#task.props),
       props: this.#task.props,
       name,
       signal: AbortSignal.any([signal, failed.signal]),
       logger: this.#host.logger,
       reportRetry: this.#task.reportRetry,
-      offsetOf: (source) => this.#host.offsets.offset(name, source),
-      onStored: (listener) => this.#offsets.listeners.push(listener),
-    })
+      offsetOf: (source: Fields) => this.#host.offsets.offset(name, source),
+      onStored: (listener: (source: Fields, offset: Fields) => void) => this.#offsets.listeners.push(listener),
+    }
+    const chunks = connector.read(context)
     // A source may wait for its next record for a long time. A record that could not be stored must end the task now.
     this.#offsets.onFailure = () => failed.abort()
     for await (const chunk of chunks) {
@@ -99,31 +121,49 @@ class SourceRun {
     this.#offsets.throwError()
   }
 
-  async #send(records: readonly (SourceRecord | SourceProgress)[]): Promise<void> {
+  async #send(records: readonly (RawRecords | SourceRecord | SourceProgress)[]): Promise<void> {
     const sent: Sent[] = []
+    let weight = records.length
     for (const record of records) {
       if (!('topic' in record)) continue
-      const one = await this.#tolerance.attempt(
-        () => this.#converted(record),
-        { source: record.source },
-        this.#task.signal,
-      )
+      if ('records' in record) {
+        weight += Math.floor(record.bytes / BYTES_PER_RECORD)
+        await this.#addRaw(record, sent)
+        continue
+      }
+      const one = await this.#attempt(recordOf(record), record.source)
       if (one !== null) sent.push(one)
     }
-    for (const [topic] of sent) if (!this.#topics.has(topic)) await this.#prepareTopic(topic)
+    for (const { topic } of sent) if (!this.#topics.has(topic)) await this.#prepareTopic(topic)
     // Only the last offset of a part counts.
     const lasts = records.filter(({ source }, at) => source !== records[at + 1]?.source)
     const offsets = lasts.map(({ source, offset }) => ({ partition: source, offset }))
     if (this.#isExactlyOnce) await this.#sendTogether(sent, offsets)
     else {
       const stored = Promise.all(sent.map((one) => this.#sendOne(one)))
-      await this.#offsets.add(stored, offsets, records.length, MAX_UNSTORED)
+      await this.#offsets.add(stored, offsets, weight, MAX_UNSTORED)
     }
   }
 
-  async #sendOne([topic, record]: Sent): Promise<void> {
+  async #addRaw({ topic, records, source, isReport, onPlaced }: RawRecords, sent: Sent[]): Promise<void> {
+    if (this.#keepsBytes || isReport === true) {
+      sent.push({ topic, records, onPlaced: (placed) => onPlaced?.(records, placed) })
+      return
+    }
+    for (const record of records) {
+      const one = await this.#attempt(recordOfRaw(topic, record), source)
+      if (one !== null) sent.push({ ...one, onPlaced: (placed) => onPlaced?.([record], placed) })
+    }
+  }
+
+  #attempt(record: ConnectRecord, source: Fields): Promise<Sent | null> {
+    return this.#tolerance.attempt(() => this.#converted(record), { source }, this.#task.signal)
+  }
+
+  async #sendOne({ topic, records, onPlaced }: Sent): Promise<void> {
     try {
-      await this.#producer.send(topic, record)
+      const placed = await this.#producer.sendBatch(topic, records)
+      onPlaced?.(placed)
     } catch (error) {
       this.#tolerance.drop(new StageError('KAFKA_PRODUCE', error as Error), { topic })
     }
@@ -133,18 +173,20 @@ class SourceRun {
   async #sendTogether(sent: readonly Sent[], offsets: readonly SourceOffset[]): Promise<void> {
     const last = new Map(offsets.map((one) => [JSON.stringify(one.partition), one]))
     const written = this.#host.offsets.records(this.#task.connector, [...last.values()])
-    await this.#producer.transact(async (transaction) => {
-      const all = sent.map(([topic, record]) => transaction.send(topic, record))
-      const { topic } = this.#host.offsets
-      all.push(...written.map(([key, value]) => transaction.send(topic, { key, value })))
-      await Promise.all(all)
-    })
+    const all: Sent[] = [
+      ...sent,
+      { topic: this.#host.offsets.topic, records: written.map(([key, value]) => ({ key, value })) },
+    ]
+    const placed = await this.#producer.transact((transaction) =>
+      Promise.all(all.map(({ topic, records }) => transaction.sendBatch(topic, records))),
+    )
+    for (const [at, { onPlaced }] of sent.entries()) onPlaced?.(placed[at]!)
     this.#offsets.stored([...last.values()])
   }
 
   /** null if a transformation has dropped the record. */
-  async #converted(from: SourceRecord): Promise<Sent | null> {
-    const record = await during('TRANSFORMATION', () => this.#transform(recordOf(from)))
+  async #converted(from: ConnectRecord): Promise<Sent | null> {
+    const record = await during('TRANSFORMATION', () => this.#transform(from))
     if (record === null) return null
     const { topic, partition, timestamp } = record
     const { key, value, header } = this.#converters
@@ -153,16 +195,14 @@ class SourceRun {
       const bytes = await during('HEADER_CONVERTER', () => header.toBytes(topic, one.data))
       ;(headers[one.key] ??= []).push(bytes)
     }
-    return [
-      topic,
-      {
-        key: await during('KEY_CONVERTER', () => key.toBytes(topic, record.key)),
-        value: await during('VALUE_CONVERTER', () => value.toBytes(topic, record.value)),
-        headers,
-        ...(partition === null ? {} : { partition }),
-        ...(timestamp === null ? {} : { timestamp }),
-      },
-    ]
+    const converted = {
+      key: await during('KEY_CONVERTER', () => key.toBytes(topic, record.key)),
+      value: await during('VALUE_CONVERTER', () => value.toBytes(topic, record.value)),
+      headers,
+      ...(partition === null ? {} : { partition }),
+      ...(timestamp === null ? {} : { timestamp }),
+    }
+    return { topic, records: [converted] }
   }
 
   /** Without the permission to create it, the topic must exist. */
@@ -187,6 +227,14 @@ class SourceRun {
     if (!worker['topic.tracking.enable']) return
     await statuses.addTopic(this.#task.connector, this.#task.task, topic, kafka.engine.world.clock.now())
   }
+}
+
+function recordOfRaw(topic: string, { partition, timestamp, key, value, headers }: RawRecord): ConnectRecord {
+  const data = (bytes: Buffer | null): Data => ({ schema: BYTES, value: bytes })
+  const all = Object.entries(headers).flatMap(([name, values]) =>
+    [values].flat().map((one) => ({ key: name, data: data(one) })),
+  )
+  return { topic, partition, timestamp, key: data(key), value: data(value), headers: all }
 }
 
 function recordOf(from: SourceRecord): ConnectRecord {

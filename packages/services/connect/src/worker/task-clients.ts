@@ -86,7 +86,7 @@ function settingsOf({ workerProps }: Cluster, props: Props, role: Role): Props {
   return { ...withPrefix(workerProps, `${role}.`), ...withPrefix(props, `${role}.override.`) }
 }
 
-function optionsOf(config: Readonly<Record<string, ClientKey>>, settings: Props): object {
+export function optionsOf(config: Readonly<Record<string, ClientKey>>, settings: Props): object {
   const values = readConfig(config, settings)
   const given = Object.entries(config).filter(([name, { option }]) => option !== undefined && values[name] !== null)
   return Object.fromEntries(given.map(([name, { option }]) => [option!, values[name]]))

@@ -26,6 +26,6 @@ export async function taskConfigsOf(connector: Connector, props: Props, resolved
 }
 
 /** A worker of Apache Kafka finds the task by its class. */
-function taskProps({ class: name }: Connector, props: Props, own: Props): Props {
+export function taskProps({ class: name }: Connector, props: Props, own: Props): Props {
   return { ...props, ...own, 'task.class': name.replace(/Connector$/, 'Task') }
 }

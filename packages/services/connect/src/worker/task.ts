@@ -27,6 +27,8 @@ export interface Task {
   readonly props: Props
   /** Aborted when the task must stop. */
   readonly signal: AbortSignal
+  /** Resolves to false if the connector has newer tasks than this one. */
+  readonly isCurrent: () => Promise<boolean>
   /** Shows in the status of the task why it waits for another system. null: it works again. */
   readonly reportRetry: (reason: string | null) => void
 }

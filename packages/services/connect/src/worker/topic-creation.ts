@@ -21,7 +21,7 @@ const count = (what: string): ConfigKey<number | null> =>
 
 const patterns = (doc: string): ConfigKey<readonly string[]> => list(doc, { default: [], check: problemOfPatterns })
 
-function problemOfPatterns(sources: readonly string[]): string | null {
+export function problemOfPatterns(sources: readonly string[]): string | null {
   try {
     for (const source of sources) Pattern.ofConfig(source)
     return null

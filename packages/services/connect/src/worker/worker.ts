@@ -1,23 +1,27 @@
 /** Runs the connectors and tasks that belong to this process. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { hidePasswords, Pump } from '@ottla/base'
+import { backoffMs, hidePasswords, Pump } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
 import type { Part } from '../group/messages.ts'
 import { WorkerGroup } from '../group/worker-group.ts'
 import { acceptConnector, acceptWorker } from './accept.ts'
+import { planOf } from './cluster-source.ts'
 import { ConfigStore, type Request, type StoredConnector } from './config-store.ts'
 import { Loggers } from './loggers.ts'
 import { OffsetStore } from './offset-store.ts'
+import { pause } from './pause.ts'
 import type { Plugins } from './plugins.ts'
 import { Reach } from './reach.ts'
+import { type Planned, runPlan } from './run-plan.ts'
 import { Running } from './running.ts'
 import { workerConfig } from './settings.ts'
 import { runSink } from './sink-run.ts'
 import { runSource } from './source-run.ts'
 import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
-import type { TaskHost } from './task.ts'
+import { storeTasks } from './store-tasks.ts'
+import type { Task, TaskHost } from './task.ts'
 import { taskConfigsOf } from './task-configs.ts'
 
 export interface WorkerOptions {
@@ -30,6 +34,8 @@ export interface WorkerOptions {
   readonly hasTls?: boolean
   /** False: the worker stays out of its group, so users can repair a connector that would crash it. Default: true. */
   readonly runsConnectors?: boolean
+  /** True: a task that has failed starts again after a pause. Default: false, as in Apache Kafka. */
+  readonly restartsTasks?: boolean
   /** True if users must authenticate. Then the worker checks its peers, and limits connectors. Default: false. */
   readonly hasAuthentication?: boolean
   /**
@@ -39,6 +45,7 @@ export interface WorkerOptions {
   readonly resolve?: (props: Props) => Promise<Props>
 }
 
+const RESTART_PAUSES_MS = [1000, 60_000] as const
 const HIDDEN_TRACE = 'The reason is in the log of the worker. Here it could show the value of a reference.'
 
 /** The name of a connector, or of one of its tasks. */
@@ -60,6 +67,8 @@ export class Worker {
   readonly configs: ConfigStore
   readonly loggers: Loggers
   readonly #tasks: Running
+  readonly #plans: Running
+  readonly #restartsTasks: boolean
   readonly #runsConnectors: boolean
   /** The connectors whose tasks are known, with the version of their configuration. */
   readonly #divided = new Map<string, string>()
@@ -82,6 +91,8 @@ export class Worker {
     this.loggers = new Loggers(host.logger, host.kafka.engine.world.clock)
     this.#runsConnectors = options.runsConnectors ?? true
     this.#tasks = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
+    this.#plans = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
+    this.#restartsTasks = options.restartsTasks ?? false
     this.#pump = new Pump(() => this.#step())
     this.configs = configs
     this.#group = new WorkerGroup({
@@ -175,6 +186,7 @@ export class Worker {
     await this.#group.leave()
     this.#closed = true
     await this.#pump.whenIdle()
+    await this.#plans.stop(this.#plans.names)
     await Promise.all([this.configs.close(), this.host.offsets.close(), this.host.statuses.close()])
   }
 
@@ -187,6 +199,7 @@ export class Worker {
       for (const name of this.#divided.keys()) {
         if (this.configs.get(name) === undefined || !this.owns(name, null)) this.#divided.delete(name)
       }
+      await this.#plans.stop(this.#plans.names.filter((name) => !this.#divided.has(name)))
       await this.#startTasks()
     } catch (error) {
       this.host.logger.log('error', 'the worker could not start or stop connectors', { error: String(error) })
@@ -195,10 +208,11 @@ export class Worker {
   }
 
   /** Computes the tasks of a connector, and stores their configurations if they have changed. */
-  async #divide({ name, config, version, targetState, tasks }: StoredConnector): Promise<void> {
+  async #divide({ name, config, version, targetState }: StoredConnector): Promise<void> {
     const wanted = `${version} ${targetState}`
     if (this.#divided.get(name) === wanted) return
     this.#divided.set(name, wanted)
+    await this.#plans.stop([name])
     let resolved = config
     try {
       const connector = this.plugins.connector(config['connector.class']!)
@@ -211,13 +225,27 @@ export class Worker {
       const divided =
         targetState === 'STOPPED' ? [] : await this.reach.run(() => taskConfigsOf(connector, config, resolved))
       await this.#say(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
-      if (isDeepStrictEqual(divided, tasks)) return
-      await this.configs.write(
-        ...divided.map((props, task) => ({ type: 'task' as const, connector: name, task, config: props })),
-        { type: 'commit', connector: name, tasks: divided.length },
-      )
+      const about = { name, connector, resolved }
+      if (planOf(connector) === undefined || targetState === 'STOPPED') {
+        await storeTasks(this.host, this.configs, { ...about, tasks: divided })
+      } else if (targetState === 'STARTED') {
+        this.#plans.start(name, wanted, (signal) => this.#plan({ ...about, props: config, signal }))
+      }
     } catch (error) {
       await this.#fail(name, null, error, !isDeepStrictEqual(resolved, config))
+    }
+  }
+
+  async #plan(planned: Omit<Planned, 'reportRetry'>): Promise<void> {
+    const { name, signal } = planned
+    const hasReferences = !isDeepStrictEqual(planned.resolved, planned.props)
+    const reportRetry = this.#retryReporter(name, null, signal, () => hasReferences)
+    try {
+      await this.reach.run((refused) =>
+        runPlan(this.host, this.configs, { ...planned, reportRetry, signal: AbortSignal.any([signal, refused]) }),
+      )
+    } catch (error) {
+      if (!signal.aborted) await this.#fail(name, null, error, hasReferences)
     }
   }
 
@@ -235,7 +263,7 @@ export class Worker {
     await this.#tasks.stop(this.#tasks.names.filter((name) => !isRight(name)))
     for (const [name, { connector, task }] of wanted) {
       if (this.#tasks.version(name) !== undefined) continue
-      this.#tasks.start(name, String(connector.tasksVersion), (signal) => this.#run(connector, task, signal))
+      this.#tasks.start(name, String(connector.tasksVersion), (signal) => this.#keep(connector, task, signal))
     }
   }
 
@@ -252,25 +280,36 @@ export class Worker {
     await this.#say(connector, task, 'PAUSED')
   }
 
-  async #run({ name, config, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
-    // A connector of Apache Kafka need not copy the settings that are meant for the worker into those of its tasks.
-    const given = { ...config, ...tasks[task] }
+  async #keep(connector: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.host.kafka.engine.world
+    for (let retries = 0; !signal.aborted; retries++) {
+      const startMs = clock.monotonic()
+      await this.#run(connector, task, signal)
+      if (!this.#restartsTasks) return
+      if (clock.monotonic() - startMs > RESTART_PAUSES_MS[1]) retries = 0
+      await pause(clock, backoffMs(retries, ...RESTART_PAUSES_MS), signal)
+    }
+  }
+
+  #retryReporter(name: string, task: TaskNumber, signal: AbortSignal, isHidden: () => boolean): Task['reportRetry'] {
     let shown: string | null = null
-    let hasReferences = false
-    const reportRetry = (reason: string | null): void => {
+    return (reason) => {
       if (reason === shown || signal.aborted) return
       shown = reason
       if (reason !== null)
-        this.host.logger.log('warn', 'a connector retries', {
-          connector: name,
-          reason: hidePasswords(reason),
-        })
-      void this.#say(
-        name,
-        task,
-        'RUNNING',
-        reason === null ? null : `retries: ${hasReferences ? HIDDEN_TRACE : reason}`,
-      )
+        this.host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
+      void this.#say(name, task, 'RUNNING', reason === null ? null : `retries: ${isHidden() ? HIDDEN_TRACE : reason}`)
+    }
+  }
+
+  async #run({ name, config, tasks, tasksVersion }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
+    // A connector of Apache Kafka need not copy the settings that are meant for the worker into those of its tasks.
+    const given = { ...config, ...tasks[task] }
+    let hasReferences = false
+    const reportRetry = this.#retryReporter(name, task, signal, () => hasReferences)
+    const isCurrent = async (): Promise<boolean> => {
+      await this.configs.catchUp()
+      return this.configs.get(name)?.tasksVersion === tasksVersion
     }
     try {
       await this.#say(name, task, 'RUNNING')
@@ -280,7 +319,7 @@ export class Worker {
       // A worker of Apache Kafka may have accepted these settings, and stored the tasks.
       acceptConnector(this.host, connector, props)
       await this.reach.run((refused) => {
-        const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), reportRetry }
+        const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), isCurrent, reportRetry }
         return connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one)
       })
     } catch (error) {

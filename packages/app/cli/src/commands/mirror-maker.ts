@@ -1,0 +1,75 @@
+/** `ottla mirror-maker`: runs the file of Apache Kafka's MirrorMaker 2. */
+import { ConfigError, list } from '@ottla/connect'
+import { type Backlog, mirrorMakerStatus, startMirrorMaker } from '@ottla/connect/mirror-maker'
+import { resolveOwnReferences } from '@ottla/host/config-providers'
+import { CliError, StopWish } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { duration, print } from '../client/print.ts'
+import { readProperties } from '../node/config-file.ts'
+
+interface Options {
+  readonly clusters?: readonly string[]
+  readonly status?: boolean
+  readonly json?: boolean
+}
+
+export function mirrorMaker(command: Command): void {
+  command
+    .description('copies topics and group offsets between clusters, as MirrorMaker 2 does')
+    .argument('<file>', 'the mm2.properties')
+    .option('--clusters <alias...>', 'runs only the flows that write to these clusters')
+    .option('--status', 'shows what is not copied yet and how long the source can keep it, and ends')
+    .option('--json', 'prints the status as JSON')
+    .addHelpText(
+      'after',
+      `
+It runs until Ctrl-C, and waits for clusters that do not respond. Processes with the same file share the work.
+
+Example of a file:
+  clusters=A,B
+  A.bootstrap.servers=kafka-a:9092
+  B.bootstrap.servers=kafka-b:9092
+  A->B.enabled=true
+  A->B.topics=orders`,
+    )
+    .action(async (file: string, options: Options) => {
+      try {
+        await run(file, options)
+      } catch (error) {
+        throw error instanceof ConfigError ? new CliError(`${file}: ${error.message}`, { exitCode: 2 }) : error
+      }
+    })
+}
+
+async function run(file: string, options: Options): Promise<void> {
+  const given = Array.from(await readProperties(file), ([name, value]) => [name, value.trim()] as const)
+  const properties = await resolveOwnReferences(Object.fromEntries(given))
+  const clusters = list('').read((options.clusters ?? []).join(','))
+  if (options.status === true || options.json === true) {
+    const backlogs = await mirrorMakerStatus(properties, { clusters })
+    return print(options.json === true ? `${JSON.stringify(backlogs, null, 2)}\n` : backlogs.map(textOf).join('\n'))
+  }
+  const stop = new StopWish()
+  try {
+    await using _running = await startMirrorMaker(properties, { clusters, logger: 'info' })
+    await stop.wanted
+  } finally {
+    stop.close()
+  }
+}
+
+function textOf({ flow, records, bytesPerSecond, diskLastsMs, retentionLastsMs, lost }: Backlog): string {
+  const disk = diskLastsMs === null ? 'does not fill, or its size is unknown' : `lasts ${duration(diskLastsMs)}`
+  return [
+    flow,
+    `  waiting    ${records} records`,
+    `  rate       ${bytesPerSecond === null ? 'unknown' : `${Math.round(bytesPerSecond)} bytes/s`}`,
+    `  disk       ${disk}`,
+    `  retention  ${retentionLastsMs === null ? 'deletes nothing' : `lasts ${duration(retentionLastsMs)}`}`,
+    ...lost.map(
+      (one) =>
+        `  LOST       ${one.topic}-${one.partition}: ${one.count} records, offsets ${one.firstOffset} to ${one.lastOffset}`,
+    ),
+    '',
+  ].join('\n')
+}

@@ -1,0 +1,9 @@
+/** MirrorMaker 2 inside your own process. docs/mirror-maker.md explains its settings. */
+export {
+  type Backlog,
+  type LostRecords,
+  type MirrorMaker,
+  type MirrorMakerOptions,
+  mirrorMakerStatus,
+  startMirrorMaker,
+} from '@ottla/connect/mirror-maker'

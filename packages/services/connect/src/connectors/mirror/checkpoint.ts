@@ -1,0 +1,177 @@
+/** Translates the offsets of the groups of the source, writes them as checkpoints, and can commit them in the target. */
+import { KafkaError, partial } from '@ottla/client'
+import type { ConfigDefOf } from '../../config/read.ts'
+import type { Connector, SourceRecord, TaskContext } from '../../connector.ts'
+import { ConfigError } from '../../errors.ts'
+import { clusterSource, type WorkerClient } from '../../worker/cluster-source.ts'
+import { reconnecting } from '../reconnect.ts'
+import { Clusters, problemsOfClusters, type Side } from './clusters.ts'
+import { type Checkpoint, readCheckpoint, writeCheckpoint } from './formats.ts'
+import { checkpointsTopic, filterOf, offsetSyncsTopic, remoteName } from './names.ts'
+import { keyOf, OffsetSyncs, readToEnd } from './offset-syncs.ts'
+import { assigned, divided, rounds } from './rounds.ts'
+import {
+  AS_BYTES,
+  type CheckpointConfig,
+  checkpointConfig,
+  intervalMs,
+  otherMirrorSettings,
+  PACKAGE,
+} from './settings.ts'
+
+const GROUPS = 'task.assigned.groups'
+/** So many groups are read or committed at the same time. */
+const AT_ONCE = 50
+
+type Context = TaskContext<ConfigDefOf<CheckpointConfig>> & WorkerClient
+
+export const mirrorCheckpoint: Connector = clusterSource({
+  class: `${PACKAGE}MirrorCheckpointConnector`,
+  version: '1',
+  config: checkpointConfig,
+  otherSettings: otherMirrorSettings,
+  validate: (config, props) => problemsOfClusters(props, config.enabled),
+  async *plan(context) {
+    const { config, kafka, signal, maxTasks } = context
+    if (!config.enabled || intervalMs(config, 'emit.checkpoints') === Infinity) return yield []
+    await using clusters = new Clusters(context)
+    await clusters.prepare('target', checkpointsTopic(config), config['checkpoints.topic.replication.factor'])
+    const isChosen = filterOf(config.groups, config['groups.exclude'])
+    const find = async () => {
+      const all = await (await clusters.admin('source')).groups.list(clusters.call)
+      // Workers, registries and share groups have no offsets of this kind.
+      const names = all
+        .filter(({ protocolType }) => /^(consumer|streams|)$/.test(protocolType))
+        .map((one) => one.groupId)
+      return divided(GROUPS, names.filter(isChosen).map(escaped).sort(), maxTasks)
+    }
+    const refresh = intervalMs(config, 'refresh.groups')
+    if (refresh === Infinity) return yield await find()
+    for await (const _ of rounds(kafka.engine.world.clock, signal, { refresh })) yield await find()
+  },
+  read: (context) =>
+    reconnecting(
+      context,
+      () => checkpoints(context),
+      (error) => !(error instanceof ConfigError),
+      'the source',
+    ),
+})
+
+/** The list of a task has commas between its groups. */
+const escaped = (group: string): string => group.replaceAll(',', '\0')
+
+async function* checkpoints(context: Context): AsyncIterable<readonly SourceRecord[]> {
+  const { config, kafka, signal } = context
+  await using clusters = new Clusters(context)
+  const groups = new Groups(context, clusters)
+  await groups.load()
+  const intervals = { emit: intervalMs(config, 'emit.checkpoints'), commit: intervalMs(config, 'sync.group.offsets') }
+  for await (const due of rounds(kafka.engine.world.clock, signal, intervals)) {
+    if (due.has('emit')) {
+      yield (await groups.translate()).map((one) => ({
+        ...AS_BYTES,
+        ...writeCheckpoint(one),
+        topic: checkpointsTopic(config),
+        source: { group: one.group, topic: one.topic, partition: one.partition },
+      }))
+    }
+    if (due.has('commit')) await groups.commit()
+  }
+}
+
+class Groups {
+  readonly #context: Context
+  readonly #clusters: Clusters
+  readonly #syncs = new OffsetSyncs()
+  /** The newest checkpoints by group and partition. */
+  readonly #last: ReadonlyMap<string, Map<string, Checkpoint>>
+  /** The last warning about each group. */
+  readonly #warned = new Map<string, string>()
+
+  constructor(context: Context, clusters: Clusters) {
+    this.#context = context
+    this.#clusters = clusters
+    this.#last = new Map(assigned(context.props, GROUPS).map((group) => [group.replaceAll('\0', ','), new Map()]))
+  }
+
+  async load(): Promise<void> {
+    const { config, signal } = this.#context
+    await readToEnd(await this.#clusters.kafka('target', 'consumer'), checkpointsTopic(config), 0, signal, (record) => {
+      const one = readCheckpoint(record)
+      if (one !== null) this.#last.get(one.group)?.set(keyOf(one), one)
+    })
+  }
+
+  /** Resolves to the checkpoints that have changed. */
+  async translate(): Promise<Checkpoint[]> {
+    const { config, signal } = this.#context
+    const side = config['offset-syncs.topic.location'] as Side
+    await this.#syncs.catchUp(await this.#clusters.kafka(side, 'consumer'), offsetSyncsTopic(config), signal)
+    const isChosen = filterOf(config.topics, config['topics.exclude'])
+    const { groups } = await this.#clusters.admin('source')
+    const changed: Checkpoint[] = []
+    await this.#each('source', async (group, last) => {
+      for (const { offset: upstream, ...from } of await groups.committed(group, this.#clusters.call)) {
+        if (!isChosen(from.topic) || this.#syncs.copiedTo(from) === null) continue
+        const one = { ...from, group, topic: remoteName(config, from.topic), upstream }
+        const [downstream, old] = [this.#syncs.translate(from, upstream), last.get(keyOf(one))]
+        if (downstream === null) {
+          if (old?.upstream !== upstream) this.#warn(group, 'source', 'an offset is older than all offset syncs')
+          continue
+        }
+        // After a compaction of the syncs, a translation can be lower than before, although the group has not gone back.
+        const isBetter = old === undefined || upstream < old.upstream || downstream > old.downstream
+        if (!isBetter && (downstream < old.downstream || upstream === old.upstream)) continue
+        changed.push({ ...one, downstream })
+        last.set(keyOf(one), changed.at(-1)!)
+      }
+    })
+    return changed
+  }
+
+  /** Offsets in the target only move forward, and never while the group has members there. */
+  async commit(): Promise<void> {
+    const { call } = this.#clusters
+    const { groups } = await this.#clusters.admin('target')
+    const wanted = [...this.#last].filter(([, last]) => last.size > 0).map(([group]) => group)
+    if (wanted.length === 0) return
+    const { succeeded } = await partial(groups.describe(wanted, call))
+    const active = new Set(succeeded.filter(({ members }) => members.length > 0).map(({ groupId }) => groupId))
+    await this.#each('target', async (group, last) => {
+      if (last.size === 0 || active.has(group)) return
+      const now = new Map((await groups.committed(group, call)).map((one) => [keyOf(one), one.offset]))
+      const ahead = [...last.values()].filter((one) => one.downstream > (now.get(keyOf(one)) ?? -1))
+      const offsets = ahead.map(({ topic, partition, downstream, metadata }) => ({
+        topic,
+        partition,
+        metadata,
+        offset: downstream,
+      }))
+      if (offsets.length > 0) await groups.commit(group, offsets, call)
+    })
+  }
+
+  /** A group that a cluster refuses does not hold up the others. */
+  async #each(side: Side, work: (group: string, last: Map<string, Checkpoint>) => Promise<void>): Promise<void> {
+    const all = this.#last.entries()
+    const worker = async (): Promise<void> => {
+      for (const [group, last] of all) {
+        try {
+          await work(group, last)
+        } catch (error) {
+          if (!(error instanceof KafkaError) || error.errorCode <= 0) throw error
+          this.#warn(group, side, error.message)
+        }
+      }
+    }
+    await Promise.all(Array.from({ length: AT_ONCE }, worker))
+  }
+
+  #warn(group: string, side: Side, reason: string): void {
+    if (this.#warned.get(`${side} ${group}`) === reason) return
+    this.#warned.set(`${side} ${group}`, reason)
+    const message = `offsets of a group are not ${side === 'source' ? 'translated' : 'committed in the target'}`
+    this.#context.logger.log('warn', message, { group, reason })
+  }
+}

@@ -1,0 +1,137 @@
+/** The connections of a connector to its source and its target. */
+import { readFile } from 'node:fs/promises'
+import { type Logger, settledWithin } from '@ottla/base'
+import { type Admin, type FetchOptions, Kafka, KafkaError, type KafkaOptions, type Producer } from '@ottla/client'
+import { kafkaOptionsOf } from '@ottla/client/internal'
+import { type Props, withPrefix } from '../../config/read.ts'
+import { ConfigError } from '../../errors.ts'
+import { consumerConfig, producerConfig, ROLES, type Role } from '../../worker/client-settings.ts'
+import { allowedPath } from '../../worker/reach.ts'
+import { optionsOf } from '../../worker/task-clients.ts'
+import type { FlowConfig } from './settings.ts'
+
+export type Side = 'source' | 'target'
+
+const CONNECTION = /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms)$/
+const CLOSE_MS = 2000
+
+/** Takes the settings of the connection from those of a client. Throws a ConfigError. */
+export async function connectionOf(settings: Props): Promise<KafkaOptions> {
+  const given = new Map(Object.entries(settings).filter(([name]) => CONNECTION.test(name)))
+  // For Java, the empty value turns the check off.
+  if (given.get('ssl.endpoint.identification.algorithm') === '')
+    given.set('ssl.endpoint.identification.algorithm', 'none')
+  given.set('bootstrap.servers', (given.get('bootstrap.servers') ?? '').replaceAll(/\s/g, ''))
+  // A file for several clusters may have SASL settings at its top that only some of them use.
+  if (!/^SASL_/i.test(given.get('security.protocol') ?? ''))
+    for (const name of given.keys()) if (name.startsWith('sasl.')) given.delete(name)
+  for (const [name, path] of given) if (name.endsWith('.location') && path !== '') given.set(name, allowedPath(path))
+  try {
+    return await kafkaOptionsOf(given, (path) => readFile(path, 'latin1'))
+  } catch (error) {
+    throw new ConfigError((error as Error).message)
+  }
+}
+
+/** Does not wait long for a cluster that cannot be reached. */
+export async function disconnect(kafka: Kafka): Promise<void> {
+  await settledWithin(
+    kafka.engine.world.clock,
+    CLOSE_MS,
+    kafka.close().catch(() => {}),
+  )
+  kafka.engine.close()
+}
+
+export function settingsOf(props: Props, side: Side, role: Role): Props {
+  const common = Object.entries(withPrefix(props, `${side}.cluster.`)).filter(([name]) => CONNECTION.test(name))
+  return { ...Object.fromEntries(common), ...withPrefix(props, `${role}.`), ...withPrefix(props, `${side}.${role}.`) }
+}
+
+/** For `validate` of a connector. */
+export async function problemsOfClusters(props: Props, needsSource: boolean): Promise<Record<string, string>> {
+  const problems: Record<string, string> = {}
+  for (const side of needsSource ? (['source', 'target'] as const) : (['target'] as const)) {
+    const name = `${side}.cluster.bootstrap.servers`
+    try {
+      for (const role of ROLES) {
+        const { brokers } = await connectionOf(settingsOf(props, side, role))
+        if (side === 'source' && brokers.length === 0) problems[name] = 'Name the brokers of the source'
+      }
+      optionsOf(consumerConfig, settingsOf(props, side, 'consumer'))
+      optionsOf(producerConfig, settingsOf(props, side, 'producer'))
+    } catch (error) {
+      problems[name] = `The settings for the ${side} are wrong: ${(error as Error).message}`
+    }
+  }
+  return problems
+}
+
+interface Context {
+  readonly config: FlowConfig
+  readonly props: Props
+  readonly logger: Logger
+  readonly signal: AbortSignal
+  /** The target, if the settings do not name one. */
+  readonly kafka?: Kafka
+}
+
+export class Clusters {
+  /** The options for each admin call. */
+  readonly call: { readonly totalTimeoutMs: number; readonly signal: AbortSignal }
+  readonly #context: Context
+  /** Roles with the same settings share their connections. */
+  readonly #clients = new Map<string, Promise<Kafka>>()
+
+  constructor(context: Context) {
+    this.#context = context
+    this.call = { totalTimeoutMs: context.config['admin.timeout.ms'], signal: context.signal }
+  }
+
+  async kafka(side: Side, role: Role): Promise<Kafka> {
+    const { props, logger, kafka } = this.#context
+    const settings = settingsOf(props, side, role)
+    if (side === 'target' && kafka !== undefined && settings['bootstrap.servers'] === undefined) return kafka
+    const key = JSON.stringify(Object.entries(settings).filter(([name]) => CONNECTION.test(name)))
+    const open = async (): Promise<Kafka> =>
+      new Kafka({ clientId: 'mirror-maker', ...(await connectionOf(settings)), logger, tracing: false })
+    if (!this.#clients.has(key)) this.#clients.set(key, open())
+    return await this.#clients.get(key)!
+  }
+
+  async admin(side: Side): Promise<Admin> {
+    return (await this.kafka(side, 'admin')).admin()
+  }
+
+  async producer(side: Side): Promise<Producer> {
+    const options = optionsOf(producerConfig, settingsOf(this.#context.props, side, 'producer'))
+    return (await this.kafka(side, 'producer')).producer({ ...options, traced: 'none' })
+  }
+
+  /** A task is in no group, so it has none of the options for groups. */
+  fetchOptions(side: Side): FetchOptions {
+    const all = optionsOf(consumerConfig, settingsOf(this.#context.props, side, 'consumer'))
+    return Object.fromEntries(
+      Object.entries(all).filter(([name]) => /^(auto|isolation|fetch|maxPart|client|check)/.test(name)),
+    )
+  }
+
+  /** Creates a compacted topic with one partition, unless it exists. That needs no permission to create it. */
+  async prepare(side: Side, name: string, replicationFactor: number): Promise<void> {
+    const { topics } = await this.admin(side)
+    try {
+      await topics.create(
+        { name, partitions: 1, replicationFactor, configs: { 'cleanup.policy': 'compact' } },
+        this.call,
+      )
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === 'TOPIC_ALREADY_EXISTS') return
+      if ((await topics.list(this.call)).some((one) => one.name === name)) return
+      throw new Error(`${name} cannot be created in the ${side}: ${(error as Error).message}`, { cause: error })
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(Array.from(this.#clients.values(), async (kafka) => await disconnect(await kafka)))
+  }
+}

@@ -1,0 +1,206 @@
+/** A task of MirrorSourceConnector: reads its partitions, and hands their records to the worker as they are. */
+import { backoffMs } from '@ottla/base'
+import { type Kafka, KafkaError, partial, type RecordBatch, type TopicPartition } from '@ottla/client'
+import type { ConfigDefOf } from '../../config/read.ts'
+import type { SourceContext, SourceProgress } from '../../connector.ts'
+import type { Fields } from '../../data/values.ts'
+import { ConfigError } from '../../errors.ts'
+import type { RawRecords, WorkerClient } from '../../worker/cluster-source.ts'
+import { pause } from '../../worker/pause.ts'
+import { Clusters, type Side } from './clusters.ts'
+import { writeOffsetSync } from './formats.ts'
+import { offsetSyncsTopic, remoteName } from './names.ts'
+import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
+import { assigned } from './rounds.ts'
+import type { CopyConfig } from './settings.ts'
+
+export const PARTITIONS = 'task.assigned.partitions'
+/** The consumer waits when the worker has not taken so many bytes. With exactly-once, they are one transaction. */
+const MAX_WAITING_BYTES = 4 << 20
+/** The memory of a record besides its key and value. */
+const RECORD_BYTES = 150
+/** A partition that cannot be read is tried again after this time. */
+const RETRY_MS = 30_000
+
+type Context = SourceContext<ConfigDefOf<CopyConfig>> & WorkerClient
+type Chunk = readonly (RawRecords | SourceProgress)[]
+
+interface Place extends TopicPartition {
+  /** The part of the source, as Apache Kafka stores it with the offset of the last copied record. */
+  readonly source: Fields
+  /** The offset of the next record. null: nothing was copied yet. */
+  next: number | null
+}
+
+export async function* copy(context: Context): AsyncIterable<Chunk> {
+  const { signal, reportRetry, kafka } = context
+  await using clusters = new Clusters(context)
+  const syncs = await syncWriterOf(context, clusters)
+  const task = new Copy(context, clusters, syncs)
+  try {
+    for (let retries = 0; !signal.aborted; retries++) {
+      try {
+        const [places, gaps] = await task.findStarts()
+        if (gaps.length > 0) yield gaps
+        for await (const chunk of task.read(await clusters.kafka('source', 'consumer'), places)) {
+          retries = 0
+          yield chunk
+        }
+      } catch (error) {
+        if (signal.aborted) return
+        if (!(error instanceof KafkaError)) throw error
+        if (error.code !== 'OFFSET_OUT_OF_RANGE') reportRetry(`the source cannot be read: ${error.message}`)
+        await pause(kafka.engine.world.clock, backoffMs(retries, 100, RETRY_MS), signal)
+      }
+    }
+  } finally {
+    syncs?.flush()
+  }
+}
+
+/** A lost sync makes translations less exact, but not wrong. So the copy does not wait for them. */
+async function syncWriterOf(context: Context, clusters: Clusters): Promise<OffsetSyncWriter | null> {
+  const { config, kafka, logger, signal } = context
+  if (!config['emit.offset-syncs.enabled']) return null
+  const producer = await clusters.producer(config['offset-syncs.topic.location'] as Side)
+  const topic = offsetSyncsTopic(config)
+  let hasFailed = false
+  return new OffsetSyncWriter(kafka.engine.world.clock, config['offset.lag.max'], (syncs) => {
+    const records = syncs.map((one) => ({ ...writeOffsetSync(one), partition: 0 }))
+    producer.sendBatch(topic, records).then(
+      () => (hasFailed = false),
+      ({ message: reason }: Error) => {
+        if (!hasFailed && !signal.aborted) logger.log('warn', 'offset syncs are not stored', { topic, reason })
+        hasFailed = true
+      },
+    )
+  })
+}
+
+class Copy {
+  readonly #context: Context
+  readonly #clusters: Clusters
+  readonly #syncs: OffsetSyncWriter | null
+  readonly #places = new Map<string, Place>()
+
+  constructor(context: Context, clusters: Clusters, syncs: OffsetSyncWriter | null) {
+    this.#context = context
+    this.#clusters = clusters
+    this.#syncs = syncs
+    for (const key of assigned(context.props, PARTITIONS)) {
+      const dash = key.lastIndexOf('-')
+      const from = { topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) }
+      const source = { cluster: context.config['source.cluster.alias'], partition: from.partition, topic: from.topic }
+      const last = Number(context.offsetOf(source)?.['offset'] ?? -1)
+      this.#places.set(key, { ...from, source, next: last < 0 ? null : last + 1 })
+    }
+  }
+
+  /** Resolves to the partitions that can be read now, and to what the source has deleted in front of them. */
+  async findStarts(): Promise<[Place[], Chunk]> {
+    const { logger, reportRetry } = this.#context
+    const { offsets } = await this.#clusters.admin('source')
+    const all = Array.from(this.#places.values(), ({ topic, partition }) => ({ topic, partition }))
+    const starts = await partial(offsets.list(all, 'start', this.#clusters.call))
+    const ends = await partial(offsets.list(all, 'end', this.#clusters.call))
+    const [failure] = [...starts.failed.values(), ...ends.failed.values()]
+    reportRetry(failure === undefined ? null : `a partition of the source cannot be read: ${failure.message}`)
+    const endOf = new Map(ends.succeeded.map((one) => [keyOf(one), one.offset]))
+    const { autoOffsetReset = 'earliest' } = this.#clusters.fetchOptions('source')
+    const [places, gaps]: [Place[], Chunk[number][]] = [[], []]
+    for (const { offset: start, ...from } of starts.succeeded) {
+      const [place, end] = [this.#places.get(keyOf(from))!, endOf.get(keyOf(from))]
+      if (end === undefined) continue
+      if (place.next === null && autoOffsetReset === 'none')
+        throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
+      if (place.next === null && autoOffsetReset === 'latest') place.next = end
+      if (place.next !== null && place.next > end) {
+        const about = { topic: from.topic, partition: from.partition, copiedTo: place.next, end }
+        logger.log('warn', 'a partition of the source ends before the copy, so it is copied from its start', about)
+        place.next = start
+      }
+      if ((place.next ?? 0) < start) gaps.push(...this.#lost(place, start))
+      place.next = Math.max(place.next ?? 0, start)
+      places.push(place)
+    }
+    return [places, gaps]
+  }
+
+  /** The report is stored with the offset behind the gap. So with exactly-once, the target has it once. */
+  #lost({ topic, partition, source, next }: Place, start: number): Chunk {
+    const { config, logger, kafka } = this.#context
+    const [cluster, reports] = [config['source.cluster.alias'], config['ottla.lost.records.topic']]
+    // Most topics are older than their flow. That is a loss only for those who have asked for reports.
+    if (next === null && reports === null) return []
+    const lost = {
+      cluster,
+      topic,
+      partition,
+      firstOffset: next ?? 0,
+      lastOffset: start - 1,
+      count: start - (next ?? 0),
+    }
+    logger.log('error', 'the source has deleted records before they were copied', lost)
+    const progress = { source, offset: { offset: start - 1 } }
+    if (reports === null) return [progress]
+    const [key, value] = [Buffer.from(cluster), Buffer.from(JSON.stringify(lost))]
+    const record = { key, value, headers: {}, partition: 0, offset: -1, timestamp: kafka.engine.world.clock.now() }
+    return [{ ...progress, topic: reports, records: [record], bytes: value.length, isReport: true }]
+  }
+
+  /** Ends after a while if some partitions are missing in `places`, so that they are tried again. */
+  async *read(source: Kafka, places: readonly Place[]): AsyncIterable<Chunk> {
+    const { signal, kafka } = this.#context
+    let [waiting, bytes]: [RawRecords[], number] = [[], 0]
+    let [changed, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const options = { ...this.#clusters.fetchOptions('source'), autoOffsetReset: 'none', isTraced: false } as const
+    await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_WAITING_BYTES })
+    consumer.assign(places.map(({ topic, partition, next }) => ({ topic, partition, offset: next! })))
+    const stop = (): void => consumer.stop()
+    const timer = places.length < this.#places.size ? kafka.engine.world.clock.schedule(RETRY_MS, stop) : null
+    signal.addEventListener('abort', stop)
+    if (signal.aborted) stop()
+    const eachBatch = (batch: RecordBatch): Promise<void> | undefined => {
+      waiting.push(this.#raw(batch))
+      bytes += waiting.at(-1)!.bytes
+      changed.resolve()
+      return bytes > MAX_WAITING_BYTES ? taken.promise : undefined
+    }
+    const state = { isOver: false }
+    const running = consumer.run({ eachBatch }).finally(() => {
+      state.isOver = true
+      changed.resolve()
+    })
+    running.catch(() => {})
+    try {
+      while (!state.isOver || waiting.length > 0) {
+        if (waiting.length === 0) await changed.promise
+        const chunk = waiting
+        taken.resolve()
+        ;[waiting, bytes, changed, taken] = [[], 0, Promise.withResolvers(), Promise.withResolvers()]
+        if (chunk.length > 0) yield chunk
+      }
+      await running
+    } finally {
+      stop()
+      taken.resolve()
+      timer?.cancel()
+      signal.removeEventListener('abort', stop)
+    }
+  }
+
+  #raw(batch: RecordBatch): RawRecords {
+    const { records } = batch
+    const place = this.#places.get(keyOf(batch))!
+    const [topic, { offset }] = [remoteName(this.#context.config, batch.topic), records.at(-1)!]
+    place.next = offset + 1
+    let bytes = 0
+    for (const { key, value } of records) bytes += RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+    const onPlaced: RawRecords['onPlaced'] = (copied, placed) => {
+      // A transformation may have sent the record elsewhere.
+      if (placed[0]!.topic === topic && placed[0]!.partition === place.partition)
+        this.#syncs?.add(place, copied, placed)
+    }
+    return { topic, records, bytes, source: place.source, offset: { offset }, onPlaced }
+  }
+}

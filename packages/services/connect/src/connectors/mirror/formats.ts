@@ -1,0 +1,122 @@
+/** The records of MirrorMaker's own topics, with the bytes of Apache Kafka. The readers return null for other bytes. */
+import type { ConsumerRecord, TopicPartition } from '@ottla/client'
+
+interface Written {
+  readonly key: Buffer
+  readonly value: Buffer
+}
+
+/** The `count` records that end at `upstream` in the source are those that end at `downstream` in the target. */
+export interface Run {
+  readonly upstream: number
+  readonly downstream: number
+  readonly count: number
+}
+
+export interface OffsetSync extends TopicPartition, Run {}
+
+export interface Checkpoint extends TopicPartition {
+  readonly group: string
+  readonly upstream: number
+  readonly downstream: number
+  readonly metadata: string
+}
+
+/** Apache Kafka ignores headers, and does not write this one. Without it, a sync is about one record. */
+const COUNT_HEADER = 'ottla.count'
+const VERSION = 0
+
+export function writeOffsetSync(sync: OffsetSync): Written & { readonly headers: Record<string, Buffer> } {
+  return {
+    key: Buffer.concat([string(sync.topic), int(sync.partition, 4)]),
+    value: Buffer.concat([long(sync.upstream), long(sync.downstream)]),
+    headers: { [COUNT_HEADER]: long(sync.count) },
+  }
+}
+
+export function readOffsetSync(record: Pick<ConsumerRecord, 'key' | 'value' | 'headers'>): OffsetSync | null {
+  return reading(record, (key, value) => {
+    const header = record.headers[COUNT_HEADER]
+    const count = Buffer.isBuffer(header) ? new Fields(header).long() : 1
+    const sync = { topic: key.string(), partition: key.int(4), upstream: value.long(), downstream: value.long(), count }
+    return count >= 1 && count <= Math.min(sync.upstream, sync.downstream) + 1 ? sync : null
+  })
+}
+
+export function writeCheckpoint({ group, topic, partition, upstream, downstream, metadata }: Checkpoint): Written {
+  return {
+    key: Buffer.concat([string(group), string(topic), int(partition, 4)]),
+    value: Buffer.concat([int(VERSION, 2), long(upstream), long(downstream), string(metadata)]),
+  }
+}
+
+export function readCheckpoint(record: Pick<ConsumerRecord, 'key' | 'value'>): Checkpoint | null {
+  return reading(record, (key, value) => {
+    if (value.int(2) !== VERSION) return null
+    const about = { group: key.string(), topic: key.string(), partition: key.int(4) }
+    return { ...about, upstream: value.long(), downstream: value.long(), metadata: value.string() }
+  })
+}
+
+export function writeHeartbeat(source: string, target: string, timestamp: number): Written {
+  return {
+    key: Buffer.concat([string(source), string(target)]),
+    value: Buffer.concat([int(VERSION, 2), long(timestamp)]),
+  }
+}
+
+function int(value: number, size: 2 | 4): Buffer {
+  const bytes = Buffer.alloc(size)
+  bytes.writeIntBE(value, 0, size)
+  return bytes
+}
+
+function long(value: number): Buffer {
+  const bytes = Buffer.alloc(8)
+  bytes.writeBigInt64BE(BigInt(value))
+  return bytes
+}
+
+function string(value: string): Buffer {
+  const bytes = Buffer.from(value)
+  return Buffer.concat([int(bytes.length, 2), bytes])
+}
+
+function reading<T>(
+  { key, value }: Pick<ConsumerRecord, 'key' | 'value'>,
+  read: (key: Fields, value: Fields) => T | null,
+): T | null {
+  try {
+    return key === null || value === null ? null : read(new Fields(key), new Fields(value))
+  } catch (error) {
+    if (error instanceof RangeError) return null
+    throw error
+  }
+}
+
+/** The methods throw a RangeError at the end of the bytes. */
+class Fields {
+  readonly #bytes: Buffer
+  #at = 0
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes
+  }
+
+  int(size: 2 | 4): number {
+    return this.#take(size).readIntBE(0, size)
+  }
+
+  long(): number {
+    return Number(this.#take(8).readBigInt64BE())
+  }
+
+  string(): string {
+    return this.#take(this.int(2)).toString()
+  }
+
+  #take(size: number): Buffer {
+    if (size < 0 || this.#at + size > this.#bytes.length) throw new RangeError('the record is too short')
+    return this.#bytes.subarray(this.#at, (this.#at += size))
+  }
+}

@@ -1,0 +1,34 @@
+/** Writes a record to `heartbeats` in the target at intervals. Other flows copy it, and so show that they work. */
+import type { Connector } from '../../connector.ts'
+import { clusterSource } from '../../worker/cluster-source.ts'
+import { Clusters, problemsOfClusters } from './clusters.ts'
+import { writeHeartbeat } from './formats.ts'
+import { HEARTBEATS } from './names.ts'
+import { rounds } from './rounds.ts'
+import { AS_BYTES, heartbeatConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
+
+export const mirrorHeartbeat: Connector = clusterSource({
+  class: `${PACKAGE}MirrorHeartbeatConnector`,
+  version: '1',
+  config: heartbeatConfig,
+  otherSettings: otherMirrorSettings,
+  validate: (_config, props) => problemsOfClusters(props, false),
+  async *plan(context) {
+    if (intervalMs(context.config, 'emit.heartbeats') === Infinity) return yield []
+    await using clusters = new Clusters(context)
+    await clusters.prepare('target', HEARTBEATS, context.config['heartbeats.topic.replication.factor'])
+    yield [{}]
+  },
+  async *read({ config, kafka, signal }) {
+    const { clock } = kafka.engine.world
+    const source = {
+      sourceClusterAlias: config['source.cluster.alias'],
+      targetClusterAlias: config['target.cluster.alias'],
+    }
+    for await (const _ of rounds(clock, signal, { beat: intervalMs(config, 'emit.heartbeats') })) {
+      const timestamp = Math.floor(clock.now())
+      const written = writeHeartbeat(source.sourceClusterAlias, source.targetClusterAlias, timestamp)
+      yield [{ ...AS_BYTES, ...written, topic: HEARTBEATS, timestamp, source }]
+    }
+  },
+})

@@ -1,0 +1,50 @@
+/** The replication policy: which topics are copied, and their names in the target. */
+import { Pattern } from '@ottla/base/pattern'
+import type { CopyConfig, FlowConfig, TopicsConfig } from './settings.ts'
+
+export const HEARTBEATS = 'heartbeats'
+
+export function filterOf(include: readonly string[], exclude: readonly string[] = []): (name: string) => boolean {
+  const [wanted, unwanted] = [include, exclude].map((sources) => sources.map((one) => Pattern.ofConfig(one)))
+  return (name) => wanted!.some((one) => one.matches(name)) && !unwanted!.some((one) => one.matches(name))
+}
+
+/** The name of a topic of the source in the target. Heartbeats always get the alias, because it shows their path. */
+export function remoteName(config: FlowConfig, topic: string): string {
+  if (keepsName(config, topic)) return topic
+  return config['source.cluster.alias'] + config['replication.policy.separator'] + topic
+}
+
+export function checkpointsTopic(config: FlowConfig): string {
+  return [config['source.cluster.alias'], 'checkpoints', 'internal'].join(internalSeparator(config))
+}
+
+/** The name has the alias of the cluster that does not have the topic. */
+export function offsetSyncsTopic(config: TopicsConfig): string {
+  const other = config['offset-syncs.topic.location'] === 'source' ? 'target' : 'source'
+  return ['mm2-offset-syncs', config[`${other}.cluster.alias`], 'internal'].join(internalSeparator(config))
+}
+
+/** Never internal topics, and never a topic that has come from the target, on any path. */
+export function copiedTopics(config: CopyConfig): (topic: string) => boolean {
+  const isChosen = filterOf(config.topics, config['topics.exclude'])
+  const [target, separator] = [config['target.cluster.alias'], config['replication.policy.separator']]
+  const dot = internalSeparator(config)
+  return (topic) => {
+    const path = keepsName(config, topic) ? [topic] : topic.split(separator)
+    const isHeartbeats = path.pop() === HEARTBEATS && config['heartbeats.replication.enabled']
+    const isInternal =
+      /^(__|\.)/.test(topic) ||
+      (topic.startsWith('mm2') && topic.endsWith(`${dot}internal`)) ||
+      topic.endsWith(`${dot}checkpoints${dot}internal`)
+    return (isChosen(topic) || isHeartbeats) && !isInternal && !path.includes(target)
+  }
+}
+
+function keepsName(config: FlowConfig, topic: string): boolean {
+  return config['replication.policy.class'].endsWith('IdentityReplicationPolicy') && !topic.endsWith(HEARTBEATS)
+}
+
+function internalSeparator(config: FlowConfig): string {
+  return config['replication.policy.internal.topic.separator.enabled'] ? config['replication.policy.separator'] : '.'
+}

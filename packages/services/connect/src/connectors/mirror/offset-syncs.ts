@@ -1,0 +1,136 @@
+/**
+ * Offset syncs say where records of the source are in the target. Ours are about a whole run of records without a gap
+ * on either side, so an offset inside a run is translated exactly.
+ */
+import type { Clock, Timer } from '@ottla/base'
+import type { ConsumerRecord, Kafka, RecordMetadata, TopicPartition } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import type { RawRecord } from '../../worker/cluster-source.ts'
+import { type OffsetSync, type Run, readOffsetSync } from './formats.ts'
+
+const FLUSH_MS = 1000
+/** For each partition. Beyond that, old runs are thinned out, and offsets between them are translated too low. */
+const MAX_RUNS = 512
+
+/** The form of `task.assigned.partitions`. */
+export const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
+
+export class OffsetSyncWriter {
+  readonly #clock: Clock
+  readonly #maxLag: number
+  readonly #write: (syncs: readonly OffsetSync[]) => void
+  /** The newest run of each partition, and how many of its records the last sync had. */
+  readonly #open = new Map<string, { run: OffsetSync; written: number }>()
+  #timer: Timer | null = null
+
+  constructor(clock: Clock, maxLag: number, write: (syncs: readonly OffsetSync[]) => void) {
+    this.#clock = clock
+    this.#maxLag = maxLag
+    this.#write = write
+  }
+
+  /** `records` of the partition `from` are stored at `placed`. */
+  add(from: TopicPartition, records: readonly RawRecord[], placed: readonly Pick<RecordMetadata, 'offset'>[]): void {
+    const syncs: OffsetSync[] = []
+    const open = this.#open.get(keyOf(from))
+    let { upstream, downstream, count } = open?.run ?? { upstream: -1, downstream: -1, count: 0 }
+    let written = open?.written ?? 0
+    const run = (): OffsetSync => ({ topic: from.topic, partition: from.partition, upstream, downstream, count })
+    for (let at = 0; at < records.length; at++) {
+      const [source, target] = [records[at]!.offset, placed[at]!.offset]
+      if (target === null) continue
+      const isFirst = count === 0
+      if (source !== upstream + 1 || target !== downstream + 1) {
+        if (count > written) syncs.push(run())
+        count = written = 0
+      }
+      upstream = source
+      downstream = target
+      count++
+      // Apache Kafka translates nothing before the oldest sync.
+      if (isFirst) written = syncs.push(run())
+    }
+    if (count > written && count - written >= this.#maxLag) {
+      syncs.push(run())
+      written = count
+    }
+    this.#open.set(keyOf(from), { run: run(), written })
+    if (syncs.length > 0) this.#write(syncs)
+    if (count > written) this.#timer ??= this.#clock.schedule(FLUSH_MS, () => this.flush())
+  }
+
+  flush(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    const behind = [...this.#open.values()].filter(({ run, written }) => run.count > written)
+    for (const one of behind) one.written = one.run.count
+    if (behind.length > 0) this.#write(behind.map(({ run }) => run))
+  }
+}
+
+export class OffsetSyncs {
+  /** The runs of a partition are in the order of their offsets on both sides, and do not overlap. */
+  readonly #runs = new Map<string, Run[]>()
+  #next = 0
+
+  /** Reads the records that the topic has got since the last call. */
+  async catchUp(kafka: Kafka, topic: string, signal: AbortSignal): Promise<void> {
+    this.#next = await readToEnd(kafka, topic, this.#next, signal, (record) => {
+      const sync = readOffsetSync(record)
+      if (sync !== null) this.add(sync)
+    })
+  }
+
+  add(sync: OffsetSync): void {
+    const { upstream, downstream, count } = sync
+    const [first, firstCopy] = [upstream - count + 1, downstream - count + 1]
+    let runs = this.#runs.get(keyOf(sync)) ?? []
+    // A run has grown, or records were copied again after a restart. Then their newest copy counts.
+    while (runs.length > 0 && runs.at(-1)!.upstream >= first) {
+      const old = runs.pop()!
+      const cut = old.upstream - first + 1
+      if (cut < old.count) runs.push({ upstream: first - 1, downstream: old.downstream - cut, count: old.count - cut })
+    }
+    // The target has lost records, so nothing that was known about it holds.
+    if ((runs.at(-1)?.downstream ?? -1) >= firstCopy) runs = []
+    runs.push({ upstream, downstream, count })
+    if (runs.length > MAX_RUNS) runs = runs.filter((_, at) => at % 2 === 0 || at > MAX_RUNS / 2)
+    this.#runs.set(keyOf(sync), runs)
+  }
+
+  /**
+   * A consumer that starts at the result gets every record from `offset` on. null if no sync is old enough. Between
+   * two runs nothing is known, so the result is the end of the first one.
+   */
+  translate(partition: TopicPartition, offset: number): number | null {
+    const run = this.#runs.get(keyOf(partition))?.findLast(({ upstream, count }) => upstream - count < offset)
+    return run === undefined ? null : run.downstream + Math.min(offset - run.upstream, 1)
+  }
+
+  /** The offset after the last record of the source that is known to be in the target. */
+  copiedTo(partition: TopicPartition): number | null {
+    const last = this.#runs.get(keyOf(partition))?.at(-1)
+    return last === undefined ? null : last.upstream + 1
+  }
+}
+
+/** Reads the committed records of partition 0. Resolves to the offset at which the next call goes on. */
+export async function readToEnd(
+  kafka: Kafka,
+  topic: string,
+  from: number,
+  signal: AbortSignal,
+  each: (record: ConsumerRecord) => void,
+): Promise<number> {
+  const ends = await kafka.admin().offsets.list(topic, 'end', { isolation: 'committed', signal })
+  const to = ends.find(({ partition }) => partition === 0)!.offset
+  const take = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    for (const record of records) each(record)
+    return null
+  }
+  // The topic may have been created again.
+  const range = { topic, partition: 0, from: from > to ? 0 : from, to }
+  await readRanges(kafka, [range], take, { signal, isolationLevel: 'read_committed' })
+  signal.throwIfAborted()
+  return to
+}

@@ -1,0 +1,174 @@
+/** Gives the target the topics, partitions, configs and ACLs of the source. */
+import type { Logger } from '@ottla/base'
+import { type Acl, type ConfigEntry, type KafkaError, partial, type TopicInfo } from '@ottla/client'
+import type { Clusters, Side } from './clusters.ts'
+import { copiedTopics, filterOf, offsetSyncsTopic, remoteName } from './names.ts'
+import { keyOf } from './offset-syncs.ts'
+import type { CopyConfig } from './settings.ts'
+
+export class RemoteTopics {
+  /** True after a `refresh` that has left nothing out. */
+  isComplete = false
+  readonly #config: CopyConfig
+  readonly #clusters: Clusters
+  readonly #logger: Logger
+  readonly #isCopied: (topic: string) => boolean
+  readonly #isExcluded: (config: string) => boolean
+  /** The last reason for each warning. */
+  readonly #warned = new Map<string, string>()
+  /** The topics of the source that are in the target. */
+  #topics: readonly string[] = []
+
+  constructor(config: CopyConfig, clusters: Clusters, logger: Logger) {
+    this.#config = config
+    this.#clusters = clusters
+    this.#logger = logger
+    this.#isCopied = copiedTopics(config)
+    this.#isExcluded = filterOf(config['config.properties.exclude'])
+  }
+
+  /** Creates what is missing. Resolves to the partitions of the source that can be copied. */
+  async refresh(): Promise<string[]> {
+    const { call } = this.#clusters
+    const [source, target] = [await this.#clusters.admin('source'), await this.#clusters.admin('target')]
+    const wanted = (await source.topics.list(call)).filter(({ name }) => this.#isCopied(name))
+    const sizes = new Map((await target.topics.list(call)).map(({ name, partitions }) => [name, partitions.length]))
+    const hasSyncs = await this.#prepareSyncs()
+    for (const created of await this.#create(wanted.filter(({ name }) => !sizes.has(this.#remote(name)))))
+      sizes.set(created.name, created.partitions)
+    for (const { name, partitions } of wanted) {
+      const remote = this.#remote(name)
+      if ((sizes.get(remote) ?? Infinity) >= partitions.length) continue
+      const adding = target.topics.addPartitions(remote, partitions.length, call)
+      if (await this.#tried('new partitions are not copied', remote, adding)) sizes.set(remote, partitions.length)
+    }
+    const sizeOf = (topic: string): number => sizes.get(this.#remote(topic)) ?? 0
+    this.isComplete = hasSyncs && wanted.every(({ name, partitions }) => sizeOf(name) >= partitions.length)
+    this.#topics = wanted.map(({ name }) => name).filter((name) => sizeOf(name) > 0)
+    const inOrder = wanted.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    return inOrder.flatMap(({ name, partitions }) =>
+      partitions.slice(0, sizeOf(name)).map(({ index }) => keyOf({ topic: name, partition: index })),
+    )
+  }
+
+  async syncConfigs(): Promise<void> {
+    const message = 'the configs of a topic are not copied'
+    const sources = await this.#configs('source', this.#topics, message)
+    const targets = await this.#configs(
+      'target',
+      this.#topics.map((name) => this.#remote(name)),
+      message,
+    )
+    const { configs } = await this.#clusters.admin('target')
+    for (const [topic, entries] of sources) {
+      const name = this.#remote(topic)
+      if (!targets.has(name)) continue
+      const own = new Map(
+        targets
+          .get(name)!
+          .filter(({ source }) => source === 'topic')
+          .map((one) => [one.name, one.value]),
+      )
+      const wanted = this.#wanted(entries)
+      const set = Object.fromEntries(Object.entries(wanted).filter(([key, value]) => own.get(key) !== value))
+      const reset = entries.map((one) => one.name).filter((key) => own.has(key) && !(key in wanted))
+      if (Object.keys(set).length + reset.length === 0) continue
+      await this.#tried(message, name, configs.change({ type: 'topic', name }, { set, reset }, this.#clusters.call))
+    }
+  }
+
+  /** Only MirrorMaker may write to a remote topic. ACLs that the source has deleted stay, as in Apache Kafka. */
+  async syncAcls(): Promise<void> {
+    const { call } = this.#clusters
+    const sync = async (): Promise<void> => {
+      const all = await (await this.#clusters.admin('source')).acls.list(
+        { resource: 'topic', pattern: 'literal' },
+        call,
+      )
+      const allows = (acl: Acl, operation: Acl['operation']): boolean =>
+        acl.permission === 'allow' && acl.operation === operation
+      const copies = all
+        .filter((acl) => this.#isCopied(acl.name) && !allows(acl, 'write'))
+        .map(
+          (acl): Acl => ({
+            ...acl,
+            name: this.#remote(acl.name),
+            operation: allows(acl, 'all') ? 'read' : acl.operation,
+          }),
+        )
+      if (copies.length > 0) await (await this.#clusters.admin('target')).acls.create(copies, call)
+    }
+    const withoutAuthorizer = (error: KafkaError): void => {
+      if (error.code !== 'SECURITY_DISABLED') throw error
+    }
+    await this.#tried('ACLs are not copied', '*', sync().catch(withoutAuthorizer))
+  }
+
+  async #prepareSyncs(): Promise<boolean> {
+    const config = this.#config
+    if (!config['emit.offset-syncs.enabled'] || this.isComplete) return true
+    const [side, name] = [config['offset-syncs.topic.location'] as Side, offsetSyncsTopic(config)]
+    const preparing = this.#clusters.prepare(side, name, config['offset-syncs.topic.replication.factor'])
+    return await this.#tried('the offsets of groups cannot be translated', name, preparing)
+  }
+
+  async #create(topics: readonly TopicInfo[]): Promise<{ name: string; partitions: number }[]> {
+    const message = 'a topic is not copied'
+    const configs = await this.#configs(
+      'source',
+      topics.map(({ name }) => name),
+      message,
+    )
+    const wanted = topics
+      .filter(({ name }) => configs.has(name))
+      .map(({ name, partitions }) => ({
+        name: this.#remote(name),
+        partitions: partitions.length,
+        replicationFactor: this.#config['replication.factor'],
+        configs: this.#wanted(configs.get(name)!),
+      }))
+    if (wanted.length === 0) return []
+    const { failed } = await partial((await this.#clusters.admin('target')).topics.create(wanted, this.#clusters.call))
+    for (const [name, error] of failed) this.#warn(message, name, error)
+    return wanted.filter(({ name }) => !failed.has(name))
+  }
+
+  /** The configs that may be copied, by topic. */
+  async #configs(side: Side, topics: readonly string[], message: string): Promise<Map<string, ConfigEntry[]>> {
+    if (topics.length === 0) return new Map()
+    const resources = topics.map((name) => ({ type: 'topic', name }) as const)
+    const { configs } = await this.#clusters.admin(side)
+    const { succeeded, failed } = await partial(configs.describe(resources, this.#clusters.call))
+    for (const [name, error] of failed) this.#warn(message, name, error)
+    const counts = ({ name, isReadOnly, isSensitive, source }: ConfigEntry): boolean =>
+      !isReadOnly && !isSensitive && source !== 'static-broker' && !this.#isExcluded(name)
+    return new Map(succeeded.map(({ name, entries }) => [name, entries.filter(counts)]))
+  }
+
+  #wanted(entries: readonly ConfigEntry[]): Record<string, string> {
+    const set = entries.filter(({ source }) => source !== 'default' || this.#config['use.defaults.from'] === 'source')
+    return Object.fromEntries(set.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
+  }
+
+  #remote(topic: string): string {
+    return remoteName(this.#config, topic)
+  }
+
+  /** A problem with one topic does not hold up the others. */
+  async #tried(message: string, topic: string, work: Promise<unknown>): Promise<boolean> {
+    try {
+      await work
+      return true
+    } catch (error) {
+      this.#clusters.call.signal.throwIfAborted()
+      this.#warn(message, topic, error as Error)
+      return false
+    }
+  }
+
+  #warn(message: string, topic: string, { message: reason }: Error): void {
+    if (this.#warned.get(`${message} ${topic}`) === reason) return
+    this.#warned.set(`${message} ${topic}`, reason)
+    this.#logger.log('warn', message, { topic, reason })
+  }
+}

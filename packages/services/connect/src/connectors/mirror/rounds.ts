@@ -1,0 +1,34 @@
+/** What the three connectors share: periodic work, and the division into tasks. */
+import type { Clock } from '@ottla/base'
+import type { Props } from '../../config/read.ts'
+import { pause } from '../../worker/pause.ts'
+
+/** Yields the names of the jobs that are due, at first all of them. A job with the interval Infinity never is. */
+export async function* rounds<N extends string>(
+  clock: Clock,
+  signal: AbortSignal,
+  intervalsMs: Readonly<Record<N, number>>,
+): AsyncIterable<ReadonlySet<N>> {
+  const names = (Object.keys(intervalsMs) as N[]).filter((name) => intervalsMs[name] < Infinity)
+  const next = new Map(names.map((name) => [name, clock.monotonic()]))
+  while (!signal.aborted && names.length > 0) {
+    const now = clock.monotonic()
+    const due = names.filter((name) => next.get(name)! <= now)
+    for (const name of due) next.set(name, now + intervalsMs[name])
+    if (due.length > 0) yield new Set(due)
+    await pause(clock, Math.max(Math.min(...next.values()) - clock.monotonic(), 1), signal)
+  }
+}
+
+/** Gives the items to the tasks in turn, as a list in the setting `name`. */
+export function divided(name: string, items: readonly string[], maxTasks: number): Props[] {
+  const count = Math.min(maxTasks, items.length)
+  return Array.from({ length: count }, (_, task) => ({
+    [name]: items.filter((_item, at) => at % count === task).join(','),
+    'task.index': String(task),
+  }))
+}
+
+export function assigned(props: Props, name: string): string[] {
+  return (props[name] ?? '').split(',').filter((item) => item !== '')
+}

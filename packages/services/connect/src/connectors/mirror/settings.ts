@@ -1,0 +1,226 @@
+/** The settings of the three connectors of MirrorMaker. */
+import { boolean, type ConfigKey, className, int, list, long, string } from '../../config/key.ts'
+import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
+import type { ConfigDefOf } from '../../config/read.ts'
+import type { SourceRecord } from '../../connector.ts'
+import { clients, consumerConfig, producerConfig, ROLES } from '../../worker/client-settings.ts'
+import { problemOfPatterns } from '../../worker/topic-creation.ts'
+
+export const PACKAGE = 'org.apache.kafka.connect.mirror.'
+
+/** The same for all heartbeats and checkpoints. They have no place in the source, so their offset says nothing. */
+export const AS_BYTES: Pick<SourceRecord, 'partition' | 'keySchema' | 'valueSchema' | 'offset'> = {
+  partition: 0,
+  keySchema: { type: 'bytes' },
+  valueSchema: { type: 'bytes' },
+  offset: { offset: 0 },
+}
+
+const patterns = (doc: string, byDefault: string): ConfigKey<readonly string[]> =>
+  list(doc, { default: byDefault.split(' '), check: problemOfPatterns })
+const replicas = (what: string, byDefault: number): ConfigKey<number> =>
+  int(`The replication factor of ${what}. -1: the default of the cluster.`, { default: byDefault })
+
+type Periodic<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}.interval.seconds`, number>
+
+function periodic<N extends string>(name: N, what: string, seconds: number, isOn = true): ConfigDefOf<Periodic<N>> {
+  return {
+    [`${name}.enabled`]: boolean(`Whether it ${what}.`, { default: isOn }),
+    [`${name}.interval.seconds`]: long('The time between two rounds of that.', { default: seconds }),
+  } as unknown as ConfigDefOf<Periodic<N>>
+}
+
+/** Infinity if the work is off. */
+export function intervalMs<N extends string>(config: Periodic<NoInfer<N>>, name: N): number {
+  const seconds = config[`${name}.interval.seconds`] as number
+  // Timers take 32 bits.
+  return config[`${name}.enabled`] && seconds >= 0 ? Math.min(Math.max(seconds * 1000, 100), 2 ** 31 - 1) : Infinity
+}
+
+export interface FlowConfig {
+  readonly enabled: boolean
+  readonly 'source.cluster.alias': string
+  readonly 'target.cluster.alias': string
+  readonly 'admin.timeout.ms': number
+  readonly 'replication.policy.class': string
+  readonly 'replication.policy.separator': string
+  readonly 'replication.policy.internal.topic.separator.enabled': boolean
+}
+
+const flowConfig: ConfigDefOf<FlowConfig> = {
+  enabled: boolean('false: nothing is copied, but heartbeats are still written.', { default: true }),
+  'source.cluster.alias': string('The name of the cluster that is read.'),
+  'target.cluster.alias': string('The name of the cluster that is written.', { default: 'target' }),
+  'admin.timeout.ms': long('The time for an admin call.', { default: 60_000 }),
+  'replication.policy.class': className('The default puts the alias of the source before the names of topics.', {
+    default: `${PACKAGE}DefaultReplicationPolicy`,
+    oneOf: [`${PACKAGE}DefaultReplicationPolicy`, `${PACKAGE}IdentityReplicationPolicy`],
+  }),
+  'replication.policy.separator': string('What is between the alias and the name.', {
+    default: '.',
+    check: (text: string) => (text === '' ? 'String may not be empty' : null),
+  }),
+  'replication.policy.internal.topic.separator.enabled': boolean(
+    'Whether the topics of checkpoints and offset syncs have that separator, too.',
+    { default: true },
+  ),
+}
+
+export interface TopicsConfig extends FlowConfig {
+  readonly topics: readonly string[]
+  readonly 'topics.exclude': readonly string[]
+  readonly 'offset-syncs.topic.location': string
+}
+
+const topicsConfig: ConfigDefOf<TopicsConfig> = {
+  ...flowConfig,
+  topics: patterns('Patterns for the topics to copy.', '.*'),
+  'topics.exclude': patterns('Patterns for topics to leave out.', 'mm2.*\\.internal .*\\.replica __.*'),
+  'offset-syncs.topic.location': string('The cluster with the topic of the offset syncs.', {
+    default: 'source',
+    oneOf: ['source', 'target'],
+  }),
+}
+
+export interface CopyConfig
+  extends TopicsConfig,
+    Periodic<'refresh.topics'>,
+    Periodic<'sync.topic.configs'>,
+    Periodic<'sync.topic.acls'> {
+  readonly 'replication.factor': number
+  readonly 'config.properties.exclude': readonly string[]
+  readonly 'use.defaults.from': string
+  readonly 'heartbeats.replication.enabled': boolean
+  readonly 'emit.offset-syncs.enabled': boolean
+  readonly 'offset-syncs.topic.replication.factor': number
+  readonly 'offset.lag.max': number
+  readonly 'ottla.lost.records.topic': string | null
+}
+
+export const copyConfig: ConfigDefOf<CopyConfig> = {
+  ...topicsConfig,
+  'replication.factor': replicas('new topics in the target', 2),
+  ...periodic('refresh.topics', 'looks for new topics and partitions', 600),
+  ...periodic('sync.topic.configs', 'copies changes of topic configs', 600),
+  ...periodic('sync.topic.acls', 'copies the ACLs of the topics, but no permission to write', 600),
+  'config.properties.exclude': patterns(
+    'Patterns for topic configs that are not copied.',
+    'follower.replication.throttled.replicas leader.replication.throttled.replicas message.timestamp.difference.max.ms log.message.timestamp.before.max.ms log.message.timestamp.after.max.ms message.timestamp.type unclean.leader.election.enable min.insync.replicas',
+  ),
+  'use.defaults.from': string('The cluster whose defaults apply to configs that a topic does not set.', {
+    default: 'target',
+    oneOf: ['source', 'target'],
+  }),
+  'heartbeats.replication.enabled': boolean('Whether heartbeats are copied even if `topics` does not have them.', {
+    default: true,
+  }),
+  'emit.offset-syncs.enabled': boolean('Whether it writes offset syncs. Checkpoints need them.', { default: true }),
+  'offset-syncs.topic.replication.factor': replicas('their topic', 3),
+  'offset.lag.max': long('After so many records, an offset sync is written at once, and otherwise within a second.', {
+    default: 100,
+  }),
+  'ottla.lost.records.topic': string(
+    'A topic in the target. It gets a JSON record for each range that the source deleted before it was copied.',
+    { default: null },
+  ),
+}
+
+export interface CheckpointConfig
+  extends TopicsConfig,
+    Periodic<'refresh.groups'>,
+    Periodic<'emit.checkpoints'>,
+    Periodic<'sync.group.offsets'> {
+  readonly groups: readonly string[]
+  readonly 'groups.exclude': readonly string[]
+  readonly 'checkpoints.topic.replication.factor': number
+}
+
+export const checkpointConfig: ConfigDefOf<CheckpointConfig> = {
+  ...topicsConfig,
+  groups: patterns('Patterns for the groups whose offsets are translated.', '.*'),
+  'groups.exclude': patterns('Patterns for groups to leave out.', 'console-consumer-.* connect-.* __.*'),
+  ...periodic('refresh.groups', 'looks for new groups', 600),
+  ...periodic('emit.checkpoints', 'writes checkpoints', 60),
+  ...periodic(
+    'sync.group.offsets',
+    'commits the translated offsets for groups without members in the target',
+    60,
+    false,
+  ),
+  'checkpoints.topic.replication.factor': replicas('the topic of the checkpoints', 3),
+}
+
+export interface HeartbeatConfig extends FlowConfig, Periodic<'emit.heartbeats'> {
+  readonly 'heartbeats.topic.replication.factor': number
+}
+
+export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
+  ...flowConfig,
+  ...periodic('emit.heartbeats', 'writes heartbeats', 1),
+  'heartbeats.topic.replication.factor': replicas('their topic', 3),
+}
+
+const CONNECTION = ['bootstrap.servers', 'security.protocol', 'client.id', 'request.timeout.ms', 'sasl.*', 'ssl.*']
+const TUNED = { producer: producerConfig, consumer: consumerConfig, admin: {} }
+
+/** `source.consumer.NAME` replaces `consumer.NAME`, which replaces `source.cluster.NAME`. */
+const ofClients = ROLES.flatMap((role): OtherSettings[] => {
+  const inAll = (names: readonly string[]): string[] =>
+    ['', 'source.', 'target.'].flatMap((side) => names.map((name) => `${side}${role}.${name}`))
+  const others = clients[role].otherSettings!.filter(({ names }) => !CONNECTION.includes(names[0]!))
+  return [
+    implemented(`Settings of the connector's own ${role}, as for the clients of a task.`, [
+      ...inAll([...CONNECTION, ...Object.keys(TUNED[role])]),
+    ]),
+    ...others.filter(({ use }) => use === 'refused').map((one) => ({ ...one, names: inAll(one.names) })),
+    noEffect(
+      'The client chooses these itself.',
+      inAll(others.flatMap(({ use, names }) => (use === 'refused' ? [] : names))),
+    ),
+  ]
+})
+
+const onlyDefault = (name: string, byDefault: string): OtherSettings =>
+  refused('The worker runs no Java classes.', [name], [byDefault])
+
+/** The three connectors accept the settings of each other, because one file configures all of them. */
+export const otherMirrorSettings: readonly OtherSettings[] = [
+  implemented(
+    'The connections, with PEM files, and PLAIN or SCRAM. Without its brokers, the target is the cluster of the worker.',
+    ['source', 'target'].flatMap((side) => CONNECTION.map((name) => `${side}.cluster.${name}`)),
+  ),
+  ...ofClients,
+  implemented('The connector sets them for each task.', [
+    'task.assigned.partitions',
+    'task.assigned.groups',
+    'task.index',
+  ]),
+  noEffect('Each of them is for one or two of the three connectors.', [
+    ...Object.keys({ ...copyConfig, ...checkpointConfig, ...heartbeatConfig }).filter((name) => !(name in flowConfig)),
+  ]),
+  noEffect('The original does not use them either.', [
+    'source.cluster.*',
+    'target.cluster.*',
+    'security.protocol',
+    'sasl.*',
+    'ssl.*',
+    'config.providers',
+    'config.providers.*',
+  ]),
+  noEffect('A task gets records as soon as they arrive.', ['consumer.poll.timeout.ms']),
+  noEffect('Configs are always changed one by one.', ['use.incremental.alter.configs']),
+  noEffect('The connectors have no metrics. `ottla mirror-maker --status` shows the lag.', [
+    'metric.reporters',
+    'metric.names.formats',
+    'add.source.alias.to.metrics',
+  ]),
+  refused('Write `exclude` in place of `blacklist`.', [
+    'topics.blacklist',
+    'groups.blacklist',
+    'config.properties.blacklist',
+  ]),
+  onlyDefault('topic.filter.class', `${PACKAGE}DefaultTopicFilter`),
+  onlyDefault('group.filter.class', `${PACKAGE}DefaultGroupFilter`),
+  onlyDefault('config.property.filter.class', `${PACKAGE}DefaultConfigPropertyFilter`),
+  onlyDefault('forwarding.admin.class', 'org.apache.kafka.clients.admin.ForwardingAdmin'),
+]

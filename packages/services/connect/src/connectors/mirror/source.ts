@@ -1,0 +1,42 @@
+/** Copies topics from another cluster. The connector keeps the topics of the target in line, and its tasks copy. */
+import type { Connector } from '../../connector.ts'
+import { clusterSource } from '../../worker/cluster-source.ts'
+import { Clusters, problemsOfClusters, settingsOf } from './clusters.ts'
+import { copy, PARTITIONS } from './copy.ts'
+import { RemoteTopics } from './remote-topics.ts'
+import { divided, rounds } from './rounds.ts'
+import { copyConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
+
+/** A topic that could not be created is tried again after this time, even if `refresh.topics` takes longer. */
+const REPAIR_MS = 10_000
+
+export const mirrorSource: Connector = clusterSource({
+  class: `${PACKAGE}MirrorSourceConnector`,
+  version: '1',
+  config: copyConfig,
+  otherSettings: otherMirrorSettings,
+  validate: async (config, props) => {
+    const isolation = settingsOf(props, 'source', 'consumer')['isolation.level']?.trim().toLowerCase()
+    if (props['exactly.once.support'] !== 'required' || isolation === 'read_committed')
+      return await problemsOfClusters(props, config.enabled)
+    return { 'exactly.once.support': 'Set consumer.isolation.level=read_committed, or aborted records are copied' }
+  },
+  async *plan(context) {
+    const { config, kafka, signal, maxTasks } = context
+    if (!config.enabled) return yield []
+    await using clusters = new Clusters(context)
+    const topics = new RemoteTopics(config, clusters, context.logger)
+    const intervals = {
+      repair: REPAIR_MS,
+      refresh: intervalMs(config, 'refresh.topics'),
+      configs: intervalMs(config, 'sync.topic.configs'),
+      acls: intervalMs(config, 'sync.topic.acls'),
+    }
+    for await (const due of rounds(kafka.engine.world.clock, signal, intervals)) {
+      if (due.has('refresh') || !topics.isComplete) yield divided(PARTITIONS, await topics.refresh(), maxTasks)
+      if (due.has('configs')) await topics.syncConfigs()
+      if (due.has('acls')) await topics.syncAcls()
+    }
+  },
+  read: copy,
+})

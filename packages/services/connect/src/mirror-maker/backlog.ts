@@ -1,0 +1,168 @@
+/** What a flow has not copied yet, and how long the source can keep it. It asks only the source. */
+import type { Logger } from '@ottla/base'
+import { type Kafka, type LogDirectory, partial, type TopicPartition } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import { readConfig } from '../config/read.ts'
+import { Clusters, type Side } from '../connectors/mirror/clusters.ts'
+import { copiedTopics, offsetSyncsTopic } from '../connectors/mirror/names.ts'
+import { keyOf, OffsetSyncs } from '../connectors/mirror/offset-syncs.ts'
+import { copyConfig } from '../connectors/mirror/settings.ts'
+import type { Flow } from './flows.ts'
+
+/** What the source of a flow has, and the target has not. Counts are offsets, so they include transaction markers. */
+export interface Backlog {
+  /** `source->target` */
+  readonly flow: string
+  /** The records that wait in the source. */
+  readonly records: number
+  /** The growth of the copied topics in the last hour. null if the source does not show their size. */
+  readonly bytesPerSecond: number | null
+  /** The time in ms until a disk of the source is full at that rate. null: it does not fill, or its size is unknown. */
+  readonly diskLastsMs: number | null
+  /** The time in ms until retention may delete a record if nothing is copied from now on. null: never. */
+  readonly retentionLastsMs: number | null
+  /** The records that the source has deleted, and that were not copied. They leave this list when the copy goes on. */
+  readonly lost: readonly LostRecords[]
+}
+
+/** Both offsets belong to the range. */
+export interface LostRecords {
+  readonly topic: string
+  readonly partition: number
+  readonly firstOffset: number
+  readonly lastOffset: number
+  readonly count: number
+}
+
+const RATE_WINDOW_MS = 3_600_000
+
+interface Partition extends TopicPartition {
+  readonly start: number
+  readonly end: number
+  /** The offset after the last copied record. */
+  readonly copied: number
+  /** The records of each ms in the window. */
+  readonly rate: number
+}
+
+export async function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
+  const config = readConfig(copyConfig, flow.connectors)
+  if (!config['emit.offset-syncs.enabled']) throw new Error('the lag is unknown, because offset syncs are off')
+  await using clusters = new Clusters({ config, props: flow.connectors, logger, signal })
+  const { call } = clusters
+  const [source, admin] = [await clusters.kafka('source', 'consumer'), await clusters.admin('source')]
+  const topics = (await admin.topics.list(call)).map(({ name }) => name).filter(copiedTopics(config))
+  const [side, syncsTopic] = [config['offset-syncs.topic.location'] as Side, offsetSyncsTopic(config)]
+  const syncs = new OffsetSyncs()
+  if ((await (await clusters.admin(side)).topics.list(call)).some(({ name }) => name === syncsTopic))
+    await syncs.catchUp(await clusters.kafka(side, 'consumer'), syncsTopic, signal)
+  const partitions = await partitionsOf(source, topics, syncs, call)
+  // The sizes need DESCRIBE on the cluster, which MirrorMaker may not have.
+  const directories = await admin.cluster.logDirectories(undefined, call).catch((): LogDirectory[] => [])
+  const sizes = new Map(directories.flatMap(({ replicas }) => replicas.map((one) => [keyOf(one), one.bytes])))
+  const recordBytes = (one: Partition): number => (sizes.get(keyOf(one)) ?? 0) / Math.max(one.end - one.start, 1)
+  const growth = new Map(partitions.map((one) => [keyOf(one), one.rate * recordBytes(one)]))
+  const disks = directories.map(
+    ({ usableBytes, replicas }) => (usableBytes ?? Infinity) / sum(replicas.map((one) => growth.get(keyOf(one)) ?? 0)),
+  )
+  const limits = await retentionOf(clusters, topics)
+  const ages = await agesOf(source, partitions, call)
+  const retentions = partitions.flatMap((one) => {
+    const { ms, bytes } = limits.get(one.topic) ?? { ms: Infinity, bytes: Infinity }
+    return [ms - (ages.get(keyOf(one)) ?? 0), (bytes - waiting(one) * recordBytes(one)) / growth.get(keyOf(one))!]
+  })
+  return {
+    flow: flow.name,
+    records: sum(partitions.map(waiting)),
+    bytesPerSecond: directories.length === 0 ? null : 1000 * sum([...growth.values()]),
+    diskLastsMs: earliest(disks),
+    retentionLastsMs: earliest(retentions),
+    lost: partitions
+      .filter(({ copied, start }) => copied < start)
+      .map(({ topic, partition, copied, start }) => ({
+        topic,
+        partition,
+        firstOffset: copied,
+        lastOffset: start - 1,
+        count: start - copied,
+      })),
+  }
+}
+
+const waiting = ({ start, end, copied }: Partition): number => Math.max(end - Math.max(start, copied), 0)
+const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0)
+
+function earliest(times: readonly number[]): number | null {
+  const finite = times.filter((ms) => Number.isFinite(ms))
+  return finite.length === 0 ? null : Math.max(Math.round(finite.reduce((a, b) => Math.min(a, b))), 0)
+}
+
+async function partitionsOf(
+  source: Kafka,
+  topics: readonly string[],
+  syncs: OffsetSyncs,
+  call: Clusters['call'],
+): Promise<Partition[]> {
+  if (topics.length === 0) return []
+  const { offsets } = source.admin()
+  const now = source.engine.world.clock.now()
+  const at = async (position: 'start' | 'end' | number) =>
+    new Map((await offsets.list(topics, position, call)).map((one) => [keyOf(one), one]))
+  const [starts, recent, ends] = [await at('start'), await at(Math.floor(now - RATE_WINDOW_MS)), await at('end')]
+  return Array.from(starts, ([key, { topic, partition, offset: start }]) => {
+    const [end, first] = [ends.get(key)!.offset, recent.get(key)]
+    const count = first === undefined || first.timestamp === null ? 0 : end - first.offset
+    // A partition that begins inside the window has had less time for its records.
+    const windowMs = first?.offset === start ? Math.max(now - (first.timestamp ?? 0), 60_000) : RATE_WINDOW_MS
+    return { topic, partition, start, end, copied: syncs.copiedTo({ topic, partition }) ?? 0, rate: count / windowMs }
+  })
+}
+
+/** Infinity: no limit. */
+async function retentionOf(
+  clusters: Clusters,
+  topics: readonly string[],
+): Promise<Map<string, { ms: number; bytes: number }>> {
+  if (topics.length === 0) return new Map()
+  const { configs } = await clusters.admin('source')
+  const { succeeded } = await partial(
+    configs.describe(
+      topics.map((name) => ({ type: 'topic', name }) as const),
+      clusters.call,
+    ),
+  )
+  return new Map(
+    succeeded.map(({ name, entries }) => {
+      const valueOf = (key: string): string => entries.find((one) => one.name === key)?.value ?? '-1'
+      const limit = (key: string): number =>
+        valueOf('cleanup.policy').includes('delete') && Number(valueOf(key)) >= 0 ? Number(valueOf(key)) : Infinity
+      return [name, { ms: limit('retention.ms'), bytes: limit('retention.bytes') }]
+    }),
+  )
+}
+
+/** The age of the oldest waiting record of each partition, in ms. */
+async function agesOf(
+  source: Kafka,
+  partitions: readonly Partition[],
+  call: Clusters['call'],
+): Promise<Map<string, number>> {
+  const ages = new Map<string, number>()
+  const ranges = partitions
+    .filter((one) => waiting(one) > 0)
+    .map((one) => ({ ...one, from: one.end - waiting(one), to: one.end }))
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(call.totalTimeoutMs)])
+  // The first offsets may be a gap or markers, so the range cannot end after one of them.
+  for (const range of ranges) {
+    await readRanges(
+      source,
+      [range],
+      async ([first]) => {
+        ages.set(keyOf(range), source.engine.world.clock.now() - first!.timestamp)
+        return first!
+      },
+      { signal, maxPartitionFetchBytes: 1, fetchMaxWaitMs: 0 },
+    )
+  }
+  return ages
+}

@@ -1,0 +1,154 @@
+/** Reads an `mm2.properties` as Apache Kafka does: one worker and three connectors for each pair of clusters. */
+import { boolean, list } from '../config/key.ts'
+import { checkOtherSettings } from '../config/other-settings.ts'
+import { shortName } from '../config/plugin.ts'
+import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import type { Connector } from '../connector.ts'
+import { mirrorCheckpoint } from '../connectors/mirror/checkpoint.ts'
+import { mirrorHeartbeat } from '../connectors/mirror/heartbeat.ts'
+import { otherMirrorSettings } from '../connectors/mirror/settings.ts'
+import { mirrorSource } from '../connectors/mirror/source.ts'
+import { ConfigError } from '../errors.ts'
+import { commonConfig } from '../worker/connector-config.ts'
+
+export const CONNECTORS: readonly Connector[] = [mirrorSource, mirrorHeartbeat, mirrorCheckpoint]
+
+export interface Flow {
+  /** `source->target` */
+  readonly name: string
+  /** False if it only writes heartbeats. */
+  readonly isEnabled: boolean
+  readonly worker: Props
+  /** The settings of each of the three connectors, without `name` and `connector.class`. */
+  readonly connectors: Props
+}
+
+const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
+const OF_CLIENTS = /^(producer|consumer|admin)\./
+const OF_CONNECTIONS = /^(bootstrap\.servers$|security\.protocol$|sasl\.|ssl\.)/
+const OF_WORKERS = /^((offset|config|status)\.storage\.|(key|value|header)\.converter|task\.|worker\.)/
+/** The processes need no REST API, because they only talk through their group and their topics. */
+const UNUSED = /^(clusters$|dedicated\.mode\.enable\.internal\.rest$|listeners|rest\.|config\.providers)/
+const OF_CONNECTORS = {
+  ...commonConfig,
+  ...Object.assign({}, ...CONNECTORS.map(({ config }) => config)),
+} as Connector['config']
+
+const only = (props: Props, test: (name: string) => boolean): Props =>
+  Object.fromEntries(Object.entries(props).filter(([name]) => test(name)))
+
+function isOfConnectors(name: string): boolean {
+  if (OF_CONNECTIONS.test(name) || UNUSED.test(name)) return false
+  return (
+    name in OF_CONNECTORS || otherMirrorSettings.some(({ names }) => names.includes(name) && !OF_CLIENTS.test(name))
+  )
+}
+
+/** `targets` limits the flows to those that write to these clusters. Throws a ConfigError. */
+export function flowsOf(file: Props, targets: readonly string[] = []): Flow[] {
+  const clusters = clustersOf(file)
+  const unknown = targets.find((name) => !clusters.includes(name))
+  if (unknown !== undefined)
+    throw new ConfigError(`there is no cluster ${unknown}. The file has ${clusters.join(', ')}`)
+  const flows = clusters.flatMap((source) =>
+    clusters
+      .filter((target) => target !== source && (targets.length === 0 || targets.includes(target)))
+      .map((target) => flowOf(file, source, target)),
+  )
+  const running = flows.filter(
+    ({ isEnabled, connectors }) => isEnabled || isTrue(connectors, 'emit.heartbeats.enabled', true),
+  )
+  if (running.length === 0) throw new ConfigError('there is no flow. Turn one on, as in A->B.enabled=true')
+  return running
+}
+
+/** Messages about the settings at the top of the file that nothing reads. */
+export function unusedSettings(file: Props): string[] {
+  const clusters = clustersOf(file)
+  const prefixes = clusters.flatMap((a) => [`${a}.`, ...clusters.map((b) => `${a}->${b}.`)])
+  const isUsed = (name: string): boolean =>
+    prefixes.some((prefix) => name.startsWith(prefix)) ||
+    [OF_CONNECTIONS, OF_WORKERS, UNUSED].some((pattern) => pattern.test(name)) ||
+    isOfConnectors(name)
+  const { warnings } = checkOtherSettings(
+    OF_CONNECTORS,
+    [],
+    only(file, (name) => !isUsed(name)),
+  )
+  return Array.from(warnings.values(), (text) => `${text} A setting of a cluster or a flow begins with its name.`)
+}
+
+function clustersOf(file: Props): readonly string[] {
+  return [...new Set(readConfig({ clusters: list('The aliases of the clusters.') }, file).clusters)]
+}
+
+function isTrue(props: Props, name: string, byDefault: boolean): boolean {
+  return readConfig({ [name]: boolean('', { default: byDefault }) }, props)[name]!
+}
+
+function flowOf(file: Props, source: string, target: string): Flow {
+  const name = `${source}->${target}`
+  const clusterOf = (alias: string): Props => {
+    const props = { ...only(file, (key) => OF_CONNECTIONS.test(key)), ...withPrefix(file, `${alias}.`) }
+    if ((props['bootstrap.servers'] ?? '') === '') throw new ConfigError(`${alias}.bootstrap.servers is missing`)
+    return props
+  }
+  const sideOf = (side: string, alias: string): Props =>
+    Object.fromEntries(
+      Object.entries(clusterOf(alias)).map(([key, value]) => [
+        `${side}.${OF_CLIENTS.test(key) ? '' : 'cluster.'}${key}`,
+        value,
+      ]),
+    )
+  const own = withPrefix(file, `${name}.`)
+  // Only the flow's own setting turns it on.
+  const isEnabled = isTrue(own, 'enabled', false)
+  return {
+    name,
+    isEnabled,
+    worker: {
+      'client.id': name,
+      'group.id': `${source}-mm2`,
+      'config.storage.topic': `mm2-configs.${source}.internal`,
+      'offset.storage.topic': `mm2-offsets.${source}.internal`,
+      'status.storage.topic': `mm2-status.${source}.internal`,
+      'key.converter': BYTES,
+      'value.converter': BYTES,
+      'header.converter': BYTES,
+      ...clusterOf(target),
+      ...only(file, (key) => OF_WORKERS.test(key)),
+    },
+    connectors: {
+      ...only(file, (key) => key !== 'name' && isOfConnectors(key)),
+      ...sideOf('source', source),
+      ...sideOf('target', target),
+      'source.cluster.alias': file['source.cluster.alias'] ?? source,
+      'target.cluster.alias': file['target.cluster.alias'] ?? target,
+      ...own,
+      enabled: String(isEnabled),
+    },
+  }
+}
+
+export function propsOf(flow: Flow, connector: Connector): Props {
+  return { ...flow.connectors, name: shortName(connector.class), 'connector.class': connector.class }
+}
+
+const SECRET = /(^|\.)(sasl|ssl)\.|password|secret/
+const ADDRESS = /(^|\.)(bootstrap\.servers|security\.protocol)$/
+
+/** What the topic of the configurations gets. */
+export function withoutSecrets(props: Props): Props {
+  return only(props, (name) => !SECRET.test(name))
+}
+
+/**
+ * Adds the secrets of the file to stored settings. The addresses are those of the file, too, and only MirrorMaker's
+ * connectors run. So who can write to the topic gets neither the passwords nor the files of this machine.
+ */
+export function withSecrets(flow: Flow, stored: Props): Props {
+  if (!CONNECTORS.some((one) => one.class === stored['connector.class']))
+    throw new ConfigError('MirrorMaker runs only its own three connectors')
+  const isLocal = (name: string): boolean => SECRET.test(name) || ADDRESS.test(name)
+  return { ...only(stored, (name) => !isLocal(name)), ...only(flow.connectors, isLocal) }
+}

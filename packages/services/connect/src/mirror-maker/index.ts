@@ -1,0 +1,107 @@
+/** MirrorMaker 2 as a program of its own, from an `mm2.properties`. */
+import { hidePasswords, type Logger, type LogLevel } from '@ottla/base'
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import { nodeWorld } from '@ottla/client/internal'
+import { readConfig } from '../config/read.ts'
+import { connectionOf } from '../connectors/mirror/clusters.ts'
+import { ConfigError } from '../errors.ts'
+import { acceptConnector, acceptWorker } from '../worker/accept.ts'
+import { pause } from '../worker/pause.ts'
+import { workerConfig } from '../worker/settings.ts'
+import { taskConfigsOf } from '../worker/task-configs.ts'
+import { type Backlog, backlogOf } from './backlog.ts'
+import { CONNECTORS, type Flow, flowsOf, propsOf, unusedSettings } from './flows.ts'
+import { RunningFlow } from './running-flow.ts'
+
+export type { Backlog, LostRecords } from './backlog.ts'
+
+export interface MirrorMakerOptions {
+  /** Runs only the flows that write to these clusters. Default: all flows. */
+  readonly clusters?: readonly string[]
+  /** Your own logger, or a level. With a level, it logs to stderr. Default: `warn`. */
+  readonly logger?: Logger | LogLevel
+}
+
+/** `await using` stops it at the end of the block. */
+export interface MirrorMaker extends AsyncDisposable {
+  /** Stores the offsets, and leaves the groups. */
+  stop(): Promise<void>
+}
+
+const BACKLOG_EVERY_MS = 3_600_000
+const LOOK_MS = 1000
+
+/**
+ * Starts the flows of an `mm2.properties`. It does not wait for a cluster: a flow runs whenever its target responds.
+ * Rejects if a setting is wrong.
+ */
+export async function startMirrorMaker(
+  properties: Readonly<Record<string, string>>,
+  options: MirrorMakerOptions = {},
+): Promise<MirrorMaker> {
+  const { clock, logger } = nodeWorld({ logger: options.logger ?? 'warn' })
+  const flows = flowsOf(properties, options.clusters)
+  for (const warning of unusedSettings(properties)) logger.log('warn', 'a setting has no effect', { warning })
+  const targets = await Promise.all(flows.map((flow) => checked(flow)))
+  const stopping = new AbortController()
+  const { signal } = stopping
+  const running = flows.map((flow, at) => new RunningFlow(flow, targets[at]!, logger, signal))
+  const watch = async (one: RunningFlow): Promise<void> => {
+    while (!signal.aborted && one.flow.isEnabled) {
+      const isWaiting = one.problem !== null
+      if (isWaiting) await logBacklog(one.flow, logger, signal)
+      await pause(clock, isWaiting ? BACKLOG_EVERY_MS : LOOK_MS, signal)
+    }
+  }
+  const done = Promise.all(running.flatMap((one) => [one.done, watch(one)]))
+  const stop = async (): Promise<void> => {
+    stopping.abort()
+    await done
+  }
+  return { stop, [Symbol.asyncDispose]: stop }
+}
+
+/**
+ * Resolves to the backlog of each flow that is enabled. MirrorMaker need not run. It asks only the sources, unless
+ * `offset-syncs.topic.location` is `target`. Rejects with a KafkaError if one of them does not respond.
+ */
+export async function mirrorMakerStatus(
+  properties: Readonly<Record<string, string>>,
+  options: MirrorMakerOptions = {},
+): Promise<Backlog[]> {
+  const { logger } = nodeWorld({ logger: options.logger ?? 'warn' })
+  const flows = flowsOf(properties, options.clusters).filter(({ isEnabled }) => isEnabled)
+  return await Promise.all(flows.map((flow) => backlogOf(flow, logger, new AbortController().signal)))
+}
+
+/** Finds wrong settings now, and not days later when the target responds. Resolves to the options for the target. */
+async function checked(flow: Flow): Promise<KafkaOptions> {
+  try {
+    const target = await connectionOf(flow.worker)
+    await using kafka = new Kafka(target)
+    const cluster = { kafka, worker: readConfig(workerConfig, flow.worker), workerProps: flow.worker }
+    acceptWorker(cluster)
+    for (const connector of CONNECTORS) {
+      const props = propsOf(flow, connector)
+      acceptConnector(cluster, connector, props)
+      await taskConfigsOf(connector, props, props)
+    }
+    return target
+  } catch (error) {
+    throw new ConfigError(`${flow.name}: ${hidePasswords((error as Error).message)}`)
+  }
+}
+
+async function logBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Promise<void> {
+  const hours = (ms: number | null): number | string => (ms === null ? 'unlimited' : Math.floor(ms / 360_000) / 10)
+  try {
+    const { records, diskLastsMs, retentionLastsMs, lost } = await backlogOf(flow, logger, signal)
+    const lasts = { diskLastsHours: hours(diskLastsMs), retentionLastsHours: hours(retentionLastsMs) }
+    logger.log('warn', 'records wait in the source', { flow: flow.name, records, ...lasts })
+    for (const range of lost)
+      logger.log('error', 'the source has deleted records that were not copied', { flow: flow.name, ...range })
+  } catch (error) {
+    const reason = (error as Error).message
+    if (!signal.aborted) logger.log('warn', 'the backlog is unknown', { flow: flow.name, reason })
+  }
+}

@@ -1,0 +1,100 @@
+/** Runs the worker of one flow whenever its target responds. */
+import { hostname } from 'node:os'
+import { isDeepStrictEqual } from 'node:util'
+import { backoffMs, hidePasswords, type Logger, settledWithin } from '@ottla/base'
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import { disconnect } from '../connectors/mirror/clusters.ts'
+import { pause } from '../worker/pause.ts'
+import { Plugins } from '../worker/plugins.ts'
+import { Worker } from '../worker/worker.ts'
+import { CONNECTORS, type Flow, propsOf, withoutSecrets, withSecrets } from './flows.ts'
+
+const PROBE_EVERY_MS = 5000
+/** A target that does not respond for this time is away. Then the worker stops, so that its parts do not fill the log. */
+const PROBE_LIMIT_MS = 30_000
+const PAUSES_MS = [500, 10_000] as const
+const STOP_LIMIT_MS = 10_000
+
+export class RunningFlow {
+  readonly flow: Flow
+  /** Why the flow does not run. null: it runs, or has just started. */
+  problem: string | null = null
+  /** Resolves after `signal`. */
+  readonly done: Promise<void>
+  readonly #target: KafkaOptions
+  readonly #logger: Logger
+  readonly #signal: AbortSignal
+  #retries = 0
+
+  constructor(flow: Flow, target: KafkaOptions, logger: Logger, signal: AbortSignal) {
+    this.flow = flow
+    this.#target = target
+    this.#logger = logger
+    this.#signal = signal
+    this.done = this.#keep()
+  }
+
+  async #keep(): Promise<void> {
+    const said = new Set<string>()
+    while (!this.#signal.aborted) {
+      const kafka = new Kafka({ ...this.#target, logger: this.#logger, tracing: false })
+      try {
+        await this.#run(kafka)
+      } catch (error) {
+        if (this.#signal.aborted) return
+        if (this.problem === null) said.clear()
+        this.problem = hidePasswords((error as Error).message)
+        // One line for each kind of problem in an outage, which may last for days.
+        const kind = (error as { code?: string }).code ?? this.problem
+        if (!said.has(kind))
+          this.#logger.log('warn', 'a flow waits for its target', { flow: this.flow.name, reason: this.problem })
+        said.add(kind)
+      } finally {
+        await disconnect(kafka)
+      }
+      await pause(kafka.engine.world.clock, backoffMs(this.#retries++, ...PAUSES_MS), this.#signal)
+    }
+  }
+
+  async #run(kafka: Kafka): Promise<void> {
+    const { flow } = this
+    const signal = this.#signal
+    const { clock } = kafka.engine.world
+    const probe = (): Promise<unknown> => kafka.admin().cluster.describe({ totalTimeoutMs: PROBE_LIMIT_MS, signal })
+    await probe()
+    const giveUp = (): void => kafka.engine.close()
+    signal.addEventListener('abort', giveUp)
+    const worker = await Worker.start({
+      kafka,
+      props: flow.worker,
+      plugins: new Plugins(),
+      address: `${hostname()}:${process.pid % 65_536}`,
+      restartsTasks: true,
+      resolve: async (stored) => withSecrets(flow, stored),
+    }).finally(() => signal.removeEventListener('abort', giveUp))
+    try {
+      await this.#configure(worker)
+      ;[this.problem, this.#retries] = [null, 0]
+      this.#logger.log('info', 'a flow runs', { flow: flow.name, only: flow.isEnabled ? undefined : 'heartbeats' })
+      while (!signal.aborted) {
+        await probe()
+        await pause(clock, PROBE_EVERY_MS, signal)
+      }
+    } finally {
+      await settledWithin(
+        clock,
+        STOP_LIMIT_MS,
+        worker.close().catch(() => {}),
+      )
+    }
+  }
+
+  async #configure({ configs }: Worker): Promise<void> {
+    for (const connector of CONNECTORS) {
+      const config = withoutSecrets(propsOf(this.flow, connector))
+      const name = config['name']!
+      if (!isDeepStrictEqual({ ...configs.get(name)?.config }, config))
+        await configs.write({ type: 'connector', connector: name, config })
+    }
+  }
+}

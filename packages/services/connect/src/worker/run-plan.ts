@@ -1,0 +1,43 @@
+/** Runs the `plan` of a connector whose tasks change while it runs. */
+import { backoffMs, hidePasswords } from '@ottla/base'
+import { type Props, readConfig } from '../config/read.ts'
+import { ConfigError } from '../errors.ts'
+import { planOf } from './cluster-source.ts'
+import type { ConfigStore } from './config-store.ts'
+import { commonConfig } from './connector-config.ts'
+import { pause } from './pause.ts'
+import { type NewTasks, storeTasks } from './store-tasks.ts'
+import type { Task, TaskHost } from './task.ts'
+import { taskProps } from './task-configs.ts'
+
+const FIRST_PAUSE_MS = 500
+const LONGEST_PAUSE_MS = 30_000
+
+export interface Planned extends Omit<NewTasks, 'tasks'>, Pick<Task, 'signal' | 'reportRetry'> {
+  /** The settings as they are stored. */
+  readonly props: Props
+}
+
+/** Resolves after `signal`, or when the plan has ended. Rejects only with a ConfigError. */
+export async function runPlan(host: TaskHost, configs: ConfigStore, planned: Planned): Promise<void> {
+  const { name, connector, props, resolved, signal, reportRetry } = planned
+  const { kafka, logger } = host
+  const config = readConfig(connector.config, resolved)
+  const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
+  const context = { config, props: resolved, name, signal, logger, reportRetry, kafka, maxTasks }
+  for (let retries = 0; !signal.aborted; retries++) {
+    try {
+      for await (const parts of planOf(connector)!(context)) {
+        if (signal.aborted) return
+        await storeTasks(host, configs, { ...planned, tasks: parts.map((part) => taskProps(connector, props, part)) })
+        retries = 0
+        reportRetry(null)
+      }
+      return
+    } catch (error) {
+      if (error instanceof ConfigError) throw error
+      reportRetry(hidePasswords((error as Error).message))
+      await pause(kafka.engine.world.clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal)
+    }
+  }
+}

@@ -1,0 +1,45 @@
+/** Replaces the tasks of a connector in the topic of the configurations. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Props } from '../config/read.ts'
+import type { Connector } from '../connector.ts'
+import type { ConfigStore } from './config-store.ts'
+import type { Cluster } from './task.ts'
+import { TaskClients } from './task-clients.ts'
+
+/** null without exactly-once. */
+export function transactionalIdOf({ worker }: Cluster, connector: string, task: number): string | null {
+  return worker['exactly.once.source.support'] === 'enabled' ? `${worker['group.id']}-${connector}-${task}` : null
+}
+
+export interface NewTasks {
+  readonly name: string
+  readonly connector: Connector
+  /** The settings of the connector, with the values of references. */
+  readonly resolved: Props
+  readonly tasks: readonly Props[]
+}
+
+/**
+ * A new task fences the old one with its number. But work may also move to a task with another number. So with
+ * exactly-once, all old tasks are removed and fenced before the new ones exist.
+ */
+export async function storeTasks(host: Cluster, configs: ConfigStore, wanted: NewTasks): Promise<void> {
+  const { name, connector, resolved, tasks } = wanted
+  const old = configs.get(name)?.tasks ?? []
+  if (isDeepStrictEqual(tasks, old)) return
+  const count = Math.max(old.length, tasks.length)
+  if (connector.type === 'source' && transactionalIdOf(host, name, 0) !== null && count > 1 && tasks.length > 0) {
+    if (old.length > 0) await configs.write({ type: 'commit', connector: name, tasks: 0 })
+    const clients = new TaskClients(host, resolved)
+    const fence = async (task: number): Promise<void> => {
+      await using producer = clients.producer({ transactionalId: transactionalIdOf(host, name, task)! })
+      await (await producer.beginTransaction()).abort()
+    }
+    await clients.using(async () => void (await Promise.all(Array.from({ length: count }, (_, task) => fence(task)))))
+  }
+  await configs.write(...tasks.map((config, task) => ({ type: 'task' as const, connector: name, task, config })), {
+    type: 'commit',
+    connector: name,
+    tasks: tasks.length,
+  })
+}
