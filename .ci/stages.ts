@@ -87,6 +87,7 @@ export const stages: readonly Stage[] = [
   interop('cluster/rolling-migration', 130, BROKER),
   interop('connect/databases', 70, CONNECT),
   interop('connect/debezium', 270, 'all'),
+  interop('connect/mirror-maker', 100, CONNECT),
   interop('connect/mongodb', 90, 'all'),
   interop('connect/mysql', 90, 'all'),
   interop('connect/mysql-tables', 70, CONNECT),

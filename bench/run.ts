@@ -19,6 +19,7 @@ import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
 import { inTurn } from './in-turn.ts'
 import { latency } from './latency.ts'
+import { mirror } from './mirror.ts'
 import { overload } from './overload.ts'
 import { manyPartitions } from './partitions.ts'
 import { replication } from './replication.ts'
@@ -136,6 +137,7 @@ async function main(): Promise<void> {
   if (rows.length > 0) performancePage(options.out, rows, options.only !== undefined)
   if (wanted('compressed')) await compressed(work, PAIRS, options.out)
   if (wanted('transactions')) await transactions(work, PAIRS, options.out)
+  if (wanted('mirror')) await mirror(work, PAIRS, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
   writeSummary(options.out)
   rmSync(work, { recursive: true, force: true })

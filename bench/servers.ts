@@ -66,11 +66,12 @@ export async function startServer(
   dir: string,
   flushEachBatch: boolean,
   more: readonly string[] = [],
+  clusterId: string = CLUSTER_ID,
 ): Promise<RunningServer> {
   const { command, format, start } = programOf(kind)
   const { file, port } = await writeProperties(dir, [FLUSH_EACH_BATCH[kind][flushEachBatch ? 1 : 0], ...more])
   const began = performance.now()
-  const formatted = spawnSync(command, [...format, '-t', CLUSTER_ID, '-c', file, '--standalone'], { encoding: 'utf8' })
+  const formatted = spawnSync(command, [...format, '-t', clusterId, '-c', file, '--standalone'], { encoding: 'utf8' })
   if (formatted.status !== 0) throw new Error(`format: ${formatted.stdout}${formatted.stderr}`)
   const formatMs = performance.now() - began
   return running(spawn(command, [...start, file], { stdio: 'ignore' }), dir, port, formatMs)
@@ -113,7 +114,7 @@ async function writeProperties(dir: string, more: readonly string[]): Promise<{ 
   return { file, port }
 }
 
-function running(child: ChildProcess, dir: string, port: number, formatMs: number): RunningServer {
+export function running(child: ChildProcess, dir: string, port: number, formatMs: number): RunningServer {
   const ended = new Promise<void>((resolve) => child.on('exit', () => resolve()))
   const seconds = (file: string): number => {
     const stat = readFileSync(`/proc/${child.pid}/${file}`, 'utf8')

@@ -12,7 +12,7 @@ const file = Object.fromEntries(Array.from(lines, ([, name, value]) => [name!, v
 
 it('forwards each reading once after days offline, and reports those that retention took', async () => {
   await using ship = await startKafka({ topics: [{ name: readings.name, partitions: 1, configs: CONFIGS }] })
-  await using hub = await startKafka()
+  await using hub = await startKafka({ config: { 'log.retention.ms': '365d' } })
   const properties = {
     ...file,
     'ship.bootstrap.servers': ship.bootstrapServers,
@@ -21,6 +21,7 @@ it('forwards each reading once after days offline, and reports those that retent
   const status = async () => (await mirrorMakerStatus(properties))[0]!
   await using kafka = new Kafka({ brokers: ship.brokers })
   const producer = kafka.producer()
+  const pass = (time: '3d' | '5d') => Promise.all([ship.clock.advance(time), hub.clock.advance(time)])
   let sequence = 0
   const measureTen = async () => {
     for (const end = sequence + 10; sequence < end; ) await measure(producer, sequence++)
@@ -39,14 +40,14 @@ it('forwards each reading once after days offline, and reports those that retent
   await ship.broker(1).start()
   await using _after = await startMirrorMaker(properties)
   await measureTen()
-  await ship.clock.advance('5d')
+  await pass('5d')
   await measureTen()
   const atSea = await status()
   expect(atSea).toMatchObject({ records: 20, lost: [] })
   expect(Math.round(atSea.retentionLastsMs! / DAY_MS)).toBe(2)
   expect(atSea.bytesPerSecond).toBeGreaterThan(0)
 
-  await ship.clock.advance('3d')
+  await pass('3d')
   await measureTen()
   const lost = { topic: 'readings', partition: 0, firstOffset: 10, lastOffset: 19, count: 10 }
   expect(await status()).toMatchObject({ records: 20, lost: [lost] })

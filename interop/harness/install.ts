@@ -144,6 +144,7 @@ const INSTALLERS = {
   'kafka-2.1.1': (): void => maven('server-2.1.1'),
   'kafka-streams': (): void => maven('streams-4.4.0', 'WordCount', 'Topologies'),
   'kafka-connect': (): void => maven('connect-4.4.0', 'Transforms', 'AppInfoParser'),
+  'mirror-maker': (): void => maven('mirror-4.3.1', 'Checkpoints'),
   'java-client': (): void => maven('clients-4.4.0', 'Driver', 'Estate'),
   'java-client-2.8.2': (): void => maven('clients-2.8.2', 'Driver'),
   debezium: (): void => maven('debezium-3.7.1'),

@@ -31,6 +31,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/rolling-migration': ['kafka', 'kafka-4.3.1', ...LOAD],
   'connect/databases': ['postgresql', 'mariadb'],
   'connect/debezium': ['postgresql', 'mariadb', 'kafka-connect', 'debezium', 'minio', 'python-files', 'python-schemas'],
+  'connect/mirror-maker': ['kafka', 'mirror-maker'],
   'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
   'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
   'connect/mysql-tables': ['mariadb', 'mysql'],

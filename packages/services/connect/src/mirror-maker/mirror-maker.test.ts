@@ -90,7 +90,7 @@ it('copies exactly once while processes come and go, partitions move between tas
   await producer.send('early', { value: 'x' })
   await vi.waitFor(async () => {
     await sendMore()
-    await b.waitForRecords('A.early', { timeout: 50 })
+    expect(await b.waitForRecords('A.early', { count: 0 })).toHaveLength(1)
   }, WAIT)
   await first.stop()
   await sendMore()
