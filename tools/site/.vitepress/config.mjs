@@ -77,6 +77,7 @@ export default {
         '/docs/configuration': 'Configuration',
         '/docs/cluster': 'Clusters and replication',
         '/docs/mirroring': 'Mirroring',
+        '/docs/mirror-maker': 'MirrorMaker',
         '/docs/runbook': 'Runbook',
         '/docs/deployment': 'Deployment',
         '/docs/security': 'Security',

@@ -1,7 +1,7 @@
 /** Runs the worker of one flow whenever its target responds. */
 import { hostname } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
-import { backoffMs, hidePasswords, type Logger, settledWithin } from '@ottla/base'
+import { backoffMs, hidePasswords, type Logger, settledWithin, silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { disconnect } from '../connectors/mirror/clusters.ts'
 import { pause } from '../worker/pause.ts'
@@ -36,10 +36,12 @@ export class RunningFlow {
 
   async #keep(): Promise<void> {
     const said = new Set<string>()
+    // Its failures are logged here, once. And its requests do not wait behind records.
+    await using prober = new Kafka({ ...this.#target, logger: silentLogger, tracing: false })
     while (!this.#signal.aborted) {
       const kafka = new Kafka({ ...this.#target, logger: this.#logger, tracing: false })
       try {
-        await this.#run(kafka)
+        await this.#run(kafka, prober)
       } catch (error) {
         if (this.#signal.aborted) return
         if (this.problem === null) said.clear()
@@ -56,11 +58,11 @@ export class RunningFlow {
     }
   }
 
-  async #run(kafka: Kafka): Promise<void> {
+  async #run(kafka: Kafka, prober: Kafka): Promise<void> {
     const { flow } = this
     const signal = this.#signal
     const { clock } = kafka.engine.world
-    const probe = (): Promise<unknown> => kafka.admin().cluster.describe({ totalTimeoutMs: PROBE_LIMIT_MS, signal })
+    const probe = (): Promise<unknown> => prober.admin().cluster.describe({ totalTimeoutMs: PROBE_LIMIT_MS, signal })
     await probe()
     const giveUp = (): void => kafka.engine.close()
     signal.addEventListener('abort', giveUp)
@@ -75,7 +77,7 @@ export class RunningFlow {
     try {
       await this.#configure(worker)
       ;[this.problem, this.#retries] = [null, 0]
-      this.#logger.log('info', 'a flow runs', { flow: flow.name, only: flow.isEnabled ? undefined : 'heartbeats' })
+      this.#logger.log('info', flow.isEnabled ? 'a flow runs' : 'a flow writes only heartbeats', { flow: flow.name })
       while (!signal.aborted) {
         await probe()
         await pause(clock, PROBE_EVERY_MS, signal)

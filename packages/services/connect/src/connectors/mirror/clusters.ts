@@ -8,7 +8,7 @@ import { ConfigError } from '../../errors.ts'
 import { consumerConfig, producerConfig, ROLES, type Role } from '../../worker/client-settings.ts'
 import { allowedPath } from '../../worker/reach.ts'
 import { optionsOf } from '../../worker/task-clients.ts'
-import type { FlowConfig } from './settings.ts'
+import { type FlowConfig, OF_GROUPS } from './settings.ts'
 
 export type Side = 'source' | 'target'
 
@@ -22,12 +22,19 @@ export async function connectionOf(settings: Props): Promise<KafkaOptions> {
   if (given.get('ssl.endpoint.identification.algorithm') === '')
     given.set('ssl.endpoint.identification.algorithm', 'none')
   given.set('bootstrap.servers', (given.get('bootstrap.servers') ?? '').replaceAll(/\s/g, ''))
-  // A file for several clusters may have SASL settings at its top that only some of them use.
-  if (!/^SASL_/i.test(given.get('security.protocol') ?? ''))
-    for (const name of given.keys()) if (name.startsWith('sasl.')) given.delete(name)
+  // A file for several clusters may have settings at its top that only some of them use.
+  const protocol = (given.get('security.protocol') ?? '').toLowerCase()
+  for (const name of given.keys()) {
+    const [, layer] = /^(sasl|ssl)\./.exec(name) ?? []
+    if (layer !== undefined && !protocol.includes(layer)) given.delete(name)
+  }
+  const versions = given.get('ssl.enabled.protocols') ?? 'TLSv1.2'
+  given.delete('ssl.enabled.protocols')
   for (const [name, path] of given) if (name.endsWith('.location') && path !== '') given.set(name, allowedPath(path))
   try {
-    return await kafkaOptionsOf(given, (path) => readFile(path, 'latin1'))
+    const options = await kafkaOptionsOf(given, (path) => readFile(path, 'latin1'))
+    if (typeof options.tls !== 'object' || versions.includes('TLSv1.2')) return options
+    return { ...options, tls: { ...options.tls, minVersion: 'TLSv1.3' } }
   } catch (error) {
     throw new ConfigError((error as Error).message)
   }
@@ -108,12 +115,9 @@ export class Clusters {
     return (await this.kafka(side, 'producer')).producer({ ...options, traced: 'none' })
   }
 
-  /** A task is in no group, so it has none of the options for groups. */
   fetchOptions(side: Side): FetchOptions {
-    const all = optionsOf(consumerConfig, settingsOf(this.#context.props, side, 'consumer'))
-    return Object.fromEntries(
-      Object.entries(all).filter(([name]) => /^(auto|isolation|fetch|maxPart|client|check)/.test(name)),
-    )
+    const given = Object.entries(settingsOf(this.#context.props, side, 'consumer'))
+    return optionsOf(consumerConfig, Object.fromEntries(given.filter(([name]) => !OF_GROUPS.test(name))))
   }
 
   /** Creates a compacted topic with one partition, unless it exists. That needs no permission to create it. */

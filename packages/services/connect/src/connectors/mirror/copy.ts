@@ -1,12 +1,13 @@
 /** A task of MirrorSourceConnector: reads its partitions, and hands their records to the worker as they are. */
 import { backoffMs } from '@ottla/base'
-import { type Kafka, KafkaError, partial, type RecordBatch, type TopicPartition } from '@ottla/client'
+import { type Kafka, KafkaError, partial, type TopicPartition } from '@ottla/client'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import type { RawRecords, WorkerClient } from '../../worker/cluster-source.ts'
 import { pause } from '../../worker/pause.ts'
+import { chunksOf, MAX_CHUNK_BYTES, type Piece } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
 import { writeOffsetSync } from './formats.ts'
 import { offsetSyncsTopic, remoteName } from './names.ts'
@@ -15,10 +16,6 @@ import { assigned } from './rounds.ts'
 import type { CopyConfig } from './settings.ts'
 
 export const PARTITIONS = 'task.assigned.partitions'
-/** The consumer waits when the worker has not taken so many bytes. With exactly-once, they are one transaction. */
-const MAX_WAITING_BYTES = 4 << 20
-/** The memory of a record besides its key and value. */
-const RECORD_BYTES = 150
 /** A partition that cannot be read is tried again after this time. */
 const RETRY_MS = 30_000
 
@@ -151,51 +148,27 @@ class Copy {
   /** Ends after a while if some partitions are missing in `places`, so that they are tried again. */
   async *read(source: Kafka, places: readonly Place[]): AsyncIterable<Chunk> {
     const { signal, kafka } = this.#context
-    let [waiting, bytes]: [RawRecords[], number] = [[], 0]
-    let [changed, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const options = { ...this.#clusters.fetchOptions('source'), autoOffsetReset: 'none', isTraced: false } as const
-    await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_WAITING_BYTES })
+    await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_CHUNK_BYTES })
     consumer.assign(places.map(({ topic, partition, next }) => ({ topic, partition, offset: next! })))
     const stop = (): void => consumer.stop()
     const timer = places.length < this.#places.size ? kafka.engine.world.clock.schedule(RETRY_MS, stop) : null
     signal.addEventListener('abort', stop)
     if (signal.aborted) stop()
-    const eachBatch = (batch: RecordBatch): Promise<void> | undefined => {
-      waiting.push(this.#raw(batch))
-      bytes += waiting.at(-1)!.bytes
-      changed.resolve()
-      return bytes > MAX_WAITING_BYTES ? taken.promise : undefined
-    }
-    const state = { isOver: false }
-    const running = consumer.run({ eachBatch }).finally(() => {
-      state.isOver = true
-      changed.resolve()
-    })
-    running.catch(() => {})
+    const run: Parameters<typeof chunksOf>[1] = (add) => consumer.run({ eachBatch: ({ records }) => add(records) })
     try {
-      while (!state.isOver || waiting.length > 0) {
-        if (waiting.length === 0) await changed.promise
-        const chunk = waiting
-        taken.resolve()
-        ;[waiting, bytes, changed, taken] = [[], 0, Promise.withResolvers(), Promise.withResolvers()]
-        if (chunk.length > 0) yield chunk
-      }
-      await running
+      for await (const chunk of chunksOf(kafka.engine.world.clock, run, stop)) yield chunk.map((one) => this.#raw(one))
     } finally {
-      stop()
-      taken.resolve()
       timer?.cancel()
       signal.removeEventListener('abort', stop)
     }
   }
 
-  #raw(batch: RecordBatch): RawRecords {
-    const { records } = batch
-    const place = this.#places.get(keyOf(batch))!
-    const [topic, { offset }] = [remoteName(this.#context.config, batch.topic), records.at(-1)!]
+  #raw({ records, bytes }: Piece): RawRecords {
+    const last = records.at(-1)!
+    const place = this.#places.get(keyOf(last))!
+    const [topic, { offset }] = [remoteName(this.#context.config, last.topic), last]
     place.next = offset + 1
-    let bytes = 0
-    for (const { key, value } of records) bytes += RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
     const onPlaced: RawRecords['onPlaced'] = (copied, placed) => {
       // A transformation may have sent the record elsewhere.
       if (placed[0]!.topic === topic && placed[0]!.partition === place.partition)

@@ -162,20 +162,26 @@ export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
 
 const CONNECTION = ['bootstrap.servers', 'security.protocol', 'client.id', 'request.timeout.ms', 'sasl.*', 'ssl.*']
 const TUNED = { producer: producerConfig, consumer: consumerConfig, admin: {} }
+/** The consumers of the connectors are in no group, and create no topics. */
+export const OF_GROUPS: RegExp = /^(group|partition|max\.poll|session|heartbeat|allow)\./
 
 /** `source.consumer.NAME` replaces `consumer.NAME`, which replaces `source.cluster.NAME`. */
 const ofClients = ROLES.flatMap((role): OtherSettings[] => {
   const inAll = (names: readonly string[]): string[] =>
     ['', 'source.', 'target.'].flatMap((side) => names.map((name) => `${side}${role}.${name}`))
+  const tuned = Object.keys(TUNED[role])
   const others = clients[role].otherSettings!.filter(({ names }) => !CONNECTION.includes(names[0]!))
   return [
     implemented(`Settings of the connector's own ${role}, as for the clients of a task.`, [
-      ...inAll([...CONNECTION, ...Object.keys(TUNED[role])]),
+      ...inAll([...CONNECTION, ...tuned.filter((name) => !OF_GROUPS.test(name))]),
     ]),
     ...others.filter(({ use }) => use === 'refused').map((one) => ({ ...one, names: inAll(one.names) })),
     noEffect(
       'The client chooses these itself.',
-      inAll(others.flatMap(({ use, names }) => (use === 'refused' ? [] : names))),
+      inAll([
+        ...others.flatMap(({ use, names }) => (use === 'refused' ? [] : names)),
+        ...tuned.filter((name) => OF_GROUPS.test(name)),
+      ]),
     ),
   ]
 })

@@ -1,0 +1,89 @@
+/**
+ * Gathers the batches of a consumer into chunks. With exactly-once, a chunk is a transaction. Large ones are efficient,
+ * but on a slow link they would time out again and again. So their size follows the time that the last one took.
+ */
+import type { Clock } from '@ottla/base'
+import type { ConsumerRecord } from '@ottla/client'
+
+export const MAX_CHUNK_BYTES: number = 4 << 20
+const MIN_CHUNK_BYTES = 64 << 10
+const [FAST_MS, SLOW_MS] = [1000, 5000]
+/** The memory of a record besides its key and value. */
+const RECORD_BYTES = 150
+
+/** Records of one partition. */
+export interface Piece {
+  readonly records: readonly ConsumerRecord[]
+  readonly bytes: number
+}
+
+/** `run` reads the records. It must wait for each promise of `add`, and end after `stop`. */
+export async function* chunksOf(
+  clock: Pick<Clock, 'monotonic'>,
+  run: (add: (records: readonly ConsumerRecord[]) => Promise<void> | undefined) => Promise<void>,
+  stop: () => void,
+): AsyncIterable<readonly Piece[]> {
+  const waiting: Piece[] = []
+  const state = {
+    bytes: 0,
+    isOver: false,
+    changed: Promise.withResolvers<void>(),
+    taken: Promise.withResolvers<void>(),
+  }
+  const running = run((records) => {
+    waiting.push(pieceOf(records, Infinity))
+    state.bytes += waiting.at(-1)!.bytes
+    state.changed.resolve()
+    return state.bytes > MAX_CHUNK_BYTES ? state.taken.promise : undefined
+  }).finally(() => {
+    state.isOver = true
+    state.changed.resolve()
+  })
+  running.catch(() => {})
+  try {
+    for (let limit = MIN_CHUNK_BYTES; !state.isOver || waiting.length > 0; ) {
+      if (waiting.length === 0) {
+        await (state.changed = Promise.withResolvers()).promise
+        continue
+      }
+      const chunk = take(waiting, limit)
+      const bytes = chunk.reduce((all, one) => all + one.bytes, 0)
+      state.bytes -= bytes
+      if (state.bytes <= MAX_CHUNK_BYTES) {
+        state.taken.resolve()
+        state.taken = Promise.withResolvers()
+      }
+      const startMs = clock.monotonic()
+      yield chunk
+      const tookMs = clock.monotonic() - startMs
+      if (tookMs > SLOW_MS) limit = Math.max(limit / 2, MIN_CHUNK_BYTES)
+      else if (tookMs < FAST_MS && bytes >= limit) limit = Math.min(limit * 2, MAX_CHUNK_BYTES)
+    }
+    await running
+  } finally {
+    stop()
+    state.taken.resolve()
+  }
+}
+
+function take(waiting: Piece[], limit: number): Piece[] {
+  let [count, left] = [0, limit]
+  while (count < waiting.length && waiting[count]!.bytes <= left) left -= waiting[count++]!.bytes
+  const chunk = waiting.splice(0, count)
+  const [next] = waiting
+  if (next === undefined || left === 0) return chunk
+  const head = pieceOf(next.records, left)
+  if (head.bytes === next.bytes) waiting.shift()
+  else waiting[0] = { records: next.records.slice(head.records.length), bytes: next.bytes - head.bytes }
+  return [...chunk, head]
+}
+
+/** The first records, until they have `limit` bytes. */
+function pieceOf(records: readonly ConsumerRecord[], limit: number): Piece {
+  let [count, bytes] = [0, 0]
+  while (count < records.length && bytes < limit) {
+    const { key, value } = records[count++]!
+    bytes += RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  }
+  return { records: count === records.length ? records : records.slice(0, count), bytes }
+}
