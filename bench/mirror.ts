@@ -1,6 +1,6 @@
 /**
- * Copies a backlog from Apache Kafka: with a mirror into Ottla, and with Java's MirrorMaker into Apache Kafka. Processor
- * time and memory are those of the receiving side: the target, and MirrorMaker if there is one.
+ * Copies a backlog from Apache Kafka: with a mirror into Ottla, and with Java's MirrorMaker into Apache Kafka.
+ * Processor time and memory are those of the receiving side: the target, and MirrorMaker if there is one.
  */
 import { spawn } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
@@ -136,7 +136,7 @@ function startMirrorMaker(source: RunningServer, target: RunningServer, dir: str
   writeFileSync(file, `${lines.join('\n')}\n`)
   // connect-mirror-maker.sh has its own sizes of the heap.
   const options = [
-    ...JVM.filter((one) => !/^-Xm/.test(one)),
+    ...JVM.filter((one) => !one.startsWith('-Xm')),
     '-Xms256M',
     '-Xmx2G',
     '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',

@@ -124,7 +124,12 @@ test('takes over from Java exactly once, RemoteClusterUtils reads its checkpoint
       .map(({ offset }) => offset)
     return committed.length === groups.length && String(committed.slice(1)) === String(exact) ? true : undefined
   }
-  await until('the offsets of the groups', LIMIT_MS, isSynced, () => `${committed} for ${exact}\n${killed.output()}`)
+  await until(
+    'the offsets of the groups',
+    LIMIT_MS,
+    isSynced,
+    () => `${committed.join()} for ${exact.join()}\n${killed.output()}`,
+  )
   expect(committed[0]).toBeLessThanOrEqual(copies[150]!.offset)
   await until('heartbeats', LIMIT_MS, async () =>
     (await atB.admin().topics.list()).find(({ name }) => name === 'A.heartbeats'),

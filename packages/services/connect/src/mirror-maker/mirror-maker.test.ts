@@ -58,8 +58,15 @@ it('copies in both directions without a cycle, and translates offsets exactly', 
   }, WAIT)
   await b.waitForRecords('A.heartbeats', LONG)
   expect((await atB.admin().topics.list()).map(({ name }) => name).sort()).toEqual([
-    ...['A.checkpoints.internal', 'A.heartbeats', 'A.orders', 'heartbeats', 'mm2-configs.A.internal'],
-    ...['mm2-offset-syncs.A.internal', 'mm2-offsets.A.internal', 'mm2-status.A.internal', 'orders'],
+    'A.checkpoints.internal',
+    'A.heartbeats',
+    'A.orders',
+    'heartbeats',
+    'mm2-configs.A.internal',
+    'mm2-offset-syncs.A.internal',
+    'mm2-offsets.A.internal',
+    'mm2-status.A.internal',
+    'orders',
   ])
 }, 60_000)
 

@@ -10,7 +10,7 @@ import { Worker } from '../worker/worker.ts'
 import { CONNECTORS, type Flow, propsOf, withoutSecrets, withSecrets } from './flows.ts'
 
 const PROBE_EVERY_MS = 5000
-/** A target that does not respond for this time is away. Then the worker stops, so that its parts do not fill the log. */
+/** A target that does not respond for this time is away. Then the worker stops, or it would fill the log. */
 const PROBE_LIMIT_MS = 30_000
 const PAUSES_MS = [500, 10_000] as const
 const STOP_LIMIT_MS = 10_000

@@ -1,4 +1,4 @@
-/** Translates the offsets of the groups of the source, writes them as checkpoints, and can commit them in the target. */
+/** Translates the offsets of the source's groups, writes them as checkpoints, and can commit them in the target. */
 import { KafkaError, partial } from '@ottla/client'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Connector, SourceRecord, TaskContext } from '../../connector.ts'
@@ -33,7 +33,10 @@ export const mirrorCheckpoint: Connector = clusterSource({
   validate: (config, props) => problemsOfClusters(props, config.enabled),
   async *plan(context) {
     const { config, kafka, signal, maxTasks } = context
-    if (!config.enabled || intervalMs(config, 'emit.checkpoints') === Infinity) return yield []
+    if (!config.enabled || intervalMs(config, 'emit.checkpoints') === Infinity) {
+      yield []
+      return
+    }
     await using clusters = new Clusters(context)
     await clusters.prepare('target', checkpointsTopic(config), config['checkpoints.topic.replication.factor'])
     const isChosen = filterOf(config.groups, config['groups.exclude'])
@@ -46,7 +49,10 @@ export const mirrorCheckpoint: Connector = clusterSource({
       return divided(GROUPS, names.filter(isChosen).map(escaped).sort(), maxTasks)
     }
     const refresh = intervalMs(config, 'refresh.groups')
-    if (refresh === Infinity) return yield await find()
+    if (refresh === Infinity) {
+      yield await find()
+      return
+    }
     for await (const _ of rounds(kafka.engine.world.clock, signal, { refresh })) yield await find()
   },
   read: (context) =>
@@ -120,7 +126,7 @@ class Groups {
           if (old?.upstream !== upstream) this.#warn(group, 'source', 'an offset is older than all offset syncs')
           continue
         }
-        // After a compaction of the syncs, a translation can be lower than before, although the group has not gone back.
+        // After a compaction of the syncs, a translation can go back although the group has not.
         const isBetter = old === undefined || upstream < old.upstream || downstream > old.downstream
         if (!isBetter && (downstream < old.downstream || upstream === old.upstream)) continue
         changed.push({ ...one, downstream })

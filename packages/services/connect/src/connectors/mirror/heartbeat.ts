@@ -14,7 +14,10 @@ export const mirrorHeartbeat: Connector = clusterSource({
   otherSettings: otherMirrorSettings,
   validate: (_config, props) => problemsOfClusters(props, false),
   async *plan(context) {
-    if (intervalMs(context.config, 'emit.heartbeats') === Infinity) return yield []
+    if (intervalMs(context.config, 'emit.heartbeats') === Infinity) {
+      yield []
+      return
+    }
     await using clusters = new Clusters(context)
     await clusters.prepare('target', HEARTBEATS, context.config['heartbeats.topic.replication.factor'])
     yield [{}]

@@ -23,7 +23,10 @@ export const mirrorSource: Connector = clusterSource({
   },
   async *plan(context) {
     const { config, kafka, signal, maxTasks } = context
-    if (!config.enabled) return yield []
+    if (!config.enabled) {
+      yield []
+      return
+    }
     await using clusters = new Clusters(context)
     const topics = new RemoteTopics(config, clusters, context.logger)
     const intervals = {
