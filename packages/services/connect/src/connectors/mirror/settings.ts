@@ -201,9 +201,10 @@ export const otherMirrorSettings: readonly OtherSettings[] = [
     'task.assigned.groups',
     'task.index',
   ]),
-  noEffect('Each of them is for one or two of the three connectors.', [
-    ...Object.keys({ ...copyConfig, ...checkpointConfig, ...heartbeatConfig }).filter((name) => !(name in flowConfig)),
-  ]),
+  noEffect(
+    'Each of them is for one or two of the three connectors.',
+    Object.keys({ ...copyConfig, ...checkpointConfig, ...heartbeatConfig }).filter((name) => !(name in flowConfig)),
+  ),
   noEffect('The original does not use them either.', [
     'source.cluster.*',
     'target.cluster.*',
