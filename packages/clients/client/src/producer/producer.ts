@@ -1,4 +1,5 @@
 import type { RegistryConnection } from '@ottla/base'
+import { NO_HEADERS } from '../consumer/record.ts'
 import { abortedError, untilAborted } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
@@ -242,7 +243,7 @@ export class Producer {
       if (typeof timestamp !== 'bigint' && !Number.isFinite(timestamp)) {
         throw invalid(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
       }
-      const headers = record.headers === undefined ? [] : headersOf(record.headers)
+      const headers = record.headers === undefined || record.headers === NO_HEADERS ? [] : headersOf(record.headers)
       const key = encode(topic, 'key', record.key ?? null, headers, registry)
       const value = encode(topic, 'value', record.value, headers, registry)
       const one = { key, value, headers, partition, timestamp }
