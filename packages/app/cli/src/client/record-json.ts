@@ -41,14 +41,21 @@ export function recordFromJson(line: string): ProducerRecord {
   if (typeof json !== 'object' || json === null || !('value' in json)) {
     throw new CliError('each line needs a value, for example {"key":"a","value":"hello"}', { exitCode: 2 })
   }
-  const headers: Record<string, (string | Buffer | null)[]> = {}
-  for (const { key, value } of json.headers ?? []) (headers[key] ??= []).push(fromJson(value))
   return {
     key: fromJson(json.key ?? null),
     value: fromJson(json.value ?? null),
-    headers,
+    headers: headersFromJson(json.headers ?? []),
     ...(json.timestamp === undefined ? {} : { timestamp: json.timestamp }),
   }
+}
+
+function headersFromJson(list: unknown): Record<string, (string | Buffer | null)[]> {
+  const isHeader = (one: { readonly key?: unknown } | null): boolean => typeof one?.key === 'string'
+  if (!Array.isArray(list) || !list.every(isHeader)) {
+    throw new CliError('headers must be a list, for example "headers":[{"key":"a","value":"b"}]', { exitCode: 2 })
+  }
+  const byKey = Map.groupBy(list as JsonRecord['headers'], ({ key }) => key)
+  return Object.fromEntries(Array.from(byKey, ([key, all]) => [key, all.map(({ value }) => fromJson(value ?? null))]))
 }
 
 function fromJson(value: unknown): string | Buffer | null {
