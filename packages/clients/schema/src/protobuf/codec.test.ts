@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { decodeProto, encodeProto } from './codec.ts'
+import { parseProto } from './parse.ts'
 import { type ProtobufSchema, protobufFormat } from './protobuf.ts'
 
 const text =
@@ -20,6 +21,38 @@ it('takes a Date for a Timestamp, also before 1970', () => {
   const bytes = encodeProto(times, type, { at: new Date(-1250) })
   expect(decodeProto(times, type, bytes)).toEqual({ at: { seconds: -2, nanos: 750_000_000 } })
   expect(() => encodeProto(times, type, { at: new Date(NaN) })).toThrow(TypeError)
+})
+
+it.each([
+  ['', {}],
+  ['', { text: '', count: 0n, data: Buffer.alloc(0), kind: 'NONE', list: [], price: 0, flag: false }],
+  ['08011201 61', { text: 'a', count: 1 }],
+  ['2a020001', { list: [0, 1] }],
+  ['31 0000000000000080', { price: -0 }],
+  ['4000 4800 52040a001000 5800', { maybe: 0, one: 0, map: { '': 0 }, loose: [0] }],
+])('writes the bytes of Google, so that equal keys have equal bytes: %s', (hex, value) => {
+  const file = `syntax = "proto3"; enum Kind { NONE = 0; } message K { string text = 2; int64 count = 1; bytes data = 3;
+    Kind kind = 4; repeated int32 list = 5; double price = 6; bool flag = 7; optional int32 maybe = 8;
+    oneof choice { int32 one = 9; } map<string, int32> map = 10; repeated int32 loose = 11 [packed = false]; }`
+  const keys = (protobufFormat.parse(file, []) as ProtobufSchema).parsed
+  const type = keys.file.messageType[0]!
+  const bytes = encodeProto(keys, type, value)
+  expect(bytes.toString('hex')).toBe(hex.replaceAll(' ', ''))
+  expect(encodeProto(keys, type, decodeProto(keys, type, bytes))).toEqual(bytes)
+})
+
+it('keeps a zero in a message of proto2 that a file of proto3 imports', () => {
+  const old = {
+    name: 'old.proto',
+    schema: 'syntax = "proto2"; message Old { required int32 a = 1; optional int32 b = 2; }',
+  }
+  const file = `syntax = "proto3"; import "old.proto"; import "google/protobuf/timestamp.proto";
+    message New { Old old = 1; Inner inner = 2; google.protobuf.Timestamp at = 3; message Inner { int32 n = 1; } }`
+  const mixed = parseProto(file, [old])
+  const value = { old: { a: 0 }, inner: { n: 0 }, at: { seconds: 0, nanos: 0 } }
+  const bytes = encodeProto(mixed, mixed.file.messageType[0]!, value)
+  expect(bytes.toString('hex')).toBe('0a02080012001a00')
+  expect(decodeProto(mixed, mixed.file.messageType[0]!, bytes)).toEqual(value)
 })
 
 it('does not take a string for a list of its characters', () => {

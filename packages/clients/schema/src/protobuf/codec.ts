@@ -27,7 +27,13 @@ const WIRE_TYPES: Readonly<Record<string, number>> = {
 }
 const LENGTH = 2
 
-/** Throws TypeError or RangeError. */
+const sortedFields = new WeakMap<ProtoMessage, readonly ProtoField[]>()
+
+/**
+ * Writes the bytes that Google's libraries write: fields by their numbers, packed lists, and no implicit defaults.
+ * Partitions, compaction and joins compare the bytes of keys, so equal keys must have equal bytes.
+ * Throws TypeError or RangeError.
+ */
 export function encodeProto(parsed: ParsedProto, message: ProtoMessage, value: unknown): Buffer {
   const writer = protobuf.Writer.create()
   writeMessage(parsed, message, value, writer, '')
@@ -48,7 +54,12 @@ function writeMessage(
   const unknown = Object.keys(fields).find((name) => !message.field.some((field) => field.name === name))
   if (unknown !== undefined) throw new TypeError(`the message ${message.name} has no field "${unknown}"`)
   const chosen = new Map<string, string>()
-  for (const field of message.field) {
+  if (!sortedFields.has(message))
+    sortedFields.set(
+      message,
+      message.field.toSorted((a, b) => a.number - b.number),
+    )
+  for (const field of sortedFields.get(message)!) {
     const given = Object.hasOwn(fields, field.name) ? fields[field.name] : undefined
     if (given === undefined || given === null) continue
     const at = path === '' ? field.name : `${path}.${field.name}`
@@ -66,8 +77,34 @@ function writeMessage(
       }
     } else if (field.label === LABEL.repeated) {
       if (!Array.isArray(given)) throw new TypeError(`${at} is ${shown(given)}, but the schema wants a list`)
-      for (const one of given as readonly unknown[]) writeField(parsed, field, null, one, writer, at)
-    } else writeField(parsed, field, null, given, writer, at)
+      writeList(parsed, field, given as readonly unknown[], writer, at)
+    } else if (!isImplicit(parsed, message, field, given)) writeField(parsed, field, null, given, writer, at)
+  }
+}
+
+/** True if a reader gets this value also without the field. The entries of maps always have both fields. */
+function isImplicit(parsed: ParsedProto, message: ProtoMessage, field: ProtoField, value: unknown): boolean {
+  const empty = message.options?.['mapEntry'] === true ? undefined : emptyOf(parsed, message, field)
+  if (Buffer.isBuffer(empty)) return bytesOf(value)?.length === 0
+  if (empty === 0 && /float|double/.test(TYPES[field.type]!)) return Object.is(floatOf(value, 'double'), 0)
+  const isNumber = empty === 0 || (empty !== undefined && field.type === ENUM)
+  return value === empty || (isNumber && (value === 0 || value === 0n))
+}
+
+function writeList(
+  parsed: ParsedProto,
+  field: ProtoField,
+  list: readonly unknown[],
+  writer: protobuf.Writer,
+  path: string,
+): void {
+  const isPacked =
+    wireTypeOf(field) !== LENGTH && (field.options?.['packed'] ?? parsed.file.syntax === 'proto3') === true
+  if (!isPacked) for (const one of list) writeField(parsed, field, null, one, writer, path)
+  else if (list.length > 0) {
+    writer.uint32(field.number * 8 + LENGTH).fork()
+    for (const one of list) writeValue(parsed, field, null, one, writer, path)
+    writer.ldelim()
   }
 }
 
@@ -86,21 +123,31 @@ function writeField(
   writer: protobuf.Writer,
   path: string,
 ): void {
+  writeValue(parsed, field, entry, value, writer.uint32(field.number * 8 + wireTypeOf(field)), path)
+}
+
+function writeValue(
+  parsed: ParsedProto,
+  field: ProtoField,
+  entry: ProtoMessage | null,
+  value: unknown,
+  writer: protobuf.Writer,
+  path: string,
+): void {
   const type = TYPES[field.type]!
   if (field.type === MESSAGE) {
-    writer.uint32(field.number * 8 + LENGTH).fork()
+    writer.fork()
     writeMessage(parsed, entry ?? parsed.message(field.typeName!)!, storedMessage(field.typeName!, value), writer, path)
     writer.ldelim()
   } else if (field.type === ENUM) {
     const number = parsed.enumeration(field.typeName!)!.value.find(({ name }) => name === value)?.number ?? value
     if (!isWhole(number, 32)) throw new TypeError(`${path} has no value ${String(value)}`)
-    writer.uint32(field.number * 8).int32(Number(number))
+    writer.int32(Number(number))
   } else {
     const isFloat = type === 'float' || type === 'double'
     const plain = isFloat ? floatOf(value, type) : type === 'bytes' ? bytesOf(value) : value
     const wanted = plain === null ? type : problemOf(type, plain)
     if (wanted !== null) throw new TypeError(`${path} is ${shown(value)}, but the schema wants ${wanted}`)
-    writer.uint32(field.number * 8 + (WIRE_TYPES[type] ?? 0))
     const simple = writer as unknown as Simple
     // protobufjs takes large numbers as strings.
     const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))
@@ -193,7 +240,7 @@ function wireTypeOf({ type }: ProtoField): number {
 function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): unknown {
   if (field.label === LABEL.repeated) return mapEntry(message, field) === null ? [] : {}
   const canBeMissing = field.proto3Optional === true || field.type === MESSAGE || oneofOf(message, field) !== null
-  if (canBeMissing || parsed.file.syntax !== 'proto3') return undefined
+  if (canBeMissing || parsed.hasPresence(field) || parsed.file.syntax !== 'proto3') return undefined
   if (field.type === ENUM) return parsed.enumeration(field.typeName!)!.value[0]!.name
   const type = TYPES[field.type]
   return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'bool' && 0

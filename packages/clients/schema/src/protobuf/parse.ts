@@ -1,7 +1,7 @@
 import protobuf from 'protobufjs'
 import descriptor from 'protobufjs/ext/descriptor.js'
 import { type NamedSchema, SchemaError } from '../format.ts'
-import type { ProtoEnum, ProtoFile, ProtoMessage } from './descriptor.ts'
+import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage } from './descriptor.ts'
 import { enumOf, messageOf, optionsOf, serviceOf } from './reflect.ts'
 import { WELL_KNOWN } from './well-known.ts'
 
@@ -10,6 +10,8 @@ export interface ParsedProto {
   readonly file: ProtoFile
   /** Finds a message by its full name, with a dot at the beginning. */
   readonly message: (name: string) => ProtoMessage | null
+  /** True if a field of a result of `message` can be unset. Its file may have another syntax than this one. */
+  readonly hasPresence: (field: ProtoField) => boolean
   readonly enumeration: (name: string) => ProtoEnum | null
 }
 
@@ -26,12 +28,17 @@ export function parseProto(text: string, references: readonly NamedSchema[]): Pa
     root.resolveAll()
     const edition = editionOf(text)
     const find = (name: string): protobuf.ReflectionObject | null => root.lookup(name)
+    const withPresence = new WeakSet<ProtoField>()
     return {
       file: fileOf(own, parsed.imports ?? [], edition, find),
       message: cached((name) => {
         const found = find(name)
-        return found instanceof protobuf.Type ? messageOf(found) : null
+        if (!(found instanceof protobuf.Type)) return null
+        const message = messageOf(found)
+        for (const field of message.field) if (found.fields[field.name]?.hasPresence === true) withPresence.add(field)
+        return message
       }),
+      hasPresence: (field) => withPresence.has(field),
       enumeration: cached((name) => {
         const found = find(name)
         return found instanceof protobuf.Enum ? enumOf(found) : null
