@@ -54,7 +54,7 @@ export const stages: readonly Stage[] = [
     isAlone: true,
     command: 'npm run build && node tools/pack-try.mjs',
   },
-  interop('project/shop', 150, [
+  interop('project/shop', 210, [
     ...STREAMS,
     ...CONNECT,
     ...REGISTRY,

@@ -21,7 +21,9 @@ async function startDev(...args: string[]): Promise<Dev> {
     await running.ended
   }
   onTestFinished(stop)
-  const { http } = await running.json()
+  const { http, registry } = await running.json()
+  // The registry starts at its first use. On a busy machine, that takes longer than the console waits.
+  await fetch(`${registry}/subjects`)
   const headers = { 'content-type': 'application/json' }
   return {
     stop,
