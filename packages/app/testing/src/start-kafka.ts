@@ -93,6 +93,9 @@ export interface RunningKafka extends AsyncDisposable {
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   const { brokers = 1, config = {}, port = 0, log } = options
+  const names = ['brokers', 'topics', 'config', 'registry', 'connect', 'project', 'port', 'log']
+  const unknown = Object.keys(options).find((name) => !names.includes(name))
+  if (unknown !== undefined) throw new RangeError(`startKafka has no option "${unknown}", only ${names.join(', ')}`)
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
   const run = new Run(new TestCluster({ brokers, properties: new ClusterProperties(brokers, config), port, loggerOf }))

@@ -7,6 +7,7 @@ import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options
 import { Engine } from './engine/engine.ts'
 import type { ConnectionOptions } from './engine/options.ts'
 import { nodeWorld } from './node-world.ts'
+import { warnOfUnknownOptions } from './option-names.ts'
 import type { ProducerOptions } from './producer/options.ts'
 import { Producer } from './producer/producer.ts'
 import { type RegistryOptions, registryConnection } from './registry.ts'
@@ -47,6 +48,7 @@ export class Kafka {
   constructor(options: KafkaOptions) {
     const { logger, tls = false, sasl, world, registry, ...engineOptions } = options
     const chosen = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
+    warnOfUnknownOptions('client', options, chosen.logger)
     const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, chosen) }
     const schemas = registry === undefined ? {} : { registry: registryConnection(registry, tls) }
     this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas }, chosen)
@@ -57,6 +59,7 @@ export class Kafka {
    * INVALID_ARGUMENT if the options contradict each other.
    */
   producer(options: ProducerOptions = {}): Producer {
+    warnOfUnknownOptions('producer', options, this.engine.world.logger)
     const producer = new Producer(this.engine, options)
     this.#producers.add(producer)
     return producer
@@ -81,6 +84,7 @@ export class Kafka {
    * is wrong, for example an empty `groupId`.
    */
   consumer<const S extends Subscription = string>(options: ConsumerOptions<S> = {}): Consumer<RecordOf<S>> {
+    warnOfUnknownOptions('consumer', options, this.engine.world.logger)
     const consumer = new Consumer<RecordOf<S>>(this.engine, options, () => this.#consumers.delete(consumer))
     this.#consumers.add(consumer)
     return consumer

@@ -58,12 +58,21 @@ export interface TypedTopic<K, V, KeyInput = K, ValueInput = V> extends Topic<K,
  *
  *     const orders = topic('orders', { key: string(), value: json<Order>() })
  *
- * Without serdes, keys and values are bytes.
+ * Without serdes, keys and values are bytes. Throws a TypeError if `key` or `value` is not a serde.
  */
 export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
   name: string,
   form: { readonly key?: Serde<K> & Takes<KeyInput>; readonly value?: Serde<V> & Takes<ValueInput> } = {},
 ): TypedTopic<K, V, KeyInput, ValueInput> {
+  for (const part of ['key', 'value'] as const) {
+    const serde: Partial<Serde<unknown>> = form[part] ?? bytes()
+    if (serde.serialize !== undefined || serde.deserialize !== undefined) continue
+    const advice =
+      typeof serde === 'function'
+        ? 'Call the function: `string()`, not `string`'
+        : 'Use `string()` of ottla/client, or put a schema into `json(…)`, `avro(…)` or `protobuf(…)` of ottla/schema'
+    throw new TypeError(`the ${part} of the topic "${name}" is not a serde. ${advice}`)
+  }
   const raw = bytes() as Serde<unknown>
   return { name, key: form.key ?? raw, value: form.value ?? raw } as TypedTopic<K, V, KeyInput, ValueInput>
 }

@@ -47,7 +47,9 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
     const level = compatibility ?? ownLevel ?? (await registry.call<Config>('GET', '/config')).compatibilityLevel!
     const reasons = await subjects.problems(declared, versions, level, isNewLevel)
     if (reasons !== null)
-      draft.problems.push(`${place}: the schema of ${subject} is not compatible (${level}): ${reasons}`)
+      draft.problems.push(
+        `${place}: the schema of ${subject} is not compatible (${level}): ${reasons}${adviceFor(reasons)}`,
+      )
   }
   const details = [
     ...(found === null ? [latest === undefined ? `type: ${schemaType}` : `a new version after ${latest}`] : []),
@@ -61,6 +63,14 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   }
   const action = latest === undefined ? 'create' : 'update'
   if (details.length > 0) draft.changes.push({ action, kind: 'schema', name: subject, details, apply })
+}
+
+function adviceFor(reasons: string): string {
+  if (!reasons.includes('PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL')) return ''
+  return (
+    '. A JSON Schema can get new properties only if it allowed no unknown ones, such as `strictObject` of valibot. ' +
+    'If no record has this property, apply with `compatibility: NONE` under `schemas`, then with the old level'
+  )
 }
 
 class Subjects {

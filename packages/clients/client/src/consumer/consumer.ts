@@ -57,6 +57,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   constructor(engine: Engine, options: ConsumerOptions<Subscription>, onClosed: () => void = () => {}) {
     this.#onClosed = onClosed
     this.#engine = engine
+    if (!Array.isArray(options.topics ?? [])) {
+      throw new KafkaError('INVALID_ARGUMENT', '`topics` must be an array, also for one topic: `topics: [orders]`')
+    }
     const retry = retryPolicyOf(engine, options)
     this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${consumers++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())

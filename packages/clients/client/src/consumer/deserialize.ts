@@ -54,8 +54,22 @@ export function deserialize(
   return slow.length === 0 ? { records, error } : Promise.all(slow).then(() => ({ records, error }))
 }
 
+/** The client does not depend on `ottla/schema`, so it knows the errors of its serdes by their properties. */
+type SerdeFailure = { readonly code?: unknown; readonly retriable?: unknown } | null | undefined
+
+/** True if the application is wrong, and not the record. No record of the topic can be read then. */
+export function lacksRegistry(cause: unknown): boolean {
+  return (cause as SerdeFailure)?.code === 'NO_REGISTRY'
+}
+
+/** True if the record may be readable later, for example because the registry cannot be reached now. */
+export function isTemporary(cause: unknown): boolean {
+  return (cause as SerdeFailure)?.retriable === true
+}
+
 function unreadable(part: 'key' | 'value', { topic, partition, offset }: ConsumerRecord, cause: unknown): KafkaError {
   const why = cause instanceof Error ? cause.message : String(cause)
+  if (lacksRegistry(cause)) return new KafkaError('INVALID_ARGUMENT', why, { topic, partition, cause })
   const message =
     `the ${part} of the record at offset ${offset} of topic "${topic}" partition ${partition} cannot be read: ${why}. ` +
     `To skip this record, seek to offset ${offset + 1}.`

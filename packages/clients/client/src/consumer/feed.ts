@@ -5,7 +5,7 @@ import type { Topic } from '../topic.ts'
 import type { Spans } from '../tracing/spans.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { Batch } from './batch.ts'
-import { type Deserialized, deserialize } from './deserialize.ts'
+import { type Deserialized, deserialize, isTemporary, lacksRegistry } from './deserialize.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
@@ -160,12 +160,12 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   async #unreadable(partition: AssignedPartition, error: KafkaError): Promise<void> {
-    if (this.retry === null) throw error
+    if (this.retry === null || lacksRegistry(error.cause)) throw error
     const { version } = partition
     const [bad, ...others] = partition.read(1)
     const span = this.spans.process(this.retry.original(bad!))
     span?.fail(error)
-    await this.retry.putAside(bad!, error, false, span)
+    await this.retry.putAside(bad!, error, isTemporary(error.cause), span)
     if (partition.version !== version) return
     partition.giveBack(others)
     partition.resolve(bad!.offset + 1, bad!.leaderEpoch, bad!.timestamp)

@@ -403,6 +403,10 @@ function topicOf(to: Destination): { topic?: string; partition?: number } {
 }
 
 function addressesOf(brokers: readonly string[]): Address[] {
+  if (!Array.isArray(brokers as unknown)) {
+    const message = `\`brokers\` must be an array such as ['localhost:9092'], but has the type ${typeof brokers}`
+    throw new KafkaError('INVALID_ARGUMENT', message)
+  }
   if (brokers.length === 0) {
     throw new KafkaError('INVALID_ARGUMENT', '`brokers` is empty. Name at least one, for example localhost:9092.')
   }

@@ -122,7 +122,9 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
 }
 
 function noRegistry({ topic, part }: Context): never {
-  throw new SchemaError(
+  const error = new SchemaError(
     `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Give it the address: new Kafka({ brokers, registry: 'http://localhost:8081' })`,
   )
+  // With this code, a consumer stops, and does not move each record to its dead letter topic.
+  throw Object.assign(error, { code: 'NO_REGISTRY' })
 }

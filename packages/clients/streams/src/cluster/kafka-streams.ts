@@ -54,6 +54,7 @@ export class KafkaStreams {
 
   /** Throws StreamsError if an option is unknown or has a wrong value. */
   constructor(topology: Topology, options: KafkaStreamsOptions) {
+    if ('build' in topology) throw new StreamsError('this is a StreamsBuilder. Pass its topology: `builder.build()`')
     checkOptions(options)
     this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology

@@ -1,0 +1,50 @@
+import { startKafka } from '@ottla/testing'
+import { expect, it } from 'vitest'
+import { Kafka, string, topic } from './index.ts'
+
+const brokers = ['127.0.0.1:1']
+
+it('warns about options with a wrong name', async () => {
+  const lines: string[] = []
+  const logger = { log: (_level: string, message: string) => lines.push(message.split(',')[0]!) }
+  await using kafka = new Kafka({ brokers, logger, schemaRegistry: 'x' } as never)
+  kafka.producer({ linger: 1, acks: 'all' } as never)
+  kafka.consumer({ groupID: 'a' } as never)
+  expect(lines).toEqual([
+    'the client has no option `schemaRegistry`',
+    'the producer has no option `linger`',
+    'the consumer has no option `groupID`',
+  ])
+})
+
+it('refuses options with a wrong shape', async () => {
+  await using kafka = new Kafka({ brokers })
+  const consumer = (options: object) => () => kafka.consumer({ groupId: 'a', ...options })
+  expect(() => new Kafka({} as never)).toThrow('`brokers` must be an array')
+  expect(consumer({ topics: 'rides' })).toThrow('`topics` must be an array')
+  expect(consumer({ retry: { delayMs: [1] } })).toThrow('`retry` has no option `delayMs`')
+  expect(consumer({ retry: { delaysMs: ['1m'] } })).toThrow('numbers in ms')
+  expect(consumer({ retry: { deadLetterTopic: topic('dead') } })).toThrow('the name of a topic')
+  expect(() => topic('rides', { key: string as never })).toThrow('Call the function')
+  expect(() => topic('rides', { value: { type: 'record' } as never })).toThrow('put a schema into')
+  await expect(startKafka({ schemaRegistry: true } as never)).rejects.toThrow('no option "schemaRegistry"')
+})
+
+it('makes no dead letter of a good record if the registry is missing or cannot be reached', async () => {
+  await using cluster = await startKafka({ topics: ['rides'] })
+  await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
+  await kafka.producer().send('rides', { value: 'a' })
+  const run = (groupId: string, failure: object): Promise<unknown> => {
+    let calls = 0
+    const deserialize = async (bytes: Buffer): Promise<string> => {
+      if (calls++ === 0) throw Object.assign(new Error('no registry'), failure)
+      return String(bytes)
+    }
+    const topics = [topic('rides', { value: { ...string(), deserialize } })]
+    const retry = { delaysMs: [1], deadLetterTopic: 'dead' }
+    const consumer = kafka.consumer({ groupId, topics, autoOffsetReset: 'earliest', retry })
+    return new Promise((resolve, reject) => void consumer.run({ eachRecord: resolve }).catch(reject))
+  }
+  await expect(run('missing', { code: 'NO_REGISTRY' })).rejects.toThrow(/^no registry$/)
+  expect(await run('down', { retriable: true })).toMatchObject({ value: 'a', attempt: 2 })
+})
