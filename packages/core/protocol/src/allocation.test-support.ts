@@ -17,6 +17,12 @@ const ALLOWANCE = 64 * 1024
 /** Part of the allowance for objects that the reader does not count: itself, the outermost object, the error. */
 const UNCOUNTED = 8 * 1024
 const ATTEMPTS = 20
+/**
+ * Until its compiler has optimized a function, V8 adds 16 bytes of bookkeeping to each new object. The compiler has its
+ * own thread, which can be late on a busy machine. So the later attempts wait for it.
+ */
+const ATTEMPTS_WITHOUT_PAUSE = 8
+const PAUSE_MS = 100
 
 /** V8 also counts what its compiler and the test allocate meanwhile. A mistake of the reader multiplies the memory. */
 const NOISE = 1.1
@@ -30,6 +36,7 @@ export function mayAllocate(bytes: Buffer): number {
 export function allocation(type: AnyMessageType, bytes: Buffer, version: number): number {
   let least = Number.POSITIVE_INFINITY
   for (let i = 0; i < ATTEMPTS && least > mayAllocate(bytes); i++) {
+    if (i >= ATTEMPTS_WITHOUT_PAUSE) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS)
     const before = getHeapStatistics().used_heap_size
     decode(type, bytes, version)
     const grown = getHeapStatistics().used_heap_size - before
