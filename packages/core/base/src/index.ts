@@ -56,6 +56,16 @@ export {
   type Transport,
   type TransportOwner,
 } from './network.ts'
+export {
+  type ByteRange,
+  checkObjectKey,
+  type ObjectSource,
+  type ObjectStore,
+  ObjectStoreError,
+  type ObjectStoreFailure,
+  type PutOptions,
+  type StoredObject,
+} from './object-store.ts'
 export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'

@@ -1,0 +1,72 @@
+/**
+ * A bucket of S3, or anything that behaves like one. Tiered storage, backups and connectors use it.
+ * `@ottla/object-store` has the real ones, and `@ottla/io-sim` a simulated one.
+ *
+ * A key is a path with `/` between its parts, relative to the URL of the store. No part is empty, `.` or `..`.
+ * An object appears whole or not at all, and every later call sees it. Each call ends within a deadline. All methods
+ * reject with an `ObjectStoreError`. After a retriable one, a write or a deletion may have happened, or may happen
+ * later.
+ */
+export interface ObjectStore {
+  /** Names the store in messages, such as `s3://bucket/prefix`. It has no credentials. */
+  readonly url: string
+  /** Replaces an object with the same key, unless `ifAbsent` is set. Then it rejects with `exists`. */
+  put(key: string, body: Buffer | ObjectSource, options?: PutOptions): Promise<void>
+  /** The object, or exactly the bytes of `range`. Rejects with `missing`, or with `short` if the object ends earlier. */
+  get(key: string, range?: ByteRange): Promise<Buffer>
+  /** The objects whose keys begin with `prefix`, sorted by key. */
+  list(prefix: string): AsyncIterable<StoredObject>
+  /** An object that does not exist counts as deleted. */
+  delete(key: string): Promise<void>
+  /** Ends the running calls, and closes the connections. */
+  close(): void
+}
+
+/** An object that is too large to be in memory at once. A store may read a range more than once. */
+export interface ObjectSource {
+  readonly size: number
+  read(range: ByteRange): Promise<Buffer>
+}
+
+export interface ByteRange {
+  readonly position: number
+  /** At least 1. */
+  readonly length: number
+}
+
+export interface PutOptions {
+  readonly ifAbsent?: boolean
+}
+
+export interface StoredObject {
+  readonly key: string
+  readonly size: number
+}
+
+/**
+ * `unavailable`: a timeout, a network error, or an error of the server. Only this one is retriable. `refused`: the
+ * bucket, the credentials or the key are wrong.
+ */
+export type ObjectStoreFailure = 'missing' | 'short' | 'exists' | 'unavailable' | 'refused'
+
+export class ObjectStoreError extends Error {
+  override readonly name = 'ObjectStoreError'
+  readonly code: ObjectStoreFailure
+
+  constructor(code: ObjectStoreFailure, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.code = code
+  }
+
+  get retriable(): boolean {
+    return this.code === 'unavailable'
+  }
+}
+
+/** Throws `refused` for a key that could leave the store, or that two stores would read differently. */
+export function checkObjectKey(key: string): void {
+  const isBad = (part: string): boolean => part === '' || part === '.' || part === '..' || part.includes('\0')
+  if (key.split('/').some(isBad)) {
+    throw new ObjectStoreError('refused', `${JSON.stringify(key)} is not a valid key: a part is empty, "." or ".."`)
+  }
+}
