@@ -40,6 +40,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
   http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/light'] },
+  'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
   // need its native package.
@@ -92,7 +93,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   connect: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'client', 'schema'),
+    imports: below('base', 'http', 'object-store', 'client', 'schema'),
     tests: below('testing'),
     entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },

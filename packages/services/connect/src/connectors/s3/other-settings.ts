@@ -2,7 +2,7 @@
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
 export const otherS3Settings: readonly OtherSettings[] = [
-  noEffect('A file is stored with one request, which is repeated until it succeeds.', [
+  noEffect('A file is stored in parts of 8 MiB, and again until that succeeds.', [
     's3.part.size',
     's3.part.retries',
     's3.retry.backoff.ms',

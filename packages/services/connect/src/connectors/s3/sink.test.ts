@@ -29,7 +29,9 @@ async function startStore(): Promise<Store> {
     if (request.method === 'PUT' && !store.isBroken) {
       files.set(decodeURIComponent(request.url!.replace('/bucket/topics/', '')), body)
     }
-    response.end(store.isBroken ? '<Code>SlowDown</Code><Message>Wait.</Message>' : '')
+    response.end(
+      store.isBroken ? '<Code>SlowDown</Code><Message>Wait.</Message>' : '<ListBucketResult></ListBucketResult>',
+    )
   }
   const server = createServer((request, response) => void answer(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -1,8 +1,9 @@
 /** Stores records as files in S3. Settings and names of files are those of Confluent's S3 sink. */
 
+import { checkObjectStore, type ObjectStoreOptions } from '@ottla/object-store'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
-import { S3Client } from './client.ts'
+import { connectorErrorOf, openStore } from '../object-store.ts'
 import { type S3Config, s3Config } from './config.ts'
 import { fileFormatOf } from './format.ts'
 import { otherS3Settings } from './other-settings.ts'
@@ -16,12 +17,16 @@ export const s3Sink: Connector = sinkConnector({
   otherSettings: otherS3Settings,
   validate: problemsOf,
   open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
-    const client = await S3Client.open(config, signal)
+    const store = await openStore(`s3://${config['s3.bucket.name']}`, optionsOf(config), signal)
+    // A role may be allowed to write only. So the check may be denied.
+    await checkObjectStore(store, { write: false }).catch((error: Error) => {
+      if (!error.message.includes('AccessDenied')) connectorErrorOf(error)
+    })
     const settings: FileSettings = {
       config,
       format: fileFormatOf(config),
       partitioner: partitionerOf(config),
-      store: (file, bytes) => client.put(file, bytes),
+      store: (file, bytes) => store.put(file, bytes).catch(connectorErrorOf),
       now: () => Date.now(),
     }
     const partitions = new Map<string, PartitionFiles>()
@@ -67,6 +72,22 @@ export const s3Sink: Connector = sinkConnector({
     }
   },
 })
+
+function optionsOf(config: S3Config): ObjectStoreOptions {
+  const headers = Object.entries({
+    'x-amz-acl': config['s3.acl.canned'],
+    'x-amz-server-side-encryption': config['s3.ssea.name'],
+    'x-amz-server-side-encryption-aws-kms-key-id': config['s3.sse.kms.key.id'],
+  })
+  return {
+    endpoint: config['store.url'] ?? undefined,
+    region: config['s3.region'],
+    pathStyle: config['s3.path.style.access.enabled'],
+    accessKeyId: config['aws.access.key.id'] ?? undefined,
+    secretAccessKey: config['aws.secret.access.key'] ?? undefined,
+    headers: Object.fromEntries(headers.filter((entry): entry is [string, string] => entry[1] !== null)),
+  }
+}
 
 /** Settings that do not fit each other. */
 function problemsOf(config: S3Config): Readonly<Record<string, string>> {

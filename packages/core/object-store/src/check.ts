@@ -1,0 +1,18 @@
+import { randomUUID } from 'node:crypto'
+import { type ObjectStore, ObjectStoreError } from '@ottla/base'
+
+/**
+ * Lists the store. With `write`, it also writes, reads and deletes a small object. Rejects with an `ObjectStoreError`
+ * that says what is wrong, and the fix. It is retriable if the server cannot be reached.
+ */
+export async function checkObjectStore(store: ObjectStore, { write }: { readonly write: boolean }): Promise<void> {
+  const key = `ottla-check-${randomUUID()}`
+  await store.list(key)[Symbol.asyncIterator]().next()
+  if (!write) return
+  const bytes = Buffer.from(key)
+  await store.put(key, bytes)
+  const read = await store.get(key).finally(() => store.delete(key))
+  if (!read.equals(bytes)) {
+    throw new ObjectStoreError('refused', `${store.url} returns other bytes than it was given. Check the endpoint`)
+  }
+}

@@ -1,0 +1,53 @@
+import { type ByteRange, type ObjectSource, ObjectStoreError } from '@ottla/base'
+
+/** Ends the calls of one store at their deadline, or when the store is closed. */
+export class Deadlines {
+  readonly #timeoutMs: number
+  readonly #running = new Set<(reason: string) => void>()
+  #isClosed = false
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
+  }
+
+  /** Rejects on time even if `work` ignores the signal. `what` begins the message. */
+  run<T>(what: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const failure = (reason: string): Error => new ObjectStoreError('unavailable', `${what} failed: ${reason}`)
+    if (this.#isClosed) return Promise.reject(failure('the store is closed'))
+    const controller = new AbortController()
+    return new Promise<T>((resolve, reject) => {
+      const forget = (): void => {
+        clearTimeout(timer)
+        this.#running.delete(end)
+      }
+      const end = (reason: string): void => {
+        const error = failure(reason)
+        forget()
+        reject(error)
+        controller.abort(error)
+      }
+      const timer = setTimeout(end, this.#timeoutMs, `no complete response within ${this.#timeoutMs} ms`)
+      this.#running.add(end)
+      work(controller.signal).finally(forget).then(resolve, reject)
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const end of this.#running) end('the store is closed')
+  }
+}
+
+export const sizeOf = (body: Buffer | ObjectSource): number => ('read' in body ? body.size : body.length)
+
+/** An error of the source is no fault of the store, so it is not retriable. */
+export async function partOf(body: Buffer | ObjectSource, range: ByteRange): Promise<Buffer> {
+  if (!('read' in body)) return body.subarray(range.position, range.position + range.length)
+  if (range.length === 0) return Buffer.alloc(0)
+  const bytes = await body.read(range).catch((cause: Error) => {
+    if (cause instanceof ObjectStoreError) throw cause
+    throw new ObjectStoreError('refused', `the source of the object cannot be read: ${cause.message}`, { cause })
+  })
+  if (bytes.length === range.length) return bytes
+  throw new ObjectStoreError('short', `the source of the object gave ${bytes.length} bytes, not ${range.length}`)
+}

@@ -1,0 +1,64 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Clock } from '@ottla/base'
+import { SimBucket } from '@ottla/io-sim'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { conformance } from './conformance.test-support.ts'
+import { checkObjectStore, openObjectStore } from './index.ts'
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-store-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+describe.each([
+  ['a folder', () => openObjectStore(join(newFolder(), 'new', 'store'))],
+  // Without delays it needs no clock.
+  ['the simulated bucket', async () => new SimBucket().connect({} as Clock)],
+])('%s', (_name, open) => {
+  it.each(Object.entries(conformance))('%s', async (_case, check) => await check(await open()))
+})
+
+it('hides temporary files, and removes old ones and empty folders', async () => {
+  const folder = newFolder()
+  const uploads = join(folder, '.ottla-uploads')
+  mkdirSync(uploads)
+  for (const name of ['old', 'running']) writeFileSync(join(uploads, name), '')
+  utimesSync(join(uploads, 'old'), 0, 0)
+  const store = await openObjectStore(`file://${folder}`)
+  await store.put('a/b/c', Buffer.from('x'))
+  await store.delete('a/b/c')
+  expect((await store.list('')[Symbol.asyncIterator]().next()).done).toBe(true)
+  expect([readdirSync(folder), readdirSync(uploads)]).toEqual([['.ottla-uploads'], ['running']])
+})
+
+it('ends a call at its deadline', async () => {
+  const store = await openObjectStore(newFolder(), { timeoutMs: 50 })
+  const put = store.put('a', { size: 1, read: () => new Promise(() => {}) })
+  await expect(put).rejects.toMatchObject({ code: 'unavailable', message: expect.stringContaining('within 50 ms') })
+})
+
+it('reports a path that is a file', async () => {
+  const file = join(newFolder(), 'file')
+  writeFileSync(file, '')
+  await expect(checkObjectStore(await openObjectStore(file), { write: false })).rejects.toThrow('Choose a folder')
+})
+
+it.each([
+  ['s3://id:secret@bucket/a', {}, 'no credentials'],
+  ['s3://bucket?secret-key=secret', {}, 'has "secret-key"'],
+  ['s3://bucket?endpoint=http://id:secret@host', {}, 'without credentials'],
+  ['s3://bucket?path-style=1', {}, 'true or false'],
+  ['s3://bucket?region=a', { region: 'b' }, 'set twice'],
+  ['s3://bucket/a/../b', {}, 'not a valid key'],
+  ['s3:///a', {}, 'no valid bucket'],
+  ['s3://bucket', { accessKeyId: 'id' }, 'set both'],
+  ['s3://bucket', { partSizeBytes: 1000 }, 'at least'],
+  ['gs://bucket', {}, '?endpoint='],
+  ['file://folder', {}, 'three slashes'],
+  ['folder', { region: 'a' }, 'a setting for S3'],
+])('refuses %s with %j', async (url, options, message) => {
+  await expect(openObjectStore(url, options)).rejects.toThrow(message)
+})

@@ -1,0 +1,215 @@
+import { randomUUID } from 'node:crypto'
+import { link, mkdir, open, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import {
+  type ByteRange,
+  checkObjectKey,
+  type ObjectSource,
+  type ObjectStore,
+  ObjectStoreError,
+  type PutOptions,
+  type StoredObject,
+} from '@ottla/base'
+import { Deadlines, partOf, sizeOf } from './deadlines.ts'
+import { type Limits, MAX_GET_BYTES } from './options.ts'
+
+/** The folder for files that are being written. No key can name it. */
+const TEMPORARY = '.ottla-uploads'
+const ABANDONED_MS = 24 * 3_600_000
+/** A deletion can remove an empty folder just before a file moves into it. */
+const MAX_ATTEMPTS = 20
+const ABSENT = ['ENOENT', 'ENOTDIR']
+const LASTING = ['EACCES', 'EPERM', 'EROFS', 'ENAMETOOLONG', 'ENOTDIR', 'EISDIR', 'EEXIST', 'ENOTEMPTY', 'ELOOP']
+
+const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
+const unless =
+  (codes: readonly string[]) =>
+  (error: unknown): null => {
+    if (codes.includes(codeOf(error))) return null
+    throw error
+  }
+
+/** Each object is a file. Several processes may share the folder. It is created with the first object. */
+export class FolderStore implements ObjectStore {
+  readonly url: string
+  readonly #root: string
+  readonly #partSizeBytes: number
+  readonly #deadlines: Deadlines
+  #isSwept = false
+
+  constructor(root: string, { partSizeBytes, timeoutMs }: Limits) {
+    this.url = pathToFileURL(root).href
+    this.#root = root
+    this.#partSizeBytes = partSizeBytes
+    this.#deadlines = new Deadlines(timeoutMs)
+  }
+
+  async put(key: string, body: Buffer | ObjectSource, options: PutOptions = {}): Promise<void> {
+    const path = this.#pathOf(key)
+    const temporary = join(this.#root, TEMPORARY, randomUUID())
+    const size = sizeOf(body)
+    const step = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> => this.#call('put', key, work)
+    try {
+      await step(() => this.#prepare())
+      let position = 0
+      do {
+        const range = { position, length: Math.min(this.#partSizeBytes, size - position) }
+        await step(async (signal) => {
+          const bytes = await partOf(body, range)
+          signal.throwIfAborted()
+          // Each part is synced, so that the time of a step does not grow with the object.
+          const file = await open(temporary, range.position === 0 ? 'wx' : 'r+')
+          try {
+            for (let done = 0; done < bytes.length; ) {
+              done += (await file.write(bytes, done, bytes.length - done, range.position + done)).bytesWritten
+            }
+            await file.datasync()
+          } finally {
+            await file.close()
+          }
+        })
+        position += range.length
+      } while (position < size)
+      await step(() => this.#publish(temporary, path, key, options))
+    } finally {
+      // A disk that hangs must not hold the caller.
+      void rm(temporary, { force: true }).catch(() => {})
+    }
+  }
+
+  async get(key: string, range?: ByteRange): Promise<Buffer> {
+    const path = this.#pathOf(key)
+    return await this.#call('get', key, async () => {
+      const file = await open(path, 'r').catch(unless([...ABSENT, 'EISDIR']))
+      try {
+        const found = await file?.stat()
+        if (!file || !found?.isFile()) throw new ObjectStoreError('missing', `${this.url}/${key} does not exist`)
+        const { position, length } = range ?? { position: 0, length: found.size }
+        const short = (): Error =>
+          new ObjectStoreError('short', `${this.url}/${key} ends before byte ${position + length}`)
+        if (position + length > found.size) throw short()
+        if (length > MAX_GET_BYTES)
+          throw new ObjectStoreError('refused', `${this.url}/${key} is too large for one read`)
+        const bytes = Buffer.allocUnsafe(length)
+        for (let done = 0; done < length; ) {
+          const { bytesRead } = await file.read(bytes, done, length - done, position + done)
+          if (bytesRead === 0) throw short()
+          done += bytesRead
+        }
+        return bytes
+      } finally {
+        await file?.close()
+      }
+    })
+  }
+
+  async *list(prefix: string): AsyncIterable<StoredObject> {
+    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1)
+    if (folder !== '') this.#pathOf(folder.slice(0, -1))
+    yield* this.#walk(folder, prefix)
+  }
+
+  async delete(key: string): Promise<void> {
+    const path = this.#pathOf(key)
+    await this.#call('delete', key, async () => {
+      if ((await unlink(path).catch(unless([...ABSENT, 'EISDIR']))) === null) return
+      let folder = dirname(path)
+      await syncFolder(folder)
+      const isRemoved = (): Promise<boolean> =>
+        rmdir(folder).then(
+          () => true,
+          () => false,
+        )
+      while (folder !== this.#root && (await isRemoved())) folder = dirname(folder)
+    })
+  }
+
+  close(): void {
+    this.#deadlines.close()
+  }
+
+  async *#walk(folder: string, prefix: string): AsyncIterable<StoredObject> {
+    const entries = await this.#call('list', folder, () =>
+      readdir(join(this.#root, folder), { withFileTypes: true }).catch(unless(folder === '' ? ['ENOENT'] : ABSENT)),
+    )
+    // With its slash, a folder sorts as its keys do.
+    const keys = (entries ?? [])
+      .map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`)
+      .filter((key) => key.startsWith(prefix) && key !== `${TEMPORARY}/`)
+      .sort()
+    for (const key of keys) {
+      if (key.endsWith('/')) {
+        yield* this.#walk(key, prefix)
+        continue
+      }
+      const found = await this.#call('list', key, () => stat(join(this.#root, key)).catch(unless(ABSENT)))
+      if (found?.isDirectory()) yield* this.#walk(`${key}/`, prefix)
+      else if (found) yield { key, size: found.size }
+    }
+  }
+
+  /** Creates the folder, and removes what killed processes have left. */
+  async #prepare(): Promise<void> {
+    const folder = join(this.#root, TEMPORARY)
+    const first = await mkdir(folder, { recursive: true })
+    if (first !== undefined) await syncFolders(this.#root, dirname(first))
+    if (this.#isSwept) return
+    this.#isSwept = true
+    for (const name of await readdir(folder)) {
+      const found = await stat(join(folder, name)).catch(unless(ABSENT))
+      if (found && Date.now() - found.mtimeMs > ABANDONED_MS) await rm(join(folder, name), { force: true })
+    }
+  }
+
+  async #publish(temporary: string, path: string, key: string, { ifAbsent }: PutOptions): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        await mkdir(dirname(path), { recursive: true })
+        await (ifAbsent ? link : rename)(temporary, path)
+        break
+      } catch (error) {
+        if (codeOf(error) === 'EEXIST' && (error as NodeJS.ErrnoException).syscall === 'link') {
+          throw new ObjectStoreError('exists', `${this.url}/${key} exists already`)
+        }
+        if (codeOf(error) !== 'ENOENT' || attempt === MAX_ATTEMPTS) throw error
+      }
+    }
+    // Another call may have created a folder on the way, and not have synced it yet.
+    await syncFolders(dirname(path), this.#root)
+  }
+
+  #pathOf(key: string): string {
+    checkObjectKey(key)
+    if (key.split('/')[0] === TEMPORARY || (process.platform === 'win32' && /[\\:]/.test(key))) {
+      throw new ObjectStoreError('refused', `${JSON.stringify(key)} is not a valid key in a folder`)
+    }
+    return join(this.#root, key)
+  }
+
+  #call<T>(operation: string, key: string, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const what = `${operation} of ${this.url}/${key}`
+    return this.#deadlines.run(what, work).catch((cause: Error) => {
+      if (cause instanceof ObjectStoreError) throw cause
+      const isLasting = LASTING.includes(codeOf(cause))
+      const fix = isLasting ? '. Choose a folder that this user may read and write' : ''
+      throw new ObjectStoreError(isLasting ? 'refused' : 'unavailable', `${what} failed: ${cause.message}${fix}`, {
+        cause,
+      })
+    })
+  }
+}
+
+/** From `deepest` up to `top`. */
+async function syncFolders(deepest: string, top: string): Promise<void> {
+  const folders = [deepest]
+  while (folders.at(-1)!.length > top.length) folders.push(dirname(folders.at(-1)!))
+  await Promise.all(folders.map(syncFolder))
+}
+
+async function syncFolder(path: string): Promise<void> {
+  // Windows cannot open a folder.
+  if (process.platform === 'win32') return
+  const folder = await open(path, 'r').catch(unless(['ENOENT']))
+  await folder?.sync().finally(() => folder.close())
+}

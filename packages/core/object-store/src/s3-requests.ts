@@ -1,0 +1,157 @@
+import { subtle } from 'node:crypto'
+import http from 'node:http'
+import https from 'node:https'
+import { setTimeout as delay } from 'node:timers/promises'
+import { ObjectStoreError } from '@ottla/base'
+import { type AwsSigner, awsSigner } from './aws.ts'
+import { Deadlines } from './deadlines.ts'
+import type { ObjectStoreOptions } from './options.ts'
+import { errorOf, isRegion, otherRegionOf, type S3Response } from './s3-errors.ts'
+
+export interface S3Request {
+  /** Begins the message of an error. */
+  readonly what: string
+  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  /** With the prefix of the store. Empty for the bucket. */
+  readonly key: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: Buffer
+  /** The limit for a successful response, if it is an object. */
+  readonly maxBytes?: number
+}
+
+const MAX_ATTEMPTS = 4
+const FIRST_BACKOFF_MS = 100
+const MAX_XML_BYTES = 8 * 1024 * 1024
+const MAX_CONNECTIONS = 64
+
+const encoded = (text: string): string =>
+  encodeURIComponent(text.toWellFormed()).replaceAll(
+    /[!'()*]/g,
+    (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`,
+  )
+
+/** Sends signed requests to one bucket. It uses `node:http`, because `fetch` copies each body several times. */
+export class S3Requests {
+  readonly deadlines: Deadlines
+  readonly #bucket: string
+  readonly #options: ObjectStoreOptions
+  readonly #sign: AwsSigner
+  readonly #agent: http.Agent
+  readonly #isSecure: boolean
+  /** A silent connection is given up early enough for another attempt. */
+  readonly #silenceMs: number
+  #region: string
+
+  constructor(bucket: string, options: ObjectStoreOptions, timeoutMs: number) {
+    const { endpoint, region = 'us-east-1' } = options
+    if (endpoint !== undefined && !(/^https?:\/\/[^@?#]+$/.test(endpoint) && URL.canParse(endpoint))) {
+      throw new ObjectStoreError(
+        'refused',
+        'the endpoint must be a URL without credentials, such as http://localhost:9000',
+      )
+    }
+    if (!isRegion(region)) throw new ObjectStoreError('refused', `"${region}" is not a region such as eu-west-1`)
+    this.#bucket = bucket
+    this.#options = options
+    this.#region = region
+    this.#sign = awsSigner(options)
+    this.#isSecure = !endpoint?.startsWith('http:')
+    this.#agent = new (this.#isSecure ? https : http).Agent({ keepAlive: true, maxSockets: MAX_CONNECTIONS })
+    this.#silenceMs = Math.ceil(timeoutMs / 3)
+    this.deadlines = new Deadlines(timeoutMs)
+  }
+
+  /** Resolves only with a successful response. */
+  send(request: S3Request): Promise<S3Response> {
+    return this.deadlines.run(request.what, async (signal) => {
+      const headers = { ...request.headers, 'x-amz-content-sha256': await this.#hashOf(request.body) }
+      let mayHaveHappened = false
+      for (let attempt = 1; ; attempt++) {
+        const region = this.#region
+        const outcome = await this.#attempt({ ...request, headers }, region, signal)
+        if (!(outcome instanceof Error)) return outcome
+        if (outcome.code === 'exists' && mayHaveHappened) {
+          throw new ObjectStoreError(
+            'unavailable',
+            `${request.what} failed: the object exists, maybe from an earlier attempt of this call`,
+          )
+        }
+        if (attempt === MAX_ATTEMPTS || (!outcome.retriable && region === this.#region)) throw outcome
+        if (!outcome.retriable) continue
+        mayHaveHappened = true
+        await delay(FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + Math.random()), undefined, { signal })
+      }
+    })
+  }
+
+  close(): void {
+    this.deadlines.close()
+    this.#agent.destroy()
+  }
+
+  /** TLS protects the body. Without it, the signature does. */
+  async #hashOf(body: Buffer | undefined): Promise<string> {
+    if (this.#isSecure && body !== undefined) return 'UNSIGNED-PAYLOAD'
+    return Buffer.from(await subtle.digest('SHA-256', body ?? Buffer.alloc(0))).toString('hex')
+  }
+
+  async #attempt(request: S3Request, region: string, signal: AbortSignal): Promise<S3Response | ObjectStoreError> {
+    const { what, method } = request
+    const url = this.#urlOf(request, region)
+    let response: S3Response
+    try {
+      const headers = await this.#sign({ method, url: url.href, region, service: 's3', headers: request.headers ?? {} })
+      response = await this.#exchange(url, { ...request, headers }, signal)
+    } catch (cause) {
+      if (cause instanceof ObjectStoreError) return cause
+      const reason = (cause as Error).message || (cause as NodeJS.ErrnoException).code
+      const message = `${what} failed: ${url.host} cannot be reached: ${reason}. Check the endpoint and the network`
+      return new ObjectStoreError('unavailable', message, { cause })
+    }
+    // The end of a multipart upload can fail after the status has been sent.
+    const failsLate = method === 'POST' && response.body.includes('<Error>')
+    if (response.status < 300 && !failsLate) return response
+    if (this.#options.region === undefined) this.#region = otherRegionOf(response, region) ?? this.#region
+    return errorOf(what, response, region)
+  }
+
+  #urlOf({ key, query = {} }: S3Request, region: string): URL {
+    const { endpoint, pathStyle = endpoint !== undefined || !/^[a-z\d-]+$/.test(this.#bucket) } = this.#options
+    const { protocol, host, pathname } = new URL(
+      endpoint ?? `https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`,
+    )
+    const base = pathname.replace(/\/$/, '')
+    // An IP address has no subdomains.
+    const isInPath = pathStyle || /^(\[|[\d.:]+$)/.test(host)
+    const bucket = isInPath ? `${host}${base}/${this.#bucket}` : `${this.#bucket}.${host}${base}`
+    const search = Object.entries(query).map(([name, value]) => `${name}=${encoded(value)}`)
+    const path = key.split('/').map(encoded).join('/')
+    return new URL(`${protocol}//${bucket}/${path}${search.length === 0 ? '' : `?${search.join('&')}`}`)
+  }
+
+  #exchange(url: URL, { what, method, headers, body, maxBytes }: S3Request, signal: AbortSignal): Promise<S3Response> {
+    return new Promise((resolve, reject) => {
+      const options = { method, headers, agent: this.#agent, signal, timeout: this.#silenceMs }
+      const sent = (this.#isSecure ? https : http).request(url, options, (response) => {
+        const status = response.statusCode!
+        const limit = status < 300 ? (maxBytes ?? MAX_XML_BYTES) : MAX_XML_BYTES
+        const chunks: Buffer[] = []
+        let size = 0
+        response.on('data', (chunk: Buffer) => {
+          size += chunk.length
+          chunks.push(chunk)
+          if (size <= limit) return
+          reject(new ObjectStoreError('refused', `${what} failed: the response has more than ${limit} bytes`))
+          sent.destroy()
+        })
+        response.on('error', reject)
+        response.on('end', () => resolve({ status, headers: response.headers, body: Buffer.concat(chunks, size) }))
+      })
+      sent.on('timeout', () => sent.destroy(new Error(`it was silent for ${this.#silenceMs} ms`)))
+      sent.on('error', reject)
+      sent.end(body)
+    })
+  }
+}
