@@ -150,9 +150,11 @@ function licencesOf(bundles: readonly Metafile[]): string {
   for (const name of [...names].sort()) {
     const folder = join(root, 'node_modules', name)
     const file = readdirSync(folder).find((path) => /^licen[cs]e(\.\w+)?$/i.test(path))
-    if (file === undefined) throw new Error(`${name} is bundled but has no licence file to copy`)
-    const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest
-    parts.push(`${name} ${version}\n\n${readFileSync(join(folder, file), 'utf8').trim()}\n`)
+    const { version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest
+    // Some packages of AWS only name their licence. Its text is the same for everybody, and it is ours too.
+    if (file === undefined && license !== 'Apache-2.0') throw new Error(`${name} is bundled but has no licence file`)
+    const text = file === undefined ? 'Apache License 2.0: see LICENSE' : readFileSync(join(folder, file), 'utf8')
+    parts.push(`${name} ${version}\n\n${text.trim()}\n`)
   }
   return parts.join('\n---\n\n')
 }

@@ -1,10 +1,10 @@
 /** A folder uses only `timeoutMs` and `partSizeBytes`, and refuses the others. */
 export interface ObjectStoreOptions {
-  /** A server that is not AWS's, such as `http://localhost:9000`. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile. */
+  /** Such as `http://localhost:9000`. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile, and then AWS. */
   readonly endpoint?: string | undefined
   /** Default: AWS_REGION, AWS_DEFAULT_REGION, the profile, and then the region that the bucket reports. */
   readonly region?: string | undefined
-  /** Whether the bucket is in the path, and not in the host. Default: true with an endpoint, or with a dot in the bucket. */
+  /** Puts the bucket in the path, and not in the host. Default: true with an endpoint, or with a dot in its name. */
   readonly pathStyle?: boolean | undefined
   /** Default: the environment variables, profiles and roles of AWS. */
   readonly accessKeyId?: string | undefined
@@ -14,7 +14,7 @@ export interface ObjectStoreOptions {
   readonly storageClass?: string | undefined
   /** A larger object is written in parts of this size, four at a time. At least 5 MiB. Default: 8 MiB. */
   readonly partSizeBytes?: number | undefined
-  /** The deadline of a call with its retries. Each part of an upload, and each page of a list, has its own. Default: 60 s. */
+  /** The deadline of a call with its retries, or of one part of an upload or one page of a list. Default: 60 s. */
   readonly timeoutMs?: number | undefined
   /** Headers for each new object, such as `x-amz-server-side-encryption`. */
   readonly headers?: Readonly<Record<string, string>> | undefined
