@@ -12,7 +12,7 @@ export interface ObjectStore {
   readonly url: string
   /** Replaces an object with the same key, unless `ifAbsent` is set. Then it rejects with `exists`. */
   put(key: string, body: Buffer | ObjectSource, options?: PutOptions): Promise<void>
-  /** The object, or exactly the bytes of `range`. Rejects with `missing`, or with `short` if the object ends earlier. */
+  /** The object, or exactly the bytes of `range`. Rejects with `missing`, or `short` if the object ends earlier. */
   get(key: string, range?: ByteRange): Promise<Buffer>
   /** The objects whose keys begin with `prefix`, sorted by key. */
   list(prefix: string): AsyncIterable<StoredObject>

@@ -11,8 +11,10 @@ export async function checkObjectStore(store: ObjectStore, { write }: { readonly
   if (!write) return
   const bytes = Buffer.from(key)
   await store.put(key, bytes)
-  const read = await store.get(key).finally(() => store.delete(key))
-  if (!read.equals(bytes)) {
+  try {
+    if (bytes.equals(await store.get(key))) return
     throw new ObjectStoreError('refused', `${store.url} returns other bytes than it was given. Check the endpoint`)
+  } finally {
+    await store.delete(key)
   }
 }

@@ -37,7 +37,8 @@ it('hides temporary files, and removes old ones and empty folders', async () => 
 it('ends a call at its deadline', async () => {
   const store = await openObjectStore(newFolder(), { timeoutMs: 50 })
   const put = store.put('a', { size: 1, read: () => new Promise(() => {}) })
-  await expect(put).rejects.toMatchObject({ code: 'unavailable', message: expect.stringContaining('within 50 ms') })
+  await expect(put).rejects.toMatchObject({ code: 'unavailable' })
+  await expect(put).rejects.toThrow('within 50 ms')
 })
 
 it('reports a path that is a file', async () => {

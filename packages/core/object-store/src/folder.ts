@@ -211,5 +211,9 @@ async function syncFolder(path: string): Promise<void> {
   // Windows cannot open a folder.
   if (process.platform === 'win32') return
   const folder = await open(path, 'r').catch(unless(['ENOENT']))
-  await folder?.sync().finally(() => folder.close())
+  try {
+    await folder?.sync()
+  } finally {
+    await folder?.close()
+  }
 }
