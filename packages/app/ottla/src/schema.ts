@@ -6,6 +6,7 @@ export {
   Decimal,
   json,
   protobuf,
+  RuleError,
   SchemaError,
   type SchemaSerde,
   type SerdeOptions,

@@ -1,3 +1,4 @@
+import type { RuleDeadLetter } from '@ottla/base'
 import { type Logger, type LogLevel, type SaslOptions } from '@ottla/base'
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { Admin } from './admin/admin.ts'
@@ -50,7 +51,12 @@ export class Kafka {
     const chosen = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
     warnOfUnknownOptions('client', options, chosen.logger)
     const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, chosen) }
-    const schemas = registry === undefined ? {} : { registry: registryConnection(registry, tls) }
+    let deadLetters: Producer | undefined
+    const sendDeadLetter = ({ topic, ...record }: RuleDeadLetter): Promise<unknown> => {
+      deadLetters ??= this.producer()
+      return deadLetters.send(topic, record)
+    }
+    const schemas = registry === undefined ? {} : { registry: { ...registryConnection(registry, tls), sendDeadLetter } }
     this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas }, chosen)
   }
 

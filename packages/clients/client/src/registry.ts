@@ -11,7 +11,7 @@ export interface RegistryOptions extends RegistryAddress {
   readonly tls?: TlsOptions
 }
 
-const NAMES: readonly (keyof RegistryOptions)[] = ['url', 'authentication', 'tls', 'headers', 'requestTimeoutMs']
+const NAMES: readonly (keyof RegistryOptions)[] = ['url', 'authentication', 'tls', 'headers', 'requestTimeoutMs', 'kms']
 
 /** Throws a KafkaError INVALID_ARGUMENT if an option is wrong. */
 export function registryConnection(

@@ -60,6 +60,14 @@ export class Pattern {
     return this.#compiled.matcher(text).find()
   }
 
+  /** The first match at or after the position `from`. `groups[0]` is the whole match. */
+  find(text: string, from: number): { readonly index: number; readonly groups: (string | undefined)[] } | null {
+    const matcher = this.#compiled.matcher(text)
+    if (from > text.length || !matcher.find(from)) return null
+    const groups = Array.from({ length: matcher.groupCount() + 1 }, (_, at) => matcher.group(at) ?? undefined)
+    return { index: matcher.start(), groups }
+  }
+
   /** The replacement has Java's syntax: `$1` and `${name}` stand for groups. Throws if there is no such group. */
   replaceAll(text: string, replacement: string): string {
     return this.#compiled.matcher(text).replaceAll(replacement, true)

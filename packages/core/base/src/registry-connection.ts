@@ -14,6 +14,19 @@ export interface RegistryAddress {
   readonly headers?: Readonly<Record<string, string>>
   /** The maximum time for one request, in ms. Default 30 s. */
   readonly requestTimeoutMs?: number
+  /**
+   * How to reach the keys of encrypted fields. It has the names of the environment variables that it replaces, such as
+   * `VAULT_ADDR` and `VAULT_TOKEN`. Default: the environment.
+   */
+  readonly kms?: Readonly<Record<string, string | undefined>>
+}
+
+/** A record that a rule with the action DLQ has refused. */
+export interface RuleDeadLetter {
+  readonly topic: string
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: Readonly<Record<string, string>>
 }
 
 /** Schemas and ids are cached for each of these objects. */
@@ -22,6 +35,10 @@ export interface RegistryConnection {
   readonly url: string
   /** If true, serdes keep their schemas in memory and send no request, not even to a registry of their own. */
   readonly isInMemory?: boolean
+  /** As in `RegistryAddress`. */
+  readonly kms?: RegistryAddress['kms']
+  /** Resolves when the record is stored. */
+  readonly sendDeadLetter?: ((letter: RuleDeadLetter) => Promise<unknown>) | undefined
   /** `body` is JSON. Rejects if there is no response. */
   request(method: string, path: string, body?: string): Promise<{ readonly status: number; readonly body: string }>
 }
@@ -45,6 +62,7 @@ export function connectRegistry(address: RegistryAddress, send: Fetch = (...all)
   const url = `${parsed.origin}${parsed.pathname.replace(/\/$/, '')}`
   return {
     url,
+    kms: address.kms,
     async request(method, path, body) {
       const headers = {
         'content-type': 'application/vnd.schemaregistry.v1+json',

@@ -2,6 +2,9 @@ import type { Kafka } from '@ottla/client'
 import { Election, type Identity } from './election.ts'
 import { type RegistryApp, registryApp } from './http/app.ts'
 import type { Peers } from './http/forward.ts'
+import { dataKeyRoutes, personKeyRoutes } from './http/key-routes.ts'
+import { DataKeys } from './keys/data-keys.ts'
+import { PersonKeys } from './keys/person-keys.ts'
 import { Registry } from './registry.ts'
 import { SchemaLog } from './schema-log.ts'
 import { State } from './state.ts'
@@ -32,8 +35,11 @@ export class SchemaRegistry {
   readonly #kafka: Kafka
   readonly #election: Election
 
-  private constructor(kafka: Kafka, registry: Registry, peers: Peers) {
-    this.app = registryApp(registry, peers, async () => (await kafka.admin().cluster.describe()).clusterId)
+  private constructor(kafka: Kafka, registry: Registry, peers: Peers, topic: string) {
+    // Registries with different topics have different primaries, so they must not share their keys.
+    const suffix = topic === '_schemas' ? '' : `_${topic}`
+    const keyRoutes = [...dataKeyRoutes(new DataKeys(kafka, `_dek_registry_keys${suffix}`)), ...personKeyRoutes(new PersonKeys(kafka, `_ottla_person_keys${suffix}`))]
+    this.app = registryApp(registry, peers, async () => (await kafka.admin().cluster.describe()).clusterId, keyRoutes)
     this.#kafka = kafka
     this.#election = peers.election
   }
@@ -48,7 +54,7 @@ export class SchemaRegistry {
     const { members = null, tickets = null } = checksPeers ? log.proofs : {}
     const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, members)
     election.start()
-    return new SchemaRegistry(kafka, new Registry(state, log), { election, tickets, tls })
+    return new SchemaRegistry(kafka, new Registry(state, log), { election, tickets, tls }, topic)
   }
 
   async close(): Promise<void> {

@@ -194,42 +194,6 @@ async function register(subject: string, body: object): Promise<Response> {
   })
 }
 
-describe('rules of a data contract', () => {
-  const schema = { type: 'record', name: 'Person', fields: [{ name: 'secret', type: 'string' }] } as const
-  const rule = { name: 'hide', kind: 'TRANSFORM', mode: 'WRITEREAD', type: 'ENCRYPT', tags: ['PII'] }
-  const write = async (name: string, ...ruleSets: readonly (object | null)[]): Promise<Buffer> => {
-    for (const ruleSet of ruleSets) await register(`${name}-value`, { schema: JSON.stringify(schema), ruleSet })
-    return await avro(schema, { registry }).serialize({ secret: 'x' }, { topic: name, part: 'value' })
-  }
-
-  it('are not ignored, also if an older version has the same schema without them', async () => {
-    await expect(write('ruled', { domainRules: [rule] })).rejects.toThrow('rules that Ottla does not execute (hide)')
-    await expect(write('payload', { encodingRules: [rule] })).rejects.toThrow('(hide)')
-    await expect(write('later', null, { domainRules: [rule] })).rejects.toThrow('(hide)')
-  })
-
-  it('count in references and in contexts', async () => {
-    await register('person', { schema: JSON.stringify(schema), ruleSet: { domainRules: [rule] } })
-    const references = [{ name: 'Person', subject: 'person', version: 1 }]
-    const response = await register('people-value', { schema: '{"type":"array","items":"Person"}', references })
-    const { id } = (await response.json()) as { id: number }
-    await expect(new RegistryClient(registry).refuseRules('people-value', id)).rejects.toThrow('(hide)')
-    // The same id has rules in the default context.
-    for (let n = 1; n <= id; n++) {
-      const serde = avro({ type: 'fixed', name: 'Own', size: n }, { registry, subject: `:.own:${n}` })
-      await serde.serialize(Buffer.alloc(n), { topic: 'own', part: 'value' })
-    }
-  })
-
-  it('do not stop a writer if they are disabled, or only for readers', async () => {
-    const domainRules = [
-      { ...rule, disabled: true },
-      { ...rule, name: 'show', mode: 'READ' },
-    ]
-    expect(await write('readers', { domainRules })).toHaveLength(7)
-  })
-})
-
 it.each([
   [{ properties: { a: { pattern: '(?<=a)' } } }, 'the pattern (?<=a) is not supported'],
   [{ items: { minimum: '5' } }, '"minimum" must be a number'],

@@ -11,6 +11,8 @@ export class SchemaRecords {
   readonly #options: RegistryOption
   #registry: Promise<RegistryClient> | null = null
   #isSilent = false
+  /** The rules that have failed. One note is enough for each. */
+  readonly #failed = new Set<string>()
 
   constructor(options: RegistryOption) {
     this.#options = options
@@ -34,11 +36,23 @@ export class SchemaRecords {
     if (bytes === null || this.#isSilent) return bytes
     const hasPrefix = bytes.length >= SHORTEST && bytes[0]! <= 1
     if (!hasPrefix && record.headers[`__${part}_schema_id`] === undefined) return bytes
-    const { decoded, readableText, unframe } = await import('@ottla/schema')
+    const { decoded, RuleError, readableText, unframe } = await import('@ottla/schema')
     this.#registry ??= import('./registry-options.ts').then(({ registryOf }) => registryOf(this.#options))
     try {
-      const framed = await unframe(await this.#registry, bytes, part, record.headers)
-      return framed === null ? bytes : Buffer.from(readableText(decoded(framed)))
+      const registry = await this.#registry
+      const stored = await unframe(registry, bytes, part, record.headers)
+      if (stored === null) return bytes
+      for (const keepsCiphertext of [false, true]) {
+        try {
+          const plain = await registry.contracts.read(stored, { topic: record.topic, part, keepsCiphertext })
+          return Buffer.from(readableText(decoded(plain)))
+        } catch (error) {
+          if (!(error instanceof RuleError)) throw error
+          if (!this.#failed.has(error.rule)) note(`Some records are shown as they are stored, because ${error.message}`)
+          this.#failed.add(error.rule)
+        }
+      }
+      return bytes
     } catch (error) {
       // The bytes are shown as they are. One note is enough for all records.
       this.#isSilent = true

@@ -1,21 +1,25 @@
 /** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
-import { type ConsumerRecord, type Encoded, type Kafka, KafkaError, type ProducerRecord } from '@ottla/client'
+import { type ConsumerRecord, type Encoded, type Kafka, KafkaError, type Producer, type ProducerRecord } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import {
-  encodedText,
+  bytesToSend,
+  parsedText,
+  RuleError,
+  type Unsent,
   framed,
   headerName,
   type KnownSchema,
   namedSchema,
   RegistryClient,
+  type RuleContext,
   SchemaError,
 } from '@ottla/schema'
 import type { RegistryOption } from './registry-options.ts'
 
 type Part = 'key' | 'value'
-type Encode = (text: string) => Buffer
+type Encode = (text: string) => Promise<Buffer>
 
 const PARTS = ['key', 'value'] as const
 /** Nobody has named the default registry, so nobody wants to wait for it. */
@@ -27,7 +31,7 @@ export interface TopicSchemas {
   /** For example `orders-value`. */
   readonly subjects: readonly string[]
   /** Throws CliError if a key or value does not fit. */
-  encode(record: ProducerRecord): ProducerRecord
+  encode(record: ProducerRecord): ProducerRecord | Promise<ProducerRecord>
 }
 
 /** With `json`, the input may have the bytes of records, with their schema ids. They stay as they are. */
@@ -47,7 +51,7 @@ export async function schemasOf(
       if (encode !== null) encoders.set(part, encode)
     }
   }
-  const encoded = (record: ProducerRecord, part: Part): Encoded | null => {
+  const encoded = (record: ProducerRecord, part: Part): Encoded | null | Promise<Encoded> => {
     const [given, encode] = [record[part] ?? null, encoders.get(part)]
     if (given === null || encode === undefined) return given
     const bytes = Buffer.from(given)
@@ -57,8 +61,7 @@ export async function schemasOf(
   }
   return {
     subjects: registry === null ? [] : Array.from(encoders.keys(), (part) => `${topic}-${part}`),
-    encode: (record) =>
-      encoders.size === 0 ? record : { ...record, key: encoded(record, 'key'), value: encoded(record, 'value') },
+    encode: encoders.size === 0 ? (record) => record : async (record) => ({ ...record, key: await encoded(record, 'key'), value: await encoded(record, 'value') }),
   }
 }
 
@@ -97,10 +100,17 @@ async function encoderOf(
   const isProtobuf = known.schemaType === 'PROTOBUF'
   const message = isProtobuf ? (named ?? (await lastMessage(kafka, registry, topic, part))) : undefined
   const remedy = isProtobuf && part === 'value' ? `For another message of the file, add --message NAME. ${RAW}` : RAW
-  return (text) => {
+  let deadLetters: Producer | undefined
+  const sendDeadLetter: RuleContext['sendDeadLetter'] = ({ topic: to, ...letter }) => {
+    deadLetters ??= kafka.producer()
+    return deadLetters.send(to, letter)
+  }
+  return async (text) => {
     try {
-      return encodedAsPrinted(text, id, known, message)
+      return await bytesToSend(registry, encodedAsPrinted(text, id, known, message), { topic, part, sendDeadLetter })
     } catch (error) {
+      // The advice to use --raw would send a secret as plain text.
+      if (error instanceof SchemaError) throw new CliError(`the ${part} is not sent: ${error.message}`, { exitCode: error instanceof RuleError ? 2 : 1 })
       const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : remedy
       const reason = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message
       throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })
@@ -109,12 +119,12 @@ async function encoderOf(
 }
 
 /** `ottla consume` prints JSON, but a single string has no quotes. */
-function encodedAsPrinted(text: string, id: number, known: KnownSchema, message: string | undefined): Buffer {
+function encodedAsPrinted(text: string, id: number, known: KnownSchema, message: string | undefined): Unsent {
   const asString = JSON.stringify(text)
   let failure: unknown
   for (const json of isQuoted(text) ? [asString, text] : [text, asString]) {
     try {
-      return encodedText(json, id, known, message)
+      return parsedText(json, id, known, message)
     } catch (error) {
       failure ??= error
     }

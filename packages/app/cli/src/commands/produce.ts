@@ -61,7 +61,7 @@ Examples:
           options.raw === true
             ? RAW
             : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, options)
-        const encode = (line: string): ProducerRecord => schemas.encode(makeRecord(line))
+        const encode = (line: string): ProducerRecord | Promise<ProducerRecord> => schemas.encode(makeRecord(line))
         const sent = await suggestingTopics(kafka, async () => await send(kafka, topic, encode, options))
         const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
         if (options.quiet !== true) note(`sent ${counted(sent, 'record')} to ${topic}${how}`)
@@ -81,7 +81,7 @@ const WINDOW = 10_000
 async function send(
   kafka: Kafka,
   topic: string,
-  makeRecord: (line: string) => ProducerRecord,
+  makeRecord: (line: string) => ProducerRecord | Promise<ProducerRecord>,
   { compression }: ProduceOptions,
 ): Promise<number> {
   const producer = kafka.producer({ compression })
@@ -91,7 +91,8 @@ async function send(
   for await (const line of linesOf(process.stdin)) {
     let record: ProducerRecord
     try {
-      record = makeRecord(line)
+      const made = makeRecord(line)
+      record = made instanceof Promise ? await made : made
     } catch (error) {
       await Promise.all(window)
       if (sent > 0 && failures.length === 0)

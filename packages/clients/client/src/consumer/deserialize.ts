@@ -59,7 +59,8 @@ type SerdeFailure = { readonly code?: unknown; readonly retriable?: unknown } | 
 
 /** True if the application is wrong, and not the record. No record of the topic can be read then. */
 export function lacksRegistry(cause: unknown): boolean {
-  return (cause as SerdeFailure)?.code === 'NO_REGISTRY'
+  const code = (cause as SerdeFailure)?.code
+  return code === 'NO_REGISTRY' || code === 'NO_KEY'
 }
 
 /** True if the record may be readable later, for example because the registry cannot be reached now. */

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { PRIMITIVES } from '../avro/types.ts'
 import type { NamedSchema } from '../format.ts'
 import { formats } from '../formats.ts'
-import { decoded, framed, mismatch, namedSchema } from '../serde/decode.ts'
-import { encodedText } from '../serde/encode.ts'
+import { decoded, mismatch } from '../serde/decode.ts'
+import { parsedText } from '../serde/encode.ts'
 import { valueMaker } from './made-up.ts'
 
 const NOW = Date.UTC(2026, 1, 14)
@@ -25,7 +25,7 @@ function valuesOf(schemaType: Type, schema: unknown, references: NamedSchema[] =
   return Array.from({ length: count }, (_, at) => {
     const { text } = make({ random, now: NOW, isComplete: at === 0 })
     expect(text.length).toBeLessThan(300_000)
-    const record = framed(namedSchema(encodedText(text, 7, known), undefined)!, known)
+    const record = parsedText(text, 7, known)
     expect(mismatch(record)).toBeNull()
     return decoded(record) as Fields
   })

@@ -2,9 +2,8 @@
 import { isAvro } from '../avro/avro.ts'
 import type { JsonSchema } from '../json/json.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
-import { encodedText } from '../serde/encode.ts'
+import { parsedText, type Unsent } from '../serde/encode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
-import { refuseRules } from '../serde/rules.ts'
 import { avroMaker } from './avro.ts'
 import { jsonMaker } from './json.ts'
 import { MadeUpError, type MadeUpOptions, Maker, TOP } from './maker.ts'
@@ -14,10 +13,10 @@ import { protobufMaker } from './protobuf.ts'
 const TRIES = 10
 
 export interface MadeUpValue {
-  /** JSON for `encodedText`. A complete example has lines and indentation. */
+  /** JSON for `parsedText`. A complete example has lines and indentation. */
   readonly text: string
-  /** The value for a record, with the id of the schema. */
-  readonly bytes: Buffer
+  /** For `bytesToSend`. */
+  readonly unsent: Unsent
 }
 
 /**
@@ -32,11 +31,10 @@ export function valueMaker(id: number, known: KnownSchema): (options: MadeUpOpti
       ? protobufMaker(schema.parsed)
       : jsonMaker((schema as JsonSchema).view)
   return (options) => {
-    refuseRules(known.writeRules)
     for (let tries = 1; ; tries++) {
       try {
         const text = JSON.stringify(make(new Maker(options)), null, options.isComplete ? 2 : 0)
-        return { text, bytes: encodedText(text, id, known) }
+        return { text, unsent: parsedText(text, id, known) }
       } catch (error) {
         if (tries < TRIES) continue
         throw error instanceof MadeUpError ? error : new MadeUpError(TOP, `does not fit (${(error as Error).message})`)

@@ -134,7 +134,7 @@ export function entryOf(place: Place, at: number): Place {
   return { ...place, path: `${place.path}[${at}]`, words, story: place.story + at, depth: place.depth + 1 }
 }
 
-/** Bytes as `encodedText` reads them. */
+/** Bytes as `parsedText` reads them. */
 export function bytesInJson(bytes: Buffer): object {
   return { base64: bytes.toString('base64') }
 }

@@ -29,7 +29,7 @@ const WELL_KNOWN: Readonly<Record<string, (maker: Maker, place: Place, field: Pr
   },
 }
 
-/** Makes up the first message of the file, as `encodedText` writes this one. */
+/** Makes up the first message of the file, as `parsedText` writes this one. */
 export function protobufMaker(parsed: ParsedProto): (maker: Maker) => unknown {
   return (maker) => {
     const [first] = parsed.file.messageType

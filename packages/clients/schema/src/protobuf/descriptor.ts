@@ -85,6 +85,11 @@ export function mapEntry(message: ProtoMessage, field: ProtoField): ProtoMessage
   return found(message.nestedType, (one) => one.name === name && one.options?.['mapEntry'] === true) ?? null
 }
 
+/** The tags in Confluent's option `field_meta`. */
+export function tagsOf({ options }: ProtoField): readonly string[] {
+  return (options?.['fieldMeta'] as { readonly tags?: readonly string[] } | null | undefined)?.tags ?? []
+}
+
 export function shortName(typeName: string): string {
   return typeName.slice(typeName.lastIndexOf('.') + 1)
 }

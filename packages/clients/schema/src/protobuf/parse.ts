@@ -103,11 +103,21 @@ function addWellKnown(
   }
 }
 
-const { FileDescriptorProto } = descriptor as unknown as {
-  readonly FileDescriptorProto: {
-    decode(bytes: Uint8Array): ProtoFile
-    encode(file: object): { finish(): Uint8Array }
-  }
+interface DescriptorCodec {
+  decode(bytes: Uint8Array): ProtoFile
+  encode(file: object): { finish(): Uint8Array }
+}
+
+let codec: DescriptorCodec | undefined
+
+/** A copy of the library's types that also knows the tags in Confluent's option `field_meta`. */
+function descriptorCodec(): DescriptorCodec {
+  if (codec !== undefined) return codec
+  const root = protobuf.Root.fromJSON((descriptor as unknown as protobuf.Namespace).root.toJSON())
+  const meta = new protobuf.Type('FieldMeta').add(new protobuf.Field('tags', 3, 'string', 'repeated'))
+  root.lookupType('google.protobuf.FieldOptions').add(meta).add(new protobuf.Field('fieldMeta', 1088, 'FieldMeta'))
+  codec = root.lookupType('google.protobuf.FileDescriptorProto') as unknown as DescriptorCodec
+  return codec
 }
 
 /** Some clients send a descriptor in base64 in place of the text. Returns null if the text is something else. */
@@ -115,12 +125,12 @@ export function fromSerialized(text: string): ProtoFile | null {
   const compact = text.trim()
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(compact)) return null
   try {
-    return FileDescriptorProto.decode(Buffer.from(compact, 'base64'))
+    return descriptorCodec().decode(Buffer.from(compact, 'base64'))
   } catch {
     return null
   }
 }
 
 export function toSerialized(file: ProtoFile): string {
-  return Buffer.from(FileDescriptorProto.encode(file).finish()).toString('base64')
+  return Buffer.from(descriptorCodec().encode(file).finish()).toString('base64')
 }

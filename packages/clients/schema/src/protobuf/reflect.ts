@@ -53,8 +53,15 @@ function fieldOf(parent: protobuf.Type, field: protobuf.Field, oneofs: readonly 
     ...(isProto3Optional(field) ? { proto3Optional: true } : {}),
     ...(value === undefined ? {} : { defaultValue: String(value) }),
     ...paramsOf(field),
-    options: optionsOf(field.options),
+    options: withTags(field, optionsOf(field.options)),
   }
+}
+
+/** Tags are a part of the schema: a client that gets it without them would not encrypt the field. */
+function withTags({ parsedOptions }: protobuf.Field, others: Options): Options {
+  const options = (parsedOptions ?? []) as readonly Record<string, { readonly tags?: string | string[] } | undefined>[]
+  const tags = options.flatMap((one) => (one['(confluent.field_meta)'] ?? one['(.confluent.field_meta)'])?.tags ?? [])
+  return tags.length === 0 ? others : { ...others, fieldMeta: { tags } }
 }
 
 interface Param {

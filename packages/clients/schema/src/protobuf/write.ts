@@ -12,6 +12,7 @@ import {
   type ProtoMessage,
   type ProtoService,
   TYPES,
+  tagsOf,
 } from './descriptor.ts'
 import { OPTIMIZE_MODES } from './reflect.ts'
 
@@ -77,6 +78,7 @@ function fieldLine(message: ProtoMessage, field: ProtoField, scope: Scope): stri
   const options = [
     ...(field.defaultValue === undefined || field.defaultValue === '' ? [] : [`default = ${defaultText(field)}`]),
     ...optionPairs(field.options).map(([name, value]) => `${name} = ${value}`),
+    ...tagsOf(field).map((tag) => `(confluent.field_meta).tags = ${JSON.stringify(tag)}`),
   ]
   return `${label}${type} ${field.name} = ${field.number}${options.length === 0 ? '' : ` [${options.join(', ')}]`};`
 }

@@ -26,6 +26,8 @@ export interface Framed {
   readonly data: Buffer
   /** Only for Protobuf. */
   readonly message: ProtoMessage | null
+  /** The key or value as it is stored, with the id of the schema. */
+  readonly whole?: Buffer
 }
 
 /** `header` is the header with the name of `headerName`. Returns null if there is no schema. */
@@ -41,7 +43,7 @@ export function framed({ frame, isInHeader, bytes }: Named, known: KnownSchema):
   // known.
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
-  return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position) }
+  return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position), whole: bytes }
 }
 
 /** Finds the schema of a key or value. Returns null if the record names none. */
@@ -55,7 +57,8 @@ export async function unframe(
   return named === null ? null : framed(named, await client.schema(named.frame.schema))
 }
 
-function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readonly number[]): ProtoMessage {
+/** Throws RangeError. */
+export function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readonly number[]): ProtoMessage {
   let found = parsed.file.messageType[first!]
   for (const index of others) found = found?.nestedType[index]
   if (found === undefined) throw new RangeError('the record has a message that its schema does not have')
@@ -93,7 +96,7 @@ function misfit(value: Framed): string | null {
   }
 }
 
-/** The decoded value for people. It is JSON with all digits, except for a single string. `encodedText` reads it. */
+/** The decoded value for people. It is JSON with all digits, except for a single string. `parsedText` reads it. */
 export function readableText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(plain(value))
 }

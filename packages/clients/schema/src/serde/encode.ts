@@ -1,35 +1,53 @@
 /** Writes a value that a person has typed as JSON, with a schema from a registry. */
-import { parseJson } from '@ottla/base'
+import { parseJson, stringifyJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
-import { mismatch } from './decode.ts'
+import { type Framed, mismatch } from './decode.ts'
 import { prefix } from './frame.ts'
-import type { KnownSchema } from './registry-client.ts'
-import { refuseRules } from './rules.ts'
+import type { KnownSchema, RegistryClient } from './registry-client.ts'
+import type { RuleContext } from '../contract/actions.ts'
+import { withoutValues } from '../contract/secrets.ts'
+import { isJson } from '../json/json.ts'
+
+/** A value before its rules, with the bytes that name its schema. */
+export interface Unsent extends Framed {
+  readonly prefix: Buffer
+}
 
 /**
- * Returns the bytes with the id of the schema before them. Bytes in the text look like `{"base64":"AP8="}`. Protobuf
- * uses the first message of its file unless one is named. Throws SyntaxError if the text is not JSON, TypeError or
- * RangeError if it does not fit the schema, and SchemaError if the schema has rules.
+ * Encodes JSON, but executes no rule. Bytes in the text look like `{"base64":"AP8="}`. Protobuf uses the first message
+ * of its file unless one is named. Throws SyntaxError if the text is not JSON, and TypeError or RangeError if it does not
+ * fit the schema.
  */
-export function encodedText(text: string, id: number, known: KnownSchema, messageName?: string): Buffer {
+export function parsedText(text: string, id: number, known: KnownSchema, messageName?: string): Unsent {
   const { schema } = known
-  refuseRules(known.writeRules)
-  const before = prefix({ id }, null)
-  const value = parseJson(text)
-  if (isAvro(schema)) return Buffer.concat([before, encodeAvroRecord(schema.type, value)])
-  if (isProtobuf(schema)) {
-    const found = messageNamed(schema.parsed.file.messageType, messageName)
-    if (found === undefined) throw new TypeError(`the schema has no message ${messageName ?? ''}`.trim())
-    return Buffer.concat([prefix({ id }, found.path), encodeProto(schema.parsed, found.message, value)])
+  const found = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, messageName) : null
+  if (found === undefined) throw new TypeError(`the schema has no message ${messageName ?? ''}`.trim())
+  const described = { known, message: found?.message ?? null, prefix: prefix({ id }, found?.path ?? null) }
+  try {
+    const value = parseJson(text)
+    if (!isJson(schema)) return { ...described, data: encodedData(described, value) }
+    const unsent = { ...described, data: Buffer.from(text) }
+    const wrong = mismatch(unsent)
+    if (wrong !== null) throw new TypeError(wrong)
+    return unsent
+  } catch (error) {
+    throw withoutValues(error, known)
   }
-  const data = Buffer.from(text)
-  const wrong = mismatch({ known, data, message: null })
-  if (wrong !== null) throw new TypeError(wrong)
-  return Buffer.concat([before, data])
+}
+
+/** Executes the rules, and returns the key or value for a record. Rejects with SchemaError. */
+export async function bytesToSend(client: RegistryClient, unsent: Unsent, context: RuleContext): Promise<Buffer> {
+  return Buffer.concat([unsent.prefix, await client.contracts.write(unsent, context)])
+}
+
+/** The opposite of `decoded`. It does not check JSON. Throws TypeError or RangeError. */
+export function encodedData({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>, value: unknown): Buffer {
+  if (isAvro(schema)) return encodeAvroRecord(schema.type, value)
+  return isProtobuf(schema) ? encodeProto(schema.parsed, message!, value) : Buffer.from(stringifyJson(value))
 }
 
 /** Outer messages come before nested ones. */

@@ -1,10 +1,12 @@
 /** Registers schemas and gets them, each only once. */
 
 import { connectRegistry, type RegistryConnection } from '@ottla/base'
+import { writeRuleNames } from '../contract/check.ts'
+import { Contracts } from '../contract/contracts.ts'
+import type { Metadata, RuleSet } from '../contract/rule-set.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import type { Registered, SchemaName } from './frame.ts'
-import { refuseRules, type WithRules, writeRulesOf } from './rules.ts'
 
 interface Reference {
   readonly name: string
@@ -21,19 +23,25 @@ export interface StoredVersion {
   readonly schemaType?: 'AVRO' | 'JSON' | 'PROTOBUF'
   readonly schema: string
   readonly references?: readonly Reference[]
-  readonly metadata?: { readonly properties?: Readonly<Record<string, string>> }
+  readonly metadata?: Metadata
+  readonly ruleSet?: RuleSet
 }
 
-type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references'> & WithRules
+type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references' | 'metadata' | 'ruleSet'>
 
 export interface KnownSchema {
   readonly schemaType: string
   readonly schema: Schema
-  /** The names of the rules that a writer would have to execute, also those of references. */
-  readonly writeRules?: readonly string[]
+  readonly references?: readonly Reference[] | undefined
+  readonly metadata?: Metadata | undefined
+  readonly ruleSet?: RuleSet | undefined
+  /** The names of rules for writers that nobody executes: those that only a reference has, or the text of the schema. */
+  readonly foreignRules?: readonly string[]
 }
 
 export class RegistryClient {
+  /** Executes the rules of this registry's schemas, and caches its keys. */
+  readonly contracts: Contracts
   readonly #connection: RegistryConnection
   readonly #answers = new Map<string, Promise<unknown>>()
 
@@ -41,6 +49,7 @@ export class RegistryClient {
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
     const timeout = timeoutMs === undefined ? {} : { requestTimeoutMs: timeoutMs }
     this.#connection = typeof registry === 'string' ? connectRegistry({ url: registry, ...timeout }) : registry
+    this.contracts = new Contracts(this, this.#connection.kms)
   }
 
   /** Registers a schema if the subject does not have it yet. With `isNew` false, it must be there already. */
@@ -49,28 +58,28 @@ export class RegistryClient {
     return await this.#once(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
   }
 
-  /**
-   * Call it before writing with this id. Throws SchemaError if its schema has rules. Those of the subject's latest
-   * version count too, because an older version may have the same schema without them.
-   */
-  async refuseRules(subject: string, id: number): Promise<void> {
-    const latest = `/subjects/${encodeURIComponent(subject)}/versions/latest`
-    const noVersion = (error: unknown): string[] => {
-      if (error instanceof SchemaError && error.status === 404) return []
-      throw error
-    }
-    await this.#once(`rules ${id} ${subject}`, async () => {
-      // Each context counts its ids itself.
-      const context = subject.startsWith(':.') ? `?subject=${encodeURIComponent(subject)}` : ''
-      refuseRules((await this.#schema(`/schemas/ids/${id}${context}`)).writeRules)
-      refuseRules(await this.call<Stored>('GET', latest).then(writeRulesOf, noVersion))
-    })
+  /** The latest version of a subject, as it was at the first call. null if there was none, or if it had no rules. */
+  async latestContract(subject: string): Promise<KnownSchema | null> {
+    return await this.#once(`latest ${subject}`, () => this.#latest(subject).catch(unlessStatus(404)))
+  }
+
+  /** The newest version of a subject with this schema. null if it has none, or if the user may not see the subject. */
+  async find(subject: string, known: KnownSchema, deleted = false): Promise<(StoredVersion & Registered) | null> {
+    const { schemaType, schema, references, metadata, ruleSet } = known
+    const path = `/subjects/${encodeURIComponent(subject)}?deleted=${deleted}`
+    const body = { schemaType, schema: schema.text, references, metadata, ruleSet }
+    return await this.call<StoredVersion & Registered>('POST', path, body).catch(unlessStatus(403, 404))
+  }
+
+  /** The response to a GET, as it was at the first call. */
+  cached<T>(path: string): Promise<T> {
+    return this.#once(path, () => this.call<T>('GET', path))
   }
 
   /** The id of the latest version of a subject, as it was at the first call. */
   async latestId(subject: string): Promise<number> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions/latest`
-    return (await this.#once(path, () => this.call<Registered>('GET', path))).id
+    return (await this.cached<Registered>(path)).id
   }
 
   /** The ids of all versions of a subject, also of the deleted ones. */
@@ -84,8 +93,10 @@ export class RegistryClient {
     })
   }
 
-  async byId(id: number): Promise<KnownSchema> {
-    return await this.#schema(`/schemas/ids/${id}`)
+  /** Each context counts its ids itself, so a `subject` with a context changes the result. */
+  async byId(id: number, subject = ''): Promise<KnownSchema> {
+    const context = subject.startsWith(':.') ? `?subject=${encodeURIComponent(subject)}` : ''
+    return await this.#schema(`/schemas/ids/${id}${context}`)
   }
 
   /** `version` is a number or `latest`. */
@@ -128,17 +139,26 @@ export class RegistryClient {
       if (format === undefined) throw new SchemaError(`schemas of the type ${schemaType} are not supported`)
       const needed = new Map<string, Stored>()
       await this.#collect(references, needed)
-      const writeRules = [...new Set([stored, ...needed.values()].flatMap(writeRulesOf))]
+      const own = writeRuleNames(stored)
+      const foreignRules = [...needed.values()].flatMap(writeRuleNames).filter((name) => !own.includes(name))
+      if ([stored, ...needed.values()].some(hasInlineRules)) foreignRules.push('confluent:rules')
       const named = Array.from(needed, ([name, one]) => ({ name, schema: one.schema }))
-      return { schemaType, schema: format.parse(schema, named, true), writeRules }
+      const [metadata, ruleSet] = [stored.metadata ?? undefined, stored.ruleSet ?? undefined]
+      return { schemaType, schema: format.parse(schema, named, true), references, metadata, ruleSet, foreignRules }
     })
+  }
+
+  /** A latest version that Ottla cannot parse matters only if it has rules. */
+  async #latest(subject: string): Promise<KnownSchema | null> {
+    const { id, ruleSet } = await this.call<StoredVersion>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`)
+    return (ruleSet ?? null) === null ? null : await this.byId(id, subject)
   }
 
   async #collect(references: readonly Reference[], into: Map<string, Stored>): Promise<void> {
     for (const { name, subject, version } of references) {
       if (into.has(name)) continue
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`
-      const found = await this.#once(path, () => this.call<Stored>('GET', path))
+      const found = await this.cached<Stored>(path)
       await this.#collect(found.references ?? [], into)
       into.set(name, found)
     }
@@ -152,6 +172,17 @@ export class RegistryClient {
     this.#answers.set(key, response)
     response.catch(() => this.#answers.delete(key))
     return response
+  }
+}
+
+function hasInlineRules({ schema }: Stored): boolean {
+  return schema.includes('"confluent:rules"') || (schema.includes('_meta)') && /\brules ?[:=]/.test(schema))
+}
+
+function unlessStatus(...statuses: readonly number[]): (error: unknown) => null {
+  return (error) => {
+    if (error instanceof SchemaError && statuses.includes(error.status ?? 0)) return null
+    throw error
   }
 }
 

@@ -1,16 +1,27 @@
 /** Where serdes get ids and schemas. What is cached is returned at once, because state stores cannot wait. */
 import type { RegistryConnection } from '@ottla/base'
 import { SchemaError } from '../format.ts'
-import type { Registered, SchemaName } from './frame.ts'
+import type { Contracts } from '../contract/contracts.ts'
+import { type Migration, migrationOf } from '../contract/migration.ts'
+import { type WriterVersion, writerVersion } from '../contract/writer-version.ts'
+import type { SchemaName } from './frame.ts'
 import { type KnownSchema, RegistryClient } from './registry-client.ts'
 
 export interface SchemaSource {
+  /** null in memory, where schemas have no rules. */
+  readonly contracts: Contracts | null
+  /** The rules of a subject, for a writer that may not have an id yet. */
+  rulesOf(subject: string, own: KnownSchema): Ruled | Promise<Ruled>
+  /** null if a reader with the schema `own` needs no migration for the records of `writer`. */
+  migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null>
   /** The id with which a subject's records are written. With `register` false, the subject must have the schema. */
-  idOf(subject: string, own: KnownSchema, register: boolean): Registered | Promise<Registered>
+  idOf(subject: string, own: KnownSchema, register: boolean): WriterVersion | Promise<WriterVersion>
   schema(name: SchemaName): KnownSchema | Promise<KnownSchema>
   /** Caches the schemas of all versions of a subject. Returns undefined if that is done. */
   loadVersions(subject: string): Promise<void> | undefined
 }
+
+type Ruled = Pick<KnownSchema, 'ruleSet'>
 
 const sources = new WeakMap<RegistryConnection, SchemaSource>()
 
@@ -27,16 +38,37 @@ export function sourceOf(connection: RegistryConnection): SchemaSource {
 const keyOf = (name: SchemaName): number | string => ('id' in name ? name.id : name.guid)
 
 class RegistrySource implements SchemaSource {
+  readonly contracts: Contracts
   readonly #client: RegistryClient
-  readonly #ids = new WeakMap<KnownSchema, Map<string, Registered>>()
+  readonly #migrations = new WeakMap<KnownSchema, Map<KnownSchema, Map<string, Migration | null | Promise<Migration | null>>>>()
+  readonly #ids = new WeakMap<KnownSchema, Map<string, WriterVersion>>()
   readonly #schemas = new Map<number | string, KnownSchema>()
   readonly #loaded = new Set<string>()
 
   constructor(client: RegistryClient) {
     this.#client = client
+    this.contracts = client.contracts
   }
 
-  idOf(subject: string, own: KnownSchema, register: boolean): Registered | Promise<Registered> {
+  rulesOf(subject: string, own: KnownSchema): Ruled | Promise<Ruled> {
+    return this.#ids.get(own)?.get(subject)?.known ?? this.#client.latestContract(subject).then((latest) => latest ?? {})
+  }
+
+  migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null> {
+    if (writer.schema.text === own.schema.text) return null
+    if (!this.#migrations.has(own)) this.#migrations.set(own, new Map())
+    const byWriter = this.#migrations.get(own)!
+    if (!byWriter.has(writer)) byWriter.set(writer, new Map())
+    const bySubject = byWriter.get(writer)!
+    if (!bySubject.has(subject)) {
+      const loading = migrationOf(this.#client, subject, writer, own)
+      bySubject.set(subject, loading)
+      loading.then((found) => bySubject.set(subject, found), () => bySubject.delete(subject))
+    }
+    return bySubject.get(subject) ?? null
+  }
+
+  idOf(subject: string, own: KnownSchema, register: boolean): WriterVersion | Promise<WriterVersion> {
     return this.#ids.get(own)?.get(subject) ?? this.#register(subject, own, register)
   }
 
@@ -48,10 +80,9 @@ class RegistrySource implements SchemaSource {
     return this.#loaded.has(subject) ? undefined : this.#loadVersions(subject)
   }
 
-  async #register(subject: string, own: KnownSchema, register: boolean): Promise<Registered> {
-    const registered = await this.#client.register(subject, own.schemaType, own.schema.text, register)
-    await this.#client.refuseRules(subject, registered.id)
-    this.#ids.set(own, (this.#ids.get(own) ?? new Map<string, Registered>()).set(subject, registered))
+  async #register(subject: string, own: KnownSchema, register: boolean): Promise<WriterVersion> {
+    const registered = await writerVersion(this.#client, subject, own, register)
+    this.#ids.set(own, (this.#ids.get(own) ?? new Map<string, WriterVersion>()).set(subject, registered))
     return registered
   }
 
@@ -74,15 +105,16 @@ class RegistrySource implements SchemaSource {
 
 /** For tests. It has no subjects, and so checks no compatibility. */
 class MemorySource implements SchemaSource {
-  readonly #ids = new Map<string, Registered>()
+  readonly contracts = null
+  readonly #ids = new Map<string, WriterVersion>()
   readonly #schemas = new Map<number | string, KnownSchema>()
 
-  idOf(_subject: string, own: KnownSchema): Registered {
+  idOf(_subject: string, own: KnownSchema): WriterVersion {
     const key = `${own.schemaType} ${own.schema.text}`
     const found = this.#ids.get(key)
     if (found !== undefined) return found
     const id = this.#ids.size + 1
-    const registered = { id, guid: `00000000-0000-0000-0000-${id.toString(16).padStart(12, '0')}` }
+    const registered = { id, guid: `00000000-0000-0000-0000-${id.toString(16).padStart(12, '0')}`, known: own }
     this.#ids.set(key, registered)
     this.#schemas.set(id, own).set(registered.guid, own)
     return registered
@@ -95,4 +127,12 @@ class MemorySource implements SchemaSource {
   }
 
   loadVersions(): undefined {}
+
+  rulesOf(): Ruled {
+    return {}
+  }
+
+  migration(): null {
+    return null
+  }
 }

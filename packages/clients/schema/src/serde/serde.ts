@@ -1,7 +1,12 @@
 /** What the serdes of all formats share: the registry, subjects, and the id of the schema in a record. */
 import { connectRegistry, type RegistryConnection } from '@ottla/base'
+import type { RuleContext } from '../contract/actions.ts'
+import { enabledRules, hasSecrets, RuleError } from '../contract/rule-set.ts'
+import { withoutValues } from '../contract/secrets.ts'
+import type { WriterVersion } from '../contract/writer-version.ts'
+import type { ProtobufSchema } from '../protobuf/protobuf.ts'
 import { SchemaError } from '../format.ts'
-import { type Framed, framed, type Headers, namedSchema } from './decode.ts'
+import { type Framed, framed, type Headers, messageAt, namedSchema } from './decode.ts'
 import { frameOf, header, headerName, prefix, type Registered } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 import { type SchemaSource, sourceOf } from './schema-source.ts'
@@ -40,13 +45,14 @@ export interface Context {
 export interface SchemaSerde<T, Input = T> {
   /**
    * Encodes a value with the id of its schema. Fails with a TypeError or RangeError if the value does not fit the
-   * schema, and with SchemaError if the registry refuses the schema or cannot be reached, or if the schema has rules.
+   * schema, with SchemaError if the registry refuses the schema or cannot be reached, and with RuleError if a rule of
+   * the subject refuses the value.
    */
   serialize(value: T, context: Context): Buffer | Promise<Buffer>
   /**
    * Decodes a value with the schema that wrote it. Fails with a TypeError, RangeError or SyntaxError if the bytes do
    * not fit, and with SchemaError if they name no schema or the registry does not give it. Its `retriable` says
-   * whether a later attempt may work.
+   * whether a later attempt may work. It executes the rules for readers, and fails with RuleError if one refuses.
    */
   deserialize(bytes: Buffer, context: Context): T | Promise<T>
   /** Registers the schema, and caches all versions of its subject. */
@@ -85,7 +91,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       (context.registry?.isInMemory === true ? context.registry : own) ?? context.registry ?? noRegistry(context),
     )
   const subjectOf = ({ topic, part }: Context): string => options.subject ?? `${topic}-${part}`
-  const idFor = (context: Context): Registered | Promise<Registered> => {
+  const idFor = (context: Context): WriterVersion | Promise<WriterVersion> => {
     const isOurs = context.isInternal === true && options.subject === undefined
     return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isOurs)
   }
@@ -97,27 +103,77 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     addHeader(headerName(part), header(id, format.indexes))
     return data
   }
+  const ruleContext = (context: Context): RuleContext => {
+    const { topic, part, isInternal, registry } = context
+    return { topic, part, isInternal, subject: subjectOf(context), sendDeadLetter: registry?.sendDeadLetter }
+  }
+  const withRules = (data: Buffer, { known }: WriterVersion, context: Context): Buffer | Promise<Buffer> => {
+    if (known.ruleSet === undefined && (known.foreignRules?.length ?? 0) === 0) return data
+    const message = format.indexes && messageAt(known.schema as ProtobufSchema, format.indexes)
+    return sourceFor(context).contracts!.write({ known, message, data }, ruleContext(context))
+  }
+  /** The error may quote a value. Only the registry knows whether that is a secret. */
+  const misfit = (error: unknown, context: Context): Promise<never> => {
+    const hasRegistry = (own ?? context.registry) !== undefined
+    const ruled = hasRegistry ? sourceFor(context).rulesOf(subjectOf(context), format) : {}
+    if (!(ruled instanceof Promise)) throw withoutValues(error, ruled)
+    return ruled.then((found) => Promise.reject(withoutValues(error, found) as Error))
+  }
+  const read = (stored: Framed, context: Context): unknown => {
+    const source = sourceFor(context)
+    const { known } = stored
+    const decode = (plain: Framed): unknown =>
+      hasSecrets(known.ruleSet) ? orElse(() => format.decode(plain), (error) => { throw withoutValues(error, known) }) : format.decode(plain)
+    const migration = context.isInternal === true ? null : source.migration(subjectOf(context), known, format)
+    if (migration === null && known.ruleSet === undefined) return decode(stored)
+    const rules = ruleContext(context)
+    const reader = { known: format, message: format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes) }
+    return after(migration, (migrate) =>
+      after(source.contracts!.read(stored, rules), (plain) => (migrate === null ? decode(plain) : migrate(plain, reader, rules).then(decode))),
+    )
+  }
+  const prepareRules = ({ known }: WriterVersion, context: Context): Promise<void> | undefined => {
+    const { contracts } = sourceFor(context)
+    const [migration] = context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
+    if (migration !== undefined) throw new RuleError(String(migration['name']), 'is a migration, but the state of Streams cannot wait for one')
+    return after(contracts?.prepare(known, 'WRITE', ruleContext(context)), () => contracts?.prepare(known, 'READ')) as Promise<void> | undefined
+  }
   return {
     definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
     serialize: (value, context) =>
-      after(format.encode(value, context), (data) => after(idFor(context), (id) => withId(data, id, context))),
+      after(orElse(() => format.encode(value, context), (error) => misfit(error, context)), (plain) =>
+        after(idFor(context), (id) => after(withRules(plain, id, context), (data) => withId(data, id, context))),
+      ),
     deserialize(bytes, context) {
       const { part, headers } = context
       const named = namedSchema(bytes, headers?.[headerName(part)])
       if (named === null)
         throw new SchemaError(`the ${part} names no schema, so another application has written it without one`)
       return after(sourceFor(context).schema(named.frame.schema), (known) => {
-        if (known.schemaType === format.schemaType) return format.decode(framed(named, known)) as T
+        if (known.schemaType === format.schemaType) return read(framed(named, known), context) as T
         throw new SchemaError(`the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`)
       })
     },
     prepare: (context) =>
-      after(idFor(context), () => sourceFor(context).loadVersions(subjectOf(context))) as Promise<void> | undefined,
+      after(idFor(context), (id) =>
+        after(prepareRules(id, context), () => sourceFor(context).loadVersions(subjectOf(context))),
+      ) as Promise<void> | undefined,
     prepareFor(bytes, context) {
       const frame = frameOf(bytes)
-      const known = frame && sourceFor(context).schema(frame.schema)
-      return known instanceof Promise ? known.then(() => {}) : undefined
+      if (frame === null) return undefined
+      const source = sourceFor(context)
+      return after(source.schema(frame.schema), (known) => source.contracts?.prepare(known, 'READ')) as Promise<void> | undefined
     },
+  }
+}
+
+/** Calls `failed` if `work` throws or rejects. */
+function orElse<T>(work: () => T | Promise<T>, failed: (error: unknown) => Promise<never>): T | Promise<T> {
+  try {
+    const result = work()
+    return result instanceof Promise ? result.catch(failed) : result
+  } catch (error) {
+    return failed(error)
   }
 }
 

@@ -39,7 +39,8 @@ interface CreateOptions {
  */
 export async function runCreate(kafka: Kafka, text: string, create: Create, options: CreateOptions): Promise<void> {
   const { name, kind, select } = create
-  const reader = new RecordReader(options.registry, text)
+  // The results and the state are JSON without rules, so they must not get the plain values of encrypted fields.
+  const reader = new RecordReader(options.registry, text, { keepsCiphertext: true })
   checkKind(create)
   const sources = await inputsOf(kafka, select, reader)
   // A topic cannot wait for itself.
@@ -153,7 +154,7 @@ function rowsOf(
       (context) =>
         async ({ key, value, timestamp, origin, headers }) => {
           const raw = key === null ? null : Buffer.from(key, 'latin1')
-          const row = await reader.row({ ...origin, key: raw, value, timestamp, headers })
+          const row = await reader.row({ ...origin, topic: source.topic, key: raw, value, timestamp, headers })
           const others = Object.entries(headers).filter(([name]) => !outdated.includes(name))
           context.forward({ key, value: row, headers: Object.fromEntries(others) })
         },

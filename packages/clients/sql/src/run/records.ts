@@ -1,5 +1,5 @@
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
-import { decoded, framed, headerName, mismatch, namedSchema, type RegistryClient, SchemaError } from '@ottla/schema'
+import { decoded, framed, headerName, mismatch, namedSchema, type RegistryClient, RuleError, SchemaError } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { valueOf } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
@@ -20,31 +20,33 @@ export class RecordReader {
   readonly #readsKeys: boolean
   /** The registry has not given these schemas, and the bytes may have none. */
   readonly #unknown = new Set<string>()
+  readonly #keepsCiphertext: boolean
   #hasRegistry = false
 
   /** Most queries do not look into keys, and then these need no registry. */
-  constructor(registry: RegistryClient, query: string) {
+  constructor(registry: RegistryClient, query: string, { keepsCiphertext = false } = {}) {
+    this.#keepsCiphertext = keepsCiphertext
     this.#registry = registry
     this.#readsKeys = query.includes('_key')
   }
 
   async row(
-    record: Pick<ConsumerRecord, 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>,
+    record: Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>,
   ): Promise<Row> {
-    const { key, value, timestamp, partition, offset, headers } = record
+    const { topic, key, value, timestamp, partition, offset, headers } = record
     return {
       id: key && key.toString('latin1'),
-      key: key && this.#readsKeys ? await this.#key(key, headers) : null,
-      value: value && (await this.value(value, headers)),
+      key: key && this.#readsKeys ? await this.#key(topic, key, headers) : null,
+      value: value && (await this.value(topic, value, headers)),
       time: timestamp,
       partition,
       offset,
     }
   }
 
-  async value(bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+  async value(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
     const named = nameIn(bytes, 'value', headers)
-    const value = named === null ? undefined : await this.#decoded(named, bytes.length === LONG_SIZE)
+    const value = named === null ? undefined : await this.#decoded(topic, 'value', named, bytes.length === LONG_SIZE)
     if (value !== undefined) return value
     const text = stringOrBytes(bytes)
     try {
@@ -55,14 +57,14 @@ export class RecordReader {
     }
   }
 
-  async #key(bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+  async #key(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
     const named = nameIn(bytes, 'key', headers)
-    const value = named === null ? undefined : await this.#decoded(named, true)
+    const value = named === null ? undefined : await this.#decoded(topic, 'key', named, true)
     return value === undefined ? stringOrBytes(bytes) : value === null ? null : asText(value)
   }
 
   /** With `mayBeBinary`, it returns undefined if the bytes only look as if they had a schema. */
-  async #decoded(named: Named, mayBeBinary: boolean): Promise<Value | undefined> {
+  async #decoded(topic: string, part: Part, named: Named, mayBeBinary: boolean): Promise<Value | undefined> {
     const name = JSON.stringify(named.frame.schema)
     const isDoubtful = mayBeBinary && !named.isInHeader
     if (isDoubtful && this.#unknown.has(name)) return undefined
@@ -70,9 +72,12 @@ export class RecordReader {
       const whole = framed(named, await this.#registry.schema(named.frame.schema))
       this.#hasRegistry = true
       this.#unknown.delete(name)
-      if (isDoubtful && whole.known.schemaType === 'AVRO' && mismatch(whole) !== null) return undefined
-      return decoded(whole, (kind, nanos) => new Time(kind, nanos)) as Value
+      const isOpaque = (whole.known.ruleSet?.encodingRules?.length ?? 0) > 0
+      if (isDoubtful && !isOpaque && whole.known.schemaType === 'AVRO' && mismatch(whole) !== null) return undefined
+      const plain = await this.#registry.contracts.read(whole, { topic, part, keepsCiphertext: this.#keepsCiphertext })
+      return decoded(plain, (kind, nanos) => new Time(kind, nanos)) as Value
     } catch (error) {
+      if (error instanceof RuleError) throw new SqlError(error.message)
       if (!(error instanceof SchemaError)) {
         if (isDoubtful) return undefined
         throw new SqlError(`the record does not fit its schema: ${(error as Error).message}`)

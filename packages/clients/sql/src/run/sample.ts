@@ -22,7 +22,7 @@ export async function shapeOf(
   }))
   const values: Value[] = []
   await readRanges(kafka, ranges, async (records) => {
-    for (const { value, headers } of records) values.push(value && (await reader.value(value, headers)))
+    for (const { topic, value, headers } of records) values.push(value && (await reader.value(topic, value, headers)))
     return null
   })
   return Shape.of(values)

@@ -9,7 +9,7 @@ export function retryingRegistry({ engine }: Kafka, isClosed: () => boolean): Re
   const { registry } = engine.options
   if (registry === undefined) return undefined
   return {
-    url: registry.url,
+    ...registry,
     async request(method, path, body) {
       const deadline = engine.deadline(undefined)
       for (let attempt = 1; ; attempt++) {

@@ -1,3 +1,4 @@
+import type { RegistryConnection } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import type { Plugin } from '../config/plugin.ts'
 import type { Props } from '../config/read.ts'
@@ -9,6 +10,10 @@ import type { Data } from '../data/schema.ts'
 export interface Converter {
   toBytes(topic: string, data: Data): Buffer | null | Promise<Buffer | null>
   fromBytes(topic: string, bytes: Buffer | null, headers?: ConsumerRecord['headers']): Data | Promise<Data>
+  /** True once it has read encrypted data. From then on, an error about a record may quote a secret. */
+  readonly hasSecrets?: boolean
+  /** A task sets it, for the rules with the action DLQ. */
+  sendDeadLetter?: RegistryConnection['sendDeadLetter']
 }
 
 export interface ConverterType extends Plugin {

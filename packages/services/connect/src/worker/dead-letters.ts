@@ -1,6 +1,6 @@
 /** Keeps the records that a sink could not process. */
 import { type ConsumerRecord, KafkaError, type Producer } from '@ottla/client'
-import type { SinkConfig } from './connector-config.ts'
+import type { Converters, SinkConfig } from './connector-config.ts'
 import type { TaskClients } from './task-clients.ts'
 import type { Stage, StageError } from './tolerance.ts'
 import { MAY_EXIST } from './topic-creation.ts'
@@ -9,6 +9,16 @@ const PREFIX = '__connect.errors.'
 
 /** The class that does the work of each stage. */
 type Classes = Readonly<Partial<Record<Stage, string>>>
+
+/** Lets the converters execute the action DLQ of a data contract. */
+export function sendRuleDeadLetters({ key, value }: Converters, clients: TaskClients): void {
+  for (const converter of [key, value].filter((one) => 'sendDeadLetter' in one)) {
+    converter.sendDeadLetter = async ({ topic, ...letter }) => {
+      const producer = clients.producer()
+      await producer.send(topic, letter).finally(() => producer.close())
+    }
+  }
+}
 
 export class DeadLetters {
   readonly #clients: TaskClients

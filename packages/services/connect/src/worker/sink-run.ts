@@ -14,12 +14,12 @@ import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { chainOf } from './chain.ts'
 import { type Converters, convertersOf, problemsOfSink, type SinkConfig, sinkConfig } from './connector-config.ts'
-import { DeadLetters } from './dead-letters.ts'
+import { DeadLetters, sendRuleDeadLetters } from './dead-letters.ts'
 import { pause } from './pause.ts'
 import { ReadRecord } from './read-record.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { during, StageError, Tolerance } from './tolerance.ts'
+import { during, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
 
 const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 10_000
@@ -64,6 +64,7 @@ class SinkRun {
     this.#config = readConfig(sinkConfig, task.props)
     this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf(task.props, worker, workerProps)
+    sendRuleDeadLetters(this.#converters, clients)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetters.of(clients, this.#config, task.task, {
       ...this.#converters.classes,
@@ -149,7 +150,13 @@ class SinkRun {
     let attempts = 0
     try {
       return await this.#tolerance.attempt(
-        () => (attempts++ === 0 ? first : this.#converted(original)),
+        async () => {
+          try {
+            return await (attempts++ === 0 ? first : this.#converted(original))
+          } catch (error) {
+            throw error instanceof StageError ? this.#shown(error) : error
+          }
+        },
         where,
         this.#task.signal,
         async (error) => await this.#deadLetters?.add(original, error),
@@ -209,7 +216,13 @@ class SinkRun {
     })
   }
 
-  async #reject(record: SinkRecord, error: StageError): Promise<void> {
+  #shown(error: StageError): StageError {
+    const { key, value } = this.#converters
+    return key.hasSecrets === true || value.hasSecrets === true ? withoutSecrets(error) : error
+  }
+
+  async #reject(record: SinkRecord, given: StageError): Promise<void> {
+    const error = this.#shown(given)
     await ReadRecord.reject(record, async (original) => {
       const { topic, partition, offset } = original
       this.#tolerance.drop(error, { topic, partition, offset })

@@ -16,6 +16,7 @@ import { OffsetsToStore } from './offsets-to-store.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
+import { sendRuleDeadLetters } from './dead-letters.ts'
 import { during, StageError, Tolerance } from './tolerance.ts'
 import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
 
@@ -69,6 +70,7 @@ class SourceRun {
     this.#config = readConfig(sourceConfig, task.props)
     this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf(task.props, worker, host.workerProps)
+    sendRuleDeadLetters(this.#converters, clients)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     const { key, value, header } = this.#converters
     this.#keepsBytes =

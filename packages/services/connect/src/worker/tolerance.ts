@@ -1,7 +1,7 @@
 /** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
 import { backoffMs } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { ConfigError, RetriableError } from '../errors.ts'
+import { ConfigError, DataError, RetriableError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import { pause } from './pause.ts'
 import type { Task } from './task.ts'
@@ -32,6 +32,15 @@ export class StageError extends Error {
     this.reason = reason
     this.transformation = transformation
   }
+}
+
+/** The message of a transformation or a database may quote a value that was encrypted in the record. */
+export function withoutSecrets(error: StageError): StageError {
+  const { stage, reason, transformation } = error
+  const isSafe = reason instanceof ConfigError || reason instanceof RetriableError || reason.message.startsWith('the rule "')
+  if (isSafe) return error
+  const hidden = new DataError('the record has failed. The details are hidden, because it has encrypted data')
+  return new StageError(stage, hidden, transformation)
 }
 
 export class Tolerance {

@@ -6,6 +6,7 @@ import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 export interface ValuesJob {
+  readonly topic: string
   readonly schemaId: number
   /** The JSON of each value. For null, a value is made up. */
   readonly texts: readonly (string | null)[]
@@ -29,23 +30,27 @@ const JOB_BYTES = 4 * 1024 * 1024
 
 export async function schemaValues(job: ValuesJob, registry: string | null): Promise<ValuesResult> {
   if (registry === null) throw new Error(NO_REGISTRY)
-  const { schemaId, texts, isExample, now } = job
-  const { RegistryClient, encodedText, valueMaker } = await import('@ottla/schema')
-  const known = await new RegistryClient(registry, REGISTRY_TIMEOUT_MS).byId(schemaId)
+  const { topic, schemaId, texts, isExample, now } = job
+  const { RegistryClient, bytesToSend, parsedText, schemaForWriter, valueMaker } = await import('@ottla/schema')
+  const client = new RegistryClient(registry, REGISTRY_TIMEOUT_MS)
+  const known = await client.byId(schemaId)
   const makeUp = valueMaker(schemaId, known)
   const end = performance.now() + JOB_MS
   const values: Uint8Array[] = []
   let [text, size] = ['', 0]
   try {
+    await schemaForWriter(client, `${topic}-value`, schemaId)
     for (const given of texts) {
       const value =
         given === null
           ? makeUp({ random: Math.random, now, isComplete: isExample })
-          : { text: '', bytes: encodedText(given, schemaId, known) }
+          : { text: '', unsent: parsedText(given, schemaId, known) }
+      // An example is not sent, and a person can still make it fit the rules.
+      const bytes = isExample ? Buffer.alloc(0) : await bytesToSend(client, value.unsent, { topic, part: 'value' })
       // A small Buffer is a part of a large one, and a message would copy all of that.
-      values.push(new Uint8Array(value.bytes))
+      values.push(new Uint8Array(bytes))
       text = value.text
-      size += value.bytes.length
+      size += bytes.length
       if (size > JOB_BYTES || performance.now() > end) break
     }
   } catch (error) {

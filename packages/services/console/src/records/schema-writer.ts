@@ -25,7 +25,7 @@ export async function newestSchema(registry: string | null, topic: string): Prom
 export async function madeUpExample({ registry, thread, clock }: Call, topic: string): Promise<MadeUpValue> {
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
   if (schemaId === null) throw new ApiError(404, 'NO_SCHEMA', `Made-up values need a schema, but ${missing!}`)
-  const { text, problem } = await thread.encode({ schemaId, texts: [null], isExample: true, now: clock.now() })
+  const { text, problem } = await thread.encode({ topic, schemaId, texts: [null], isExample: true, now: clock.now() })
   if (problem !== null) throw notMadeUp(schemaId, problem)
   return { schemaId, text }
 }
@@ -43,13 +43,14 @@ const PIECE = 2000
 /** Throws an ApiError that names the field which does not fit. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
+  topic: string,
   schemaId: number,
   wanted: readonly WantedValue[],
 ): AsyncGenerator<Buffer> {
   for (let done = 0; done < wanted.length; ) {
     signal.throwIfAborted()
     const texts = wanted.slice(done, done + PIECE).map(({ text }) => text)
-    const { values, problem } = await thread.encode({ schemaId, texts, isExample: false, now: clock.now() })
+    const { values, problem } = await thread.encode({ topic, schemaId, texts, isExample: false, now: clock.now() })
     done += values.length
     if (problem !== null) {
       const { text, name } = wanted[done]!

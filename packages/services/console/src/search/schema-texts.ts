@@ -58,13 +58,16 @@ export class SchemaTexts {
     try {
       const { decoded, framed, readableText } = this.#library!
       if (bytes.length > MAX_DECODED) throw new TooLarge()
-      const whole = framed(named, known)
-      if (known.schemaType === 'JSON') checkJson(whole.data)
-      const value = decoded(whole)
+      const stored = framed(named, known)
+      if (known.schemaType === 'JSON') checkJson(stored.data)
+      // With its own keys, the console would show secrets to users who have none. And so it never has to wait.
+      const whole = this.#client!.contracts.read(stored, { topic: '', part: 'value', keepsCiphertext: true })
+      const value = decoded(whole as Library.Framed)
       checkText(value)
       return { schema: `${NAMES[known.schemaType]} schema ${id}`, text: readableText(value) }
     } catch (error) {
       if (error instanceof TooLarge) return `The bytes name schema ${id}, but ${TOO_LARGE}.`
+      if (error instanceof this.#library!.RuleError) return `The bytes name schema ${id}, but ${error.message}.`
       return `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`
     }
   }
@@ -99,7 +102,10 @@ export class SchemaTexts {
   /** Resolves to true if another look shows more. */
   async #ask(id: string, name: SchemaName): Promise<boolean> {
     try {
-      this.#known.set(id, await this.#client!.schema(name))
+      const known = await this.#client!.schema(name)
+      // `read` reports a rule that is not valid.
+      await (async () => await this.#client!.contracts.prepare(known, 'READ'))().catch(() => {})
+      this.#known.set(id, known)
       return true
     } catch (error) {
       if ((error as { readonly status?: number | null }).status === 404) {

@@ -36,7 +36,7 @@ export type RegistryApp = App<Bindings>
 
 const EVERYTHING: Rights = { mayRead: true, mayChange: true }
 
-export function registryApp(registry: Registry, peers: Peers, clusterId: () => Promise<string | null>): RegistryApp {
+export function registryApp(registry: Registry, peers: Peers, clusterId: () => Promise<string | null>, keyRoutes: readonly Route[]): RegistryApp {
   const app = createApi<Bindings>({ onError })
   // Says to which cluster the ids of this registry belong.
   const about: Route = {
@@ -44,7 +44,7 @@ export function registryApp(registry: Registry, peers: Peers, clusterId: () => P
     path: '/v1/metadata/id',
     run: async () => ({ scope: { path: [], clusters: { 'kafka-cluster': await clusterId() } } }),
   }
-  for (const route of [...routes, about]) {
+  for (const route of [...routes, ...keyRoutes, about]) {
     // Paths may begin with a context: `/contexts/.shop/subjects`.
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {

@@ -19,6 +19,8 @@ export interface Route {
   readonly changes?: boolean
   /** Permissions for one of these subjects are enough. Missing: the user needs those for all subjects. */
   readonly subjects?: (call: Call) => readonly string[]
+  /** True if each user who is authenticated may call it. */
+  readonly isForAllUsers?: boolean
   /** True if `subjects` needs the body. Otherwise the body of a user without permissions is not read. */
   readonly hasSubjectInBody?: boolean
   /** True if the body is a schema without JSON around it. Then `Call.body` is its text. */

@@ -26,6 +26,7 @@ export async function authorize(
   call: Call,
 ): Promise<Enforcing> {
   const { changes = false } = route
+  if (route.isForAllUsers === true) return 'none'
   const hasAll = changes ? mayChange : mayRead
   if (hasAll && (!changes || ofTopics === undefined)) return 'any'
   const topics = [...new Set(subjectsOf(route, call).flatMap((one) => topicOf(one) ?? []))].slice(0, MAX_TOPICS)

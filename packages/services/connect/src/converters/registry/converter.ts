@@ -3,7 +3,18 @@ import type { ConsumerRecord } from '@ottla/client'
 import {
   type Framed,
   framed,
+  hasSecrets,
   headerName,
+  recordNameOf,
+  type Migration,
+  messageAt,
+  migrationOf,
+  type ProtobufSchema,
+  type RuleContext,
+  schemaForWriter,
+  withoutValues,
+  writerVersion,
+  formats,
   type KnownSchema,
   namedSchema,
   prefix,
@@ -35,9 +46,11 @@ interface Writer {
   readonly encode: (value: unknown) => Buffer
 }
 
-type Write = (value: unknown) => Buffer
+type Write = (value: unknown) => Buffer | Promise<Buffer>
 
 export class RegistryConverter implements Converter {
+  hasSecrets = false
+  sendDeadLetter: Converter['sendDeadLetter'] = undefined
   readonly #format: Format
   readonly #config: RegistryConfig
   readonly #part: 'key' | 'value'
@@ -47,6 +60,8 @@ export class RegistryConverter implements Converter {
   readonly #writers = new WeakMap<Schema, Map<string, Write>>()
   /** By the schema of the registry, or by its message. */
   readonly #readers = new WeakMap<object, (value: Framed) => Data>()
+  /** By the schema that wrote a record, and by subject. */
+  readonly #migrations = new WeakMap<KnownSchema, Map<string, Migration | null>>()
 
   constructor(format: Format, config: RegistryConfig, part: 'key' | 'value') {
     this.#format = format
@@ -64,7 +79,7 @@ export class RegistryConverter implements Converter {
     return write?.(value) ?? this.#ask((client) => this.#writer(client, topic, schema)).then((made) => made(value))
   }
 
-  async fromBytes(_topic: string, bytes: Buffer | null, headers: ConsumerRecord['headers'] = {}): Promise<Data> {
+  async fromBytes(topic: string, bytes: Buffer | null, headers: ConsumerRecord['headers'] = {}): Promise<Data> {
     if (bytes === null) return NOTHING
     const named = namedSchema(bytes, headers[headerName(this.#part)])
     if (named === null) {
@@ -74,22 +89,58 @@ export class RegistryConverter implements Converter {
     }
     const known = await this.#ask((client) => client.schema(named.frame.schema))
     this.#checkType(known)
-    const value = framed(named, known)
-    const key = value.message ?? known
+    const stored = framed(named, known)
+    this.hasSecrets ||= hasSecrets(known.ruleSet)
+    const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
+    const value = hasRules ? await this.#ask((client) => this.#afterRules(client, topic, stored)) : stored
+    return this.#data(value)
+  }
+
+  #data(value: Framed): Data {
+    const key = value.message ?? value.known
     const read = this.#readers.get(key) ?? this.#format.reader(value)
     this.#readers.set(key, read)
     return read(value)
   }
 
+  /** With `use.latest.version`, the migration rules turn each record into the latest version. */
+  async #afterRules(client: RegistryClient, topic: string, stored: Framed): Promise<Framed> {
+    const subject = subjectOf(this.#config, this.#part, topic, { name: recordNameOf(stored) })
+    const context = this.#context(topic, subject)
+    const plain = await client.contracts.read(stored, context)
+    const latest = this.#config['use.latest.version'] ? await client.latestContract(subject) : null
+    if (latest === null) return plain
+    const bySubject = this.#migrations.get(stored.known) ?? new Map<string, Migration | null>()
+    this.#migrations.set(stored.known, bySubject)
+    if (!bySubject.has(subject)) bySubject.set(subject, await migrationOf(client, subject, stored.known, latest))
+    const message = stored.message && messageAt(latest.schema as ProtobufSchema, [0])
+    return (await bySubject.get(subject)?.(plain, { known: latest, message }, context)) ?? plain
+  }
+
+  #context(topic: string, subject: string): RuleContext {
+    return { topic, part: this.#part, subject, sendDeadLetter: this.sendDeadLetter }
+  }
+
   async #writer(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
     const subject = subjectOf(this.#config, this.#part, topic, schema)
     const id = await this.#idOf(client, subject, schema)
-    await client.refuseRules(subject, id)
-    const known = await client.byId(id)
+    const known = await schemaForWriter(client, subject, id)
     this.#checkType(known)
     const { indexes, encode } = this.#format.writer(schema, known)
     const before = prefix({ id }, indexes)
-    const write: Write = (value) => Buffer.concat([before, encode(value)])
+    const message = indexes && messageAt(known.schema as ProtobufSchema, indexes)
+    const withRules = async (value: unknown): Promise<Buffer> => {
+      let data: Buffer
+      try {
+        data = encode(value)
+      } catch (error) {
+        throw withoutValues(error, known)
+      }
+      const context = this.#context(topic, subject)
+      return Buffer.concat([before, await this.#ask(async (one) => await one.contracts.write({ known, message, data }, context))])
+    }
+    const hasRules = known.ruleSet !== undefined || (known.foreignRules?.length ?? 0) > 0
+    const write: Write = hasRules ? withRules : (value) => Buffer.concat([before, encode(value)])
     this.#writers.set(schema, (this.#writers.get(schema) ?? new Map<string, Write>()).set(topic, write))
     return write
   }
@@ -98,7 +149,9 @@ export class RegistryConverter implements Converter {
     const { 'auto.register.schemas': registers, 'use.schema.id': id, 'use.latest.version': usesLatest } = this.#config
     if (!registers && id >= 0) return id
     if (!registers && usesLatest) return await client.latestId(subject)
-    return (await client.register(subject, this.#format.schemaType, this.#format.textOf(schema), registers)).id
+    const { schemaType, textOf } = this.#format
+    const own = { schemaType, schema: formats[schemaType]!.parse(textOf(schema), []) }
+    return (await writerVersion(client, subject, own, registers)).id
   }
 
   #checkType({ schemaType }: KnownSchema): void {
@@ -117,6 +170,8 @@ export class RegistryConverter implements Converter {
       if (error.status === 401 || error.status === 403) {
         throw new ConfigError(`${error.message}. Check ${this.#part}.converter.basic.auth.user.info`)
       }
+      // Without the key, every record would be dropped.
+      if ((error as { readonly code?: string }).code === 'NO_KEY') throw new ConfigError(error.message)
       if (!error.retriable) throw new DataError(error.message)
       this.#clients.push(this.#clients.shift()!)
       throw new RetriableError(error.message)

@@ -33,7 +33,7 @@ const SHARED: readonly OtherSettings[] = [
   refused('The worker connects directly to the registry.', ofClient('proxy.host', 'proxy.port')),
   refused('Use use.schema.id or use.latest.version.', ['use.schema.guid', 'use.latest.with.metadata']),
   refused(
-    'The converter executes no rules.',
+    'The converter executes the rules of the registry. It finds their keys through environment variables such as VAULT_TOKEN.',
     ['rule.*', 'validation.rules.*', 'execution.environment', 'propagate.schema.tags'],
     ['false', 'DISABLED'],
   ),

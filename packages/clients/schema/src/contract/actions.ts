@@ -1,0 +1,74 @@
+import type { RegistryConnection, RuleDeadLetter } from '@ottla/base'
+import { SchemaError } from '../format.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { hasSecrets, isEncryption, type Rule, RuleError } from './rule-set.ts'
+import { HIDDEN } from './secrets.ts'
+
+export interface RuleContext {
+  readonly topic: string
+  readonly part: 'key' | 'value'
+  /** Each subject has its own keys. Default: `TOPIC-PART`. */
+  readonly subject?: string
+  /** True for the internal topics of Streams. */
+  readonly isInternal?: boolean | undefined
+  /** Without it, the action DLQ only throws. */
+  readonly sendDeadLetter?: RegistryConnection['sendDeadLetter']
+  /** If true, a reader asks for no key, and encrypted fields stay as they are. */
+  readonly keepsCiphertext?: boolean
+}
+
+export const subjectOf = ({ subject, topic, part }: RuleContext): string => subject ?? `${topic}-${part}`
+
+/** `onSuccess` and `onFailure` for one record. */
+export class Actions {
+  readonly #known: KnownSchema
+  readonly #context: RuleContext
+  readonly #content: () => Buffer
+  #letter: RuleDeadLetter | undefined
+
+  /** `content` returns the key or value for a dead letter. */
+  constructor(known: KnownSchema, context: RuleContext, content: () => Buffer) {
+    this.#known = known
+    this.#context = context
+    this.#content = content
+  }
+
+  /** Throws RuleError if the record must not go on. */
+  after(rule: Rule, failure: Error | null): void {
+    const action = failure === null ? rule.onSuccess : rule.onFailure
+    // Whatever the rule says: a value that was not encrypted is not sent.
+    if (action === 'NONE' && !(failure !== null && isEncryption(rule) && rule.mode === 'WRITE')) return
+    const error = this.#errorOf(rule, failure)
+    if (action === 'DLQ') {
+      const { topic, part } = this.#context
+      const about = { name: rule.name, mode: rule.mode, subject: subjectOf(this.#context), topic, exception: error.message }
+      const headers = Object.fromEntries(Object.entries(about).map(([name, one]) => [`__rule.${name}`, one]))
+      // The consumer may use the memory of its records again.
+      const content = Buffer.from(this.#content())
+      this.#letter = { topic: rule.params['dlq.topic']!, key: null, value: null, [part]: content, headers }
+    }
+    throw error
+  }
+
+  /** Throws `cause`, after the dead letter is sent. If that fails, the error is retriable, so that the record is not lost. */
+  fail(cause: unknown): Promise<never> {
+    const [letter, { sendDeadLetter }] = [this.#letter, this.#context]
+    if (letter === undefined || sendDeadLetter === undefined) throw cause
+    const failed = (error: unknown): never => {
+      const reason = `${(cause as Error).message}. Its dead letter was not written to ${letter.topic}: ${(error as Error).message}`
+      throw new SchemaError(reason, null, true)
+    }
+    return sendDeadLetter(letter).then(() => {
+      throw cause
+    }, failed)
+  }
+
+  #errorOf(rule: Rule, failure: Error | null): RuleError {
+    if (failure instanceof RuleError) return failure
+    if (failure === null) return new RuleError(rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
+    if (!(failure instanceof SchemaError) && hasSecrets(this.#known.ruleSet)) return new RuleError(rule.name, `has failed. ${HIDDEN}`)
+    const { status = null, code } = failure as { readonly status?: number | null; readonly code?: string }
+    const error = new RuleError(rule.name, `has failed: ${failure.message}`, status === 404 ? null : status)
+    return code === undefined ? error : Object.assign(error, { code })
+  }
+}

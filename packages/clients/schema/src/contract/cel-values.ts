@@ -1,0 +1,65 @@
+/** Decoded values as values of CEL, and back. CEL does not mix `int` and `double`, so the schema decides the type. */
+import { type CelInput, type CelValue, celUint, isCelList, isCelMap, isCelUint } from '@bufbuild/cel'
+import { create } from '@bufbuild/protobuf'
+import { isReflectMessage } from '@bufbuild/protobuf/reflect'
+import { type Timestamp, TimestampSchema, timestampDate, timestampFromDate } from '@bufbuild/protobuf/wkt'
+import { Decimal } from '@ottla/base'
+import { isPlainObject } from '../plain-object.ts'
+import { STEP, spend } from '../work.ts'
+import type { Field, Visited } from './fields.ts'
+
+const SECOND = 1_000_000_000n
+
+/** A value that has its type for CEL already. */
+class Typed {
+  readonly value: CelInput
+
+  constructor(value: CelInput) {
+    this.value = value
+  }
+}
+
+/** A timestamp that an expression only passes on keeps all its digits. */
+const originals = new WeakMap<object, unknown>()
+
+export function fieldToCel(value: unknown, { type, meaning }: Pick<Field, 'type' | 'meaning'>): CelInput {
+  if (value === null || value instanceof Decimal) return toCel(value)
+  if (meaning?.kind === 'enum') return BigInt(meaning.numberOf(value))
+  if (meaning?.kind === 'unsigned') return celUint(BigInt(value as number))
+  if (meaning?.kind === 'timestamp') {
+    const all = meaning.nanosOf(value instanceof Date ? 0 : value)
+    const nanos = ((all % SECOND) + SECOND) % SECOND
+    const exact = value instanceof Date ? timestampFromDate(value) : create(TimestampSchema, { seconds: (all - nanos) / SECOND, nanos: Number(nanos) })
+    originals.set(exact, value)
+    return exact
+  }
+  return typeof value === 'number' && (type === 'FLOAT' || type === 'DOUBLE' || meaning?.kind === 'decimal') ? value : toCel(value)
+}
+
+export function recordToCel({ map }: Pick<Visited, 'map'>): CelInput {
+  return toCel(map((value, field) => new Typed(fieldToCel(value, field)), { hasPlainUnions: true }))
+}
+
+function toCel(value: unknown): CelInput {
+  if (value instanceof Typed) return value.value
+  if (Array.isArray(value)) return value.map(toCel)
+  if (value instanceof Decimal) {
+    // Arithmetic with a string is an error. That is better than a result with wrong digits.
+    const near = Number(value.toString())
+    return Number.isFinite(near) && Decimal.of(near).compare(value) === 0 ? near : value.toString()
+  }
+  if (isPlainObject(value)) return new Map(Object.entries(value).map(([name, one]) => [name, toCel(one)]))
+  return Number.isSafeInteger(value) ? BigInt(value as number) : (value as CelInput)
+}
+
+export function fromCel(value: CelValue): unknown {
+  spend(STEP + (typeof value === 'string' ? value.length : 0))
+  if (isCelUint(value)) return fromCel(value.value)
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value
+  if (value instanceof Uint8Array) return Buffer.from(value)
+  if (isCelList(value)) return Array.from(value, fromCel)
+  if (isCelMap(value)) return Object.fromEntries(Array.from(value, ([key, one]) => [String(fromCel(key)), fromCel(one)]))
+  if (isReflectMessage(value, TimestampSchema)) return originals.get(value.message) ?? timestampDate(value.message as Timestamp)
+  if (typeof value === 'object' && value !== null) throw new TypeError('its result has a type that no field can have')
+  return value
+}

@@ -1,0 +1,95 @@
+/** The rules of the types CEL and CEL_FIELD. The library is large, so this file is loaded only when it is needed. */
+import { type CelInput, type CelValue, celEnv, isCelError, parse, plan } from '@bufbuild/cel'
+import { strings } from '@bufbuild/cel/ext'
+import { matches } from '../json/pattern.ts'
+import { spend } from '../work.ts'
+import { addBudget, BUDGET_FUNCTIONS, withProductCost } from './cel-budget.ts'
+import { FORMAT_FUNCTIONS } from './cel-formats.ts'
+import { fieldToCel, fromCel, recordToCel } from './cel-values.ts'
+import { type Described, mapFields, type Visit, type Visited } from './fields.ts'
+import { appliesTo, type Rule, RuleError } from './rule-set.ts'
+
+const MAX_LENGTH = 10_000
+/** The parser needs much time for deep brackets. */
+const MAX_DEPTH = 32
+const STRING_OR_SIGN = /\b[bB]?[rR][bB]?(?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|""".*?"""|'''.*?'''|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|[;()[\]{}]/gs
+/** The planner has these itself. */
+const OPERATORS = new Set(['_[_]', '_&&_', '_||_', '_?_:_', '@not_strictly_false'])
+
+const env = celEnv({
+  funcs: [...strings.map(withProductCost), ...FORMAT_FUNCTIONS, ...BUDGET_FUNCTIONS],
+  re2: { compile: (pattern) => ({ test: (text) => matches(pattern, text) }) },
+})
+
+type Variables = Readonly<Record<string, CelInput>>
+type Program = (variables: Variables) => CelValue
+
+function programOf(rule: Rule, text: string): Program {
+  let run: ReturnType<typeof plan>
+  try {
+    const parsed = parse(text)
+    addBudget(parsed.expr, (name) => {
+      if (!OPERATORS.has(name) && env.funcs.find(name) === undefined) throw new Error(`Ottla has no function ${name}`)
+    })
+    run = plan(env, parsed)
+  } catch (error) {
+    throw new RuleError(rule.name, `is not valid CEL: ${(error as Error).message}`)
+  }
+  return (variables) => {
+    const result = run(variables)
+    // `||` and `&&` can drop the error of a spent budget.
+    spend(text.length)
+    if (isCelError(result)) throw new Error(result.message)
+    return result
+  }
+}
+
+/** In `guard ; expression`, a false guard skips the rule. */
+function partsOf({ name, expr }: Rule): [guard: string, body: string] {
+  if (expr.length > MAX_LENGTH) throw new RuleError(name, `has more than ${MAX_LENGTH} characters`)
+  let [depth, split] = [0, -1]
+  for (const { 0: token, index } of expr.matchAll(STRING_OR_SIGN)) {
+    if (token === ';' && split === -1) split = index
+    depth += '([{'.includes(token) ? 1 : ')]}'.includes(token) ? -1 : 0
+    if (depth > MAX_DEPTH) throw new RuleError(name, `has more than ${MAX_DEPTH} levels of brackets`)
+  }
+  return [expr.slice(0, Math.max(split, 0)).trim(), expr.slice(split + 1)]
+}
+
+function truthOf(result: CelValue): boolean {
+  if (typeof result !== 'boolean') throw new TypeError('its result is not true or false')
+  return result
+}
+
+/**
+ * Compiles a rule of the type CEL or CEL_FIELD. Throws RuleError. The result takes a decoded value, and returns the
+ * new value of a transform, or the same one. It is synchronous and spends the budget of `withBudget`. It throws
+ * RuleError if a condition is false. Other errors mean that the expression has failed, and may contain values.
+ */
+export function compileCel(rule: Rule): (described: Described, value: unknown) => unknown {
+  const [guardText, bodyText] = partsOf(rule)
+  const [guard, body] = [guardText === '' ? null : programOf(rule, guardText), programOf(rule, bodyText)]
+  const apply = (variables: Variables, value: unknown, place: string): unknown => {
+    if (guard !== null && !truthOf(guard(variables))) return value
+    if (rule.kind === 'TRANSFORM') return fromCel(body(variables))
+    if (truthOf(body(variables))) return value
+    throw new RuleError(rule.name, `is broken${place}: ${bodyText.trim()}`)
+  }
+  if (rule.type === 'CEL') {
+    return (described, value) =>
+      apply({ message: recordToCel({ map: (visit, options) => mapFields(described, value, visit, options) }) }, value, '')
+  }
+  const needsMessage = rule.expr.includes('message')
+  return (described, whole) => {
+    const messages = new Map<Visited, CelInput>()
+    const visit: Visit = (value, field) => {
+      const { name, fullName, type, tags, parent } = field
+      if (!appliesTo(rule, field) || type === 'ENUM' || type === 'FIXED') return value
+      if (value === null && described.known.schemaType !== 'AVRO') return value
+      if (needsMessage && !messages.has(parent)) messages.set(parent, recordToCel(parent))
+      const message = messages.get(parent) ?? null
+      return apply({ value: fieldToCel(value, field), name, fullName, typeName: type, tags, message }, value, ` by ${fullName}`)
+    }
+    return mapFields(described, whole, visit)
+  }
+}

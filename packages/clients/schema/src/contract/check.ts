@@ -1,0 +1,84 @@
+/** Finds the contracts that would not protect what they promise, before a record is written with them. */
+import { SchemaError } from '../format.ts'
+import { isProtobuf } from '../protobuf/protobuf.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { type Field, fieldsOf } from './fields.ts'
+import { allRules, appliesTo, enabledRules, isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
+
+const encryptsFields = (rule: Rule): boolean => isEncryption(rule) && rule.type !== 'ENCRYPT_PAYLOAD'
+
+/** The fields of all messages of a file. */
+function allFields(known: KnownSchema): Field[] {
+  if (!isProtobuf(known.schema)) return fieldsOf({ known })
+  return known.schema.parsed.file.messageType.flatMap((message) => fieldsOf({ known, message }))
+}
+
+/** Throws RuleError if the rule cannot encrypt this field. */
+export function checkEncryptable(rule: Rule, field: Field): void {
+  const { type, meaning, fullName } = field
+  if (type === 'RECORD') throw new RuleError(rule.name, `cannot encrypt the record in ${fullName}. Tag its fields`)
+  if ((type !== 'STRING' && type !== 'BYTES') || meaning !== undefined)
+    throw new RuleError(rule.name, `cannot encrypt ${fullName} (${meaning?.kind ?? type.toLowerCase()}), only strings and bytes`)
+  if (rule.type === 'ENCRYPT_PERSON' && !field.isNullable())
+    throw new RuleError(rule.name, `needs a field that can be null after an erasure. Allow null for ${fullName}`)
+}
+
+/** Throws RuleError if a rule for encryption fits no field, or one that it cannot encrypt. */
+export function checkEncryptedFields(known: KnownSchema): void {
+  const rules = rulesFor(known.ruleSet, 'WRITE').filter(encryptsFields)
+  const fields = rules.length === 0 ? [] : allFields(known)
+  for (const rule of rules) {
+    const own = fields.filter((field) => appliesTo(rule, field) && (rule.tags.length > 0 || field.type !== 'RECORD'))
+    if (own.length === 0)
+      throw new RuleError(rule.name, `would encrypt nothing, because no field has the tag ${rule.tags.join(' or ')}. Tag a field, or disable the rule`)
+    for (const field of own) checkEncryptable(rule, field)
+  }
+}
+
+/** The names of the rules that a writer executes. */
+export function writeRuleNames({ ruleSet }: Pick<KnownSchema, 'ruleSet'>): string[] {
+  const rules = enabledRules(ruleSet, 'domainRules', 'encodingRules')
+  return rules.filter(({ mode }) => mode !== 'READ').map(({ name }) => String(name))
+}
+
+/**
+ * Says why a writer with the version `own` would get around the rules of the subject's latest version, or returns
+ * null. A version with migration rules expects older writers, so it demands only its encryption of them.
+ */
+export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null {
+  const expectsOlder = enabledRules(latest.ruleSet, 'migrationRules').length > 0
+  const demanded = rulesFor(latest.ruleSet, 'WRITE').filter((rule) => !expectsOlder || isEncryption(rule))
+  const ownRules = rulesFor(own.ruleSet, 'WRITE')
+  const textOf = ({ type, kind, expr }: Rule): string => JSON.stringify([type, kind, expr])
+  const missing = demanded.find((rule) => !ownRules.some((one) => textOf(one) === textOf(rule)))
+  if (missing !== undefined) return `lacks the rule "${missing.name}"`
+  const secret = demanded.filter(encryptsFields)
+  const [fields, ownFields] = secret.length === 0 ? [[], []] : [allFields(latest), allFields(own)]
+  for (const rule of secret) {
+    for (const { name, fullName } of fields.filter((field) => appliesTo(rule, field))) {
+      // A record may have got another name.
+      const isKept = ownFields.some((one) => one.fullName === fullName)
+      const plain = ownFields
+        .filter((one) => (isKept ? one.fullName === fullName : one.name === name))
+        .find((field) => !ownRules.some((one) => one.type === rule.type && appliesTo(one, field)))
+      if (plain !== undefined) return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
+    }
+  }
+  return null
+}
+
+/** Checks all rules of a schema as far as that needs no record and no key. Rejects with SchemaError. */
+export async function checkContract(known: KnownSchema): Promise<void> {
+  for (const [pattern, tags] of Object.entries(known.metadata?.tags ?? {})) {
+    if (!allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((one) => one.tags.includes('\0'))) {
+      const example = allFields(known)[0]?.fullName ?? '**.email'
+      throw new SchemaError(`the tag ${tags.join(', ')} is for "${pattern}", which is no field. Write a full name such as ${example}`)
+    }
+  }
+  for (const rule of allRules(known.ruleSet ?? {})) {
+    if (isEncryption(rule)) (await import('../encryption/settings.ts')).settingsOf(rule)
+    else if (rule.type === 'JSONATA') (await import('./jsonata.ts')).compileJsonata(rule)
+    else (await import('./cel.ts')).compileCel(rule)
+  }
+  checkEncryptedFields(known)
+}

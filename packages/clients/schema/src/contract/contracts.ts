@@ -1,0 +1,159 @@
+/**
+ * Executes the rules of a schema. It takes and returns encoded data, so every writer and reader can use it, whatever
+ * form its values have.
+ */
+import type { RegistryConnection } from '@ottla/base'
+import type { Keys } from '../encryption/keys.ts'
+import { SchemaError } from '../format.ts'
+import { decoded, type Framed } from '../serde/decode.ts'
+import { encodedData } from '../serde/encode.ts'
+import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
+import { budgetForData, withBudget } from '../work.ts'
+import { Actions, type RuleContext, subjectOf } from './actions.ts'
+import { checkEncryptedFields } from './check.ts'
+import type { Described } from './fields.ts'
+import { lazily, Pending, whenReady } from './pending.ts'
+import { isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { redactedText, withoutValues } from './secrets.ts'
+
+/** A rule with its compiled expression. The value of ENCRYPT_PAYLOAD is the encoded data. */
+interface Step {
+  readonly rule: Rule
+  readonly run: (described: Described, value: unknown, context: RuleContext) => unknown
+}
+
+type Mode = 'WRITE' | 'READ'
+
+const cel = lazily(() => import('./cel.ts'))
+const encryption = lazily(() => import('../encryption/encrypt.ts'))
+
+export class Contracts {
+  readonly #client: RegistryClient
+  readonly #kms: RegistryConnection['kms']
+  readonly #steps = { WRITE: new WeakMap<KnownSchema, readonly Step[]>(), READ: new WeakMap<KnownSchema, readonly Step[]>() }
+  readonly #checked = new WeakSet<KnownSchema>()
+  #keys: Keys | undefined
+
+  constructor(client: RegistryClient, kms: RegistryConnection['kms']) {
+    this.#client = client
+    this.#kms = kms
+  }
+
+  /**
+   * Returns the data that a writer sends. Fails with RuleError if a rule refuses it, and with a retriable SchemaError if
+   * the registry or the KMS is away. Returns a promise only if it must load something, or sends a dead letter.
+   */
+  write(plain: Framed, context: RuleContext): Buffer | Promise<Buffer> {
+    const { ruleSet, foreignRules = [] } = plain.known
+    if (foreignRules.length > 0) {
+      throw new SchemaError(
+        `the schema has rules in a place where Ottla does not execute them (${foreignRules.join(', ')}). Put them into the rule set of the subject ${subjectOf(context)}`,
+      )
+    }
+    return ruleSet === undefined ? plain.data : whenReady(() => this.#execute('WRITE', plain, context))
+  }
+
+  /** Returns the same value after the rules for readers of the schema that wrote it. Fails as `write` does. */
+  read(stored: Framed, context: RuleContext): Framed | Promise<Framed> {
+    if (stored.known.ruleSet === undefined) return stored
+    const data = whenReady(() => this.#execute('READ', stored, context))
+    return data instanceof Promise ? data.then((one) => ({ ...stored, data: one })) : { ...stored, data }
+  }
+
+  /**
+   * Loads the libraries for these rules, and for a writer with a `context` its keys. Also waits for the keys that other
+   * calls are loading. Returns undefined if there is nothing to wait for.
+   */
+  prepare(known: KnownSchema, mode: Mode, context?: RuleContext): Promise<void> | undefined {
+    if (known.ruleSet === undefined) return undefined
+    const load = (): Promise<void> | undefined => {
+      for (const { rule } of this.#stepsOf(known, mode))
+        if (context !== undefined && isEncryption(rule)) encryption().prepareKey(rule, this.#keys!, context)
+      return this.#keys?.loading()
+    }
+    return whenReady(load)
+  }
+
+  #stepsOf(known: KnownSchema, mode: Mode): readonly Step[] {
+    const found = this.#steps[mode].get(known)
+    if (found !== undefined) return found
+    const steps = rulesFor(known.ruleSet, mode).map((rule): Step => {
+      if (!isEncryption(rule)) return { rule, run: cel().compileCel(rule) }
+      this.#keys ??= new (encryption().Keys)(this.#client, this.#kms)
+      return { rule, run: encryption().compileEncryption(rule, this.#keys) }
+    })
+    this.#steps[mode].set(known, steps)
+    return steps
+  }
+
+  #execute(mode: Mode, given: Framed, context: RuleContext): Buffer | Promise<Buffer> {
+    const { known } = given
+    const steps = this.#stepsOf(known, mode)
+    // The state of Streams may get the registry's default rules, and have no tagged field.
+    if (mode === 'WRITE' && context.isInternal !== true && !this.#checked.has(known)) {
+      checkEncryptedFields(known)
+      this.#checked.add(known)
+    }
+    const value = new Value(given)
+    const actions = new Actions(known, context, () =>
+      mode === 'READ' ? (given.whole ?? given.data) : Buffer.from(redactedText(given, decoded(given))),
+    )
+    try {
+      for (const step of steps) {
+        actions.after(step.rule, failureOf(() => value.apply(step, context)))
+        if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data)
+          throw new RuleError(step.rule.name, 'has encrypted the whole value, and this program does not have the key')
+      }
+      return value.data
+    } catch (error) {
+      if (error instanceof Pending) throw error
+      return actions.fail(withoutValues(error, known))
+    }
+  }
+}
+
+/** Decodes and encodes only if a rule needs it. */
+class Value {
+  readonly #given: Framed
+  #data: Buffer | null
+  #decoded: { readonly value: unknown } | null = null
+
+  constructor(given: Framed) {
+    this.#given = given
+    this.#data = given.data
+  }
+
+  get data(): Buffer {
+    this.#data ??= encodedData(this.#given, this.#decoded!.value)
+    return this.#data
+  }
+
+  apply({ rule, run }: Step, context: RuleContext): void {
+    if (rule.type === 'ENCRYPT_PAYLOAD') {
+      this.#data = run(this.#given, this.data, context) as Buffer
+      this.#decoded = null
+      return
+    }
+    this.#decoded ??= { value: decoded({ ...this.#given, data: this.data }) }
+    const { value: before } = this.#decoded
+    const value = withBudget('it', () => run(this.#given, before, context), RULE_WORK + budgetForData(this.#given.data.length))
+    if (rule.kind === 'CONDITION') return
+    this.#decoded = { value }
+    this.#data = null
+  }
+}
+
+/** Each rule may do so much work beyond that for the size of its record: about 50 ms. */
+const RULE_WORK = 5_000_000
+
+/** A registry or KMS that is away says nothing about the record, so no action runs for it. */
+function failureOf(work: () => void): Error | null {
+  try {
+    work()
+    return null
+  } catch (error) {
+    if (error instanceof Pending || (error instanceof SchemaError && error.retriable)) throw error
+    return error as Error
+  }
+}
+

@@ -1,0 +1,192 @@
+/**
+ * Walks over the fields of a schema or of a value, with their tags: through unions, arrays, maps and references. Tags
+ * are in the schema (`confluent:tags`), or in `metadata.tags`. All of it is synchronous, and spends the budget of
+ * `withBudget`.
+ */
+import { isAvro } from '../avro/avro.ts'
+import { isJson, type JsonSchema } from '../json/json.ts'
+import { matches } from '../json/pattern.ts'
+import { isPlainObject } from '../plain-object.ts'
+import { isProtobuf } from '../protobuf/protobuf.ts'
+import type { Framed } from '../serde/decode.ts'
+import { STEP, spend, withBudget } from '../work.ts'
+import { avroShape } from './avro-shape.ts'
+import { jsonShape } from './json-shape.ts'
+import { protobufShape } from './protobuf-shape.ts'
+import type { FieldType, Meaning, Member, Shape } from './shape.ts'
+
+/** A schema with its metadata. For Protobuf, `message` is by default the first of the file. */
+export type Described = Pick<Framed, 'known'> & Partial<Pick<Framed, 'message'>>
+
+export interface Field {
+  readonly name: string
+  /** `shop.Order.email` in Avro and Protobuf: the record's full name and the field. `$.buyer.email` in JSON. */
+  readonly fullName: string
+  readonly tags: readonly string[]
+  /** Of a single value: for a list of strings it is `STRING`. */
+  readonly type: FieldType
+  readonly meaning: Meaning | undefined
+  readonly isNullable: () => boolean
+}
+
+/** A field of a value. */
+export interface VisitedField extends Field {
+  /** The record that has the field, before any change. */
+  readonly parent: Visited
+  /** The tags of the fields around this one. Rules do not look at them, but a mask should. */
+  readonly outerTags: readonly string[]
+}
+
+/** A record inside a value. */
+export interface Visited {
+  readonly value: unknown
+  readonly outer: Visited | null
+  /** Walks over this record again. */
+  readonly map: (visit: Visit, options?: MapOptions) => unknown
+}
+
+export type Visit = (value: unknown, field: VisitedField) => unknown
+
+export interface MapOptions {
+  /** Leaves out the objects that name the branch of a union. The result may not fit the schema any more. */
+  readonly hasPlainUnions?: boolean
+}
+
+function rootShape({ known: { schema }, message }: Described): Shape {
+  if (isAvro(schema)) return avroShape(schema.type)
+  if (!isProtobuf(schema)) return jsonShape((schema as JsonSchema).document)
+  const first = message ?? schema.parsed.file.messageType[0]
+  return first === undefined ? { type: 'NULL' } : protobufShape(schema.parsed, first)
+}
+
+/** The name for subjects that are named after their record: its full name, or the title of a JSON Schema. */
+export function recordNameOf(described: Described): string | undefined {
+  const { schema } = described.known
+  if (isJson(schema)) return (schema.document.root as { readonly title?: string } | null)?.title
+  const [first] = rootShape(described).members?.() ?? []
+  return first?.fullName.slice(0, -first.name.length - 1)
+}
+
+/** `*` matches within one part of a name, `**` across dots, and `?` one character. */
+function patternOf(wildcard: string): string {
+  const parts: Readonly<Record<string, string>> = { '**': '.*', '*': '[^.]*', '?': '[^.]' }
+  return `^${wildcard.replaceAll(/\*\*|[^\w\u0080-\uffff]/g, (one) => parts[one] ?? `\\${one}`)}$`
+}
+
+const NONE: readonly string[] = []
+const MAX_CACHED_NAMES = 10_000
+const byMetadata = new WeakMap<object, Map<string, readonly string[]>>()
+
+function tagsOf({ known: { metadata } }: Described, { fullName, tags }: Member): readonly string[] {
+  const given = metadata?.tags
+  if (given === undefined) return tags
+  const cache = byMetadata.get(given) ?? new Map<string, readonly string[]>()
+  byMetadata.set(given, cache)
+  const found =
+    cache.get(fullName) ?? Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : []))
+  if (cache.size < MAX_CACHED_NAMES) cache.set(fullName, found)
+  return joined(tags, found)
+}
+
+function joined(one: readonly string[], other: readonly string[] = NONE): readonly string[] {
+  return other.length === 0 ? one : [...new Set([...one, ...other])]
+}
+
+type Named = Pick<Field, 'name' | 'fullName' | 'tags'>
+
+function fieldOf({ name, fullName, tags }: Named, shape: Shape): Field {
+  const { type, meaning } = shape
+  return { name, fullName, tags, type, meaning, isNullable: () => shape.isNullable === true }
+}
+
+/**
+ * All fields of a schema, also those that hold records. A union has one entry for each branch except null. Throws
+ * SchemaError if the schema is too complex.
+ */
+export function fieldsOf(described: Described): Field[] {
+  const fields: Field[] = []
+  const open = new Set<unknown>()
+  // In JSON, each use of a type has other full names.
+  const repeatsTypes = described.known.schemaType === 'JSON'
+  const walk = (shape: Shape, outer: Named | null): void => {
+    spend(10 * STEP)
+    const named = outer && { ...outer, tags: joined(outer.tags, shape.tags) }
+    if (named !== null && shape.inner === undefined && shape.type !== 'NULL') fields.push(fieldOf(named, shape))
+    const { identity } = shape
+    if (identity !== undefined && open.has(identity)) return
+    open.add(identity)
+    for (const inner of shape.inner?.() ?? []) walk(inner, named)
+    for (const member of shape.members?.() ?? []) walk(member.shape, { ...member, tags: tagsOf(described, member) })
+    if (repeatsTypes) open.delete(identity)
+  }
+  withBudget('listing the fields', () => walk(rootShape(described), null))
+  return fields
+}
+
+interface Place extends Named {
+  readonly parent: Visited
+  readonly outerTags: readonly string[]
+}
+
+/**
+ * Returns a copy of a decoded value, in which `visit` has replaced each single value of a field: also null, and each
+ * item of a list or map. The value must fit the schema.
+ */
+export function mapFields(described: Described, whole: unknown, visit: Visit, options: MapOptions = {}): unknown {
+  return new Walk(described, visit, options).value(rootShape(described), whole, null)
+}
+
+class Walk {
+  readonly #described: Described
+  readonly #visit: Visit
+  readonly #options: MapOptions
+
+  constructor(described: Described, visit: Visit, options: MapOptions) {
+    this.#described = described
+    this.#visit = visit
+    this.#options = options
+  }
+
+  value(shape: Shape, value: unknown, outer: Place | null): unknown {
+    spend(STEP)
+    const place = outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: joined(outer.tags, shape.tags) } : outer
+    if (shape.choose !== undefined) {
+      const chosen = shape.choose(value)
+      const result = this.value(chosen.shape, chosen.value, place)
+      const isPlain = chosen.wrapper === null || result === null || this.#options.hasPlainUnions === true
+      return isPlain ? result : { [chosen.wrapper]: result }
+    }
+    if (shape.inner === undefined && shape.members === undefined) {
+      if (place === null) return value
+      return this.#visit(value, { ...fieldOf(place, shape), parent: place.parent, outerTags: place.outerTags })
+    }
+    // Only Protobuf has a record that is not set.
+    if (value === null) return null
+    if (shape.type === 'ARRAY' ? !Array.isArray(value) : !isPlainObject(value))
+      throw new TypeError(`${place?.fullName ?? 'the value'} does not have the type of its schema`)
+    if (shape.members !== undefined) return this.#record(shape, value as Record<string, unknown>, place)
+    const [inner] = shape.inner!()
+    const entries = Object.entries(value as object)
+      .map(([key, one]) => [key, this.value(inner!, one, place)] as const)
+      .filter(([, one]) => one !== null || shape.dropsNull !== true)
+    return shape.type === 'ARRAY' ? entries.map(([, one]) => one) : Object.fromEntries(entries)
+  }
+
+  #record(shape: Shape, value: Readonly<Record<string, unknown>>, place: Place | null): unknown {
+    const parent: Visited = {
+      value,
+      outer: place?.parent ?? null,
+      map: (visit, options = {}) => new Walk(this.#described, visit, options).value(shape, value, place),
+    }
+    const outerTags = place === null ? NONE : joined(place.outerTags, place.tags)
+    const changed = shape.members!(value)
+      .filter(({ name }) => Object.hasOwn(value, name))
+      .map((member) => {
+        const { name, fullName } = member
+        const inner = { name, fullName, tags: tagsOf(this.#described, member), parent, outerTags }
+        return [name, this.value(member.shape, value[name], inner)] as const
+      })
+    // Unknown properties stay, so that the encoder refuses them.
+    return { ...value, ...Object.fromEntries(changed) }
+  }
+}

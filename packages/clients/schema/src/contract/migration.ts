@@ -1,0 +1,65 @@
+/** Turns a record of one version of a subject into another version, with the migration rules of all between them. */
+import { SchemaError } from '../format.ts'
+import { isJson } from '../json/json.ts'
+import { decoded, type Framed } from '../serde/decode.ts'
+import { encodedData } from '../serde/encode.ts'
+import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
+import { Actions, type RuleContext } from './actions.ts'
+import type { Described } from './fields.ts'
+import { type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { withoutValues } from './secrets.ts'
+
+/** `plain` is the record after the rules for readers. A dead letter gets the record as it is stored. */
+export type Migration = (plain: Framed, reader: Described, context: RuleContext) => Promise<Framed>
+
+/** null if there is no rule between the two, or if one of them is no version of the subject. */
+export async function migrationOf(
+  client: RegistryClient,
+  subject: string,
+  writer: KnownSchema,
+  reader: KnownSchema,
+): Promise<Migration | null> {
+  const to = (await client.find(subject, reader))?.version
+  const from = to === undefined ? undefined : (await client.find(subject, writer, true))?.version
+  if (from === undefined || to === undefined || from === to) return null
+  const path = `/subjects/${encodeURIComponent(subject)}/versions`
+  const versions = await client.call<number[]>('GET', `${path}?deleted=true`)
+  const between = versions
+    .filter((one) => one > Math.min(from, to) && one <= Math.max(from, to))
+    .toSorted((a, b) => (from < to ? a - b : b - a))
+  const rules: Rule[] = []
+  for (const version of between) rules.push(...(await ownRules(client, path, versions, version, from < to)))
+  if (rules.length === 0) return null
+  const { compileJsonata } = await import('./jsonata.ts')
+  const steps = rules.map((rule) => ({ rule, run: compileJsonata(rule) }))
+  return async (plain, { known, message = null }, context) => {
+    const actions = new Actions(plain.known, context, () => plain.whole!)
+    try {
+      let value = decoded(plain)
+      for (const { rule, run } of steps) {
+        const apply = async (): Promise<null> => {
+          const result = await run(value)
+          if (rule.kind === 'CONDITION' && result !== true) throw new RuleError(rule.name, `is broken: ${rule.expr}`)
+          if (result === undefined) throw new SchemaError('it has no result')
+          if (rule.kind === 'TRANSFORM') value = result
+          return null
+        }
+        actions.after(rule, await apply().catch((error: unknown) => error as Error))
+      }
+      const wrong = isJson(known.schema) ? known.schema.violation(value) : null
+      if (wrong !== null) throw new TypeError(`after the migration, ${wrong}`)
+      return { known, message, data: encodedData({ known, message }, value) }
+    } catch (error) {
+      return await actions.fail(withoutValues(error, plain.known))
+    }
+  }
+}
+
+/** A version without a rule set of its own inherits that of the version before it. Those rules must not run twice. */
+async function ownRules(client: RegistryClient, path: string, versions: readonly number[], version: number, isUp: boolean): Promise<Rule[]> {
+  const before = versions.findLast((one) => one < version)
+  const rulesOf = async (number: number): Promise<Rule[]> =>
+    rulesFor((await client.cached<KnownSchema>(`${path}/${number}?deleted=true`)).ruleSet ?? undefined, isUp ? 'UPGRADE' : 'DOWNGRADE')
+  const [own, inherited] = [await rulesOf(version), before === undefined ? [] : await rulesOf(before)]
+  return JSON.stringify(own) === JSON.stringify(inherited) ? [] : own
+}

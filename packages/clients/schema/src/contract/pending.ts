@@ -1,0 +1,43 @@
+/**
+ * Rules run synchronously, because the state stores of Streams cannot wait. A rule that lacks a key throws `Pending`,
+ * and the rules run again when the key is there.
+ */
+import { SchemaError } from '../format.ts'
+
+/** Each person in a record can need one attempt. */
+const MAX_ATTEMPTS = 1000
+
+export class Pending extends Error {
+  readonly ready: Promise<unknown>
+
+  constructor(ready: Promise<unknown>) {
+    super('a key or a library is not loaded yet')
+    this.ready = ready
+  }
+}
+
+/** Returns a promise only if `work` has to wait. */
+export function whenReady<T>(work: () => T | Promise<T>, attempts = 1): T | Promise<T> {
+  try {
+    return work()
+  } catch (error) {
+    if (!(error instanceof Pending)) throw error
+    const again = (): T | Promise<T> => {
+      if (attempts >= MAX_ATTEMPTS) throw new SchemaError(`the record needs more than ${MAX_ATTEMPTS} keys`)
+      return whenReady(work, attempts + 1)
+    }
+    return error.ready.then(again)
+  }
+}
+
+/** The result returns what `load` has loaded, or throws `Pending`. */
+export function lazily<T>(load: () => Promise<T>): () => T {
+  let [loaded, loading]: [T | undefined, Promise<unknown> | undefined] = [undefined, undefined]
+  return () => {
+    if (loaded !== undefined) return loaded
+    loading ??= load().then((one) => {
+      loaded = one
+    })
+    throw new Pending(loading)
+  }
+}

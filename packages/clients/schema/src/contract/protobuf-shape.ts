@@ -1,0 +1,63 @@
+import { ENUM, LABEL, MESSAGE, mapEntry, type ProtoField, type ProtoMessage, TYPES, tagsOf } from '../protobuf/descriptor.ts'
+import type { ParsedProto } from '../protobuf/parse.ts'
+import type { FieldType, Member, Shape } from './shape.ts'
+
+const known = new WeakMap<ProtoMessage, Shape>()
+
+/** `message` is one of the schema's own file. */
+export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape {
+  const { package: own, messageType } = parsed.file
+  const all = known.has(message) ? [] : messageType.map((one) => ({ one, name: own === '' ? one.name : `${own}.${one.name}` }))
+  for (const { one, name } of all) {
+    if (one === message) known.set(message, messageShape(parsed, name))
+    else for (const nested of one.nestedType) all.push({ one: nested, name: `${name}.${nested.name}` })
+  }
+  return known.get(message)!
+}
+
+function messageShape(parsed: ParsedProto, fullName: string): Shape {
+  const message = parsed.message(`.${fullName}`)!
+  let members: readonly Member[] | undefined
+  const all = (): Member[] =>
+    message.field.map((field) => ({
+      name: field.name,
+      fullName: `${fullName}.${field.name}`,
+      tags: tagsOf(field),
+      shape: fieldShape(parsed, message, field),
+    }))
+  if (!known.has(message)) known.set(message, { type: 'RECORD', identity: message, members: () => (members ??= all()) })
+  return known.get(message)!
+}
+
+function fieldShape(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): Shape {
+  const entry = mapEntry(message, field)
+  const one = { ...valueShape(parsed, entry?.field[1] ?? field), isNullable: field.label !== LABEL.required }
+  if (field.label !== LABEL.repeated) return one
+  return { type: entry === null ? 'ARRAY' : 'MAP', inner: () => [one], dropsNull: true }
+}
+
+const SIMPLE: Readonly<Record<string, FieldType>> = {
+  double: 'DOUBLE',
+  float: 'FLOAT',
+  bool: 'BOOLEAN',
+  string: 'STRING',
+  bytes: 'BYTES',
+}
+
+function valueShape(parsed: ParsedProto, { type, typeName = '' }: ProtoField): Shape {
+  if (typeName === '.google.protobuf.Timestamp') {
+    const nanosOf = (value: unknown): bigint => {
+      const { seconds = 0, nanos = 0 } = value as Readonly<Record<string, number | undefined>>
+      return BigInt(seconds) * 1_000_000_000n + BigInt(nanos)
+    }
+    return { type: 'LONG', meaning: { kind: 'timestamp', nanosOf } }
+  }
+  if (type === MESSAGE) return messageShape(parsed, typeName.slice(1))
+  if (type === ENUM) {
+    const numbers = new Map<unknown, number>(parsed.enumeration(typeName)!.value.map((one) => [one.name, one.number]))
+    return { type: 'ENUM', meaning: { kind: 'enum', numberOf: (value) => numbers.get(value) ?? Number(value) } }
+  }
+  const name = TYPES[type]!
+  const meaning = /^(?:uint|fixed)/.test(name) ? ({ kind: 'unsigned' } as const) : undefined
+  return { type: SIMPLE[name] ?? (name.endsWith('32') ? 'INT' : 'LONG'), meaning }
+}

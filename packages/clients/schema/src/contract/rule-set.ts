@@ -1,0 +1,149 @@
+/** The rules of a data contract, in the form of Confluent's registry. A rule that Ottla does not know is an error. */
+import * as v from 'valibot'
+import { SchemaError } from '../format.ts'
+import type { Field } from './fields.ts'
+
+export interface Metadata {
+  /** By a pattern for the full names of fields. */
+  readonly tags?: Readonly<Record<string, readonly string[]>>
+  readonly properties?: Readonly<Record<string, string>>
+}
+
+const GROUPS = ['domainRules', 'encodingRules', 'migrationRules'] as const
+type Group = (typeof GROUPS)[number]
+
+/** As a registry stores it. Nobody has checked the rules. */
+export type RuleSet = { readonly [Name in Group]?: readonly Readonly<Record<string, unknown>>[] | null } & {
+  readonly enableAt?: string | null
+}
+
+export type RuleMode = 'WRITE' | 'READ' | 'UPGRADE' | 'DOWNGRADE'
+type Action = 'NONE' | 'ERROR' | 'DLQ'
+
+/** A checked rule, for one mode. */
+export interface Rule {
+  readonly name: string
+  readonly kind: 'CONDITION' | 'TRANSFORM'
+  readonly mode: RuleMode
+  readonly type: string
+  readonly tags: readonly string[]
+  readonly params: Readonly<Record<string, string>>
+  readonly expr: string
+  readonly onSuccess: Action
+  readonly onFailure: Action
+}
+
+/** A record breaks a rule, or a rule cannot be executed. */
+export class RuleError extends SchemaError {
+  /** The name of the rule. */
+  readonly rule: string
+
+  constructor(rule: string, problem: string, status: number | null = null) {
+    super(`the rule "${rule}" ${problem}`, status)
+    this.rule = rule
+  }
+}
+
+const TYPES: Readonly<Record<Group, readonly string[]>> = {
+  domainRules: ['CEL', 'CEL_FIELD', 'ENCRYPT', 'ENCRYPT_PERSON'],
+  encodingRules: ['ENCRYPT_PAYLOAD'],
+  migrationRules: ['JSONATA'],
+}
+const MODES: Readonly<Record<string, readonly RuleMode[]>> = {
+  WRITE: ['WRITE'],
+  READ: ['READ'],
+  WRITEREAD: ['WRITE', 'READ'],
+  UPGRADE: ['UPGRADE'],
+  DOWNGRADE: ['DOWNGRADE'],
+  UPDOWN: ['UPGRADE', 'DOWNGRADE'],
+}
+const ACTIONS: readonly string[] = ['NONE', 'ERROR', 'DLQ']
+
+const Stored = v.strictObject({
+  name: v.pipe(v.string(), v.nonEmpty()),
+  doc: v.nullish(v.string()),
+  kind: v.nullish(v.picklist(['CONDITION', 'TRANSFORM']), 'TRANSFORM'),
+  mode: v.nullish(v.picklist(Object.keys(MODES)), 'WRITEREAD'),
+  type: v.pipe(v.string(), v.toUpperCase()),
+  tags: v.nullish(v.array(v.string()), []),
+  params: v.nullish(v.record(v.string(), v.string()), {}),
+  expr: v.nullish(v.string(), ''),
+  onSuccess: v.nullish(v.string(), ''),
+  onFailure: v.nullish(v.string(), ''),
+  disabled: v.nullish(v.boolean()),
+})
+
+export const isEncryption = ({ type }: { readonly type?: unknown }): boolean => /^ENCRYPT/i.test(String(type))
+
+/** A rule without tags is for all fields. */
+export function appliesTo({ tags }: Rule, field: Pick<Field, 'tags'>): boolean {
+  return tags.length === 0 || tags.some((tag) => field.tags.includes(tag))
+}
+
+/** The rules that are not disabled, without a check. */
+export function enabledRules(ruleSet: RuleSet | undefined, ...groups: Group[]): Readonly<Record<string, unknown>>[] {
+  if (ruleSet?.enableAt === 'NONE') return []
+  return groups.flatMap((group) => ruleSet?.[group] ?? []).filter(({ disabled }) => disabled !== true)
+}
+
+/** True if the schema has encrypted data, so that no message may show a value. */
+export function hasSecrets(ruleSet: RuleSet | undefined): boolean {
+  return enabledRules(ruleSet, 'domainRules', 'encodingRules').some(isEncryption)
+}
+
+/** The rules of a mode, in the order in which they run. Throws RuleError for one that Ottla cannot execute. */
+export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
+  const groups: Group[] = mode === 'WRITE' || mode === 'READ' ? ['domainRules', 'encodingRules'] : ['migrationRules']
+  const rules = groups.flatMap((group) => enabledRules(ruleSet, group).flatMap((one) => checked(one, group, mode) ?? []))
+  const { enableAt } = ruleSet ?? {}
+  for (const [at, rule] of rules.entries()) {
+    if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL'))
+      throw new RuleError(rule.name, `has enableAt ${enableAt}, but in Ottla only clients execute rules`)
+    // Confluent's clients skip one of the two, and do not agree which.
+    const twin = rules.slice(0, at).find((other) => areTwins(rule, other))
+    if (twin !== undefined) throw new RuleError(rule.name, `has the type and the tags of "${twin.name}". Remove one of them`)
+  }
+  return mode === 'READ' || mode === 'DOWNGRADE' ? rules.toReversed() : rules
+}
+
+function areTwins(one: Rule, other: Rule): boolean {
+  const keyOf = ({ type, kind, tags }: Rule): string => JSON.stringify([type, kind, tags.toSorted()])
+  return one.kind === 'TRANSFORM' && one.tags.length > 0 && keyOf(one) === keyOf(other)
+}
+
+/** null if the rule is for another mode. */
+function checked(given: Readonly<Record<string, unknown>>, group: Group, mode: RuleMode): Rule | null {
+  const refuse = (problem: string): never => {
+    throw new RuleError(String(given['name']), problem)
+  }
+  const { output, issues } = v.safeParse(Stored, given)
+  if (issues !== undefined) refuse(`is not valid at "${v.getDotPath(issues[0])}": ${issues[0].message}`)
+  const { name, kind, type, tags, params, expr, ...stored } = output as v.InferOutput<typeof Stored>
+  const modes = MODES[stored.mode]!
+  if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules')) refuse(`has the mode ${stored.mode}, which is not for ${group}`)
+  if (!modes.includes(mode)) return null
+  if (!TYPES[group].includes(type))
+    refuse(`has the type ${type}, which Ottla does not execute. The types for ${group} are ${TYPES[group].join(', ')}`)
+  if (isEncryption({ type }) ? kind !== 'TRANSFORM' : expr.trim() === '')
+    refuse(isEncryption({ type }) ? 'must have the kind TRANSFORM' : 'needs an `expr`')
+  const action = (text: string, fallback: Action): Action => {
+    const parts = text.split(',').map((one) => one.trim())
+    const chosen = (parts.length === 1 ? parts[0] : parts[modes.indexOf(mode)]) || fallback
+    if (parts.length > modes.length || !ACTIONS.includes(chosen))
+      refuse(`has the action "${text}". The actions are ${ACTIONS.join(', ')}, one for each mode`)
+    if (chosen === 'DLQ' && params['dlq.topic'] === undefined) refuse('has the action DLQ, so it needs the param `dlq.topic`')
+    return chosen as Action
+  }
+  const [onSuccess, onFailure] = [action(stored.onSuccess, 'NONE'), action(stored.onFailure, 'ERROR')]
+  return { name, kind, mode, type, tags, params, expr, onSuccess, onFailure }
+}
+
+/** Checks the form of all rules that are not disabled, and returns them. Throws SchemaError. */
+export function allRules(ruleSet: RuleSet): Rule[] {
+  for (const [name, rules] of Object.entries(ruleSet)) {
+    const isList = rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
+    if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name)))
+      throw new SchemaError(`"${name}" is not a list of rules. A rule set has the lists ${GROUPS.join(', ')}`)
+  }
+  return (['WRITE', 'READ', 'UPGRADE', 'DOWNGRADE'] as const).flatMap((mode) => rulesFor(ruleSet, mode))
+}

@@ -1,0 +1,31 @@
+/** Keeps the plain values of encrypted fields out of errors and dead letters. */
+import { SchemaError } from '../format.ts'
+import { readableText } from '../serde/decode.ts'
+import { type Described, mapFields } from './fields.ts'
+import { appliesTo, hasSecrets, isEncryption, rulesFor } from './rule-set.ts'
+
+const REDACTED = '<REDACTED>'
+export const HIDDEN = 'The details are hidden, because the schema has encrypted data'
+
+/**
+ * An error of an encoder, a decoder or a validation may quote a value. If the schema has encrypted data, the result
+ * names only the field, and has no cause.
+ */
+export function withoutValues(error: unknown, { ruleSet }: Pick<Described['known'], 'ruleSet'>): unknown {
+  if (error instanceof SchemaError || !hasSecrets(ruleSet)) return error
+  if (error instanceof SyntaxError) return new SyntaxError(`the value is not JSON. ${HIDDEN}`)
+  const message = error instanceof Error ? error.message : ''
+  const missing = /^the value has no "\w+", which "[\w.]+" needs$/.exec(message)?.[0]
+  const place = /^(\S+) is .*, but the schema wants /s.exec(message)?.[1] ?? 'the value'
+  return new TypeError(missing ?? `${place} does not fit the schema. ${HIDDEN}`)
+}
+
+/** The value of a dead letter: JSON, with a mark in each field that would have been encrypted. */
+export function redactedText(described: Described, value: unknown): string {
+  const rules = rulesFor(described.known.ruleSet, 'WRITE').filter(isEncryption)
+  if (rules.some(({ type }) => type === 'ENCRYPT_PAYLOAD')) return REDACTED
+  const redacted = mapFields(described, value, (one, { tags, outerTags }) =>
+    one !== null && rules.some((rule) => appliesTo(rule, { tags: [...tags, ...outerTags] })) ? REDACTED : one,
+  )
+  return readableText(redacted)
+}

@@ -1,0 +1,43 @@
+/**
+ * Chooses the version of a subject with which a writer sends. Readers execute the rules of that version, so it must have
+ * the rules of the latest one. Otherwise an old version, or the same schema without its tags, would send plain text.
+ */
+import { SchemaError } from '../format.ts'
+import type { Registered } from '../serde/frame.ts'
+import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
+import { evasionOf } from './check.ts'
+
+export interface WriterVersion extends Registered {
+  /** With the tags and rules that the registry has for the id. */
+  readonly known: KnownSchema
+}
+
+function refuseEvasion(subject: string, own: KnownSchema, latest: KnownSchema | null): void {
+  const evasion = latest === null ? null : evasionOf(own, latest)
+  if (evasion === null) return
+  throw new SchemaError(`the record is not written, because its schema ${evasion} in the latest version of ${subject}. Write with that version`)
+}
+
+/** The schema of an id, for a writer. Rejects with SchemaError if it lacks rules of the subject. */
+export async function schemaForWriter(client: RegistryClient, subject: string, id: number): Promise<KnownSchema> {
+  const known = await client.byId(id, subject)
+  refuseEvasion(subject, known, await client.latestContract(subject))
+  return known
+}
+
+/** With `registers` false, the subject must have the schema. Rejects with SchemaError. */
+export async function writerVersion(client: RegistryClient, subject: string, own: KnownSchema, registers: boolean): Promise<WriterVersion> {
+  const latest = await client.latestContract(subject)
+  if (registers && latest !== null) {
+    // A new registration would inherit the latest rules, which may be for another major version.
+    const found = await client.find(subject, own)
+    if (found !== null) {
+      const known = await client.byId(found.id, subject)
+      if (evasionOf(known, latest) === null) return { id: found.id, guid: found.guid, known }
+    }
+    // Once it is registered, it would be the latest version itself.
+    refuseEvasion(subject, { ...latest, schemaType: own.schemaType, schema: own.schema }, latest)
+  }
+  const { id, guid } = await client.register(subject, own.schemaType, own.schema.text, registers)
+  return { id, guid, known: await schemaForWriter(client, subject, id) }
+}

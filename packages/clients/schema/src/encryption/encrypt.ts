@@ -1,0 +1,105 @@
+/** The rules ENCRYPT, ENCRYPT_PAYLOAD and ENCRYPT_PERSON. This file is loaded only when it is needed. */
+import { type RuleContext, subjectOf } from '../contract/actions.ts'
+import { checkEncryptable } from '../contract/check.ts'
+import { type Described, mapFields, type Visited, type VisitedField } from '../contract/fields.ts'
+import { appliesTo, type Rule, RuleError } from '../contract/rule-set.ts'
+import { SchemaError } from '../format.ts'
+import { decrypt, encrypt } from './cipher.ts'
+import type { Keys } from './keys.ts'
+import { personOf } from './person.ts'
+import { type Settings, settingsOf } from './settings.ts'
+
+export { Keys } from './keys.ts'
+
+/** The first byte of a ciphertext says what follows: the version of a rotated data key, or the id of a person's key. */
+const WITH_VERSION = 0
+const WITH_KEY_ID = 1
+const VERSION_END = 5
+const KEY_ID_END = 17
+
+interface Use {
+  readonly settings: Settings
+  readonly keys: Keys
+  readonly subject: string
+}
+
+/** The result takes and returns a decoded value, or the encoded data for ENCRYPT_PAYLOAD. */
+export function compileEncryption(rule: Rule, keys: Keys): (described: Described, value: unknown, context: RuleContext) => unknown {
+  const settings = settingsOf(rule)
+  const isWriter = rule.mode === 'WRITE'
+  return (described, whole, context) => {
+    if (isWriter) checkPlace(rule, settings, context)
+    else if (context.keepsCiphertext === true) return whole
+    const use = { settings, keys, subject: subjectOf(context) }
+    if (rule.type === 'ENCRYPT_PAYLOAD') return isWriter ? sealed(whole as Buffer, use, null) : opened(whole as Buffer, use, 'the value')
+    return mapFields(described, whole, (value, field) => {
+      if (value === null || !appliesTo(rule, field)) return value
+      const isText = typeof value === 'string'
+      if (isWriter) {
+        checkEncryptable(rule, field)
+        const person = settings.personField === undefined ? null : personIn(field, settings.personField)
+        const bytes = sealed(Buffer.from(value as string), use, person)
+        return isText ? bytes.toString('base64') : bytes
+      }
+      if ((field.type !== 'STRING' && field.type !== 'BYTES') || field.meaning !== undefined) {
+        if (field.meaning?.kind === 'decimal') checkEncryptable(rule, field)
+        return value
+      }
+      const bytes = opened(isText ? Buffer.from(value, 'base64') : (value as Buffer), use, field.fullName)
+      return isText && bytes !== null ? bytes.toString() : bytes
+    })
+  }
+}
+
+/** Loads the keys that a state store needs. Throws `Pending` until they are there. */
+export function prepareKey(rule: Rule, keys: Keys, context: RuleContext): void {
+  const [settings, subject] = [settingsOf(rule), subjectOf(context)]
+  checkPlace(rule, settings, context)
+  keys.forReading(settings, subject, keys.forWriting(settings, subject).version)
+}
+
+function checkPlace({ name }: Rule, { algorithm, expiryDays, personField }: Settings, { part, isInternal }: RuleContext): void {
+  if (part === 'key' && (algorithm !== 'AES256_SIV' || expiryDays > 0))
+    throw new RuleError(name, 'would give equal keys of records different bytes. For keys, use ENCRYPT with AES256_SIV and no expiry')
+  if (isInternal === true && personField !== undefined)
+    throw new RuleError(name, 'needs the registry for each person, but the state of Streams cannot wait. Use ENCRYPT for this subject')
+}
+
+/** The id is in the same record as the field, or in the nearest one around it. */
+function personIn({ parent, fullName, name: own }: VisitedField, name: string): string {
+  if (own === name) throw new SchemaError(`the field ${name} has the id of the person, so it must not have the tag`)
+  for (let record: Visited | null = parent; record !== null; record = record.outer) {
+    if (!Object.hasOwn(record.value as object, name)) continue
+    const id = (record.value as Readonly<Record<string, unknown>>)[name]
+    if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)) return personOf(String(id as string))
+    break
+  }
+  throw new SchemaError(`${fullName} needs the id of its person: a string or a whole number in the field ${name}`)
+}
+
+function sealed(plain: Buffer, { settings, keys, subject }: Use, person: string | null): Buffer {
+  if (person !== null) {
+    const { id, key } = keys.ofPerson(settings, subject, person)
+    return Buffer.concat([Buffer.of(WITH_KEY_ID), id, encrypt(key, plain)])
+  }
+  const { version, key } = keys.forWriting(settings, subject)
+  if (settings.expiryDays === 0) return encrypt(key, plain)
+  const head = Buffer.alloc(VERSION_END, WITH_VERSION)
+  head.writeInt32BE(version, 1)
+  return Buffer.concat([head, encrypt(key, plain)])
+}
+
+/** null if the key of the person is erased. */
+function opened(bytes: Buffer, { settings, keys, subject }: Use, place: string): Buffer | null {
+  const wrong = (): never => {
+    throw new SchemaError(`${place} is not a ciphertext with a key of the subject ${subject}`)
+  }
+  if (settings.personField !== undefined) {
+    if (bytes.length < KEY_ID_END || bytes[0] !== WITH_KEY_ID) wrong()
+    const found = keys.byId(settings, subject, bytes.subarray(1, KEY_ID_END))
+    return found && (decrypt(found.key, bytes.subarray(KEY_ID_END)) ?? wrong())
+  }
+  if (settings.expiryDays === 0) return decrypt(keys.forReading(settings, subject, 1).key, bytes) ?? wrong()
+  if (bytes.length < VERSION_END || bytes[0] !== WITH_VERSION || bytes.readInt32BE(1) < 1) wrong()
+  return decrypt(keys.forReading(settings, subject, bytes.readInt32BE(1)).key, bytes.subarray(VERSION_END)) ?? wrong()
+}

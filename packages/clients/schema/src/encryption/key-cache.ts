@@ -1,0 +1,57 @@
+import { Pending } from '../contract/pending.ts'
+import { SchemaError } from '../format.ts'
+import { monotonic } from './surroundings.ts'
+
+/** A reader without the key may go on with the ciphertext. It must not ask the KMS for each record. */
+const FAILURE_MS = 5000
+const MAX_ENTRIES = 100_000
+
+type Entry<T> = { readonly ready: Promise<void> } | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
+
+/** Returns at once, or throws `Pending`. */
+export class KeyCache<T> {
+  readonly #entries = new Map<string, Entry<T>>()
+  readonly #loading = new Set<Promise<void>>()
+
+  /** `lifeMs` says how long a loaded value is used. */
+  get(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): T {
+    const entry = this.#entries.get(name)
+    if (entry !== undefined && 'ready' in entry) throw new Pending(entry.ready)
+    if (entry !== undefined && monotonic() < entry.end) {
+      if ('error' in entry) throw entry.error
+      return entry.value
+    }
+    this.#entries.delete(name)
+    this.#evict()
+    const ready = this.#load(name, load, lifeMs).finally(() => this.#loading.delete(ready))
+    ready.catch(() => {})
+    this.#loading.add(ready)
+    this.#entries.set(name, { ready })
+    throw new Pending(ready)
+  }
+
+  get loading(): readonly Promise<void>[] {
+    return [...this.#loading]
+  }
+
+  async #load(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): Promise<void> {
+    try {
+      const value = await load()
+      this.#entries.set(name, { value, end: monotonic() + lifeMs(value) })
+    } catch (error) {
+      if (error instanceof SchemaError && !error.retriable) this.#entries.set(name, { error, end: monotonic() + FAILURE_MS })
+      else {
+        this.#entries.delete(name)
+        throw error
+      }
+    }
+  }
+
+  /** The oldest entries come first. */
+  #evict(): void {
+    for (const [name, entry] of this.#entries) {
+      if (this.#entries.size < MAX_ENTRIES && ('ready' in entry || monotonic() < entry.end)) return
+      this.#entries.delete(name)
+    }
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * The keys of one registry. A KEK stays in a KMS and wraps the data key (DEK) of each subject. The DEK of a subject
+ * wraps the key of each person. The registry stores only wrapped keys. Each function returns at once or throws `Pending`.
+ */
+import { whenReady } from '../contract/pending.ts'
+import { SchemaError } from '../format.ts'
+import type { RegistryClient } from '../serde/registry-client.ts'
+import { decrypt, encrypt, keyIn, newKeyMaterial } from './cipher.ts'
+import { KeyCache } from './key-cache.ts'
+import { type Kms, kmsOf } from './kms.ts'
+import type { Settings } from './settings.ts'
+import { type Environment, environment, now, randomBytes } from './surroundings.ts'
+
+const DAY_MS = 86_400_000
+/** After an erasure, a client uses the key of the person at most so long. */
+const PERSON_KEY_MS = 60_000
+/** If the clocks of client and registry differ, a new key can look expired. It is still used so long. */
+const MIN_DEK_MS = 3_600_000
+
+interface StoredKek {
+  readonly kmsType: string
+  readonly kmsKeyId: string
+}
+
+interface StoredDek {
+  readonly version: number
+  readonly encryptedKeyMaterial: string
+  readonly ts: number
+}
+
+/** Without `keyId`, there is no such key. */
+interface StoredPersonKey {
+  readonly keyId?: string
+  readonly encryptedKeyMaterial: string
+}
+
+export interface Dek {
+  readonly version: number
+  readonly key: Buffer
+  readonly ts: number
+}
+
+export interface PersonKey {
+  readonly id: Buffer
+  readonly key: Buffer
+}
+
+const part = encodeURIComponent
+const kekPath = (name: string): string => `/dek-registry/v1/keks/${part(name)}`
+const personsPath = ({ kekName }: Settings, subject: string): string => `/person-keys/v1/keks/${part(kekName)}/subjects/${part(subject)}`
+
+function unless<T>(status: number, call: Promise<T>): Promise<T | null> {
+  return call.catch((error: unknown) => {
+    if (error instanceof SchemaError && error.status === status) return null
+    throw error
+  })
+}
+
+/** With this code, a consumer stops, and does not move each record to its dead letter topic. */
+function ofApplication(error: unknown): never {
+  throw error instanceof SchemaError && !error.retriable ? Object.assign(error, { code: 'NO_KEY' }) : error
+}
+
+export class Keys {
+  readonly #client: RegistryClient
+  readonly #given: Environment
+  readonly #deks = new KeyCache<Dek>()
+  readonly #persons = new KeyCache<PersonKey | null>()
+
+  /** `given` replaces variables of the environment. */
+  constructor(client: RegistryClient, given: Environment = {}) {
+    this.#client = client
+    this.#given = given
+  }
+
+  /** Resolves when the data keys are there that are being loaded now. */
+  loading(): Promise<void> | undefined {
+    const { loading } = this.#deks
+    return loading.length === 0 ? undefined : Promise.all(loading).then(() => {})
+  }
+
+  /** Makes the first key of a subject, and the next one when it has expired. */
+  forWriting(settings: Settings, subject: string): Dek {
+    const { expiryDays } = settings
+    const lifeMs = ({ ts }: Dek): number => (expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - now()))
+    return this.#deks.get(JSON.stringify([settings, subject]), () => this.#current(settings, subject).catch(ofApplication), lifeMs)
+  }
+
+  forReading(settings: Settings, subject: string, version: number): Dek {
+    const load = async (): Promise<Dek> => {
+      const kms = await this.#kms(settings, false).catch(ofApplication)
+      const stored = await this.#stored(settings, subject, version, true).catch(ofApplication)
+      if (stored !== null) return await this.#opened(stored, kms, settings).catch(ofApplication)
+      throw new SchemaError(`the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`)
+    }
+    return this.#deks.get(JSON.stringify([settings, subject, version]), load, () => Infinity)
+  }
+
+  /** A new key is always random. So a writer that still has an erased key cannot bring it back. */
+  ofPerson(settings: Settings, subject: string, person: string): PersonKey {
+    const dek = this.forWriting(settings, subject)
+    const path = `${personsPath(settings, subject)}/persons/${person}`
+    const load = async (): Promise<PersonKey | null> => {
+      let stored = await this.#client.call<StoredPersonKey>('GET', path)
+      if (stored.keyId === undefined) {
+        const encryptedKeyMaterial = encrypt(dek.key, randomBytes(32)).toString('base64')
+        stored = await this.#client.call<StoredPersonKey>('POST', path, { encryptedKeyMaterial })
+      }
+      return personKeyOf(stored, dek)
+    }
+    return this.#persons.get(path, load, () => PERSON_KEY_MS)!
+  }
+
+  /** null if the key is erased. */
+  byId(settings: Settings, subject: string, id: Buffer): PersonKey | null {
+    const path = `${personsPath(settings, subject)}/keys/${id.toString('hex')}`
+    const load = async (): Promise<PersonKey | null> => {
+      const stored = await this.#client.call<StoredPersonKey>('GET', path)
+      return stored.keyId === undefined ? null : personKeyOf(stored, await whenReady(() => this.forReading(settings, subject, 1)))
+    }
+    return this.#persons.get(path, load, () => PERSON_KEY_MS)
+  }
+
+  async #current(settings: Settings, subject: string): Promise<Dek> {
+    const { kekName, algorithm, expiryDays } = settings
+    const kms = await this.#kms(settings, true)
+    const latest = await this.#stored(settings, subject, expiryDays === 0 ? 1 : -1, false)
+    if (latest !== null && (expiryDays === 0 || now() - latest.ts <= expiryDays * DAY_MS)) return await this.#opened(latest, kms, settings)
+    const version = (latest?.version ?? 0) + 1
+    const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm))).toString('base64')
+    const body = { subject, version, algorithm, encryptedKeyMaterial }
+    // Another writer may have been faster. Only the stored key counts.
+    const created = await unless(409, this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${part(subject)}`, body))
+    const stored = created ?? (await this.#stored(settings, subject, version, false))
+    if (stored === null) throw new SchemaError(`version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`)
+    return await this.#opened(stored, kms, settings)
+  }
+
+  #stored({ kekName, algorithm }: Settings, subject: string, version: number, deleted: boolean): Promise<StoredDek | null> {
+    const path = `${kekPath(kekName)}/deks/${part(subject)}/versions/${version}?algorithm=${algorithm}&deleted=${deleted}`
+    return unless(404, this.#client.call<StoredDek>('GET', path))
+  }
+
+  async #opened({ version, encryptedKeyMaterial, ts }: StoredDek, kms: Kms, { algorithm }: Settings): Promise<Dek> {
+    return { version, ts, key: keyIn(await kms.unwrap(Buffer.from(encryptedKeyMaterial, 'base64')), algorithm) }
+  }
+
+  async #kms(settings: Settings, isWriter: boolean): Promise<Kms> {
+    const { kmsType, kmsKeyId } = await kekOf(this.#client, settings, isWriter)
+    return kmsOf(kmsType, kmsKeyId, { ...environment(), ...this.#given })
+  }
+}
+
+/** Finds the KEK of a rule. With `creates`, a missing one is registered. Rejects with SchemaError. */
+export async function kekOf(client: RegistryClient, { kekName: name, kmsType, kmsKeyId }: Settings, creates: boolean): Promise<StoredKek> {
+  const find = (): Promise<StoredKek | null> => unless(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!creates}`))
+  let kek = await find()
+  if (kek === null && creates && kmsType !== undefined && kmsKeyId !== undefined) {
+    const body = { name, kmsType, kmsKeyId, shared: false }
+    kek = (await unless(409, client.call<StoredKek>('POST', '/dek-registry/v1/keks', body))) ?? (await find())
+  }
+  if (kek === null) {
+    const advice = creates ? '. Give the rule encrypt.kms.type and encrypt.kms.key.id, or undelete the KEK' : ''
+    throw new SchemaError(`the registry has no KEK ${name}${advice}`)
+  }
+  if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId))
+    throw new SchemaError(`the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Give it another encrypt.kek.name`)
+  return kek
+}
+
+function personKeyOf({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek): PersonKey {
+  const key = decrypt(dek.key, Buffer.from(encryptedKeyMaterial, 'base64'))
+  if (key?.length !== 32) throw new SchemaError('the key of the person was not wrapped with the data key of this subject')
+  return { id: Buffer.from(keyId!, 'hex'), key }
+}

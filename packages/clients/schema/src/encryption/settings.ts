@@ -1,0 +1,43 @@
+/** The params of the rules that encrypt. */
+import { type Rule, RuleError } from '../contract/rule-set.ts'
+import { ALGORITHMS, type Algorithm } from './cipher.ts'
+
+export const KMS_TYPES = ['hcvault', 'aws-kms', 'local-kms'] as const
+
+export interface Settings {
+  readonly kekName: string
+  /** Needed only if the registry does not have the KEK yet. */
+  readonly kmsType: string | undefined
+  readonly kmsKeyId: string | undefined
+  readonly algorithm: Algorithm
+  /** 0: the data key is never rotated, and the ciphertext has no version. */
+  readonly expiryDays: number
+  /** The field with the id of the person. Only for ENCRYPT_PERSON. */
+  readonly personField: string | undefined
+}
+
+const COMMON = ['encrypt.kek.name', 'encrypt.kms.type', 'encrypt.kms.key.id']
+
+/** Throws RuleError. */
+export function settingsOf({ name, type, params }: Rule): Settings {
+  const refuse = (problem: string): never => {
+    throw new RuleError(name, problem)
+  }
+  const isPerson = type === 'ENCRYPT_PERSON'
+  const names = [...COMMON, ...(isPerson ? ['encrypt.person.field'] : ['encrypt.dek.algorithm', 'encrypt.dek.expiry.days'])]
+  const unknown = Object.keys(params).find((one) => !names.includes(one) && !one.startsWith('dlq.'))
+  if (unknown !== undefined) refuse(`has the unknown param ${unknown}. The params of ${type} are ${names.join(', ')}`)
+  const needed = (param: string): string => params[param] || refuse(`needs the param ${param}`)
+  const { 'encrypt.dek.algorithm': given = 'AES256_GCM', 'encrypt.dek.expiry.days': days = '0', 'encrypt.kms.type': kmsType } = params
+  if (!/^\d{1,6}$/.test(days)) refuse('needs a whole number of days in encrypt.dek.expiry.days')
+  if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType))
+    refuse(`has the KMS ${kmsType}. Ottla has ${KMS_TYPES.join(', ')}`)
+  return {
+    kekName: needed('encrypt.kek.name'),
+    kmsType,
+    kmsKeyId: params['encrypt.kms.key.id'],
+    algorithm: ALGORITHMS.find((one) => one === given) ?? refuse(`has the algorithm ${given}. Ottla has ${ALGORITHMS.join(', ')}`),
+    expiryDays: Number(days),
+    personField: isPerson ? needed('encrypt.person.field') : undefined,
+  }
+}

@@ -1,0 +1,116 @@
+/** Confluent's DEK registry, and the keys of persons. The registry sees only wrapped keys. */
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
+import { RegistryError } from '../errors.ts'
+import { type DataKeys, type Dek, type Kek, noKey, type Stored } from '../keys/data-keys.ts'
+import type { PersonKey, PersonKeyName, PersonKeys } from '../keys/person-keys.ts'
+import { type Call, flag, page, type Route } from './call.ts'
+
+const KEKS = '/dek-registry/v1/keks'
+const DEKS = `${KEKS}/:kek/deks/:subject`
+const PERSONS = '/person-keys/v1'
+const DEFAULT_ALGORITHM = 'AES256_GCM'
+
+const text = (max: number): v.GenericSchema<string> => v.pipe(v.string(), v.nonEmpty(), v.maxLength(max))
+const material = (max: number): v.GenericSchema<string> => v.pipe(text(max), v.base64('must be base64'))
+
+const KekBody = jsonObject({
+  name: v.pipe(text(256), v.regex(/^[\p{L}_][\p{L}\d_.-]*$/u, 'must have only letters, digits, _ . and -')),
+  kmsType: text(100),
+  kmsKeyId: text(2048),
+  kmsProps: v.nullish(v.record(v.string(), v.string())),
+  doc: v.nullish(v.pipe(v.string(), v.maxLength(10_000))),
+  shared: v.nullish(v.literal(false, 'must be false: this registry never calls a KMS'), false),
+})
+const DekBody = jsonObject({
+  version: v.nullish(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(2 ** 31 - 1)), 1),
+  algorithm: v.nullish(v.picklist(['AES128_GCM', 'AES256_GCM', 'AES256_SIV']), DEFAULT_ALGORITHM),
+  encryptedKeyMaterial: material(4096),
+})
+const PersonKeyBody = jsonObject({ encryptedKeyMaterial: material(200) })
+
+const invalid = (message: string): RegistryError => new RegistryError(42271, `Invalid key: ${message}`)
+const subjects = ({ path }: Call): string[] => [path['subject']!]
+
+/** `GET` needs the newest keys. A change gets them itself. */
+function routesOf({ topic }: DataKeys | PersonKeys, routes: readonly Route[]): Route[] {
+  return routes.map((route) => {
+    if (route.method !== 'GET') return { ...route, changes: true }
+    const run = async (call: Call): Promise<unknown> => {
+      await topic.catchUp()
+      return route.run(call)
+    }
+    return { ...route, run }
+  })
+}
+
+export function dataKeyRoutes(keys: DataKeys): Route[] {
+  const kekOf = (call: Call, deleted = flag(call, 'deleted')): Stored<Kek> => keys.kek(call.path['kek']!, deleted)
+  /** All versions, or the one of the path. -1 is the latest. */
+  const deksOf = (call: Call, deleted = flag(call, 'deleted'), version = call.path['version']): Stored<Dek>[] => {
+    const [subject, algorithm] = [call.path['subject']!, call.query.get('algorithm') ?? DEFAULT_ALGORITHM]
+    const all = keys.deks({ kekName: call.path['kek']!, subject, algorithm }, deleted)
+    const isLatest = version === '-1' || version === 'latest'
+    const found = isLatest ? all.slice(-1) : all.filter((one) => version === undefined || String(one.version) === version)
+    if (found.length === 0) throw noKey(subject)
+    return found
+  }
+  const deleting = (path: string, find: (call: Call) => Stored<Kek | Dek>[], more: Partial<Route> = {}): Route[] => [
+    { ...more, method: 'DELETE', path, run: (call) => keys.mark(() => find(call), flag(call, 'permanent') ? 'destroyed' : 'deleted') },
+    // A producer of the topic must not bring a deleted key back, so this needs the permission for all subjects.
+    { method: 'POST', path: `${path}/undelete`, run: (call) => keys.mark(() => find(call), 'live') },
+  ]
+  return routesOf(keys, [
+    { method: 'GET', path: KEKS, run: (call) => page(call, keys.keks(flag(call, 'deleted')).map(({ name }) => name)) },
+    { method: 'POST', path: KEKS, run: ({ body }) => keys.create(checked(KekBody, body, invalid)) },
+    { method: 'GET', path: `${KEKS}/:kek`, isForAllUsers: true, run: (call) => kekOf(call) },
+    {
+      method: 'GET',
+      path: `${KEKS}/:kek/deks`,
+      run: (call) => page(call, [...new Set(keys.deks({ kekName: kekOf(call).name }, flag(call, 'deleted')).map(({ subject }) => subject))]),
+    },
+    {
+      method: 'POST',
+      path: DEKS,
+      subjects,
+      run: ({ path, body }) => keys.create({ ...checked(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
+    },
+    { method: 'GET', path: DEKS, subjects, run: (call) => deksOf(call, undefined, '1')[0] },
+    { method: 'GET', path: `${DEKS}/versions`, subjects, run: (call) => page(call, deksOf(call).map(({ version }) => version)) },
+    { method: 'GET', path: `${DEKS}/versions/:version`, subjects, run: (call) => deksOf(call)[0] },
+    ...deleting(`${KEKS}/:kek`, (call) => [kekOf(call, true)]),
+    ...deleting(DEKS, (call) => deksOf(call, true), { subjects }),
+    ...deleting(`${DEKS}/versions/:version`, (call) => deksOf(call, true), { subjects }),
+  ])
+}
+
+export function personKeyRoutes(keys: PersonKeys): Route[] {
+  const personOf = ({ path }: Call): string => {
+    if (/^[\da-f]{64}$/.test(path['person']!)) return path['person']!
+    throw invalid('name the person by the hash of the id, with 64 hexadecimal digits')
+  }
+  const nameOf = (call: Call): PersonKeyName => ({ person: personOf(call), kekName: call.path['kek']!, subject: call.path['subject']! })
+  // A missing key is no 404. Otherwise a registry without these routes would make all fields look erased.
+  const shown = (key: PersonKey | undefined): object => ({ keyId: key?.keyId, encryptedKeyMaterial: key?.encryptedKeyMaterial })
+  const ofSubject = `${PERSONS}/keks/:kek/subjects/:subject`
+  return routesOf(keys, [
+    { method: 'GET', path: `${ofSubject}/persons/:person`, subjects, run: (call) => shown(keys.find(nameOf(call))) },
+    {
+      method: 'POST',
+      path: `${ofSubject}/persons/:person`,
+      subjects,
+      run: async (call) => shown(await keys.create(nameOf(call), checked(PersonKeyBody, call.body, invalid).encryptedKeyMaterial)),
+    },
+    {
+      method: 'GET',
+      path: `${ofSubject}/keys/:id`,
+      subjects,
+      run: ({ path }) => {
+        const key = keys.byId(path['id']!)
+        if (key === undefined || (key.subject === path['subject'] && key.kekName === path['kek'])) return shown(key)
+        throw invalid('it belongs to another subject. Read the record with the subject that wrote it')
+      },
+    },
+    { method: 'DELETE', path: `${PERSONS}/persons/:person`, run: async (call) => ({ destroyed: await keys.destroy(personOf(call)) }) },
+  ])
+}

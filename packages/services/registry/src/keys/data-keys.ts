@@ -1,0 +1,114 @@
+/** KEKs, and the wrapped data keys (DEKs) of subjects, with the records of Confluent's `_dek_registry_keys`. */
+import type { Kafka } from '@ottla/client'
+import { RegistryError } from '../errors.ts'
+import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
+
+export interface Kek {
+  readonly name: string
+  readonly kmsType: string
+  readonly kmsKeyId: string
+  readonly kmsProps?: Readonly<Record<string, string>> | null | undefined
+  readonly doc?: string | null | undefined
+  readonly shared: boolean
+}
+
+export interface DekName {
+  readonly kekName: string
+  readonly subject: string
+  readonly algorithm: string
+  readonly version: number
+}
+
+export interface Dek extends DekName {
+  readonly encryptedKeyMaterial: string
+}
+
+/** `ts` is the time of creation, in ms since 1970. A deleted key still decrypts, until it is deleted permanently. */
+export type Stored<T> = T & { readonly ts: number; readonly deleted: boolean }
+
+const MAX_KEYS = 100_000
+
+const kekKey = (name: string): string => JSON.stringify({ tenant: 'default', type: 'KEK', name })
+const dekKey = ({ kekName, subject, algorithm, version }: DekName): string =>
+  JSON.stringify({ tenant: 'default', type: 'DEK', kekName, subject, algorithm, version })
+const keyOf = (one: Kek | Dek): string => ('name' in one ? kekKey(one.name) : dekKey(one))
+
+export const noKey = (what: string): RegistryError => new RegistryError(40470, `Key '${what}' not found`)
+
+export class DataKeys {
+  readonly topic: KeyTopic
+  readonly #now: () => number
+  readonly #all = new Map<string, Stored<Kek | Dek>>()
+  /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
+  readonly #writtenKeys = new Map<string, string>()
+
+  constructor(kafka: Kafka, topic: string) {
+    this.#now = () => kafka.engine.world.clock.now()
+    this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
+  }
+
+  keks(deleted: boolean): Stored<Kek>[] {
+    return [...this.#all.values()].filter((one): one is Stored<Kek> => 'name' in one && (deleted || !one.deleted))
+  }
+
+  /** Throws RegistryError. */
+  kek(name: string, deleted: boolean): Stored<Kek> {
+    const found = this.#all.get(kekKey(name))
+    if (found === undefined || (found.deleted && !deleted)) throw noKey(name)
+    return found as Stored<Kek>
+  }
+
+  /** The DEKs that have these properties, by their versions. */
+  deks(wanted: Partial<DekName>, deleted: boolean): Stored<Dek>[] {
+    const parts = Object.entries(wanted) as [keyof DekName, unknown][]
+    return [...this.#all.values()]
+      .filter((one): one is Stored<Dek> => !('name' in one) && parts.every(([name, value]) => one[name] === value))
+      .filter((one) => deleted || !one.deleted)
+      .sort((a, b) => a.version - b.version)
+  }
+
+  /** Of two calls for the same key, exactly one succeeds. Not even a deleted key is replaced: records may need it. */
+  async create<T extends Kek | Dek>(key: T): Promise<Stored<T>> {
+    return await this.topic.change(async (append) => {
+      const given: Kek | Dek = key
+      if (!('name' in given)) this.kek(given.kekName, false)
+      if (this.#all.has(keyOf(key))) throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
+      if (this.#all.size >= MAX_KEYS) throw new RegistryError(40972, `The registry has ${MAX_KEYS} keys already`)
+      const stored = { ...key, ts: this.#now(), deleted: false }
+      await append([this.#record(stored, stored)])
+      return stored
+    })
+  }
+
+  /** `find` returns the keys, also deleted ones. */
+  async mark(find: () => readonly Stored<Kek | Dek>[], wanted: 'live' | 'deleted' | 'destroyed'): Promise<void> {
+    await this.topic.change(async (append) => {
+      const keys = find()
+      for (const one of keys) {
+        if (wanted === 'destroyed' && !one.deleted)
+          throw new RegistryError(40471, 'The key must be deleted before it is deleted permanently')
+        if (wanted !== 'live' && 'name' in one && this.deks({ kekName: one.name }, wanted === 'destroyed').length > 0)
+          throw new RegistryError(42272, `The KEK '${one.name}' still has data keys`)
+        if (wanted === 'live' && !('name' in one)) this.kek(one.kekName, false)
+      }
+      await append(keys.map((one) => this.#record(one, wanted === 'destroyed' ? null : { ...one, deleted: wanted === 'deleted' })))
+    })
+  }
+
+  #record(one: Kek | Dek, value: Stored<Kek | Dek> | null): [string, string | null] {
+    const key = keyOf(one)
+    return [this.#writtenKeys.get(key) ?? key, value && JSON.stringify({ type: 'name' in one ? 'KEK' : 'DEK', ...value })]
+  }
+
+  #apply(text: string, value: string | null): void {
+    const { type, ...name } = JSON.parse(text) as { readonly type: string } & Kek & Dek
+    if (type !== 'KEK' && type !== 'DEK') return
+    const key = type === 'KEK' ? kekKey(name.name) : dekKey({ ...name, version: name.version ?? 1 })
+    if (text !== key) this.#writtenKeys.set(key, text)
+    if (value === null) this.#all.delete(key)
+    else {
+      const { type: _type, offset: _offset, ...stored } = JSON.parse(value) as Readonly<Record<string, unknown>>
+      this.#all.set(key, { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<Kek | Dek>)
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import type { Kafka } from '@ottla/client'
+import { TopicLog } from '@ottla/client/internal'
+
+type Options = Parameters<typeof TopicLog.open>[1]
+type Records = Parameters<TopicLog['append']>[0]
+
+/** A topic with keys. Most clusters encrypt nothing, so it is created and read at its first use. */
+export class KeyTopic {
+  readonly #kafka: Kafka
+  readonly #options: Options
+  #log: Promise<TopicLog> | null = null
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(kafka: Kafka, options: Options) {
+    this.#kafka = kafka
+    this.#options = options
+  }
+
+  /** Call it before each answer: another registry may have made or destroyed a key. */
+  async catchUp(): Promise<TopicLog> {
+    this.#log ??= TopicLog.open(this.#kafka, this.#options).catch((error: unknown) => {
+      this.#log = null
+      throw error
+    })
+    const log = await this.#log
+    await log.catchUp()
+    return log
+  }
+
+  /** One change runs at a time, with all earlier records. `append` resolves when the state has the new ones. */
+  change<T>(work: (append: (records: Records) => Promise<void>) => Promise<T>): Promise<T> {
+    const done = this.#last.then(async () => {
+      const log = await this.catchUp()
+      return await work((records) => log.append(records))
+    })
+    this.#last = done.catch(() => {})
+    return done
+  }
+}
+
+/** A destroyed key leaves the disk only when its segment is closed and compacted. */
+export const FORGETS_SOON: Readonly<Record<string, string>> = {
+  'segment.ms': '600000',
+  'max.compaction.lag.ms': '600000',
+  'min.cleanable.dirty.ratio': '0.01',
+}

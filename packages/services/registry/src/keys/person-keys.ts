@@ -1,0 +1,68 @@
+/**
+ * The wrapped keys of persons, one for each person, KEK and subject. A ciphertext names the id of its key, and ids are
+ * random and never used again. So a new key for the same person opens none of the old records.
+ */
+import { randomBytes } from 'node:crypto'
+import type { Kafka } from '@ottla/client'
+import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
+
+export interface PersonKeyName {
+  /** The hash of the person's id: `personOf` of `@ottla/schema`. */
+  readonly person: string
+  readonly kekName: string
+  readonly subject: string
+}
+
+export interface PersonKey extends PersonKeyName {
+  readonly keyId: string
+  readonly encryptedKeyMaterial: string
+}
+
+const keyOf = ({ person, kekName, subject }: PersonKeyName): string => JSON.stringify({ person, kekName, subject })
+
+export class PersonKeys {
+  readonly topic: KeyTopic
+  readonly #byPerson = new Map<string, readonly PersonKey[]>()
+  readonly #byId = new Map<string, PersonKey>()
+
+  constructor(kafka: Kafka, topic: string) {
+    this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
+  }
+
+  find({ person, kekName, subject }: PersonKeyName): PersonKey | undefined {
+    return this.#byPerson.get(person)?.find((one) => one.kekName === kekName && one.subject === subject)
+  }
+
+  byId(keyId: string): PersonKey | undefined {
+    return this.#byId.get(keyId)
+  }
+
+  /** Returns the stored key. If the person has one already, it stays. */
+  async create(name: PersonKeyName, encryptedKeyMaterial: string): Promise<PersonKey> {
+    return await this.topic.change(async (append) => {
+      const value = { keyId: randomBytes(16).toString('hex'), encryptedKeyMaterial }
+      if (this.find(name) === undefined) await append([[keyOf(name), JSON.stringify(value)]])
+      return this.find(name)!
+    })
+  }
+
+  /** Destroys all keys of a person, and returns what they were for. */
+  async destroy(person: string): Promise<Omit<PersonKey, 'person' | 'encryptedKeyMaterial'>[]> {
+    return await this.topic.change(async (append) => {
+      const keys = this.#byPerson.get(person) ?? []
+      await append(keys.map((one) => [keyOf(one), null]))
+      return keys.map(({ kekName, subject, keyId }) => ({ kekName, subject, keyId }))
+    })
+  }
+
+  #apply(key: string, value: string | null): void {
+    const name = JSON.parse(key) as PersonKeyName
+    const added = value === null ? [] : [{ ...name, ...JSON.parse(value) } as PersonKey]
+    const old = this.find(name)
+    if (old !== undefined) this.#byId.delete(old.keyId)
+    for (const one of added) this.#byId.set(one.keyId, one)
+    const all = [...(this.#byPerson.get(name.person) ?? []).filter((one) => one !== old), ...added]
+    if (all.length === 0) this.#byPerson.delete(name.person)
+    else this.#byPerson.set(name.person, all)
+  }
+}
