@@ -2,7 +2,7 @@
 // Ottla.
 
 import { deepStrictEqual, match } from 'node:assert'
-import { decoded, encodedText, RegistryClient, unframe } from '@ottla/schema'
+import { bytesToSend, decoded, parsedText, RegistryClient, unframe } from '@ottla/schema'
 import { afterAll, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
 import { runCommand, until } from '../harness/process.ts'
@@ -91,7 +91,8 @@ async function apicurioReads(): Promise<void> {
   for (const [at, { type, schema, value: text, references: used }] of cases.entries()) {
     const body = { schemaType: type, schema, references: used }
     const { id } = await registry.call<{ id: number }>('POST', `/subjects/read-${at}-value/versions`, body)
-    const hex = encodedText(text, id, await registry.byId(id)).toString('hex')
+    const unsent = parsedText(text, id, await registry.byId(id))
+    const hex = (await bytesToSend(registry, unsent, { topic: `read-${at}`, part: 'value' })).toString('hex')
     steps.push({ type, topic: `read-${at}`, hex, ...(type === 'PROTOBUF' ? INTO_CLASS : {}) })
   }
   const parsed = (text: string): unknown => JSON.parse(text)

@@ -2,10 +2,12 @@ export type { RuleContext } from './contract/actions.ts'
 export { checkContract } from './contract/check.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
 export { type Migration, migrationOf } from './contract/migration.ts'
+export { type Contract, contractChanges, registerContract } from './contract/register.ts'
 export { hasSecrets, type Metadata, RuleError, type RuleSet, rulesFor } from './contract/rule-set.ts'
 export { withoutValues } from './contract/secrets.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'
 export { lineDiff, readableSchema } from './diff.ts'
+export { personOf } from './encryption/person.ts'
 export { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFormat } from './format.ts'
 export { formats } from './formats.ts'
 export type { JsonDocument } from './json/document.ts'
@@ -16,7 +18,16 @@ export { encodeProto } from './protobuf/codec.ts'
 export { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
 export type { ParsedProto } from './protobuf/parse.ts'
 export type { ProtobufSchema } from './protobuf/protobuf.ts'
-export { decoded, type Framed, framed, messageAt, mismatch, namedSchema, readableText, unframe } from './serde/decode.ts'
+export {
+  decoded,
+  type Framed,
+  framed,
+  messageAt,
+  mismatch,
+  namedSchema,
+  readableText,
+  unframe,
+} from './serde/decode.ts'
 export { bytesToSend, parsedText, type Unsent } from './serde/encode.ts'
 export { headerName, prefix, type SchemaName } from './serde/frame.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'

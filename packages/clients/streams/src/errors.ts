@@ -26,7 +26,12 @@ export function causeOf(error: unknown, isWanted: (one: Error) => boolean): Erro
 
 /** True if the schema registry is the reason, and not the record. So the record must not be skipped. */
 export function isRegistryFailure(error: unknown): boolean {
-  const isOfRegistry = ({ name, retriable, status, code }: Error & { retriable?: boolean; status?: number; code?: string }): boolean =>
+  const isOfRegistry = ({
+    name,
+    retriable,
+    status,
+    code,
+  }: Error & { retriable?: boolean; status?: number; code?: string }): boolean =>
     name === 'SchemaError' && (retriable === true || status === 401 || status === 403 || code === 'NO_KEY')
   return causeOf(error, (one) => one instanceof SchemaNotCachedError || isOfRegistry(one)) !== undefined
 }

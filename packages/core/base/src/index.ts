@@ -74,7 +74,8 @@ export {
   type Fetch,
   type RegistryAddress,
   type RegistryAuthentication,
-  type RegistryConnection, type RuleDeadLetter,
+  type RegistryConnection,
+  type RuleDeadLetter,
 } from './registry-connection.ts'
 export { responseText } from './response-text.ts'
 export type {

@@ -18,7 +18,7 @@ export interface RegistryAddress {
    * How to reach the keys of encrypted fields. It has the names of the environment variables that it replaces, such as
    * `VAULT_ADDR` and `VAULT_TOKEN`. Default: the environment.
    */
-  readonly kms?: Readonly<Record<string, string | undefined>>
+  readonly kms?: Readonly<Record<string, string | undefined>> | undefined
 }
 
 /** A record that a rule with the action DLQ has refused. */

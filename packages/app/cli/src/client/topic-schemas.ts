@@ -1,20 +1,27 @@
 /** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
-import { type ConsumerRecord, type Encoded, type Kafka, KafkaError, type Producer, type ProducerRecord } from '@ottla/client'
+import {
+  type ConsumerRecord,
+  type Encoded,
+  type Kafka,
+  KafkaError,
+  type Producer,
+  type ProducerRecord,
+} from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import {
   bytesToSend,
-  parsedText,
-  RuleError,
-  type Unsent,
   framed,
   headerName,
   type KnownSchema,
   namedSchema,
+  parsedText,
   RegistryClient,
   type RuleContext,
+  RuleError,
   SchemaError,
+  type Unsent,
 } from '@ottla/schema'
 import type { RegistryOption } from './registry-options.ts'
 
@@ -61,7 +68,10 @@ export async function schemasOf(
   }
   return {
     subjects: registry === null ? [] : Array.from(encoders.keys(), (part) => `${topic}-${part}`),
-    encode: encoders.size === 0 ? (record) => record : async (record) => ({ ...record, key: await encoded(record, 'key'), value: await encoded(record, 'value') }),
+    encode:
+      encoders.size === 0
+        ? (record) => record
+        : async (record) => ({ ...record, key: await encoded(record, 'key'), value: await encoded(record, 'value') }),
   }
 }
 
@@ -110,7 +120,10 @@ async function encoderOf(
       return await bytesToSend(registry, encodedAsPrinted(text, id, known, message), { topic, part, sendDeadLetter })
     } catch (error) {
       // The advice to use --raw would send a secret as plain text.
-      if (error instanceof SchemaError) throw new CliError(`the ${part} is not sent: ${error.message}`, { exitCode: error instanceof RuleError ? 2 : 1 })
+      if (error instanceof SchemaError)
+        throw new CliError(`the ${part} is not sent: ${error.message}`, {
+          exitCode: error instanceof RuleError ? 2 : 1,
+        })
       const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : remedy
       const reason = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message
       throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })

@@ -3,9 +3,12 @@ import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { CliError } from '@ottla/host/process'
 import {
+  checkContract,
+  formats,
   lineDiff,
   type RegistryClient,
   readableSchema,
+  registerContract,
   type StoredVersion,
   typeNameOf,
   typeScriptOf,
@@ -14,6 +17,7 @@ import { Argument, type Command } from 'commander'
 import { confirm } from '../client/confirm.ts'
 import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
 
 /** The effect of each value of the property that brokers read. */
 const ENFORCEMENT: Readonly<Record<string, string>> = {
@@ -23,7 +27,11 @@ const ENFORCEMENT: Readonly<Record<string, string>> = {
 }
 
 /** The type of a schema by the end of its file's name. */
-const TYPES: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
+  '.avsc': 'AVRO',
+  '.json': 'JSON',
+  '.proto': 'PROTOBUF',
+}
 const SIGNS = { same: ' ', removed: '-', added: '+' }
 const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema) or .proto'
 
@@ -35,10 +43,13 @@ Examples:
   ottla schema register orders-value order.avsc
   ottla schema check orders-value order.avsc       says what would break
   ottla schema enforce orders-value                refuses records without a schema
+  ottla schema tag orders-value '**.email' PII
+  ottla schema rules orders-value rules.json       conditions, encryption, migrations
   ottla schema types orders-value > order.ts`,
   )
   addReading(command)
   addWriting(command)
+  addContract(command)
 }
 
 function addReading(command: Command): void {
@@ -82,10 +93,21 @@ function addReading(command: Command): void {
 function addWriting(command: Command): void {
   withRegistry(command.command('register').description('adds a schema to a subject').argument('<subject>'))
     .argument('<file>', FILE_HELP)
-    .action(async (subject: string, file: string, options: RegistryOption) => {
-      const path = `/subjects/${encodeURIComponent(subject)}/versions`
-      const { id } = await registryOf(options).call<{ id: number }>('POST', path, await schemaIn(file))
-      const { version } = await versionOf(registryOf(options), subject, undefined)
+    .option('--rules <file>', `${RULES_HELP} (default: the rules of the latest version)`)
+    .action(async (subject: string, file: string, options: RegistryOption & { rules?: string }) => {
+      const [registry, body] = [registryOf(options), await schemaIn(file)]
+      if (options.rules !== undefined) {
+        const ruleSet = await ruleSetIn(options.rules)
+        const { metadata } = (await registry.latestVersion(subject)) ?? {}
+        await checkContract({ ...body, schema: formats[body.schemaType]!.parse(body.schema, []), metadata, ruleSet })
+        await registerContract(registry, subject, body, { ruleSet })
+      }
+      const { id } = await registry.call<{ id: number }>(
+        'POST',
+        `/subjects/${encodeURIComponent(subject)}/versions`,
+        body,
+      )
+      const { version } = await versionOf(registry, subject, undefined)
       print(`${subject} has version ${version} with the id ${id}\n`)
     })
   withRegistry(command.command('check').description('says whether a schema could be registered').argument('<subject>'))
@@ -152,7 +174,7 @@ async function versionBefore(registry: RegistryClient, { subject, version }: Sto
   return String(before)
 }
 
-async function schemaIn(file: string): Promise<{ readonly schema: string; readonly schemaType: string }> {
+async function schemaIn(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
   const schemaType = TYPES[extname(file)]
   if (schemaType === undefined) throw new CliError(`${file}: write ${FILE_HELP}`, { exitCode: 2 })
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {

@@ -1,5 +1,5 @@
 import { incompatibilities } from '@ottla/registry/compatibility'
-import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
+import { contractChanges, RegistryClient, registerContract, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Project } from '../read/project.ts'
 import type { DeclaredSchema, Level } from '../read/schemas.ts'
 import { isInternalTopic } from './topics.ts'
@@ -33,7 +33,7 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
 
 async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: Draft): Promise<void> {
   const { registry } = subjects
-  const { subject, place, compatibility, schemaType } = declared
+  const { subject, place, compatibility, schemaType, contract } = declared
   const config = `/config/${encodeURIComponent(subject)}`
   const versions = await subjects.versions(subject)
   const ownLevel = (await orNull(registry.call<Config>('GET', config)))?.compatibilityLevel
@@ -51,7 +51,9 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
         `${place}: the schema of ${subject} is not compatible (${level}): ${reasons}${adviceFor(reasons)}`,
       )
   }
+  const changed = contract === undefined ? [] : contractChanges(contract, await registry.latestVersion(subject))
   const details = [
+    ...changed.map((one) => `new ${one}`),
     ...(found === null ? [latest === undefined ? `type: ${schemaType}` : `a new version after ${latest}`] : []),
     ...(isNewLevel
       ? [`compatibility: ${latest === undefined ? '' : `${ownLevel ?? 'default'} -> `}${compatibility}`]
@@ -59,7 +61,9 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   ]
   const apply = async (): Promise<void> => {
     if (isNewLevel) await registry.call('PUT', config, { compatibility })
-    if (found === null) await registry.call('POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
+    if (contract !== undefined && (found === null || changed.length > 0))
+      await registerContract(registry, subject, (await subjects.bodyOf(declared)) as StoredVersion, contract)
+    else if (found === null) await registry.call('POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
   }
   const action = latest === undefined ? 'create' : 'update'
   if (details.length > 0) draft.changes.push({ action, kind: 'schema', name: subject, details, apply })

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { extname, resolve } from 'node:path'
-import { formats, type NamedSchema, type Schema } from '@ottla/schema'
+import { type Contract, checkContract, formats, isObject, type NamedSchema, type Schema } from '@ottla/schema'
 import { messageOf } from '../error.ts'
 import type { Entry } from './entry.ts'
 
@@ -24,10 +24,11 @@ export interface DeclaredSchema {
   readonly schemaType: string
   readonly schema: Schema
   readonly compatibility?: Level | undefined
+  readonly contract?: Contract | undefined
   readonly references: readonly { readonly name: string; readonly to: DeclaredSchema }[]
 }
 
-/** `typed` has the schemas of typed topics. An entry for one of their subjects can only add a compatibility level. */
+/** `typed` has the schemas of typed topics. An entry for one of their subjects can only add a compatibility level, tags and rules. */
 export async function schemasOf(
   entries: readonly Entry[],
   typed: readonly DeclaredSchema[],
@@ -35,14 +36,14 @@ export async function schemasOf(
 ): Promise<DeclaredSchema[]> {
   const all = new Map(typed.map((one) => [one.subject, one]))
   for (const entry of entries) {
-    const fields = entry.fields(['file', 'schema', 'type', 'compatibility', 'references'])
+    const fields = entry.fields(['file', 'schema', 'type', 'compatibility', 'references', 'tags', 'rules'])
     const { key: subject, place } = entry
     const compatibility = fields.compatibility?.oneOf(LEVELS)
     const known = all.get(subject)
     if (known !== undefined) {
       const other = fields.file ?? fields.schema ?? fields.type ?? fields.references
       other?.fail(`${subject} has its schema from a typed topic (${known.place}). Remove ${other.key}`)
-      all.set(subject, { ...known, compatibility })
+      all.set(subject, { ...known, compatibility, contract: await contractOf(known, fields) })
       continue
     }
     const { source, text, schemaType } = await sourceOf(entry, fields, dir)
@@ -51,9 +52,36 @@ export async function schemasOf(
       to: all.get(one.string()) ?? one.fail(`declare the subject ${one.string()} above the schemas that refer to it`),
     }))
     const schema = source.attempt(() => formats[schemaType]!.parse(text, namedSchemas(references)))
-    all.set(subject, { place, subject, schemaType, schema, compatibility, references })
+    all.set(subject, {
+      place,
+      subject,
+      schemaType,
+      schema,
+      compatibility,
+      references,
+      contract: await contractOf({ schemaType, schema }, fields),
+    })
   }
   return [...all.values()]
+}
+
+async function contractOf(
+  { schemaType, schema }: Pick<DeclaredSchema, 'schemaType' | 'schema'>,
+  fields: Partial<Record<'tags' | 'rules', Entry>>,
+): Promise<Contract | undefined> {
+  const place = fields.rules ?? fields.tags
+  if (place === undefined) return undefined
+  const tagsOf = (field: Entry): string[] => {
+    const all: unknown[] = [field.json()].flat()
+    return all.every((one) => typeof one === 'string') ? all : field.fail(`${field.key} needs a tag or a list of tags`)
+  }
+  const tags = fields.tags && Object.fromEntries(fields.tags.entries().map((one) => [one.key, tagsOf(one)]))
+  const given = fields.rules?.json()
+  const ruleSet = given === undefined || isObject(given) ? given : place.fail('rules needs lists such as domainRules')
+  await checkContract({ schemaType, schema, metadata: { tags: tags ?? {} }, ruleSet }).catch((error: unknown) =>
+    place.fail(messageOf(error)),
+  )
+  return { tags, ruleSet }
 }
 
 async function sourceOf(

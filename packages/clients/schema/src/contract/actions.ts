@@ -41,7 +41,13 @@ export class Actions {
     const error = this.#errorOf(rule, failure)
     if (action === 'DLQ') {
       const { topic, part } = this.#context
-      const about = { name: rule.name, mode: rule.mode, subject: subjectOf(this.#context), topic, exception: error.message }
+      const about = {
+        name: rule.name,
+        mode: rule.mode,
+        subject: subjectOf(this.#context),
+        topic,
+        exception: error.message,
+      }
       const headers = Object.fromEntries(Object.entries(about).map(([name, one]) => [`__rule.${name}`, one]))
       // The consumer may use the memory of its records again.
       const content = Buffer.from(this.#content())
@@ -65,8 +71,10 @@ export class Actions {
 
   #errorOf(rule: Rule, failure: Error | null): RuleError {
     if (failure instanceof RuleError) return failure
-    if (failure === null) return new RuleError(rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
-    if (!(failure instanceof SchemaError) && hasSecrets(this.#known.ruleSet)) return new RuleError(rule.name, `has failed. ${HIDDEN}`)
+    if (failure === null)
+      return new RuleError(rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
+    if (!(failure instanceof SchemaError) && hasSecrets(this.#known.ruleSet))
+      return new RuleError(rule.name, `has failed. ${HIDDEN}`)
     const { status = null, code } = failure as { readonly status?: number | null; readonly code?: string }
     const error = new RuleError(rule.name, `has failed: ${failure.message}`, status === 404 ? null : status)
     return code === undefined ? error : Object.assign(error, { code })

@@ -14,7 +14,11 @@ const NODE_WORK = 20n
 const CHEAP = new Set(['_+_', '_[_]', '_&&_', '_||_', '_?_:_', '!_', '@not_strictly_false'])
 
 const sizeOf = (value: unknown): number =>
-  typeof value === 'string' || value instanceof Uint8Array ? value.length : isCelList(value) || isCelMap(value) ? value.size : 0
+  typeof value === 'string' || value instanceof Uint8Array
+    ? value.length
+    : isCelList(value) || isCelMap(value)
+      ? value.size
+      : 0
 
 function spendDeeply(value: CelValue): void {
   spend(STEP + sizeOf(value))
@@ -28,7 +32,12 @@ const passing = (charge: (value: CelValue, units: bigint) => void) => (value: Ce
 
 export const BUDGET_FUNCTIONS: readonly CelFunc[] = [
   celFunc('@deep', [DYN, INT], DYN, passing(spendDeeply)),
-  celFunc('@size', [DYN, INT], DYN, passing((value, units) => spend(Number(units) * (1 + sizeOf(value))))),
+  celFunc(
+    '@size',
+    [DYN, INT],
+    DYN,
+    passing((value, units) => spend(Number(units) * (1 + sizeOf(value)))),
+  ),
 ]
 
 /** The result of `replace` and `join` can be as large as the product of their operands. */
@@ -43,13 +52,17 @@ export function withProductCost(func: CelFunc): CelFunc {
 }
 
 function wrap(expr: Expr, name: string, units = 1n): void {
-  const constant = { ...expr, exprKind: { case: 'constExpr', value: { constantKind: { case: 'int64Value', value: units } } } }
+  const constant = {
+    ...expr,
+    exprKind: { case: 'constExpr', value: { constantKind: { case: 'int64Value', value: units } } },
+  }
   expr.exprKind = { case: 'callExpr', value: { function: name, args: [{ ...expr }, constant] } } as Expr['exprKind']
 }
 
 /** Changes the expression, and returns the number of its nodes. `onCall` gets the name of each function. */
 export function addBudget(expr: Expr | undefined, onCall: (name: string) => void): bigint {
-  const all = (parts: readonly (Expr | undefined)[]): bigint => parts.reduce((sum, one) => sum + addBudget(one, onCall), 1n)
+  const all = (parts: readonly (Expr | undefined)[]): bigint =>
+    parts.reduce((sum, one) => sum + addBudget(one, onCall), 1n)
   const kind = expr?.exprKind
   switch (kind?.case) {
     case 'selectExpr':
@@ -57,7 +70,12 @@ export function addBudget(expr: Expr | undefined, onCall: (name: string) => void
     case 'listExpr':
       return all(kind.value.elements)
     case 'structExpr':
-      return all(kind.value.entries.flatMap(({ keyKind, value }) => [keyKind.case === 'mapKey' ? keyKind.value : undefined, value]))
+      return all(
+        kind.value.entries.flatMap(({ keyKind, value }) => [
+          keyKind.case === 'mapKey' ? keyKind.value : undefined,
+          value,
+        ]),
+      )
     case 'comprehensionExpr': {
       const { iterRange, accuInit, loopCondition, loopStep, result } = kind.value
       const [once, repeated] = [all([iterRange, accuInit, result]), all([loopCondition, loopStep])]

@@ -29,11 +29,16 @@ export function fieldToCel(value: unknown, { type, meaning }: Pick<Field, 'type'
   if (meaning?.kind === 'timestamp') {
     const all = meaning.nanosOf(value instanceof Date ? 0 : value)
     const nanos = ((all % SECOND) + SECOND) % SECOND
-    const exact = value instanceof Date ? timestampFromDate(value) : create(TimestampSchema, { seconds: (all - nanos) / SECOND, nanos: Number(nanos) })
+    const exact =
+      value instanceof Date
+        ? timestampFromDate(value)
+        : create(TimestampSchema, { seconds: (all - nanos) / SECOND, nanos: Number(nanos) })
     originals.set(exact, value)
     return exact
   }
-  return typeof value === 'number' && (type === 'FLOAT' || type === 'DOUBLE' || meaning?.kind === 'decimal') ? value : toCel(value)
+  return typeof value === 'number' && (type === 'FLOAT' || type === 'DOUBLE' || meaning?.kind === 'decimal')
+    ? value
+    : toCel(value)
 }
 
 export function recordToCel({ map }: Pick<Visited, 'map'>): CelInput {
@@ -58,8 +63,10 @@ export function fromCel(value: CelValue): unknown {
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (isCelList(value)) return Array.from(value, fromCel)
-  if (isCelMap(value)) return Object.fromEntries(Array.from(value, ([key, one]) => [String(fromCel(key)), fromCel(one)]))
-  if (isReflectMessage(value, TimestampSchema)) return originals.get(value.message) ?? timestampDate(value.message as Timestamp)
+  if (isCelMap(value))
+    return Object.fromEntries(Array.from(value, ([key, one]) => [String(fromCel(key)), fromCel(one)]))
+  if (isReflectMessage(value, TimestampSchema))
+    return originals.get(value.message) ?? timestampDate(value.message as Timestamp)
   if (typeof value === 'object' && value !== null) throw new TypeError('its result has a type that no field can have')
   return value
 }

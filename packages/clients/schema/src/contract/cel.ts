@@ -12,7 +12,8 @@ import { appliesTo, type Rule, RuleError } from './rule-set.ts'
 const MAX_LENGTH = 10_000
 /** The parser needs much time for deep brackets. */
 const MAX_DEPTH = 32
-const STRING_OR_SIGN = /\b[bB]?[rR][bB]?(?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|""".*?"""|'''.*?'''|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|[;()[\]{}]/gs
+const STRING_OR_SIGN =
+  /\b[bB]?[rR][bB]?(?:""".*?"""|'''.*?'''|"[^"]*"|'[^']*')|""".*?"""|'''.*?'''|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\/\/[^\n]*|[;()[\]{}]/gs
 /** The planner has these itself. */
 const OPERATORS = new Set(['_[_]', '_&&_', '_||_', '_?_:_', '@not_strictly_false'])
 
@@ -77,7 +78,11 @@ export function compileCel(rule: Rule): (described: Described, value: unknown) =
   }
   if (rule.type === 'CEL') {
     return (described, value) =>
-      apply({ message: recordToCel({ map: (visit, options) => mapFields(described, value, visit, options) }) }, value, '')
+      apply(
+        { message: recordToCel({ map: (visit, options) => mapFields(described, value, visit, options) }) },
+        value,
+        '',
+      )
   }
   const needsMessage = rule.expr.includes('message')
   return (described, whole) => {
@@ -88,7 +93,11 @@ export function compileCel(rule: Rule): (described: Described, value: unknown) =
       if (value === null && described.known.schemaType !== 'AVRO') return value
       if (needsMessage && !messages.has(parent)) messages.set(parent, recordToCel(parent))
       const message = messages.get(parent) ?? null
-      return apply({ value: fieldToCel(value, field), name, fullName, typeName: type, tags, message }, value, ` by ${fullName}`)
+      return apply(
+        { value: fieldToCel(value, field), name, fullName, typeName: type, tags, message },
+        value,
+        ` by ${fullName}`,
+      )
     }
     return mapFields(described, whole, visit)
   }

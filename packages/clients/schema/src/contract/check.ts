@@ -18,7 +18,10 @@ export function checkEncryptable(rule: Rule, field: Field): void {
   const { type, meaning, fullName } = field
   if (type === 'RECORD') throw new RuleError(rule.name, `cannot encrypt the record in ${fullName}. Tag its fields`)
   if ((type !== 'STRING' && type !== 'BYTES') || meaning !== undefined)
-    throw new RuleError(rule.name, `cannot encrypt ${fullName} (${meaning?.kind ?? type.toLowerCase()}), only strings and bytes`)
+    throw new RuleError(
+      rule.name,
+      `cannot encrypt ${fullName} (${meaning?.kind ?? type.toLowerCase()}), only strings and bytes`,
+    )
   if (rule.type === 'ENCRYPT_PERSON' && !field.isNullable())
     throw new RuleError(rule.name, `needs a field that can be null after an erasure. Allow null for ${fullName}`)
 }
@@ -30,7 +33,10 @@ export function checkEncryptedFields(known: KnownSchema): void {
   for (const rule of rules) {
     const own = fields.filter((field) => appliesTo(rule, field) && (rule.tags.length > 0 || field.type !== 'RECORD'))
     if (own.length === 0)
-      throw new RuleError(rule.name, `would encrypt nothing, because no field has the tag ${rule.tags.join(' or ')}. Tag a field, or disable the rule`)
+      throw new RuleError(
+        rule.name,
+        `would encrypt nothing, because no field has the tag ${rule.tags.join(' or ')}. Tag a field, or disable the rule`,
+      )
     for (const field of own) checkEncryptable(rule, field)
   }
 }
@@ -61,7 +67,8 @@ export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null 
       const plain = ownFields
         .filter((one) => (isKept ? one.fullName === fullName : one.name === name))
         .find((field) => !ownRules.some((one) => one.type === rule.type && appliesTo(one, field)))
-      if (plain !== undefined) return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
+      if (plain !== undefined)
+        return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
     }
   }
   return null
@@ -72,7 +79,9 @@ export async function checkContract(known: KnownSchema): Promise<void> {
   for (const [pattern, tags] of Object.entries(known.metadata?.tags ?? {})) {
     if (!allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((one) => one.tags.includes('\0'))) {
       const example = allFields(known)[0]?.fullName ?? '**.email'
-      throw new SchemaError(`the tag ${tags.join(', ')} is for "${pattern}", which is no field. Write a full name such as ${example}`)
+      throw new SchemaError(
+        `the tag ${tags.join(', ')} is for "${pattern}", which is no field. Write a full name such as ${example}`,
+      )
     }
   }
   for (const rule of allRules(known.ruleSet ?? {})) {

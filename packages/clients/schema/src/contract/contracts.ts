@@ -30,7 +30,10 @@ const encryption = lazily(() => import('../encryption/encrypt.ts'))
 export class Contracts {
   readonly #client: RegistryClient
   readonly #kms: RegistryConnection['kms']
-  readonly #steps = { WRITE: new WeakMap<KnownSchema, readonly Step[]>(), READ: new WeakMap<KnownSchema, readonly Step[]>() }
+  readonly #steps = {
+    WRITE: new WeakMap<KnownSchema, readonly Step[]>(),
+    READ: new WeakMap<KnownSchema, readonly Step[]>(),
+  }
   readonly #checked = new WeakSet<KnownSchema>()
   #keys: Keys | undefined
 
@@ -71,7 +74,7 @@ export class Contracts {
         if (context !== undefined && isEncryption(rule)) encryption().prepareKey(rule, this.#keys!, context)
       return this.#keys?.loading()
     }
-    return whenReady(load)
+    return whenReady<void>(load) ?? undefined
   }
 
   #stepsOf(known: KnownSchema, mode: Mode): readonly Step[] {
@@ -100,7 +103,10 @@ export class Contracts {
     )
     try {
       for (const step of steps) {
-        actions.after(step.rule, failureOf(() => value.apply(step, context)))
+        actions.after(
+          step.rule,
+          failureOf(() => value.apply(step, context)),
+        )
         if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data)
           throw new RuleError(step.rule.name, 'has encrypted the whole value, and this program does not have the key')
       }
@@ -136,7 +142,11 @@ class Value {
     }
     this.#decoded ??= { value: decoded({ ...this.#given, data: this.data }) }
     const { value: before } = this.#decoded
-    const value = withBudget('it', () => run(this.#given, before, context), RULE_WORK + budgetForData(this.#given.data.length))
+    const value = withBudget(
+      'it',
+      () => run(this.#given, before, context),
+      RULE_WORK + budgetForData(this.#given.data.length),
+    )
     if (rule.kind === 'CONDITION') return
     this.#decoded = { value }
     this.#data = null
@@ -156,4 +166,3 @@ function failureOf(work: () => void): Error | null {
     return error as Error
   }
 }
-

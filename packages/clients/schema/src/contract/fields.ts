@@ -83,7 +83,8 @@ function tagsOf({ known: { metadata } }: Described, { fullName, tags }: Member):
   const cache = byMetadata.get(given) ?? new Map<string, readonly string[]>()
   byMetadata.set(given, cache)
   const found =
-    cache.get(fullName) ?? Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : []))
+    cache.get(fullName) ??
+    Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : []))
   if (cache.size < MAX_CACHED_NAMES) cache.set(fullName, found)
   return joined(tags, found)
 }
@@ -149,7 +150,8 @@ class Walk {
 
   value(shape: Shape, value: unknown, outer: Place | null): unknown {
     spend(STEP)
-    const place = outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: joined(outer.tags, shape.tags) } : outer
+    const place =
+      outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: joined(outer.tags, shape.tags) } : outer
     if (shape.choose !== undefined) {
       const chosen = shape.choose(value)
       const result = this.value(chosen.shape, chosen.value, place)

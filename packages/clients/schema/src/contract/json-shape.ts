@@ -85,7 +85,9 @@ function expanded(
 function shapeOf(document: JsonDocument, all: readonly JsonObject[], path: string, type: FieldType): Shape {
   const common = { type, tags: all.flatMap((one) => tagsIn(one[INLINE_TAGS])), identity: all.at(-1) }
   if (type === 'ARRAY') {
-    const items = all.flatMap(({ items: each, prefixItems, additionalItems }) => [each, prefixItems, additionalItems].flat())
+    const items = all.flatMap(({ items: each, prefixItems, additionalItems }) =>
+      [each, prefixItems, additionalItems].flat(),
+    )
     return { ...common, inner: () => [jsonShape(document, items.filter(isObject), path)] }
   }
   if (type !== 'RECORD') return common
@@ -94,7 +96,11 @@ function shapeOf(document: JsonDocument, all: readonly JsonObject[], path: strin
     const fullName = `${path}.${name}`
     return { name, fullName, tags: [], shape: jsonShape(document, schemas, fullName) }
   }
-  const named = (name: string): Member => member(name, all.flatMap((one) => schemasOfProperty(one, name)))
+  const named = (name: string): Member =>
+    member(
+      name,
+      all.flatMap((one) => schemasOfProperty(one, name)),
+    )
   const members = (value?: object): Member[] => {
     if (value !== undefined) return Object.keys(value).map(named)
     const names = new Set(all.flatMap(({ properties }) => Object.keys(objectOf(properties))))
@@ -106,8 +112,13 @@ function shapeOf(document: JsonDocument, all: readonly JsonObject[], path: strin
   return { ...common, members }
 }
 
-function schemasOfProperty({ properties, patternProperties, additionalProperties }: JsonObject, name: string): unknown[] {
-  const found = Object.entries(objectOf(patternProperties)).flatMap(([pattern, one]) => (matches(pattern, name) ? [one] : []))
+function schemasOfProperty(
+  { properties, patternProperties, additionalProperties }: JsonObject,
+  name: string,
+): unknown[] {
+  const found = Object.entries(objectOf(patternProperties)).flatMap(([pattern, one]) =>
+    matches(pattern, name) ? [one] : [],
+  )
   if (Object.hasOwn(objectOf(properties), name)) found.push(objectOf(properties)[name])
   return found.length > 0 || additionalProperties === undefined ? found : [additionalProperties]
 }

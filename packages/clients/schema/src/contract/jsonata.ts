@@ -17,7 +17,10 @@ class SafeRegExp {
   readonly #pattern: Pattern
 
   constructor({ source, flags }: RegExp) {
-    this.#pattern = new Pattern(flags.includes('m') ? `(?m)${source}` : source, { ignoreCase: flags.includes('i'), maxInstructions: 1000 })
+    this.#pattern = new Pattern(flags.includes('m') ? `(?m)${source}` : source, {
+      ignoreCase: flags.includes('i'),
+      maxInstructions: 1000,
+    })
   }
 
   exec(text: string): (readonly (string | undefined)[] & { readonly index: number }) | null {
@@ -50,7 +53,8 @@ export function compileJsonata({ name, expr }: Rule): (value: unknown) => Promis
   hook('entry', (_node, _input, { base }) => spend(base, 1))
   hook('exit', (node, _input, { base }, result) => {
     // An object can contain another one twice, and so double in each step.
-    if ((node as { readonly type: string }).type === 'unary') copied(result, (steps) => spend(base, steps / SIZE_OF_STEP))
+    if ((node as { readonly type: string }).type === 'unary')
+      copied(result, (steps) => spend(base, steps / SIZE_OF_STEP))
     else if (typeof result === 'string' || Array.isArray(result)) spend(base, result.length / SIZE_OF_STEP)
   })
   expression.registerFunction('pad', pad, '<s-ns?:s>')

@@ -56,10 +56,19 @@ export async function migrationOf(
 }
 
 /** A version without a rule set of its own inherits that of the version before it. Those rules must not run twice. */
-async function ownRules(client: RegistryClient, path: string, versions: readonly number[], version: number, isUp: boolean): Promise<Rule[]> {
+async function ownRules(
+  client: RegistryClient,
+  path: string,
+  versions: readonly number[],
+  version: number,
+  isUp: boolean,
+): Promise<Rule[]> {
   const before = versions.findLast((one) => one < version)
   const rulesOf = async (number: number): Promise<Rule[]> =>
-    rulesFor((await client.cached<KnownSchema>(`${path}/${number}?deleted=true`)).ruleSet ?? undefined, isUp ? 'UPGRADE' : 'DOWNGRADE')
+    rulesFor(
+      (await client.cached<KnownSchema>(`${path}/${number}?deleted=true`)).ruleSet ?? undefined,
+      isUp ? 'UPGRADE' : 'DOWNGRADE',
+    )
   const [own, inherited] = [await rulesOf(version), before === undefined ? [] : await rulesOf(before)]
   return JSON.stringify(own) === JSON.stringify(inherited) ? [] : own
 }

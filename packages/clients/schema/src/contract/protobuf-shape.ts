@@ -1,4 +1,13 @@
-import { ENUM, LABEL, MESSAGE, mapEntry, type ProtoField, type ProtoMessage, TYPES, tagsOf } from '../protobuf/descriptor.ts'
+import {
+  ENUM,
+  LABEL,
+  MESSAGE,
+  mapEntry,
+  type ProtoField,
+  type ProtoMessage,
+  TYPES,
+  tagsOf,
+} from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
 import type { FieldType, Member, Shape } from './shape.ts'
 
@@ -7,7 +16,9 @@ const known = new WeakMap<ProtoMessage, Shape>()
 /** `message` is one of the schema's own file. */
 export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape {
   const { package: own, messageType } = parsed.file
-  const all = known.has(message) ? [] : messageType.map((one) => ({ one, name: own === '' ? one.name : `${own}.${one.name}` }))
+  const all = known.has(message)
+    ? []
+    : messageType.map((one) => ({ one, name: own === '' ? one.name : `${own}.${one.name}` }))
   for (const { one, name } of all) {
     if (one === message) known.set(message, messageShape(parsed, name))
     else for (const nested of one.nestedType) all.push({ one: nested, name: `${name}.${nested.name}` })

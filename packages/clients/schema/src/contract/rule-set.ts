@@ -94,14 +94,17 @@ export function hasSecrets(ruleSet: RuleSet | undefined): boolean {
 /** The rules of a mode, in the order in which they run. Throws RuleError for one that Ottla cannot execute. */
 export function rulesFor(ruleSet: RuleSet | undefined, mode: RuleMode): Rule[] {
   const groups: Group[] = mode === 'WRITE' || mode === 'READ' ? ['domainRules', 'encodingRules'] : ['migrationRules']
-  const rules = groups.flatMap((group) => enabledRules(ruleSet, group).flatMap((one) => checked(one, group, mode) ?? []))
+  const rules = groups.flatMap((group) =>
+    enabledRules(ruleSet, group).flatMap((one) => checked(one, group, mode) ?? []),
+  )
   const { enableAt } = ruleSet ?? {}
   for (const [at, rule] of rules.entries()) {
     if (!['ALL', 'CLIENT'].includes(enableAt ?? 'ALL'))
       throw new RuleError(rule.name, `has enableAt ${enableAt}, but in Ottla only clients execute rules`)
     // Confluent's clients skip one of the two, and do not agree which.
     const twin = rules.slice(0, at).find((other) => areTwins(rule, other))
-    if (twin !== undefined) throw new RuleError(rule.name, `has the type and the tags of "${twin.name}". Remove one of them`)
+    if (twin !== undefined)
+      throw new RuleError(rule.name, `has the type and the tags of "${twin.name}". Remove one of them`)
   }
   return mode === 'READ' || mode === 'DOWNGRADE' ? rules.toReversed() : rules
 }
@@ -120,7 +123,8 @@ function checked(given: Readonly<Record<string, unknown>>, group: Group, mode: R
   if (issues !== undefined) refuse(`is not valid at "${v.getDotPath(issues[0])}": ${issues[0].message}`)
   const { name, kind, type, tags, params, expr, ...stored } = output as v.InferOutput<typeof Stored>
   const modes = MODES[stored.mode]!
-  if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules')) refuse(`has the mode ${stored.mode}, which is not for ${group}`)
+  if (modes[0]!.endsWith('GRADE') !== (group === 'migrationRules'))
+    refuse(`has the mode ${stored.mode}, which is not for ${group}`)
   if (!modes.includes(mode)) return null
   if (!TYPES[group].includes(type))
     refuse(`has the type ${type}, which Ottla does not execute. The types for ${group} are ${TYPES[group].join(', ')}`)
@@ -131,7 +135,8 @@ function checked(given: Readonly<Record<string, unknown>>, group: Group, mode: R
     const chosen = (parts.length === 1 ? parts[0] : parts[modes.indexOf(mode)]) || fallback
     if (parts.length > modes.length || !ACTIONS.includes(chosen))
       refuse(`has the action "${text}". The actions are ${ACTIONS.join(', ')}, one for each mode`)
-    if (chosen === 'DLQ' && params['dlq.topic'] === undefined) refuse('has the action DLQ, so it needs the param `dlq.topic`')
+    if (chosen === 'DLQ' && params['dlq.topic'] === undefined)
+      refuse('has the action DLQ, so it needs the param `dlq.topic`')
     return chosen as Action
   }
   const [onSuccess, onFailure] = [action(stored.onSuccess, 'NONE'), action(stored.onFailure, 'ERROR')]
@@ -141,7 +146,8 @@ function checked(given: Readonly<Record<string, unknown>>, group: Group, mode: R
 /** Checks the form of all rules that are not disabled, and returns them. Throws SchemaError. */
 export function allRules(ruleSet: RuleSet): Rule[] {
   for (const [name, rules] of Object.entries(ruleSet)) {
-    const isList = rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
+    const isList =
+      rules === null || (Array.isArray(rules) && rules.every((one) => typeof one === 'object' && one !== null))
     if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name)))
       throw new SchemaError(`"${name}" is not a list of rules. A rule set has the lists ${GROUPS.join(', ')}`)
   }

@@ -37,7 +37,11 @@ export interface Shape {
   /** The items of an array, the values of a map, or the branches of a union. */
   readonly inner?: () => readonly Shape[]
   /** The branch of a union for a value. `wrapper` is the property that holds the value, if it names its branch. */
-  readonly choose?: (value: unknown) => { readonly shape: Shape; readonly value: unknown; readonly wrapper: string | null }
+  readonly choose?: (value: unknown) => {
+    readonly shape: Shape
+    readonly value: unknown
+    readonly wrapper: string | null
+  }
   /** True if a list or map cannot hold null, so that such an item is removed. */
   readonly dropsNull?: boolean
 }

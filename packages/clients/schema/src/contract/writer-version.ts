@@ -15,7 +15,9 @@ export interface WriterVersion extends Registered {
 function refuseEvasion(subject: string, own: KnownSchema, latest: KnownSchema | null): void {
   const evasion = latest === null ? null : evasionOf(own, latest)
   if (evasion === null) return
-  throw new SchemaError(`the record is not written, because its schema ${evasion} in the latest version of ${subject}. Write with that version`)
+  throw new SchemaError(
+    `the record is not written, because its schema ${evasion} in the latest version of ${subject}. Write with that version`,
+  )
 }
 
 /** The schema of an id, for a writer. Rejects with SchemaError if it lacks rules of the subject. */
@@ -26,7 +28,12 @@ export async function schemaForWriter(client: RegistryClient, subject: string, i
 }
 
 /** With `registers` false, the subject must have the schema. Rejects with SchemaError. */
-export async function writerVersion(client: RegistryClient, subject: string, own: KnownSchema, registers: boolean): Promise<WriterVersion> {
+export async function writerVersion(
+  client: RegistryClient,
+  subject: string,
+  own: KnownSchema,
+  registers: boolean,
+): Promise<WriterVersion> {
   const latest = await client.latestContract(subject)
   if (registers && latest !== null) {
     // A new registration would inherit the latest rules, which may be for another major version.

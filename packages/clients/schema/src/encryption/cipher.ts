@@ -36,7 +36,8 @@ export function decrypt(key: Buffer, sealed: Buffer): Buffer | null {
 }
 
 /** The beginning of Tink's message with a key. */
-const headOf = (algorithm: Algorithm): Buffer => Buffer.of(algorithm === 'AES256_SIV' ? 0x12 : 0x1a, KEY_LENGTHS[algorithm])
+const headOf = (algorithm: Algorithm): Buffer =>
+  Buffer.of(algorithm === 'AES256_SIV' ? 0x12 : 0x1a, KEY_LENGTHS[algorithm])
 
 /** A new data key, in the form that a KMS wraps. */
 export function newKeyMaterial(algorithm: Algorithm): Buffer {

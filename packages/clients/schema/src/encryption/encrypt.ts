@@ -24,14 +24,18 @@ interface Use {
 }
 
 /** The result takes and returns a decoded value, or the encoded data for ENCRYPT_PAYLOAD. */
-export function compileEncryption(rule: Rule, keys: Keys): (described: Described, value: unknown, context: RuleContext) => unknown {
+export function compileEncryption(
+  rule: Rule,
+  keys: Keys,
+): (described: Described, value: unknown, context: RuleContext) => unknown {
   const settings = settingsOf(rule)
   const isWriter = rule.mode === 'WRITE'
   return (described, whole, context) => {
     if (isWriter) checkPlace(rule, settings, context)
     else if (context.keepsCiphertext === true) return whole
     const use = { settings, keys, subject: subjectOf(context) }
-    if (rule.type === 'ENCRYPT_PAYLOAD') return isWriter ? sealed(whole as Buffer, use, null) : opened(whole as Buffer, use, 'the value')
+    if (rule.type === 'ENCRYPT_PAYLOAD')
+      return isWriter ? sealed(whole as Buffer, use, null) : opened(whole as Buffer, use, 'the value')
     return mapFields(described, whole, (value, field) => {
       if (value === null || !appliesTo(rule, field)) return value
       const isText = typeof value === 'string'
@@ -58,11 +62,21 @@ export function prepareKey(rule: Rule, keys: Keys, context: RuleContext): void {
   keys.forReading(settings, subject, keys.forWriting(settings, subject).version)
 }
 
-function checkPlace({ name }: Rule, { algorithm, expiryDays, personField }: Settings, { part, isInternal }: RuleContext): void {
+function checkPlace(
+  { name }: Rule,
+  { algorithm, expiryDays, personField }: Settings,
+  { part, isInternal }: RuleContext,
+): void {
   if (part === 'key' && (algorithm !== 'AES256_SIV' || expiryDays > 0))
-    throw new RuleError(name, 'would give equal keys of records different bytes. For keys, use ENCRYPT with AES256_SIV and no expiry')
+    throw new RuleError(
+      name,
+      'would give equal keys of records different bytes. For keys, use ENCRYPT with AES256_SIV and no expiry',
+    )
   if (isInternal === true && personField !== undefined)
-    throw new RuleError(name, 'needs the registry for each person, but the state of Streams cannot wait. Use ENCRYPT for this subject')
+    throw new RuleError(
+      name,
+      'needs the registry for each person, but the state of Streams cannot wait. Use ENCRYPT for this subject',
+    )
 }
 
 /** The id is in the same record as the field, or in the nearest one around it. */
@@ -71,7 +85,8 @@ function personIn({ parent, fullName, name: own }: VisitedField, name: string): 
   for (let record: Visited | null = parent; record !== null; record = record.outer) {
     if (!Object.hasOwn(record.value as object, name)) continue
     const id = (record.value as Readonly<Record<string, unknown>>)[name]
-    if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)) return personOf(String(id as string))
+    if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id))
+      return personOf(String(id as string))
     break
   }
   throw new SchemaError(`${fullName} needs the id of its person: a string or a whole number in the field ${name}`)

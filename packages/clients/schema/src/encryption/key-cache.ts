@@ -6,7 +6,9 @@ import { monotonic } from './surroundings.ts'
 const FAILURE_MS = 5000
 const MAX_ENTRIES = 100_000
 
-type Entry<T> = { readonly ready: Promise<void> } | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
+type Entry<T> =
+  | { readonly ready: Promise<void> }
+  | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
 
 /** Returns at once, or throws `Pending`. */
 export class KeyCache<T> {
@@ -39,7 +41,8 @@ export class KeyCache<T> {
       const value = await load()
       this.#entries.set(name, { value, end: monotonic() + lifeMs(value) })
     } catch (error) {
-      if (error instanceof SchemaError && !error.retriable) this.#entries.set(name, { error, end: monotonic() + FAILURE_MS })
+      if (error instanceof SchemaError && !error.retriable)
+        this.#entries.set(name, { error, end: monotonic() + FAILURE_MS })
       else {
         this.#entries.delete(name)
         throw error

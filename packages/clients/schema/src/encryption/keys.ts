@@ -47,7 +47,8 @@ export interface PersonKey {
 
 const part = encodeURIComponent
 const kekPath = (name: string): string => `/dek-registry/v1/keks/${part(name)}`
-const personsPath = ({ kekName }: Settings, subject: string): string => `/person-keys/v1/keks/${part(kekName)}/subjects/${part(subject)}`
+const personsPath = ({ kekName }: Settings, subject: string): string =>
+  `/person-keys/v1/keks/${part(kekName)}/subjects/${part(subject)}`
 
 function unless<T>(status: number, call: Promise<T>): Promise<T | null> {
   return call.catch((error: unknown) => {
@@ -82,8 +83,13 @@ export class Keys {
   /** Makes the first key of a subject, and the next one when it has expired. */
   forWriting(settings: Settings, subject: string): Dek {
     const { expiryDays } = settings
-    const lifeMs = ({ ts }: Dek): number => (expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - now()))
-    return this.#deks.get(JSON.stringify([settings, subject]), () => this.#current(settings, subject).catch(ofApplication), lifeMs)
+    const lifeMs = ({ ts }: Dek): number =>
+      expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - now())
+    return this.#deks.get(
+      JSON.stringify([settings, subject]),
+      () => this.#current(settings, subject).catch(ofApplication),
+      lifeMs,
+    )
   }
 
   forReading(settings: Settings, subject: string, version: number): Dek {
@@ -91,7 +97,9 @@ export class Keys {
       const kms = await this.#kms(settings, false).catch(ofApplication)
       const stored = await this.#stored(settings, subject, version, true).catch(ofApplication)
       if (stored !== null) return await this.#opened(stored, kms, settings).catch(ofApplication)
-      throw new SchemaError(`the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`)
+      throw new SchemaError(
+        `the subject ${subject} has no data key with the version ${version} for the KEK ${settings.kekName}`,
+      )
     }
     return this.#deks.get(JSON.stringify([settings, subject, version]), load, () => Infinity)
   }
@@ -116,7 +124,9 @@ export class Keys {
     const path = `${personsPath(settings, subject)}/keys/${id.toString('hex')}`
     const load = async (): Promise<PersonKey | null> => {
       const stored = await this.#client.call<StoredPersonKey>('GET', path)
-      return stored.keyId === undefined ? null : personKeyOf(stored, await whenReady(() => this.forReading(settings, subject, 1)))
+      return stored.keyId === undefined
+        ? null
+        : personKeyOf(stored, await whenReady(() => this.forReading(settings, subject, 1)))
     }
     return this.#persons.get(path, load, () => PERSON_KEY_MS)
   }
@@ -125,18 +135,28 @@ export class Keys {
     const { kekName, algorithm, expiryDays } = settings
     const kms = await this.#kms(settings, true)
     const latest = await this.#stored(settings, subject, expiryDays === 0 ? 1 : -1, false)
-    if (latest !== null && (expiryDays === 0 || now() - latest.ts <= expiryDays * DAY_MS)) return await this.#opened(latest, kms, settings)
+    if (latest !== null && (expiryDays === 0 || now() - latest.ts <= expiryDays * DAY_MS))
+      return await this.#opened(latest, kms, settings)
     const version = (latest?.version ?? 0) + 1
     const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm))).toString('base64')
     const body = { subject, version, algorithm, encryptedKeyMaterial }
     // Another writer may have been faster. Only the stored key counts.
-    const created = await unless(409, this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${part(subject)}`, body))
+    const created = await unless(
+      409,
+      this.#client.call<StoredDek>('POST', `${kekPath(kekName)}/deks/${part(subject)}`, body),
+    )
     const stored = created ?? (await this.#stored(settings, subject, version, false))
-    if (stored === null) throw new SchemaError(`version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`)
+    if (stored === null)
+      throw new SchemaError(`version ${version} of the data key of ${subject} is deleted. Undelete it in the registry`)
     return await this.#opened(stored, kms, settings)
   }
 
-  #stored({ kekName, algorithm }: Settings, subject: string, version: number, deleted: boolean): Promise<StoredDek | null> {
+  #stored(
+    { kekName, algorithm }: Settings,
+    subject: string,
+    version: number,
+    deleted: boolean,
+  ): Promise<StoredDek | null> {
     const path = `${kekPath(kekName)}/deks/${part(subject)}/versions/${version}?algorithm=${algorithm}&deleted=${deleted}`
     return unless(404, this.#client.call<StoredDek>('GET', path))
   }
@@ -152,8 +172,13 @@ export class Keys {
 }
 
 /** Finds the KEK of a rule. With `creates`, a missing one is registered. Rejects with SchemaError. */
-export async function kekOf(client: RegistryClient, { kekName: name, kmsType, kmsKeyId }: Settings, creates: boolean): Promise<StoredKek> {
-  const find = (): Promise<StoredKek | null> => unless(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!creates}`))
+export async function kekOf(
+  client: RegistryClient,
+  { kekName: name, kmsType, kmsKeyId }: Settings,
+  creates: boolean,
+): Promise<StoredKek> {
+  const find = (): Promise<StoredKek | null> =>
+    unless(404, client.call<StoredKek>('GET', `${kekPath(name)}?deleted=${!creates}`))
   let kek = await find()
   if (kek === null && creates && kmsType !== undefined && kmsKeyId !== undefined) {
     const body = { name, kmsType, kmsKeyId, shared: false }
@@ -164,12 +189,15 @@ export async function kekOf(client: RegistryClient, { kekName: name, kmsType, km
     throw new SchemaError(`the registry has no KEK ${name}${advice}`)
   }
   if (kek.kmsType !== (kmsType ?? kek.kmsType) || kek.kmsKeyId !== (kmsKeyId ?? kek.kmsKeyId))
-    throw new SchemaError(`the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Give it another encrypt.kek.name`)
+    throw new SchemaError(
+      `the KEK ${name} is ${kek.kmsKeyId} in ${kek.kmsType}, but the rule names another key. Give it another encrypt.kek.name`,
+    )
   return kek
 }
 
 function personKeyOf({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek): PersonKey {
   const key = decrypt(dek.key, Buffer.from(encryptedKeyMaterial, 'base64'))
-  if (key?.length !== 32) throw new SchemaError('the key of the person was not wrapped with the data key of this subject')
+  if (key?.length !== 32)
+    throw new SchemaError('the key of the person was not wrapped with the data key of this subject')
   return { id: Buffer.from(keyId!, 'hex'), key }
 }

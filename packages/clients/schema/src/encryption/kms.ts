@@ -2,11 +2,11 @@
  * Wraps and unwraps data keys. The author of a schema chooses the id of the key. So the id never chooses a host that
  * gets credentials: only the environment of the client does.
  */
-import { responseText } from '@ottla/base'
+import { type ObjectStoreError, responseText } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import { decrypt, encrypt } from './cipher.ts'
 import { KMS_TYPES } from './settings.ts'
-import { type Environment, hkdfSync } from './surroundings.ts'
+import { createHash, type Environment, hkdfSync } from './surroundings.ts'
 
 export interface Kms {
   wrap(plain: Buffer): Promise<Buffer>
@@ -19,6 +19,7 @@ const TIMEOUT_MS = 10_000
 export function kmsOf(type: string, keyId: string, env: Environment): Kms {
   if (type === 'local-kms') return local(env)
   if (type === 'hcvault') return vault(keyId.replace(/^hcvault:\/\//, ''), env)
+  if (type === 'aws-kms') return aws(keyId.replace(/^aws-kms:\/\//, ''), env)
   throw new SchemaError(`the key is in a KMS of the type ${type}. Ottla has ${KMS_TYPES.join(', ')}`)
 }
 
@@ -44,20 +45,67 @@ function local(env: Environment): Kms {
 /** The transit engine of Vault or OpenBao. The id is the URL of a key: `https://vault:8200/transit/keys/NAME`. */
 function vault(keyId: string, env: Environment): Kms {
   const [, origin = '', mount, name] = /^(https?:\/\/[^/]+)\/((?:[\w-]+\/)+)keys\/(\w[\w.-]*)$/.exec(keyId) ?? []
-  if (!URL.canParse(origin)) throw new SchemaError('the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME')
+  if (!URL.canParse(origin))
+    throw new SchemaError('the id of a key in Vault must look like https://HOST:8200/transit/keys/NAME')
   const address = needed(env, 'VAULT_ADDR')
   const own = URL.canParse(address) ? new URL(address).origin : address
   if (new URL(origin).origin !== own)
-    throw new SchemaError(`the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${own}`)
+    throw new SchemaError(
+      `the key is in the Vault at ${new URL(origin).origin}, but the token is only sent to VAULT_ADDR, which is ${own}`,
+    )
   const { VAULT_NAMESPACE: namespace } = env
-  const headers = { 'x-vault-token': needed(env, 'VAULT_TOKEN'), ...(namespace ? { 'x-vault-namespace': namespace } : {}) }
+  const headers = {
+    'x-vault-token': needed(env, 'VAULT_TOKEN'),
+    ...(namespace ? { 'x-vault-namespace': namespace } : {}),
+  }
   const call = async (action: string, body: object, wanted: string): Promise<string> => {
     const found = await post('Vault', `${own}/v1/${mount}${action}/${name}`, headers, JSON.stringify(body))
     return stringIn((found as { readonly data?: unknown } | null)?.data, wanted)
   }
   return {
     wrap: async (plain) => Buffer.from(await call('encrypt', { plaintext: plain.toString('base64') }, 'ciphertext')),
-    unwrap: async (wrapped) => Buffer.from(await call('decrypt', { ciphertext: wrapped.toString() }, 'plaintext'), 'base64'),
+    unwrap: async (wrapped) =>
+      Buffer.from(await call('decrypt', { ciphertext: wrapped.toString() }, 'plaintext'), 'base64'),
+  }
+}
+
+/** A region with any other form could be the name of a bucket: `kms.s3.amazonaws.com`. */
+const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):\d{12}:(?:key|alias)\/[\w/-]+$/
+
+function aws(arn: string, env: Environment): Kms {
+  const [, partition, region] = KEY_ARN.exec(arn) ?? []
+  if (region === undefined)
+    throw new SchemaError('the id of a key in AWS must look like arn:aws:kms:REGION:ACCOUNT:key/ID')
+  const url =
+    env['AWS_ENDPOINT_URL_KMS'] ||
+    env['AWS_ENDPOINT_URL'] ||
+    `https://kms.${region}.amazonaws.com${partition === 'aws-cn' ? '.cn' : ''}/`
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
+  } = env
+  const login =
+    accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : {}
+  const call = async (action: string, given: string, bytes: Buffer, wanted: string): Promise<Buffer> => {
+    const { awsSigner } = await import('@ottla/object-store/aws')
+    const body = JSON.stringify({ KeyId: arn, [given]: bytes.toString('base64') })
+    const headers = {
+      'content-type': 'application/x-amz-json-1.1',
+      'x-amz-target': `TrentService.${action}`,
+      'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
+    }
+    const signed = await awsSigner(login)({ method: 'POST', url, region, service: 'kms', headers }).catch(
+      (error: unknown) => {
+        const { message, retriable } = error as ObjectStoreError
+        throw new SchemaError(message, null, retriable)
+      },
+    )
+    return Buffer.from(stringIn(await post('AWS KMS', url, signed, body), wanted), 'base64')
+  }
+  return {
+    wrap: (plain) => call('Encrypt', 'Plaintext', plain, 'CiphertextBlob'),
+    unwrap: (wrapped) => call('Decrypt', 'CiphertextBlob', wrapped, 'Plaintext'),
   }
 }
 
@@ -67,12 +115,23 @@ function stringIn(body: unknown, name: string): string {
   return value
 }
 
-async function post(kms: string, url: string, headers: Readonly<Record<string, string>>, body: string): Promise<unknown> {
+async function post(
+  kms: string,
+  url: string,
+  headers: Readonly<Record<string, string>>,
+  body: string,
+): Promise<unknown> {
   const where = `${kms} at ${new URL(url).origin}`
   let [status, text] = [0, '']
   try {
     // A redirect would take the token to another host.
-    const response = await fetch(url, { method: 'POST', headers, body, redirect: 'manual', signal: AbortSignal.timeout(TIMEOUT_MS) })
+    const response = await fetch(url, {
+      method: 'POST',
+      headers,
+      body,
+      redirect: 'manual',
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    })
     ;[status, text] = [response.status, await responseText(response)]
   } catch (error) {
     // The message of a wrong header would quote the token.

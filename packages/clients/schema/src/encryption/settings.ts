@@ -24,11 +24,18 @@ export function settingsOf({ name, type, params }: Rule): Settings {
     throw new RuleError(name, problem)
   }
   const isPerson = type === 'ENCRYPT_PERSON'
-  const names = [...COMMON, ...(isPerson ? ['encrypt.person.field'] : ['encrypt.dek.algorithm', 'encrypt.dek.expiry.days'])]
+  const names = [
+    ...COMMON,
+    ...(isPerson ? ['encrypt.person.field'] : ['encrypt.dek.algorithm', 'encrypt.dek.expiry.days']),
+  ]
   const unknown = Object.keys(params).find((one) => !names.includes(one) && !one.startsWith('dlq.'))
   if (unknown !== undefined) refuse(`has the unknown param ${unknown}. The params of ${type} are ${names.join(', ')}`)
   const needed = (param: string): string => params[param] || refuse(`needs the param ${param}`)
-  const { 'encrypt.dek.algorithm': given = 'AES256_GCM', 'encrypt.dek.expiry.days': days = '0', 'encrypt.kms.type': kmsType } = params
+  const {
+    'encrypt.dek.algorithm': given = 'AES256_GCM',
+    'encrypt.dek.expiry.days': days = '0',
+    'encrypt.kms.type': kmsType,
+  } = params
   if (!/^\d{1,6}$/.test(days)) refuse('needs a whole number of days in encrypt.dek.expiry.days')
   if (kmsType !== undefined && !KMS_TYPES.some((one) => one === kmsType))
     refuse(`has the KMS ${kmsType}. Ottla has ${KMS_TYPES.join(', ')}`)
@@ -36,7 +43,9 @@ export function settingsOf({ name, type, params }: Rule): Settings {
     kekName: needed('encrypt.kek.name'),
     kmsType,
     kmsKeyId: params['encrypt.kms.key.id'],
-    algorithm: ALGORITHMS.find((one) => one === given) ?? refuse(`has the algorithm ${given}. Ottla has ${ALGORITHMS.join(', ')}`),
+    algorithm:
+      ALGORITHMS.find((one) => one === given) ??
+      refuse(`has the algorithm ${given}. Ottla has ${ALGORITHMS.join(', ')}`),
     expiryDays: Number(days),
     personField: isPerson ? needed('encrypt.person.field') : undefined,
   }

@@ -115,7 +115,10 @@ function descriptorCodec(): DescriptorCodec {
   if (codec !== undefined) return codec
   const root = protobuf.Root.fromJSON((descriptor as unknown as protobuf.Namespace).root.toJSON())
   const meta = new protobuf.Type('FieldMeta').add(new protobuf.Field('tags', 3, 'string', 'repeated'))
-  root.lookupType('google.protobuf.FieldOptions').add(meta).add(new protobuf.Field('fieldMeta', 1088, 'FieldMeta'))
+  root
+    .lookupType('google.protobuf.FieldOptions')
+    .add(meta)
+    .add(new protobuf.Field('fieldMeta', 1088, 'FieldMeta'))
   codec = root.lookupType('google.protobuf.FileDescriptorProto') as unknown as DescriptorCodec
   return codec
 }

@@ -2,15 +2,15 @@
 import { parseJson, stringifyJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
+import type { RuleContext } from '../contract/actions.ts'
+import { withoutValues } from '../contract/secrets.ts'
+import { isJson } from '../json/json.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import { type Framed, mismatch } from './decode.ts'
 import { prefix } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
-import type { RuleContext } from '../contract/actions.ts'
-import { withoutValues } from '../contract/secrets.ts'
-import { isJson } from '../json/json.ts'
 
 /** A value before its rules, with the bytes that name its schema. */
 export interface Unsent extends Framed {

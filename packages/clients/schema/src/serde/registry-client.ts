@@ -60,7 +60,14 @@ export class RegistryClient {
 
   /** The latest version of a subject, as it was at the first call. null if there was none, or if it had no rules. */
   async latestContract(subject: string): Promise<KnownSchema | null> {
-    return await this.#once(`latest ${subject}`, () => this.#latest(subject).catch(unlessStatus(404)))
+    return await this.#once(`latest ${subject}`, () => this.#latest(subject))
+  }
+
+  /** It is not cached. null if the subject has no version. */
+  async latestVersion(subject: string): Promise<StoredVersion | null> {
+    return await this.call<StoredVersion>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`).catch(
+      unlessStatus(404),
+    )
   }
 
   /** The newest version of a subject with this schema. null if it has none, or if the user may not see the subject. */
@@ -150,8 +157,8 @@ export class RegistryClient {
 
   /** A latest version that Ottla cannot parse matters only if it has rules. */
   async #latest(subject: string): Promise<KnownSchema | null> {
-    const { id, ruleSet } = await this.call<StoredVersion>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`)
-    return (ruleSet ?? null) === null ? null : await this.byId(id, subject)
+    const latest = await this.latestVersion(subject)
+    return latest?.ruleSet ? await this.byId(latest.id, subject) : null
   }
 
   async #collect(references: readonly Reference[], into: Map<string, Stored>): Promise<void> {

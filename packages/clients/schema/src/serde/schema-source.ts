@@ -1,9 +1,9 @@
 /** Where serdes get ids and schemas. What is cached is returned at once, because state stores cannot wait. */
 import type { RegistryConnection } from '@ottla/base'
-import { SchemaError } from '../format.ts'
 import type { Contracts } from '../contract/contracts.ts'
 import { type Migration, migrationOf } from '../contract/migration.ts'
 import { type WriterVersion, writerVersion } from '../contract/writer-version.ts'
+import { SchemaError } from '../format.ts'
 import type { SchemaName } from './frame.ts'
 import { type KnownSchema, RegistryClient } from './registry-client.ts'
 
@@ -40,7 +40,10 @@ const keyOf = (name: SchemaName): number | string => ('id' in name ? name.id : n
 class RegistrySource implements SchemaSource {
   readonly contracts: Contracts
   readonly #client: RegistryClient
-  readonly #migrations = new WeakMap<KnownSchema, Map<KnownSchema, Map<string, Migration | null | Promise<Migration | null>>>>()
+  readonly #migrations = new WeakMap<
+    KnownSchema,
+    Map<KnownSchema, Map<string, Migration | null | Promise<Migration | null>>>
+  >()
   readonly #ids = new WeakMap<KnownSchema, Map<string, WriterVersion>>()
   readonly #schemas = new Map<number | string, KnownSchema>()
   readonly #loaded = new Set<string>()
@@ -51,7 +54,9 @@ class RegistrySource implements SchemaSource {
   }
 
   rulesOf(subject: string, own: KnownSchema): Ruled | Promise<Ruled> {
-    return this.#ids.get(own)?.get(subject)?.known ?? this.#client.latestContract(subject).then((latest) => latest ?? {})
+    return (
+      this.#ids.get(own)?.get(subject)?.known ?? this.#client.latestContract(subject).then((latest) => latest ?? {})
+    )
   }
 
   migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null> {
@@ -63,7 +68,10 @@ class RegistrySource implements SchemaSource {
     if (!bySubject.has(subject)) {
       const loading = migrationOf(this.#client, subject, writer, own)
       bySubject.set(subject, loading)
-      loading.then((found) => bySubject.set(subject, found), () => bySubject.delete(subject))
+      loading.then(
+        (found) => bySubject.set(subject, found),
+        () => bySubject.delete(subject),
+      )
     }
     return bySubject.get(subject) ?? null
   }

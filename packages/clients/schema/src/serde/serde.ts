@@ -4,8 +4,8 @@ import type { RuleContext } from '../contract/actions.ts'
 import { enabledRules, hasSecrets, RuleError } from '../contract/rule-set.ts'
 import { withoutValues } from '../contract/secrets.ts'
 import type { WriterVersion } from '../contract/writer-version.ts'
-import type { ProtobufSchema } from '../protobuf/protobuf.ts'
 import { SchemaError } from '../format.ts'
+import type { ProtobufSchema } from '../protobuf/protobuf.ts'
 import { type Framed, framed, type Headers, messageAt, namedSchema } from './decode.ts'
 import { frameOf, header, headerName, prefix, type Registered } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
@@ -123,26 +123,46 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     const source = sourceFor(context)
     const { known } = stored
     const decode = (plain: Framed): unknown =>
-      hasSecrets(known.ruleSet) ? orElse(() => format.decode(plain), (error) => { throw withoutValues(error, known) }) : format.decode(plain)
+      hasSecrets(known.ruleSet)
+        ? orElse(
+            () => format.decode(plain),
+            (error) => {
+              throw withoutValues(error, known)
+            },
+          )
+        : format.decode(plain)
     const migration = context.isInternal === true ? null : source.migration(subjectOf(context), known, format)
     if (migration === null && known.ruleSet === undefined) return decode(stored)
     const rules = ruleContext(context)
-    const reader = { known: format, message: format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes) }
+    const reader = {
+      known: format,
+      message: format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes),
+    }
     return after(migration, (migrate) =>
-      after(source.contracts!.read(stored, rules), (plain) => (migrate === null ? decode(plain) : migrate(plain, reader, rules).then(decode))),
+      after(source.contracts!.read(stored, rules), (plain) =>
+        migrate === null ? decode(plain) : migrate(plain, reader, rules).then(decode),
+      ),
     )
   }
   const prepareRules = ({ known }: WriterVersion, context: Context): Promise<void> | undefined => {
     const { contracts } = sourceFor(context)
     const [migration] = context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
-    if (migration !== undefined) throw new RuleError(String(migration['name']), 'is a migration, but the state of Streams cannot wait for one')
-    return after(contracts?.prepare(known, 'WRITE', ruleContext(context)), () => contracts?.prepare(known, 'READ')) as Promise<void> | undefined
+    if (migration !== undefined)
+      throw new RuleError(String(migration['name']), 'is a migration, but the state of Streams cannot wait for one')
+    return after(contracts?.prepare(known, 'WRITE', ruleContext(context)), () => contracts?.prepare(known, 'READ')) as
+      | Promise<void>
+      | undefined
   }
   return {
     definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
     serialize: (value, context) =>
-      after(orElse(() => format.encode(value, context), (error) => misfit(error, context)), (plain) =>
-        after(idFor(context), (id) => after(withRules(plain, id, context), (data) => withId(data, id, context))),
+      after(
+        orElse(
+          () => format.encode(value, context),
+          (error) => misfit(error, context),
+        ),
+        (plain) =>
+          after(idFor(context), (id) => after(withRules(plain, id, context), (data) => withId(data, id, context))),
       ),
     deserialize(bytes, context) {
       const { part, headers } = context
@@ -162,7 +182,9 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       const frame = frameOf(bytes)
       if (frame === null) return undefined
       const source = sourceFor(context)
-      return after(source.schema(frame.schema), (known) => source.contracts?.prepare(known, 'READ')) as Promise<void> | undefined
+      return after(source.schema(frame.schema), (known) => source.contracts?.prepare(known, 'READ')) as
+        | Promise<void>
+        | undefined
     },
   }
 }

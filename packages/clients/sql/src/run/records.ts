@@ -1,5 +1,14 @@
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
-import { decoded, framed, headerName, mismatch, namedSchema, type RegistryClient, RuleError, SchemaError } from '@ottla/schema'
+import {
+  decoded,
+  framed,
+  headerName,
+  mismatch,
+  namedSchema,
+  type RegistryClient,
+  RuleError,
+  SchemaError,
+} from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { valueOf } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'

@@ -37,7 +37,8 @@ export class StageError extends Error {
 /** The message of a transformation or a database may quote a value that was encrypted in the record. */
 export function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
-  const isSafe = reason instanceof ConfigError || reason instanceof RetriableError || reason.message.startsWith('the rule "')
+  const isSafe =
+    reason instanceof ConfigError || reason instanceof RetriableError || reason.message.startsWith('the rule "')
   if (isSafe) return error
   const hidden = new DataError('the record has failed. The details are hidden, because it has encrypted data')
   return new StageError(stage, hidden, transformation)

@@ -156,7 +156,7 @@ async function withSchema(
   const wanted = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
-  for await (const value of encodedValues(call, topic, body.schemaId!, wanted)) {
+  for await (const value of encodedValues(call, call.path['topic']!, body.schemaId!, wanted)) {
     size += value.length
     if (size > MAX_BYTES) throw invalid(`These values are large. Write at most ${encoded.length} at a time`)
     encoded.push({ ...records[encoded.length]!, value })

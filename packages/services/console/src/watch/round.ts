@@ -87,7 +87,8 @@ const SLOW_MS = 10_000
  * The schema registry, Kafka Connect, mirrors and the console keep their state in these topics. For Kafka, they are
  * like all others.
  */
-const SERVICE_TOPIC = /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_mirrors|connect-(configs|offsets|status))$/
+const SERVICE_TOPIC =
+  /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_mirrors|connect-(configs|offsets|status))$/
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500

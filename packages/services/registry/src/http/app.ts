@@ -36,7 +36,12 @@ export type RegistryApp = App<Bindings>
 
 const EVERYTHING: Rights = { mayRead: true, mayChange: true }
 
-export function registryApp(registry: Registry, peers: Peers, clusterId: () => Promise<string | null>, keyRoutes: readonly Route[]): RegistryApp {
+export function registryApp(
+  registry: Registry,
+  peers: Peers,
+  clusterId: () => Promise<string | null>,
+  keyRoutes: readonly Route[],
+): RegistryApp {
   const app = createApi<Bindings>({ onError })
   // Says to which cluster the ids of this registry belong.
   const about: Route = {

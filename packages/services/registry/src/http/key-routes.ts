@@ -51,32 +51,60 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
     const [subject, algorithm] = [call.path['subject']!, call.query.get('algorithm') ?? DEFAULT_ALGORITHM]
     const all = keys.deks({ kekName: call.path['kek']!, subject, algorithm }, deleted)
     const isLatest = version === '-1' || version === 'latest'
-    const found = isLatest ? all.slice(-1) : all.filter((one) => version === undefined || String(one.version) === version)
+    const found = isLatest
+      ? all.slice(-1)
+      : all.filter((one) => version === undefined || String(one.version) === version)
     if (found.length === 0) throw noKey(subject)
     return found
   }
   const deleting = (path: string, find: (call: Call) => Stored<Kek | Dek>[], more: Partial<Route> = {}): Route[] => [
-    { ...more, method: 'DELETE', path, run: (call) => keys.mark(() => find(call), flag(call, 'permanent') ? 'destroyed' : 'deleted') },
+    {
+      ...more,
+      method: 'DELETE',
+      path,
+      run: (call) => keys.mark(() => find(call), flag(call, 'permanent') ? 'destroyed' : 'deleted'),
+    },
     // A producer of the topic must not bring a deleted key back, so this needs the permission for all subjects.
     { method: 'POST', path: `${path}/undelete`, run: (call) => keys.mark(() => find(call), 'live') },
   ]
   return routesOf(keys, [
-    { method: 'GET', path: KEKS, run: (call) => page(call, keys.keks(flag(call, 'deleted')).map(({ name }) => name)) },
+    {
+      method: 'GET',
+      path: KEKS,
+      run: (call) =>
+        page(
+          call,
+          keys.keks(flag(call, 'deleted')).map(({ name }) => name),
+        ),
+    },
     { method: 'POST', path: KEKS, run: ({ body }) => keys.create(checked(KekBody, body, invalid)) },
     { method: 'GET', path: `${KEKS}/:kek`, isForAllUsers: true, run: (call) => kekOf(call) },
     {
       method: 'GET',
       path: `${KEKS}/:kek/deks`,
-      run: (call) => page(call, [...new Set(keys.deks({ kekName: kekOf(call).name }, flag(call, 'deleted')).map(({ subject }) => subject))]),
+      run: (call) =>
+        page(call, [
+          ...new Set(keys.deks({ kekName: kekOf(call).name }, flag(call, 'deleted')).map(({ subject }) => subject)),
+        ]),
     },
     {
       method: 'POST',
       path: DEKS,
       subjects,
-      run: ({ path, body }) => keys.create({ ...checked(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
+      run: ({ path, body }) =>
+        keys.create({ ...checked(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
     },
     { method: 'GET', path: DEKS, subjects, run: (call) => deksOf(call, undefined, '1')[0] },
-    { method: 'GET', path: `${DEKS}/versions`, subjects, run: (call) => page(call, deksOf(call).map(({ version }) => version)) },
+    {
+      method: 'GET',
+      path: `${DEKS}/versions`,
+      subjects,
+      run: (call) =>
+        page(
+          call,
+          deksOf(call).map(({ version }) => version),
+        ),
+    },
     { method: 'GET', path: `${DEKS}/versions/:version`, subjects, run: (call) => deksOf(call)[0] },
     ...deleting(`${KEKS}/:kek`, (call) => [kekOf(call, true)]),
     ...deleting(DEKS, (call) => deksOf(call, true), { subjects }),
@@ -89,9 +117,16 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
     if (/^[\da-f]{64}$/.test(path['person']!)) return path['person']!
     throw invalid('name the person by the hash of the id, with 64 hexadecimal digits')
   }
-  const nameOf = (call: Call): PersonKeyName => ({ person: personOf(call), kekName: call.path['kek']!, subject: call.path['subject']! })
+  const nameOf = (call: Call): PersonKeyName => ({
+    person: personOf(call),
+    kekName: call.path['kek']!,
+    subject: call.path['subject']!,
+  })
   // A missing key is no 404. Otherwise a registry without these routes would make all fields look erased.
-  const shown = (key: PersonKey | undefined): object => ({ keyId: key?.keyId, encryptedKeyMaterial: key?.encryptedKeyMaterial })
+  const shown = (key: PersonKey | undefined): object => ({
+    keyId: key?.keyId,
+    encryptedKeyMaterial: key?.encryptedKeyMaterial,
+  })
   const ofSubject = `${PERSONS}/keks/:kek/subjects/:subject`
   return routesOf(keys, [
     { method: 'GET', path: `${ofSubject}/persons/:person`, subjects, run: (call) => shown(keys.find(nameOf(call))) },
@@ -99,7 +134,8 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
       method: 'POST',
       path: `${ofSubject}/persons/:person`,
       subjects,
-      run: async (call) => shown(await keys.create(nameOf(call), checked(PersonKeyBody, call.body, invalid).encryptedKeyMaterial)),
+      run: async (call) =>
+        shown(await keys.create(nameOf(call), checked(PersonKeyBody, call.body, invalid).encryptedKeyMaterial)),
     },
     {
       method: 'GET',
@@ -111,6 +147,10 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
         throw invalid('it belongs to another subject. Read the record with the subject that wrote it')
       },
     },
-    { method: 'DELETE', path: `${PERSONS}/persons/:person`, run: async (call) => ({ destroyed: await keys.destroy(personOf(call)) }) },
+    {
+      method: 'DELETE',
+      path: `${PERSONS}/persons/:person`,
+      run: async (call) => ({ destroyed: await keys.destroy(personOf(call)) }),
+    },
   ])
 }

@@ -72,7 +72,8 @@ export class DataKeys {
     return await this.topic.change(async (append) => {
       const given: Kek | Dek = key
       if (!('name' in given)) this.kek(given.kekName, false)
-      if (this.#all.has(keyOf(key))) throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
+      if (this.#all.has(keyOf(key)))
+        throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
       if (this.#all.size >= MAX_KEYS) throw new RegistryError(40972, `The registry has ${MAX_KEYS} keys already`)
       const stored = { ...key, ts: this.#now(), deleted: false }
       await append([this.#record(stored, stored)])
@@ -91,13 +92,18 @@ export class DataKeys {
           throw new RegistryError(42272, `The KEK '${one.name}' still has data keys`)
         if (wanted === 'live' && !('name' in one)) this.kek(one.kekName, false)
       }
-      await append(keys.map((one) => this.#record(one, wanted === 'destroyed' ? null : { ...one, deleted: wanted === 'deleted' })))
+      await append(
+        keys.map((one) => this.#record(one, wanted === 'destroyed' ? null : { ...one, deleted: wanted === 'deleted' })),
+      )
     })
   }
 
   #record(one: Kek | Dek, value: Stored<Kek | Dek> | null): [string, string | null] {
     const key = keyOf(one)
-    return [this.#writtenKeys.get(key) ?? key, value && JSON.stringify({ type: 'name' in one ? 'KEK' : 'DEK', ...value })]
+    return [
+      this.#writtenKeys.get(key) ?? key,
+      value && JSON.stringify({ type: 'name' in one ? 'KEK' : 'DEK', ...value }),
+    ]
   }
 
   #apply(text: string, value: string | null): void {
@@ -108,7 +114,9 @@ export class DataKeys {
     if (value === null) this.#all.delete(key)
     else {
       const { type: _type, offset: _offset, ...stored } = JSON.parse(value) as Readonly<Record<string, unknown>>
-      this.#all.set(key, { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<Kek | Dek>)
+      this.#all.set(key, { ...(type === 'DEK' && { version: 1 }), deleted: false, ...stored } as unknown as Stored<
+        Kek | Dek
+      >)
     }
   }
 }

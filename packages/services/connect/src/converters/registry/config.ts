@@ -60,7 +60,12 @@ export function addressesOf(config: RegistryConfig): readonly string[] {
   return config['schema.registry.url'].map((url) => url.replace('://', `://${both}@`))
 }
 
-export function subjectOf(config: RegistryConfig, part: 'key' | 'value', topic: string, { name }: { readonly name?: Schema['name'] | undefined }): string {
+export function subjectOf(
+  config: RegistryConfig,
+  part: 'key' | 'value',
+  topic: string,
+  { name }: { readonly name?: Schema['name'] | undefined },
+): string {
   const chosen = STRATEGIES.indexOf(config[`${part}.subject.name.strategy`])
   if (chosen === 0) return `${topic}-${part}`
   if (name === undefined) {

@@ -2,24 +2,24 @@
 import type { ConsumerRecord } from '@ottla/client'
 import {
   type Framed,
+  formats,
   framed,
   hasSecrets,
   headerName,
-  recordNameOf,
+  type KnownSchema,
   type Migration,
   messageAt,
   migrationOf,
+  namedSchema,
   type ProtobufSchema,
+  prefix,
+  RegistryClient,
   type RuleContext,
+  recordNameOf,
+  SchemaError,
   schemaForWriter,
   withoutValues,
   writerVersion,
-  formats,
-  type KnownSchema,
-  namedSchema,
-  prefix,
-  RegistryClient,
-  SchemaError,
 } from '@ottla/schema'
 import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
@@ -137,7 +137,10 @@ export class RegistryConverter implements Converter {
         throw withoutValues(error, known)
       }
       const context = this.#context(topic, subject)
-      return Buffer.concat([before, await this.#ask(async (one) => await one.contracts.write({ known, message, data }, context))])
+      return Buffer.concat([
+        before,
+        await this.#ask(async (one) => await one.contracts.write({ known, message, data }, context)),
+      ])
     }
     const hasRules = known.ruleSet !== undefined || (known.foreignRules?.length ?? 0) > 0
     const write: Write = hasRules ? withRules : (value) => Buffer.concat([before, encode(value)])

@@ -1,0 +1,88 @@
+/** `ottla schema rules` and `ottla schema tag`: the data contract of a subject. */
+import { readFile } from 'node:fs/promises'
+import { CliError } from '@ottla/host/process'
+import {
+  type Contract,
+  checkContract,
+  fieldsOf,
+  isObject,
+  type RegistryClient,
+  type RuleSet,
+  registerContract,
+  type StoredVersion,
+} from '@ottla/schema'
+import type { Command } from 'commander'
+import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+
+export const RULES_HELP = 'a JSON file with the lists domainRules, encodingRules and migrationRules'
+
+export function addContract(command: Command): void {
+  withRegistry(command.command('rules').description('prints or replaces the rules of a subject').argument('<subject>'))
+    .argument('[file]', RULES_HELP)
+    .action(async (subject: string, file: string | undefined, options: RegistryOption) => {
+      const registry = registryOf(options)
+      if (file === undefined) print(`${JSON.stringify((await latestOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
+      else await change(registry, subject, { ruleSet: await ruleSetIn(file) })
+    })
+  withOutput(
+    withRegistry(command.command('tag').description('lists the fields with their tags, or sets the tags of one')),
+  )
+    .argument('<subject>')
+    .argument('[field]', 'a full name as in the list, or a pattern such as **.email')
+    .argument('[tags...]', 'for example PII')
+    .option('--remove', 'remove the tags of this name or pattern')
+    .action(
+      async (
+        subject: string,
+        field: string | undefined,
+        given: string[],
+        options: RegistryOption & OutputOptions & { remove?: boolean },
+      ) => {
+        const registry = registryOf(options)
+        if (field === undefined) {
+          const fields = fieldsOf({ known: await registry.byVersion(subject, 'latest') })
+          const rows = fields.map(({ fullName, type, tags }) => ({ field: fullName, type: type.toLowerCase(), tags }))
+          printRows(rows, options.output, {
+            FIELD: (row) => row.field,
+            TYPE: (row) => row.type,
+            TAGS: (row) => row.tags.join(','),
+          })
+          return
+        }
+        if ((given.length === 0) !== (options.remove === true))
+          throw new CliError('write either the tags of the field or --remove', { exitCode: 2 })
+        const { [field]: old, ...others } = (await latestOf(registry, subject)).metadata?.tags ?? {}
+        if (given.length === 0 && old === undefined)
+          throw new CliError(
+            `the metadata of ${subject} has no tag for ${field}. Remove a tag in the schema's text there`,
+          )
+        await change(registry, subject, { tags: given.length === 0 ? others : { ...others, [field]: given } })
+      },
+    )
+}
+
+export async function ruleSetIn(file: string): Promise<RuleSet> {
+  try {
+    const found: unknown = JSON.parse(await readFile(file, 'utf8'))
+    if (isObject(found)) return found
+  } catch (error) {
+    throw new CliError(`${file}: ${(error as Error).message}`, { exitCode: 2 })
+  }
+  throw new CliError(`${file}: write ${RULES_HELP}`, { exitCode: 2 })
+}
+
+function latestOf(registry: RegistryClient, subject: string): Promise<StoredVersion> {
+  return registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`)
+}
+
+async function change(registry: RegistryClient, subject: string, contract: Contract): Promise<void> {
+  const latest = await latestOf(registry, subject)
+  const known = await registry.byId(latest.id, subject)
+  const { tags = latest.metadata?.tags ?? {}, ruleSet = latest.ruleSet } = contract
+  await checkContract({ ...known, metadata: { tags }, ruleSet })
+  await registerContract(registry, subject, latest, contract)
+  print(
+    `${subject} has version ${(await latestOf(registry, subject)).version}. Running producers use it after their restart\n`,
+  )
+}

@@ -1,0 +1,266 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { type ConsumerRecord, string, topic } from '@ottla/client'
+import { personOf, RegistryClient } from '@ottla/schema'
+import { avro, json, protobuf } from '@ottla/schema/serdes'
+import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { encryption, SECRET, startBench } from './contracts.test-support.ts'
+import { serveRegistry } from './served.test-support.ts'
+
+const { broker, client, served, connect, declare, write, read } = await startBench()
+const kafka = connect()
+afterEach(() => void vi.restoreAllMocks())
+
+type AnySerde = ReturnType<typeof avro<string>>
+const record = (...fields: object[]): AnySerde => avro(JSON.stringify({ type: 'record', name: 'Person', fields }))
+const tagged = (type: unknown): object => ({ name: 'email', type, 'confluent:tags': ['PII'] })
+const person = record({ name: 'id', type: 'string' }, tagged(['null', 'string']))
+const ADA = { id: 'ada-1815', email: SECRET }
+const rules = (...domainRules: object[]): object => ({ ruleSet: { domainRules } })
+
+/** Moves both clocks of the clients. */
+function skip(ms: number): void {
+  const [wall, steady] = [Date.now.bind(Date), performance.now.bind(performance)]
+  vi.spyOn(Date, 'now').mockImplementation(() => wall() + ms)
+  vi.spyOn(performance, 'now').mockImplementation(() => steady() + ms)
+}
+
+async function recordsOf(name: string, count: number): Promise<ConsumerRecord[]> {
+  const all: ConsumerRecord[] = []
+  for await (const one of kafka.consumer({ topics: [name], autoOffsetReset: 'earliest' }))
+    if (all.push(one) === count) break
+  return all
+}
+
+it.each(['AES256_GCM', 'AES128_GCM', 'AES256_SIV'])('%s', async (algorithm) => {
+  await declare(algorithm, person, rules(encryption({}, { 'encrypt.dek.algorithm': algorithm })))
+  const [one, other] = await Promise.all([connect(), connect()].map((own) => write(own, algorithm, person, ADA)))
+  expect([one!.includes(SECRET), one!.equals(other!)]).toEqual([false, algorithm === 'AES256_SIV'])
+  for (const bytes of [one!, other!]) expect(await read(kafka, algorithm, person, bytes)).toEqual(ADA)
+  const asKey = avro(person.definition.text, { registry: served.url, subject: `${algorithm}-value` })
+  vi.stubEnv('LOCAL_SECRET', 'for tests')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const key = await Promise.resolve(asKey.serialize(ADA, { topic: algorithm, part: 'key' })).catch(String)
+  expect(key).toEqual(algorithm === 'AES256_SIV' ? one : expect.stringContaining('equal keys'))
+})
+
+it('finds tags in unions, lists, maps and nested records', async () => {
+  const inner = { type: 'record', name: 'Inner', fields: [{ name: 'raw', type: 'bytes' }] }
+  const serde = record(tagged({ type: 'map', values: { type: 'array', items: ['null', 'string'] } }), {
+    name: 'one',
+    type: ['null', inner, { type: 'map', values: 'Inner' }],
+  })
+  await declare('deep', serde, { ...rules(encryption()), metadata: { tags: { '**.r?w': ['PII'] } } })
+  const value = { email: { work: [SECRET, null] }, one: { map: { a: { raw: Buffer.from(SECRET) } } } }
+  const bytes = await write(kafka, 'deep', serde, value)
+  expect([bytes.includes(SECRET), await read(kafka, 'deep', serde, bytes)]).toEqual([false, value])
+})
+
+it.each([
+  [
+    'decimal',
+    record(tagged({ type: 'bytes', logicalType: 'decimal', precision: 4 })),
+    [encryption()],
+    'Person.email (decimal)',
+  ],
+  ['record', record(tagged({ type: 'record', name: 'In', fields: [] })), [encryption()], 'Tag its fields'],
+  ['typo', person, [encryption({ tags: ['PI'] })], 'no field has the tag PI'],
+  ['twice', person, [encryption(), encryption({ name: 'again' })], 'has the type and the tags of "hide"'],
+  [
+    'required',
+    record(tagged('string')),
+    [encryption({ type: 'ENCRYPT_PERSON' }, { 'encrypt.person.field': 'id' })],
+    'Allow null',
+  ],
+])('refuses a contract that would not protect a field: %s', async (name, serde, given, reason) => {
+  await declare(name, serde, rules(...given))
+  const value = { decimal: { email: 1 }, record: { email: {} }, required: { email: '' } }[name] ?? ADA
+  await expect(write(kafka, name, serde, value)).rejects.toThrow(reason)
+})
+
+it('fails without the key whatever onFailure says, and lets a reader go on if it says so', async () => {
+  await declare('keyless', person, rules(encryption({ onFailure: 'NONE' })))
+  await expect(write(connect({}), 'keyless', person, ADA)).rejects.toThrow('LOCAL_SECRET')
+  const seen = (await read(connect({}), 'keyless', person, await write(kafka, 'keyless', person, ADA))) as typeof ADA
+  expect(seen.email).toMatch(/^[\w+/=]{60,}$/)
+  await expect(write(connect({ LOCAL_SECRET: 'other' }), 'keyless', person, ADA)).rejects.toThrow(
+    'another LOCAL_SECRET',
+  )
+})
+
+it('rotates the data key, and reads old records until their key is deleted permanently', async () => {
+  await declare('rotated', person, rules(encryption({}, { 'encrypt.dek.expiry.days': '1' })))
+  const old = await write(kafka, 'rotated', person, ADA)
+  const dek = '/dek-registry/v1/keks/main/deks/rotated-value/versions'
+  skip(2 * 86_400_000)
+  const fresh = await write(kafka, 'rotated', person, ADA)
+  vi.restoreAllMocks()
+  expect(await client.call('GET', dek)).toEqual([1, 2])
+  const remove = async (query: string): Promise<number> =>
+    (await fetch(`${served.url}${dek}/1${query}`, { method: 'DELETE' })).status
+  expect([await remove('?permanent=true'), await remove('')]).toEqual([404, 200])
+  expect(await read(connect(), 'rotated', person, old)).toEqual(ADA)
+  await remove('?permanent=true')
+  await expect(read(connect(), 'rotated', person, old)).rejects.toThrow('no data key with the version 1')
+  expect(await read(connect(), 'rotated', person, fresh)).toEqual(ADA)
+})
+
+it('sends credentials to no host that a schema names', async () => {
+  let requests = 0
+  const server = createServer(
+    (_request, response) => void response.writeHead(307, { location: `/${++requests}` }).end(),
+  )
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void server.close())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const cases = [
+    ['hcvault', `${url}/transit/keys/a`, 'http://127.0.0.1:1', 'only sent to VAULT_ADDR'],
+    ['hcvault', `${url}/transit/../sys/keys/a`, url, 'must look like'],
+    ['aws-kms', 'arn:aws:kms:s3:123456789012:key/a', url, 'must look like'],
+    ['aws-kms', 'arn:aws:kms:evil.example/:123456789012:key/a', url, 'must look like'],
+    ['hcvault', `${url}/transit/keys/a`, url, '(307)'],
+  ] as const
+  for (const [at, [type, id, address, reason]] of cases.entries()) {
+    await declare(
+      `kms${at}`,
+      person,
+      rules(encryption({}, { 'encrypt.kek.name': `k${at}`, 'encrypt.kms.type': type, 'encrypt.kms.key.id': id })),
+    )
+    await expect(write(connect({ VAULT_ADDR: address, VAULT_TOKEN: 't' }), `kms${at}`, person, ADA)).rejects.toThrow(
+      reason,
+    )
+  }
+  expect(requests).toBe(1)
+})
+
+it("keeps the ciphertext in a consumer's retries and dead letters, and stops a consumer without the key", async () => {
+  await declare('handled', person, rules(encryption()))
+  const handled = topic('handled', { value: person })
+  await kafka.admin().topics.create({ name: 'handled', partitions: 1 })
+  await kafka.producer().send(handled, { value: ADA })
+  const options = {
+    topics: [handled],
+    autoOffsetReset: 'earliest',
+    retry: { delaysMs: [1], deadLetterTopic: 'handled-dead' },
+  } as const
+  await expect(
+    connect({})
+      .consumer({ ...options, groupId: 'blind' })
+      .run({ eachRecord: () => {} }),
+  ).rejects.toThrow('LOCAL_SECRET')
+  const seen: unknown[] = []
+  const consumer = kafka.consumer({ ...options, groupId: 'seeing' })
+  const running = consumer.run({
+    eachRecord: ({ value }) => {
+      seen.push(value)
+      throw new Error('no')
+    },
+  })
+  await vi.waitFor(() => expect(seen.length).toBeGreaterThan(1), 20_000)
+  const [dead] = await recordsOf('handled-dead', 1)
+  await consumer.close()
+  await running
+  expect([dead!.value!.includes(SECRET), seen.at(-1)]).toEqual([false, ADA])
+})
+
+it('encrypts the state of Streams if its subject has a rule', async () => {
+  for (const name of ['in', 'out', 'app-latest-changelog']) await declare(name, person, rules(encryption()))
+  await kafka.admin().topics.create(['in', 'out'].map((name) => ({ name, partitions: 1 })))
+  const [input, output] = ['in', 'out'].map((name) => topic(name, { key: string(), value: person }))
+  const builder = new StreamsBuilder()
+  builder
+    .stream(input!)
+    .groupByKey()
+    .reduce((first) => first, { name: 'latest', store: 'latest' })
+    .toStream()
+    .to(output!)
+  for (const count of [1, 2]) {
+    // The second run restores the state with empty caches.
+    const streams = new KafkaStreams(builder.build(), { kafka: connect(), applicationId: 'app', commitIntervalMs: 50 })
+    const running = streams.run()
+    await kafka.producer().send(input!, { key: 'a', value: count === 1 ? ADA : { id: 'b', email: null } })
+    const { value } = (await Promise.race([recordsOf('out', count), running]))!.at(-1)!
+    expect(await read(kafka, 'out', person, value!)).toEqual(ADA)
+    await streams.close()
+  }
+  expect((await recordsOf('app-latest-changelog', 1))[0]!.value!.includes(SECRET)).toBe(false)
+})
+
+describe('keys of persons', () => {
+  const rule = encryption({ type: 'ENCRYPT_PERSON' }, { 'encrypt.person.field': 'id' })
+  const serdes = {
+    avro: person,
+    json: json<unknown>({
+      type: 'object',
+      properties: { email: { anyOf: [{ type: 'string', pattern: '@' }, { type: 'null' }], 'confluent:tags': ['PII'] } },
+    }),
+    protobuf: protobuf(
+      'syntax = "proto3"; import "confluent/meta.proto"; message P { string id = 1; optional string email = 2 [(confluent.field_meta).tags = "PII"]; }',
+    ) as AnySerde,
+  }
+
+  it.each(Object.entries(serdes))(
+    '%s: an erased field is null, and a new record does not bring it back',
+    async (format, serde) => {
+      const [name, own] = [`erased-${format}`, connect()]
+      const [ada, bob] = [
+        { ...ADA, id: `ada-${format}` },
+        { id: 'bob', email: 'bob@example.com' },
+      ]
+      await declare(name, serde, rules(rule))
+      const [old, other] = [await write(own, name, serde, ada), await write(own, name, serde, bob)]
+      expect([old.includes(SECRET), await read(own, name, serde, old)]).toEqual([false, ada])
+      expect(await client.call('DELETE', `/person-keys/v1/persons/${personOf(ada.id)}`)).toMatchObject({
+        destroyed: [{ subject: `${name}-value` }],
+      })
+      const withOldKey = await write(own, name, serde, ada)
+      skip(60_001)
+      const fresh = await write(own, name, serde, ada)
+      const erased = { id: ada.id, email: format === 'protobuf' ? undefined : null }
+      expect(await Promise.all([old, withOldKey, other, fresh].map((one) => read(own, name, serde, one)))).toEqual([
+        erased,
+        erased,
+        bob,
+        ada,
+      ])
+    },
+  )
+
+  it('are in a topic that forgets soon, and has no id', async () => {
+    await declare('persons', person, rules(rule))
+    await write(kafka, 'persons', person, ADA)
+    const [{ key, value }] = (await recordsOf('_ottla_person_keys', 1)) as [ConsumerRecord]
+    expect(`${String(key)}${String(value)}`).not.toContain('ada-')
+    const keys = ['cleanup.policy', 'max.compaction.lag.ms', 'segment.ms']
+    const [found] = await kafka.admin().configs.describe({ type: 'topic', name: '_ottla_person_keys' }, { keys })
+    expect(found!.entries.map((one) => one.value).sort()).toEqual(['600000', '600000', 'compact'])
+    await expect(write(kafka, 'persons', person, { ...ADA, id: '' })).rejects.toThrow('needs the id of its person')
+  })
+})
+
+it('lets exactly one of several racing keys win, also through two registries', async () => {
+  const second = await serveRegistry(broker.brokers)
+  onTestFinished(() => second.close())
+  const clients = [client, new RegistryClient(second.url)]
+  await clients[1]!.call('POST', '/dek-registry/v1/keks', { name: 'race', kmsType: 'local-kms', kmsKeyId: 'id' })
+  const race = (path: string): Promise<PromiseSettledResult<{ encryptedKeyMaterial: string }>[]> =>
+    Promise.allSettled(
+      [0, 1, 2, 3, 4, 5].map((at) =>
+        clients[at % 2]!.call<{ encryptedKeyMaterial: string }>('POST', path, { encryptedKeyMaterial: `AAA${at}` }),
+      ),
+    )
+  const results = await race('/dek-registry/v1/keks/race/deks/s')
+  expect(
+    results
+      .map((one) => (one.status === 'fulfilled' ? 200 : (one.reason as { status: number }).status))
+      .sort((a, b) => a - b),
+  ).toEqual([200, 409, 409, 409, 409, 409])
+  for (const one of clients)
+    expect(await one.call('GET', '/dek-registry/v1/keks/race/deks/s/versions/-1')).toEqual(
+      results.find(({ status }) => status === 'fulfilled')!['value' as never],
+    )
+  const persons = await race(`/person-keys/v1/keks/race/subjects/s/persons/${personOf('x')}`)
+  expect(new Set(persons.map((one) => JSON.stringify(one))).size).toBe(1)
+  expect(persons[0]!.status).toBe('fulfilled')
+})
