@@ -1,5 +1,4 @@
-import type { RuleDeadLetter } from '@ottla/base'
-import { type Logger, type LogLevel, type SaslOptions } from '@ottla/base'
+import { type Logger, type LogLevel, type RuleDeadLetter, type SaslOptions } from '@ottla/base'
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { Admin } from './admin/admin.ts'
 import { clientAuthenticator } from './authenticator.ts'
@@ -56,7 +55,10 @@ export class Kafka {
       deadLetters ??= this.producer()
       return deadLetters.send(topic, record)
     }
-    const schemas = registry === undefined ? {} : { registry: { ...registryConnection(registry, tls), sendDeadLetter } }
+    const schemas =
+      registry === undefined
+        ? {}
+        : { registry: { ...registryConnection(registry, tls), sendDeadLetter, clock: chosen.clock } }
     this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas }, chosen)
   }
 

@@ -1,4 +1,5 @@
 /** How clients reach a Schema Registry. The client makes the connection, and the serdes use it. */
+import type { Clock } from './clock.ts'
 import { responseText } from './response-text.ts'
 
 /** HTTP Basic authentication, or a bearer token. A function is called for each request, so it can renew the token. */
@@ -37,6 +38,8 @@ export interface RegistryConnection {
   readonly isInMemory?: boolean
   /** As in `RegistryAddress`. */
   readonly kms?: RegistryAddress['kms']
+  /** Says when keys expire. Default: the clock of the machine. */
+  readonly clock?: Pick<Clock, 'now' | 'monotonic'> | undefined
   /** Resolves when the record is stored. */
   readonly sendDeadLetter?: ((letter: RuleDeadLetter) => Promise<unknown>) | undefined
   /** `body` is JSON. Rejects if there is no response. */

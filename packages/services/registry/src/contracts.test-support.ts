@@ -30,6 +30,8 @@ export interface Bench {
   readonly client: RegistryClient
   /** A client with its own caches. */
   readonly connect: (kms?: Record<string, string>) => Kafka
+  /** Moves the clock by which the keys of a client expire. */
+  readonly skip: (kafka: Kafka, ms: number) => void
   /** Registers the schema of a serde for the values of a topic. */
   readonly declare: (
     topic: string,
@@ -45,6 +47,7 @@ export async function startBench(): Promise<Bench> {
   const broker = await startKafka()
   const served = await serveRegistry(broker.brokers)
   const clients: Kafka[] = []
+  const skipped = new Map<Kafka, number>()
   afterAll(async () => {
     await Promise.all(clients.map((one) => one.close()))
     await served.close()
@@ -61,9 +64,14 @@ export async function startBench(): Promise<Bench> {
     served,
     client,
     connect(kms = KMS) {
-      clients.push(new Kafka({ brokers: broker.brokers, logger: 'error', registry: { url: served.url, kms } }))
-      return clients.at(-1)!
+      const kafka = new Kafka({ brokers: broker.brokers, logger: 'error', registry: { url: served.url, kms } })
+      const ahead = (): number => skipped.get(kafka) ?? 0
+      const clock = { now: () => Date.now() + ahead(), monotonic: () => performance.now() + ahead() }
+      Object.assign(kafka.engine.options.registry!, { clock })
+      clients.push(kafka)
+      return kafka
     },
+    skip: (kafka, ms) => void skipped.set(kafka, ms),
     async declare(topic, { definition: { schemaType, text } }, more) {
       await client.call('POST', `/subjects/${topic}-value/versions`, { schemaType, schema: text, ...more })
     },

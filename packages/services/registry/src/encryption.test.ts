@@ -4,13 +4,12 @@ import { type ConsumerRecord, string, topic } from '@ottla/client'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { encryption, SECRET, startBench } from './contracts.test-support.ts'
 import { serveRegistry } from './served.test-support.ts'
 
-const { broker, client, served, connect, declare, write, read } = await startBench()
+const { broker, client, served, connect, declare, write, read, skip } = await startBench()
 const kafka = connect()
-afterEach(() => void vi.restoreAllMocks())
 
 type AnySerde = ReturnType<typeof avro<string>>
 const record = (...fields: object[]): AnySerde => avro(JSON.stringify({ type: 'record', name: 'Person', fields }))
@@ -18,13 +17,6 @@ const tagged = (type: unknown): object => ({ name: 'email', type, 'confluent:tag
 const person = record({ name: 'id', type: 'string' }, tagged(['null', 'string']))
 const ADA = { id: 'ada-1815', email: SECRET }
 const rules = (...domainRules: object[]): object => ({ ruleSet: { domainRules } })
-
-/** Moves both clocks of the clients. */
-function skip(ms: number): void {
-  const [wall, steady] = [Date.now.bind(Date), performance.now.bind(performance)]
-  vi.spyOn(Date, 'now').mockImplementation(() => wall() + ms)
-  vi.spyOn(performance, 'now').mockImplementation(() => steady() + ms)
-}
 
 async function recordsOf(name: string, count: number): Promise<ConsumerRecord[]> {
   const all: ConsumerRecord[] = []
@@ -91,15 +83,15 @@ it('fails without the key whatever onFailure says, and lets a reader go on if it
 
 it('rotates the data key, and reads old records until their key is deleted permanently', async () => {
   await declare('rotated', person, rules(encryption({}, { 'encrypt.dek.expiry.days': '1' })))
-  const old = await write(kafka, 'rotated', person, ADA)
+  const own = connect()
+  const old = await write(own, 'rotated', person, ADA)
   const dek = '/dek-registry/v1/keks/main/deks/rotated-value/versions'
-  skip(2 * 86_400_000)
-  const fresh = await write(kafka, 'rotated', person, ADA)
-  vi.restoreAllMocks()
+  skip(own, 2 * 86_400_000)
+  const fresh = await write(own, 'rotated', person, ADA)
   expect(await client.call('GET', dek)).toEqual([1, 2])
   const remove = async (query: string): Promise<number> =>
     (await fetch(`${served.url}${dek}/1${query}`, { method: 'DELETE' })).status
-  expect([await remove('?permanent=true'), await remove('')]).toEqual([404, 200])
+  expect([await remove('?permanent=true'), await remove('')]).toEqual([404, 204])
   expect(await read(connect(), 'rotated', person, old)).toEqual(ADA)
   await remove('?permanent=true')
   await expect(read(connect(), 'rotated', person, old)).rejects.toThrow('no data key with the version 1')
@@ -215,7 +207,7 @@ describe('keys of persons', () => {
         destroyed: [{ subject: `${name}-value` }],
       })
       const withOldKey = await write(own, name, serde, ada)
-      skip(60_001)
+      skip(own, 60_001)
       const fresh = await write(own, name, serde, ada)
       const erased = { id: ada.id, email: format === 'protobuf' ? undefined : null }
       expect(await Promise.all([old, withOldKey, other, fresh].map((one) => read(own, name, serde, one)))).toEqual([

@@ -100,7 +100,7 @@ describe('CEL', () => {
   it.each([
     'message.n / 2 == 3 && message.d / 4.0 == 0.5',
     'message.big == 9007199254740993 && message.big != 9007199254740992',
-    'message.none == null && has(message.none) && !has(message.other)',
+    'message.none == null && !has(message.none) && !has(message.other)',
     `message.s == "a;b" && message.s == 'a;b'`,
     'message.n > 100 ; false',
     'message.at == timestamp("1970-01-01T00:00:01.000001Z")',

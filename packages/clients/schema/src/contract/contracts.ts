@@ -29,7 +29,7 @@ const encryption = lazily(() => import('../encryption/encrypt.ts'))
 
 export class Contracts {
   readonly #client: RegistryClient
-  readonly #kms: RegistryConnection['kms']
+  readonly #connection: RegistryConnection
   readonly #steps = {
     WRITE: new WeakMap<KnownSchema, readonly Step[]>(),
     READ: new WeakMap<KnownSchema, readonly Step[]>(),
@@ -37,9 +37,9 @@ export class Contracts {
   readonly #checked = new WeakSet<KnownSchema>()
   #keys: Keys | undefined
 
-  constructor(client: RegistryClient, kms: RegistryConnection['kms']) {
+  constructor(client: RegistryClient, connection: RegistryConnection) {
     this.#client = client
-    this.#kms = kms
+    this.#connection = connection
   }
 
   /**
@@ -82,7 +82,7 @@ export class Contracts {
     if (found !== undefined) return found
     const steps = rulesFor(known.ruleSet, mode).map((rule): Step => {
       if (!isEncryption(rule)) return { rule, run: cel().compileCel(rule) }
-      this.#keys ??= new (encryption().Keys)(this.#client, this.#kms)
+      this.#keys ??= new (encryption().Keys)(this.#client, this.#connection)
       return { rule, run: encryption().compileEncryption(rule, this.#keys) }
     })
     this.#steps[mode].set(known, steps)

@@ -1,6 +1,6 @@
 import { Pending } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
-import { monotonic } from './surroundings.ts'
+import type { KeyClock } from './surroundings.ts'
 
 /** A reader without the key may go on with the ciphertext. It must not ask the KMS for each record. */
 const FAILURE_MS = 5000
@@ -14,12 +14,17 @@ type Entry<T> =
 export class KeyCache<T> {
   readonly #entries = new Map<string, Entry<T>>()
   readonly #loading = new Set<Promise<void>>()
+  readonly #clock: KeyClock
+
+  constructor(clock: KeyClock) {
+    this.#clock = clock
+  }
 
   /** `lifeMs` says how long a loaded value is used. */
   get(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): T {
     const entry = this.#entries.get(name)
     if (entry !== undefined && 'ready' in entry) throw new Pending(entry.ready)
-    if (entry !== undefined && monotonic() < entry.end) {
+    if (entry !== undefined && this.#clock.monotonic() < entry.end) {
       if ('error' in entry) throw entry.error
       return entry.value
     }
@@ -39,10 +44,10 @@ export class KeyCache<T> {
   async #load(name: string, load: () => Promise<T>, lifeMs: (value: T) => number): Promise<void> {
     try {
       const value = await load()
-      this.#entries.set(name, { value, end: monotonic() + lifeMs(value) })
+      this.#entries.set(name, { value, end: this.#clock.monotonic() + lifeMs(value) })
     } catch (error) {
       if (error instanceof SchemaError && !error.retriable)
-        this.#entries.set(name, { error, end: monotonic() + FAILURE_MS })
+        this.#entries.set(name, { error, end: this.#clock.monotonic() + FAILURE_MS })
       else {
         this.#entries.delete(name)
         throw error
@@ -53,7 +58,7 @@ export class KeyCache<T> {
   /** The oldest entries come first. */
   #evict(): void {
     for (const [name, entry] of this.#entries) {
-      if (this.#entries.size < MAX_ENTRIES && ('ready' in entry || monotonic() < entry.end)) return
+      if (this.#entries.size < MAX_ENTRIES && ('ready' in entry || this.#clock.monotonic() < entry.end)) return
       this.#entries.delete(name)
     }
   }

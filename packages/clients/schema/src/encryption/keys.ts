@@ -2,6 +2,7 @@
  * The keys of one registry. A KEK stays in a KMS and wraps the data key (DEK) of each subject. The DEK of a subject
  * wraps the key of each person. The registry stores only wrapped keys. Each function returns at once or throws `Pending`.
  */
+import type { RegistryConnection } from '@ottla/base'
 import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
@@ -9,7 +10,7 @@ import { decrypt, encrypt, keyIn, newKeyMaterial } from './cipher.ts'
 import { KeyCache } from './key-cache.ts'
 import { type Kms, kmsOf } from './kms.ts'
 import type { Settings } from './settings.ts'
-import { type Environment, environment, now, randomBytes } from './surroundings.ts'
+import { type Environment, environment, type KeyClock, machineClock, randomBytes } from './surroundings.ts'
 
 const DAY_MS = 86_400_000
 /** After an erasure, a client uses the key of the person at most so long. */
@@ -65,13 +66,17 @@ function ofApplication(error: unknown): never {
 export class Keys {
   readonly #client: RegistryClient
   readonly #given: Environment
-  readonly #deks = new KeyCache<Dek>()
-  readonly #persons = new KeyCache<PersonKey | null>()
+  readonly #clock: KeyClock
+  readonly #deks: KeyCache<Dek>
+  readonly #persons: KeyCache<PersonKey | null>
 
-  /** `given` replaces variables of the environment. */
-  constructor(client: RegistryClient, given: Environment = {}) {
+  /** `kms` replaces variables of the environment. */
+  constructor(client: RegistryClient, { kms = {}, clock = machineClock }: RegistryConnection) {
     this.#client = client
-    this.#given = given
+    this.#given = kms
+    this.#clock = clock
+    this.#deks = new KeyCache(clock)
+    this.#persons = new KeyCache(clock)
   }
 
   /** Resolves when the data keys are there that are being loaded now. */
@@ -84,7 +89,7 @@ export class Keys {
   forWriting(settings: Settings, subject: string): Dek {
     const { expiryDays } = settings
     const lifeMs = ({ ts }: Dek): number =>
-      expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - now())
+      expiryDays === 0 ? Infinity : Math.max(MIN_DEK_MS, ts + expiryDays * DAY_MS - this.#clock.now())
     return this.#deks.get(
       JSON.stringify([settings, subject]),
       () => this.#current(settings, subject).catch(ofApplication),
@@ -135,7 +140,7 @@ export class Keys {
     const { kekName, algorithm, expiryDays } = settings
     const kms = await this.#kms(settings, true)
     const latest = await this.#stored(settings, subject, expiryDays === 0 ? 1 : -1, false)
-    if (latest !== null && (expiryDays === 0 || now() - latest.ts <= expiryDays * DAY_MS))
+    if (latest !== null && (expiryDays === 0 || this.#clock.now() - latest.ts <= expiryDays * DAY_MS))
       return await this.#opened(latest, kms, settings)
     const version = (latest?.version ?? 0) + 1
     const encryptedKeyMaterial = (await kms.wrap(newKeyMaterial(algorithm))).toString('base64')

@@ -1,12 +1,13 @@
 /** What encryption takes from the process. No broker runs it, so the simulator does not need to replace it. */
+import type { Clock } from '@ottla/base'
+
 export { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
 export const environment = (): Environment => process.env
 
-/** In ms since 1970. */
-export const now = (): number => Date.now()
+export type KeyClock = Pick<Clock, 'now' | 'monotonic'>
 
-/** In ms. It never goes back. */
-export const monotonic = (): number => performance.now()
+/** For a connection without a clock. */
+export const machineClock: KeyClock = { now: () => Date.now(), monotonic: () => performance.now() }

@@ -49,7 +49,7 @@ export class RegistryClient {
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
     const timeout = timeoutMs === undefined ? {} : { requestTimeoutMs: timeoutMs }
     this.#connection = typeof registry === 'string' ? connectRegistry({ url: registry, ...timeout }) : registry
-    this.contracts = new Contracts(this, this.#connection.kms)
+    this.contracts = new Contracts(this, this.#connection)
   }
 
   /** Registers a schema if the subject does not have it yet. With `isNew` false, it must be there already. */
@@ -128,6 +128,7 @@ export class RegistryClient {
         true,
       )
     })
+    if (status === 204) return undefined as T
     if (status >= 200 && status < 300) return JSON.parse(text) as T
     throw new SchemaError(
       `the schema registry at ${url} refuses: ${reasonOf(text)} (${status})`,

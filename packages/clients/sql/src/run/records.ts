@@ -33,7 +33,11 @@ export class RecordReader {
   #hasRegistry = false
 
   /** Most queries do not look into keys, and then these need no registry. */
-  constructor(registry: RegistryClient, query: string, { keepsCiphertext = false } = {}) {
+  constructor(
+    registry: RegistryClient,
+    query: string,
+    { keepsCiphertext = false }: { keepsCiphertext?: boolean } = {},
+  ) {
     this.#keepsCiphertext = keepsCiphertext
     this.#registry = registry
     this.#readsKeys = query.includes('_key')

@@ -72,6 +72,7 @@ export function registryApp(
       enforcing ??= await check(bytes)
       const here = async (): Promise<Response> => {
         const result = await route.run({ ...callOf(c, registry, route, bytes), enforcing })
+        if (result === undefined) return new Response(null, { status: 204 })
         return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
       }
       if (route.changes !== true) return await here()
@@ -79,7 +80,7 @@ export function registryApp(
         const { status, text } = await forward(peers, primary, c.req.raw, bytes, enforcing)
         // The client may ask this registry for the result next.
         await registry.catchUp()
-        return respond(status, type, text)
+        return status === 204 ? new Response(null, { status }) : respond(status, type, text)
       })
     })
   }
