@@ -24,6 +24,8 @@ export const npmModules: string = join(cacheDir, 'npm', 'node_modules')
 export const pythonModules: string = join(cacheDir, 'python')
 /** Confluent's client with its serializers for schemas. */
 export const pythonSchemaModules: string = join(cacheDir, 'python-schemas')
+/** The same with the executors of rules, and `moto`, which imitates AWS KMS. */
+export const pythonRuleModules: string = join(cacheDir, 'python-rules')
 /** Libraries that read files of Avro and Parquet. */
 export const pythonFileModules: string = join(cacheDir, 'python-files')
 /** OpenTelemetry's own definitions of its messages. */

@@ -28,7 +28,10 @@ export interface DeclaredSchema {
   readonly references: readonly { readonly name: string; readonly to: DeclaredSchema }[]
 }
 
-/** `typed` has the schemas of typed topics. An entry for one of their subjects can only add a compatibility level, tags and rules. */
+/**
+ * `typed` has the schemas of typed topics. An entry for one of their subjects can only add a compatibility level, tags
+ * and rules.
+ */
 export async function schemasOf(
   entries: readonly Entry[],
   typed: readonly DeclaredSchema[],

@@ -56,7 +56,10 @@ export class Actions {
     throw error
   }
 
-  /** Throws `cause`, after the dead letter is sent. If that fails, the error is retriable, so that the record is not lost. */
+  /**
+   * Throws `cause`, after the dead letter is sent. If that fails, the error is retriable, so that the record is not
+   * lost.
+   */
   fail(cause: unknown): Promise<never> {
     const [letter, { sendDeadLetter }] = [this.#letter, this.#context]
     if (letter === undefined || sendDeadLetter === undefined) throw cause

@@ -43,8 +43,8 @@ export class Contracts {
   }
 
   /**
-   * Returns the data that a writer sends. Fails with RuleError if a rule refuses it, and with a retriable SchemaError if
-   * the registry or the KMS is away. Returns a promise only if it must load something, or sends a dead letter.
+   * Returns the data that a writer sends. Fails with RuleError if a rule refuses it, and with a retriable SchemaError
+   * if the registry or the KMS is away. Returns a promise only if it must load something, or sends a dead letter.
    */
   write(plain: Framed, context: RuleContext): Buffer | Promise<Buffer> {
     const { ruleSet, foreignRules = [] } = plain.known

@@ -1,6 +1,6 @@
 /**
- * Several schemas can describe one JSON value, through `$ref`, `allOf` and alternatives. A shape stands for all of them,
- * so each value is visited once, with the tags of all.
+ * Several schemas can describe one JSON value, through `$ref`, `allOf` and alternatives. A shape stands for all of
+ * them, so each value is visited once, with the tags of all.
  */
 import type { JsonDocument } from '../json/document.ts'
 import { matches } from '../json/pattern.ts'

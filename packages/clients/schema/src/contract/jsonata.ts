@@ -1,4 +1,6 @@
-/** Migration rules. JSONata has recursion and patterns, so it gets a budget, and RE2 in place of JavaScript's engine. */
+/**
+ * Migration rules. JSONata has recursion and patterns, so it gets a budget, and RE2 in place of JavaScript's engine.
+ */
 import { Pattern } from '@ottla/base/pattern'
 import jsonata from 'jsonata'
 import { isPlainObject } from '../plain-object.ts'

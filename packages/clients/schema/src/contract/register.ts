@@ -21,8 +21,8 @@ export function contractChanges({ tags, ruleSet }: Contract, version: StoredVers
 }
 
 /**
- * Registers a schema with a contract, which `checkContract` has accepted. It also registers the KEKs, because a producer
- * may lack the permission for that. Rejects with SchemaError.
+ * Registers a schema with a contract, which `checkContract` has accepted. It also registers the KEKs, because a
+ * producer may lack the permission for that. Rejects with SchemaError.
  */
 export async function registerContract(
   client: RegistryClient,

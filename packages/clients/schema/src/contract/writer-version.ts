@@ -1,6 +1,7 @@
 /**
- * Chooses the version of a subject with which a writer sends. Readers execute the rules of that version, so it must have
- * the rules of the latest one. Otherwise an old version, or the same schema without its tags, would send plain text.
+ * Chooses the version of a subject with which a writer sends. Readers execute the rules of that version, so it must
+ * have the rules of the latest one. Otherwise an old version, or the same schema without its tags, would send plain
+ * text.
  */
 import { SchemaError } from '../format.ts'
 import type { Registered } from '../serde/frame.ts'

@@ -1,6 +1,7 @@
 /**
  * The keys of one registry. A KEK stays in a KMS and wraps the data key (DEK) of each subject. The DEK of a subject
- * wraps the key of each person. The registry stores only wrapped keys. Each function returns at once or throws `Pending`.
+ * wraps the key of each person. The registry stores only wrapped keys. Each function returns at once or throws
+ * `Pending`.
  */
 import type { RegistryConnection } from '@ottla/base'
 import { whenReady } from '../contract/pending.ts'

@@ -1,8 +1,8 @@
 import { createHash } from './surroundings.ts'
 
 /**
- * The name of a person in the registry and its topic: 64 hexadecimal digits. `id` is the value of the id field, a number
- * in decimal digits. It is a plain hash, so whoever guesses an id can confirm it.
+ * The name of a person in the registry and its topic: 64 hexadecimal digits. `id` is the value of the id field, a
+ * number in decimal digits. It is a plain hash, so whoever guesses an id can confirm it.
  */
 export function personOf(id: string): string {
   return createHash('sha256').update(`ottla person\n${id}`).digest('hex')

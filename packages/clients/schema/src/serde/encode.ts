@@ -19,8 +19,8 @@ export interface Unsent extends Framed {
 
 /**
  * Encodes JSON, but executes no rule. Bytes in the text look like `{"base64":"AP8="}`. Protobuf uses the first message
- * of its file unless one is named. Throws SyntaxError if the text is not JSON, and TypeError or RangeError if it does not
- * fit the schema.
+ * of its file unless one is named. Throws SyntaxError if the text is not JSON, and TypeError or RangeError if it does
+ * not fit the schema.
  */
 export function parsedText(text: string, id: number, known: KnownSchema, messageName?: string): Unsent {
   const { schema } = known

@@ -35,7 +35,9 @@ export interface KnownSchema {
   readonly references?: readonly Reference[] | undefined
   readonly metadata?: Metadata | undefined
   readonly ruleSet?: RuleSet | undefined
-  /** The names of rules for writers that nobody executes: those that only a reference has, or the text of the schema. */
+  /**
+   * The names of rules for writers that nobody executes: those that only a reference has, or the text of the schema.
+   */
   readonly foreignRules?: readonly string[]
 }
 

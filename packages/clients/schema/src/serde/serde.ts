@@ -1,7 +1,7 @@
 /** What the serdes of all formats share: the registry, subjects, and the id of the schema in a record. */
 import { connectRegistry, type RegistryConnection } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
-import { enabledRules, hasSecrets, RuleError } from '../contract/rule-set.ts'
+import { enabledRules, RuleError } from '../contract/rule-set.ts'
 import { withoutValues } from '../contract/secrets.ts'
 import type { WriterVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
@@ -95,63 +95,18 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     const isOurs = context.isInternal === true && options.subject === undefined
     return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isOurs)
   }
-  const withId = (data: Buffer, id: Registered, { isInternal, addHeader, part }: Context): Buffer => {
-    if (options.schemaIdLocation !== 'header' || isInternal === true)
-      return Buffer.concat([prefix(id, format.indexes), data])
-    if (addHeader === undefined)
-      throw new SchemaError('records have no headers here: use `schemaIdLocation: "payload"`')
-    addHeader(headerName(part), header(id, format.indexes))
-    return data
-  }
-  const ruleContext = (context: Context): RuleContext => {
-    const { topic, part, isInternal, registry } = context
-    return { topic, part, isInternal, subject: subjectOf(context), sendDeadLetter: registry?.sendDeadLetter }
-  }
-  const withRules = (data: Buffer, { known }: WriterVersion, context: Context): Buffer | Promise<Buffer> => {
-    if (known.ruleSet === undefined && (known.foreignRules?.length ?? 0) === 0) return data
-    const message = format.indexes && messageAt(known.schema as ProtobufSchema, format.indexes)
-    return sourceFor(context).contracts!.write({ known, message, data }, ruleContext(context))
-  }
+  const useOf = (context: Context): Use => ({
+    source: sourceFor(context),
+    subject: subjectOf(context),
+    format,
+    context,
+  })
   /** The error may quote a value. Only the registry knows whether that is a secret. */
   const misfit = (error: unknown, context: Context): Promise<never> => {
     const hasRegistry = (own ?? context.registry) !== undefined
     const ruled = hasRegistry ? sourceFor(context).rulesOf(subjectOf(context), format) : {}
     if (!(ruled instanceof Promise)) throw withoutValues(error, ruled)
     return ruled.then((found) => Promise.reject(withoutValues(error, found) as Error))
-  }
-  const read = (stored: Framed, context: Context): unknown => {
-    const source = sourceFor(context)
-    const { known } = stored
-    const decode = (plain: Framed): unknown =>
-      hasSecrets(known.ruleSet)
-        ? orElse(
-            () => format.decode(plain),
-            (error) => {
-              throw withoutValues(error, known)
-            },
-          )
-        : format.decode(plain)
-    const migration = context.isInternal === true ? null : source.migration(subjectOf(context), known, format)
-    if (migration === null && known.ruleSet === undefined) return decode(stored)
-    const rules = ruleContext(context)
-    const reader = {
-      known: format,
-      message: format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes),
-    }
-    return after(migration, (migrate) =>
-      after(source.contracts!.read(stored, rules), (plain) =>
-        migrate === null ? decode(plain) : migrate(plain, reader, rules).then(decode),
-      ),
-    )
-  }
-  const prepareRules = ({ known }: WriterVersion, context: Context): Promise<void> | undefined => {
-    const { contracts } = sourceFor(context)
-    const [migration] = context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
-    if (migration !== undefined)
-      throw new RuleError(String(migration['name']), 'is a migration, but the state of Streams cannot wait for one')
-    return after(contracts?.prepare(known, 'WRITE', ruleContext(context)), () => contracts?.prepare(known, 'READ')) as
-      | Promise<void>
-      | undefined
   }
   return {
     definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
@@ -162,7 +117,11 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
           (error) => misfit(error, context),
         ),
         (plain) =>
-          after(idFor(context), (id) => after(withRules(plain, id, context), (data) => withId(data, id, context))),
+          after(idFor(context), (id) =>
+            after(hasRules(id.known) ? withRules(plain, id, useOf(context)) : plain, (data) =>
+              withId(data, id, context, options, format),
+            ),
+          ),
       ),
     deserialize(bytes, context) {
       const { part, headers } = context
@@ -170,13 +129,13 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
       if (named === null)
         throw new SchemaError(`the ${part} names no schema, so another application has written it without one`)
       return after(sourceFor(context).schema(named.frame.schema), (known) => {
-        if (known.schemaType === format.schemaType) return read(framed(named, known), context) as T
+        if (known.schemaType === format.schemaType) return read(framed(named, known), useOf(context)) as T
         throw new SchemaError(`the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`)
       })
     },
     prepare: (context) =>
       after(idFor(context), (id) =>
-        after(prepareRules(id, context), () => sourceFor(context).loadVersions(subjectOf(context))),
+        after(prepareRules(id, useOf(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
       ) as Promise<void> | undefined,
     prepareFor(bytes, context) {
       const frame = frameOf(bytes)
@@ -187,6 +146,67 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
         | undefined
     },
   }
+}
+
+function withId(data: Buffer, id: Registered, context: Context, options: SerdeOptions, { indexes }: Format): Buffer {
+  const { isInternal, addHeader, part } = context
+  if (options.schemaIdLocation !== 'header' || isInternal === true) return Buffer.concat([prefix(id, indexes), data])
+  if (addHeader === undefined) throw new SchemaError('records have no headers here: use `schemaIdLocation: "payload"`')
+  addHeader(headerName(part), header(id, indexes))
+  return data
+}
+
+/** A serde in one place. */
+interface Use {
+  readonly source: SchemaSource
+  readonly subject: string
+  readonly format: Format
+  readonly context: Context
+}
+
+function ruleContext({ subject, context: { topic, part, isInternal, registry } }: Use): RuleContext {
+  return { topic, part, isInternal, subject, sendDeadLetter: registry?.sendDeadLetter }
+}
+
+const hasRules = ({ ruleSet, foreignRules }: KnownSchema): boolean =>
+  ruleSet !== undefined || (foreignRules?.length ?? 0) > 0
+
+function withRules(data: Buffer, { known }: WriterVersion, use: Use): Buffer | Promise<Buffer> {
+  const { source, format } = use
+  const message = format.indexes && messageAt(known.schema as ProtobufSchema, format.indexes)
+  return source.contracts!.write({ known, message, data }, ruleContext(use))
+}
+
+/** Executes the rules for readers and the migrations, and decodes. */
+function read(stored: Framed, use: Use): unknown {
+  const { source, subject, format, context } = use
+  const { known } = stored
+  const migration = context.isInternal === true ? null : source.migration(subject, known, format)
+  if (migration === null && known.ruleSet === undefined) return format.decode(stored)
+  const decode = (plain: Framed): unknown =>
+    orElse(
+      () => format.decode(plain),
+      (error) => {
+        throw withoutValues(error, known)
+      },
+    )
+  const rules = ruleContext(use)
+  const message = format.indexes && messageAt(format.schema as ProtobufSchema, format.indexes)
+  return after(migration, (migrate) =>
+    after(source.contracts!.read(stored, rules), (plain) =>
+      migrate === null ? decode(plain) : migrate(plain, { known: format, message }, rules).then(decode),
+    ),
+  )
+}
+
+function prepareRules({ known }: WriterVersion, use: Use): Promise<void> | undefined {
+  const { contracts } = use.source
+  const [migration] = use.context.isInternal === true ? enabledRules(known.ruleSet, 'migrationRules') : []
+  if (migration !== undefined)
+    throw new RuleError(String(migration['name']), 'is a migration, but the state of Streams cannot wait for one')
+  return after(contracts?.prepare(known, 'WRITE', ruleContext(use)), () => contracts?.prepare(known, 'READ')) as
+    | Promise<void>
+    | undefined
 }
 
 /** Calls `failed` if `work` throws or rejects. */

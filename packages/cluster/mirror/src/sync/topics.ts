@@ -16,7 +16,8 @@ import { configsOf } from '../world.ts'
 import { chunksOf, type Round } from './round.ts'
 import { isCopied, KEEP_ALL, sourceConfigs } from './topic-configs.ts'
 
-const SCHEMAS_TOPIC = '_schemas'
+/** The topics of the registry. Without its keys, nobody could read the encrypted fields of the copied records. */
+const REGISTRY_TOPICS: readonly string[] = ['_schemas', '_dek_registry_keys', '_ottla_person_keys']
 const TOPICS_AT_ONCE = 50
 
 export async function syncTopics(round: Round, source: Kafka): Promise<void> {
@@ -29,7 +30,7 @@ export async function syncTopics(round: Round, source: Kafka): Promise<void> {
     throw new Error(`the source is now the cluster ${clusterId}, and was ${other.mark.sourceClusterId}`)
   const mirrored = new Map(round.topics().map((one) => [one.topic.name, one]))
   const isWanted = (name: string): boolean =>
-    name === SCHEMAS_TOPIC
+    REGISTRY_TOPICS.includes(name)
       ? round.link.schemas
       : pattern.matches(name) && !excluded.matches(name) && !name.startsWith('__') && name !== MIRROR_STATUS_TOPIC
   const listed = (await source.admin().topics.list(round.call)).filter(
@@ -111,7 +112,7 @@ async function checkFree(round: Round, { name, partitions }: TopicInfo): Promise
   if (round.world.broker.metadata.image.topics.topic(name) === undefined) return
   const ends = await round.local.offsets.list(name, 'end', round.call)
   if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return
-  const option = name === SCHEMAS_TOPIC ? '--no-schemas' : '--exclude REGEX'
+  const option = REGISTRY_TOPICS.includes(name) ? '--no-schemas' : '--exclude REGEX'
   throw new Error(
     `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${round.name} ${option}`,
   )

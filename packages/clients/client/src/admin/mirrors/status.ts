@@ -19,7 +19,7 @@ export interface MirrorSettings {
   readonly exclude?: string
   /** The same for the groups whose offsets are copied. Default: none. */
   readonly groups?: string
-  /** Also mirrors `_schemas`, the topic of the schema registry. Default: true. */
+  /** Also mirrors the topics of the schema registry: its schemas, and the keys of encrypted fields. Default: true. */
   readonly schemas?: boolean
   /** Also copies the ACLs of the topics and groups. Default: false. */
   readonly acls?: boolean

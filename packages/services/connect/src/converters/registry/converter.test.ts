@@ -98,9 +98,9 @@ describe.each([AVRO, JSON_SCHEMA, PROTOBUF])('%s', (name) => {
     expect(types(schema)).toEqual(types(SCHEMA))
     if (name !== PROTOBUF) expect(schema).toEqual(SCHEMA)
     expect(asked).toEqual([
+      'GET /subjects/t-value/versions/latest',
       'POST /subjects/t-value/versions',
       'GET /schemas/ids/1',
-      'GET /subjects/t-value/versions/latest',
     ])
   })
 
@@ -109,7 +109,7 @@ describe.each([AVRO, JSON_SCHEMA, PROTOBUF])('%s', (name) => {
     const one = converter(name, url, { 'basic.auth.user.info': 'anna:p:@' }, 'key')
     const bytes = await one.toBytes('t', { schema: { type: 'string', optional: true }, value: 'a' })
     expect((await one.fromBytes('t', bytes)).value).toBe('a')
-    expect(asked[0]).toBe('POST /subjects/t-key/versions anna:p:@')
+    expect(asked[1]).toBe('POST /subjects/t-key/versions anna:p:@')
   })
 })
 
