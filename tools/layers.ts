@@ -134,10 +134,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   // A mirror is a client of its source, and appends to the partitions of its broker.
   mirror: { level: 6, pure: true, imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker') },
+  tiering: { level: 6, pure: true, imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker') },
   server: {
     level: 6,
     pure: false,
-    imports: below(...nodeParts, 'io-node', 'client', 'mirror'),
+    imports: below(...nodeParts, 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
     tests: below('registry'),
   },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
@@ -186,6 +187,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'connect',
       'console',
       'host',
+      'object-store',
       'project',
       'schema',
       'server',

@@ -79,6 +79,29 @@ groups:
           summary: "{{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"
           description: The group reads more slowly than others write, or it does not run. `ottla group describe` shows its members.
 
+      - alert: KafkaTieredUploadsFail
+        expr: increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{topic=""}[5m]) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot upload segments to the object store"
+          description: They stay on the disk, which will fill. The log of the broker has the error of the store.
+
+      - alert: KafkaTieredUploadsBehind
+        expr: min_over_time(kafka_server_brokertopicmetrics_remotecopylagsegments{topic!=""}[30m]) > 10
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} segments of {{ $labels.topic }} wait for their upload on {{ $labels.instance }}"
+          description: Check the quota for uploads, and the network to the store. With remote.copy.lag.ms, this may be meant.
+
+      - alert: KafkaTieredReadsFail
+        expr: increase(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic=""}[5m]) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read records from the object store"
+          description: The store is down, or an object is missing or damaged. The log of the broker tells which.
+
       - alert: KafkaMirrorFailed
         expr: sum by (mirror, topic) (ottla_mirror_failedpartitioncount) > 0
         labels: { severity: critical }

@@ -8,6 +8,7 @@ import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { nodeBinary, rootDir } from '../harness/cache.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
+import { runOttla } from '../harness/targets/ottla.ts'
 
 const LIMIT_MS = 60_000
 const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
@@ -111,6 +112,8 @@ const mirror = await runCommand(nodeBinary, [
   address,
 ])
 if (mirror.code !== 0) throw new Error(mirror.stderr)
+
+await runOttla(['topic', 'create', 'history', '-c', 'remote.storage.enable=true', '-b', address])
 
 for (const [name, query] of queries()) {
   test(`${name}: ${query}`, async () => {

@@ -78,6 +78,7 @@ export default {
         '/docs/cluster': 'Clusters and replication',
         '/docs/mirroring': 'Mirroring',
         '/docs/mirror-maker': 'MirrorMaker',
+        '/docs/tiered-storage': 'Tiered storage',
         '/docs/runbook': 'Runbook',
         '/docs/deployment': 'Deployment',
         '/docs/security': 'Security',

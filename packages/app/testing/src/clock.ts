@@ -87,6 +87,7 @@ export class ClusterClock implements TestClock {
     await Promise.all(skips)
     if (cuts.hasCutNodes) await this.#clientsAtRest().then(() => cluster.caughtUp())
     await Promise.all(cluster.running.map(({ node }) => node.broker.replicas.logs.skipTime()))
+    if (!cuts.hasCutNodes) await Promise.all(cluster.running.map(({ node }) => node.runTiering()))
   }
 
   /** Lets requests that are under way arrive, so that they happen before the next step. */

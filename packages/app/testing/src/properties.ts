@@ -1,6 +1,6 @@
 /** The server.properties of the nodes of a test. */
 import { configValueOf } from '@ottla/base'
-import { devProperties } from '@ottla/server'
+import { DEV_TIERING, devProperties } from '@ottla/server'
 
 export const CONTROLLER = { host: 'controller', port: 9093 }
 /** The listener in memory for other nodes and for the clients of this package. It needs no authentication. */
@@ -59,7 +59,7 @@ export class ClusterProperties {
   }
 
   #properties(kafkaPort: number, given: Readonly<Record<string, string>>): Map<string, string> {
-    const config = { ...given }
+    const config = { ...DEV_TIERING, ...given }
     const copies = Math.min(this.#brokers, MAX_REPLICAS)
     if (copies > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
     if (this.hasAuthorizer)

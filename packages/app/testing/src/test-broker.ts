@@ -1,7 +1,7 @@
 /** One broker of a test. It can be killed, and starts again with its data, because its disk is in memory. */
 import { type Logger, type MetricReader, MetricRegistry, type Network } from '@ottla/base'
 import { type TestTime } from '@ottla/io-node'
-import { MemoryDisk, ProcessNetwork, type SimHost } from '@ottla/io-sim'
+import { MemoryDisk, ProcessNetwork, type SimBucket, type SimHost } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeNetwork, NodeRandom, nodeSecurity } from '@ottla/server'
@@ -35,6 +35,7 @@ export interface TestBrokerOptions {
   readonly clusterId: string
   /** This broker's place in the network in memory. */
   readonly host: SimHost
+  readonly bucket: SimBucket
   readonly time: TestTime
   readonly gate: Gate
   readonly onListening: (port: number) => void
@@ -105,6 +106,7 @@ export class TestBroker implements RunningBroker {
         network: properties.hasPeers ? withPeers(clients, host) : clients,
         security: { ...security, tlsNetwork: (listener) => owned(security.tlsNetwork(listener)) },
         logger,
+        objectStore: () => this.#options.bucket.connect(clock),
       },
       metrics,
       formatIfEmpty: true,

@@ -6,7 +6,7 @@
 
 import { type Logger, MetricRegistry, randomUuid } from '@ottla/base'
 import { publishTime, type TestTime } from '@ottla/io-node'
-import { MemoryDisk, SimNetwork } from '@ottla/io-sim'
+import { MemoryDisk, SimBucket, SimNetwork } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { Channel } from '@ottla/net'
 import { BrokerHeartbeatRequestType, createBrokerHeartbeatRequest } from '@ottla/protocol'
@@ -46,6 +46,7 @@ export class TestCluster {
     this.faults = new RequestFaults(brokers)
     this.cuts = new Cuts({ brokers, network, clock, fence: (id) => this.#fenceCutOff(id) })
     this.gate = new Gate({ clock, faults: this.faults, cuts: this.cuts, properties, brokers: () => this.running })
+    const bucket = new SimBucket('memory')
     this.brokers = Array.from({ length: brokers }, (_, at) => {
       const id = at + 1
       return new TestBroker({
@@ -55,6 +56,7 @@ export class TestCluster {
         loggerOf,
         clusterId: this.#id,
         host: network.host(hostOf(id)),
+        bucket,
         time,
         gate: this.gate,
         onListening: (bound) => this.#unpublish.push(publishTime(bound, time)),

@@ -5,14 +5,17 @@ export {
   type BrokerLifecycleOptions,
   RegistrationError,
 } from './cluster/broker-lifecycle.ts'
+export { BrokerPeers } from './cluster/broker-peers.ts'
 export { MetadataView } from './cluster/metadata-view.ts'
 export { factsOf } from './cluster/node-facts.ts'
 export { Standing } from './cluster/standing.ts'
 export { cleanerSettingsOf } from './config/cleaner-settings.ts'
 export { CoordinatorLog } from './coordinators/coordinator-log.ts'
 export { Coordinators } from './coordinators/coordinators.ts'
+export { storedRecords } from './fetch/stored-records.ts'
 export type { BrokerServices } from './handler.ts'
 export { brokerHandlers } from './handlers/index.ts'
+export { writeToTopic } from './produce/write-to-topic.ts'
 export type { RecordRulesSource } from './record-rules/rules.ts'
 export { isCordoned } from './replication/cordoned-dirs.ts'
 export { DirectoryAssignments } from './replication/directory-assignments.ts'

@@ -11,6 +11,7 @@ import {
   topicConfigs,
   validateClientMetricsConfigs,
   validateGroupConfigs,
+  validateRemoteStorage,
   validateTopicConfigs,
   versionedRecord,
 } from '@ottla/metadata'
@@ -193,15 +194,16 @@ export class ConfigControl {
 
   #validate(type: number, name: string, configs: ReadonlyMap<string, string>): void {
     try {
-      if (type === ConfigResourceType.TOPIC) validateTopicConfigs(configs)
-      else if (type === ConfigResourceType.GROUP) validateGroupConfigs(configs)
+      if (type === ConfigResourceType.TOPIC) {
+        validateTopicConfigs(configs)
+        validateRemoteStorage(name, this.#state.configs(type, name), configs, this.resolver)
+      } else if (type === ConfigResourceType.GROUP) validateGroupConfigs(configs)
       else if (type === ConfigResourceType.CLIENT_METRICS) validateClientMetricsConfigs(configs, invalidRequest)
       // A broker checks its own configs before it passes them on, because only the broker knows its listeners.
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       throw new ControllerError(ErrorCode.INVALID_CONFIG, error.message)
     }
-    if (type === ConfigResourceType.TOPIC) this.#checkRemoteStorage(name, configs)
     if (type === ConfigResourceType.GROUP) this.#checkGroupLimits(configs)
   }
 
@@ -236,16 +238,6 @@ export class ConfigControl {
   #brokerLimit(name: string): number | null {
     const value = this.resolver.brokerValue(name)
     return value === null ? null : Number(value)
-  }
-
-  #checkRemoteStorage(name: string, configs: ReadonlyMap<string, string>): void {
-    const enabled = configs.get('remote.storage.enable')?.trim().toLowerCase() === 'true'
-    if (enabled && this.resolver.brokerValue('remote.log.storage.system.enable') !== 'true') {
-      throw new ControllerError(
-        ErrorCode.INVALID_CONFIG,
-        `Tiered Storage functionality is disabled in the broker. Topic ${name} cannot be configured with remote log storage.`,
-      )
-    }
   }
 
   #record(resourceType: number, resourceName: string, name: string, value: string | null): MetadataRecord {

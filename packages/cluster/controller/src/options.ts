@@ -48,7 +48,7 @@ export function controllerOptionsOf(
     ...rest,
     nodeId: config.nodeId,
     isCombined: config.isBroker,
-    staticConfigs: config.properties,
+    staticConfigs: config.describedProperties,
     defaultPartitions: config.number('num.partitions'),
     defaultReplicationFactor: config.number('default.replication.factor'),
     mutationBurstSeconds:

@@ -1,7 +1,7 @@
 /** Loads the leader epochs at a start, and checks the checkpoint against every batch that the start reads. */
 import { replaceWhole } from '@ottla/base'
 import { batchBaseOffset, batchLeaderEpoch, batchMagic } from '@ottla/protocol'
-import { parseEpochCheckpoint } from './checkpoint-file.ts'
+import { type EpochEntry, parseEpochCheckpoint } from './checkpoint-file.ts'
 import { LEADER_EPOCH_FILE, LOG_SUFFIX } from './format.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import { isNoSpace } from './no-space.ts'
@@ -50,9 +50,12 @@ export class EpochRecovery {
   }
 
   /** Rebuilds the epochs from all batches if a batch contradicted the checkpoint. Returns true if it did. */
-  async repair({ disk, dir }: PartitionFiles, segments: readonly Segment[]): Promise<boolean> {
+  async repair({ disk, dir }: PartitionFiles, segments: readonly Segment[], isTiered: boolean): Promise<boolean> {
     if (!this.#isWrong) return false
-    this.epochs = new LeaderEpochs([])
+    // No batch can correct the epochs of records that are only in an object store.
+    const first = segments[0]?.baseOffset ?? 0
+    const isRemote = ({ startOffset }: EpochEntry): boolean => isTiered && startOffset < first
+    this.epochs = new LeaderEpochs(this.epochs.entries.filter(isRemote))
     for (const segment of segments) {
       const file = await disk.open(segment.path(dir, LOG_SUFFIX), 'read')
       try {

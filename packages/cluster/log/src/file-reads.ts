@@ -45,8 +45,11 @@ export class FileReads {
       } catch (error) {
         // During the read, a compaction replaced the file, or the log moved to another directory.
         if (segment.replaced || log.dir !== dir) return await this.read(wanted)
-        // Retention removed the file during the read.
-        if (!log.segments.includes(segment)) return nothingAt(offset, ErrorCode.OFFSET_OUT_OF_RANGE)
+        // Retention removed the file during the read. If the records are in the object store, the client reads again.
+        if (!log.segments.includes(segment)) {
+          const isRemote = log.isTiered && offset >= log.logStartOffset
+          return nothingAt(offset, isRemote ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.OFFSET_OUT_OF_RANGE)
+        }
         return nothingAt(offset, await this.#errorCodeOf(error as Error, isSettled()))
       }
       if (segment.replaced) {

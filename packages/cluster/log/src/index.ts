@@ -1,4 +1,5 @@
 export {
+  type EpochEntry,
   formatEpochCheckpoint,
   formatOffsetCheckpoint,
   parseEpochCheckpoint,
@@ -7,6 +8,7 @@ export {
 export type { CleanerSettings } from './cleaner/log-cleaner.ts'
 export { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
 export { offsetOfFileName, parsePartitionDir, segmentFileName } from './format.ts'
+export type { LocalSegment, SegmentFiles } from './local-segments.ts'
 export { durabilityOf } from './log-core.ts'
 export { type CheckpointName, LogDir, type LogDirOptions } from './log-dir.ts'
 export { DuplicateLogError, LogManager, type LogManagerOptions } from './log-manager.ts'
@@ -17,6 +19,7 @@ export {
   writeMetaProperties,
 } from './meta-properties.ts'
 export { isNoSpace } from './no-space.ts'
+export { OffsetIndex } from './offset-index.ts'
 export { CorruptLogError } from './partition-files.ts'
 export { PartitionLog } from './partition-log.ts'
 export { formatPartitionMetadata, parsePartitionMetadata } from './partition-metadata.ts'
@@ -25,7 +28,19 @@ export {
   encodeProducerSnapshot,
   type ProducerSnapshotEntry,
 } from './producer-snapshot.ts'
+export {
+  type RemoteFetch,
+  type RemoteHistory,
+  type RemoteLog,
+  RemoteLogError,
+  type RemoteRecords,
+  type RemoteStart,
+} from './remote-log.ts'
+export { found, nothingAt } from './results.ts'
+export { validBatches } from './scan.ts'
+export { isBatchOfEntry } from './segment-indexes.ts'
 export { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
+export { TimeIndex } from './time-index.ts'
 export { decodeAborted, encodeAborted } from './transaction-index.ts'
 export {
   type AbortedTransaction,

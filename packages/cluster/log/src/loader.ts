@@ -55,7 +55,8 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   const epochs = await EpochRecovery.load(files, checkpointStart)
   // The metadata log has no checkpoints. Raft compares it with its snapshots.
   const hasCheckpoints = options.persistLogStart != null
-  const lostStart = hasCheckpoints ? await restoreStart(files, epochs.epochs, checkpointStart) : null
+  const isTiered = options.isTiered ?? options.config.remoteStorage
+  const lostStart = hasCheckpoints && !isTiered ? await restoreStart(files, epochs.epochs, checkpointStart) : null
   const found = await findSegments(files, clock.now())
   const gap = hasCheckpoints ? await findGap(files, found.segments, options) : null
   // Indexes are created after their segment and removed before it. So the last segment was lost.
@@ -66,7 +67,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   const producers = new ProducerRecovery(files)
   const badEnd = await readSegments(options, files, found, gap?.witness, epochs, producers)
   const findings = [lostStart, gap, badEnd].filter((finding) => finding !== null)
-  if (await epochs.repair(files, found.segments)) {
+  if (await epochs.repair(files, found.segments, isTiered)) {
     logger.log('warn', 'leader-epoch-checkpoint was wrong and is rebuilt from the batches', { dir: files.dir })
   }
 
@@ -78,7 +79,11 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   }
   const active = segments.at(-1)!
   const endOffset = active.nextOffset
-  const logStartOffset = Math.max(checkpointStart, segments[0]!.baseOffset)
+  const first = segments[0]!.baseOffset
+  // A tiered log gets its line in the checkpoint before it removes a segment. Until then its epochs know the start.
+  const logStartOffset = isTiered
+    ? (options.logStartOffset ?? Math.min(first, epochs.epochs.entries[0]?.startOffset ?? first))
+    : Math.max(checkpointStart, first)
   const lastSnapshotOffset = await producers.finish(endOffset)
   await epochs.finish(files, logStartOffset, endOffset)
   await files.flushNames()

@@ -10,6 +10,7 @@ import { LogReader } from './log-reader.ts'
 import { isNoSpace } from './no-space.ts'
 import type { ProducerState } from './producer-state.ts'
 import { DEFAULT_IDLE_READ_BYTES, ReadBuffers } from './read-buffers.ts'
+import type { RemoteLog } from './remote-log.ts'
 import type { Segment } from './segment.ts'
 import { createSegmentFiles, segmentPaths, writeSnapshot } from './segment-files.ts'
 import { Tail } from './tail.ts'
@@ -59,6 +60,11 @@ export class LogCore {
   /** The newest producer snapshot on disk. -1 if there is none. */
   lastSnapshotOffset: number
 
+  /** True if the log may start before its first segment. */
+  isTiered: boolean
+  /** null without tiered storage, and until that has started. */
+  remote: RemoteLog | null = null
+
   logStartOffset: number
   /**
    * The first offset of the log after a power cut at this moment. Removed segments count until the directory is
@@ -105,6 +111,7 @@ export class LogCore {
       () => this.config.indexIntervalBytes,
       shared?.readBuffers ?? new ReadBuffers(DEFAULT_IDLE_READ_BYTES),
     )
+    this.isTiered = options.isTiered ?? config.remoteStorage
     this.segments = loaded.segments
     this.active = loaded.segments.at(-1)!
     this.producers = loaded.producers
@@ -129,6 +136,11 @@ export class LogCore {
     assert(this.writtenOffset <= this.endOffset, 'only appended records are written')
     assert(this.recoveryPoint <= this.writtenOffset, 'only written records are flushed')
     assert(this.active.nextOffset === this.endOffset, 'the active segment ends where the log ends')
+  }
+
+  /** See PartitionLog. */
+  get localStartOffset(): number {
+    return this.isTiered ? Math.max(this.logStartOffset, this.segments[0]!.baseOffset) : this.logStartOffset
   }
 
   get flushedOffset(): number {

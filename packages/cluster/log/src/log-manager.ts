@@ -28,6 +28,8 @@ export interface LogManagerOptions {
   readonly dirs: readonly LogDir[]
   /** The settings of a topic, including defaults. */
   readonly configFor: (topic: string) => LogConfig
+  /** See `OpenLogOptions.isTiered`. For the start, when `configFor` does not know the topics yet. */
+  readonly isTiered?: (topic: string) => boolean
   readonly world: LogWorld
   readonly concurrentFlushes?: number
   readonly tailBytes?: number
@@ -332,6 +334,7 @@ export class LogManager {
     const cleanedOffset = offsets['cleaner-offset-checkpoint']
     const log = await PartitionLog.open({
       ...this.#openOptions(dir, found),
+      ...(this.#options.isTiered?.(found.topic) === true && { isTiered: true }),
       cleanShutdown: dir.cleanShutdown !== null,
       beforeDoubtfulLoss: () => dir.distrust(),
       recoveryPoint: offsets['recovery-point-offset-checkpoint'] ?? 0,

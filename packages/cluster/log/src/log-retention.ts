@@ -66,10 +66,12 @@ export class LogRetention {
   async deleteOldSegments(): Promise<number> {
     const log = this.#log
     while (log.replacing !== null) await log.replacing
-    const { segments } = log
+    const { segments, config, isTiered } = log
     const deletable = await countDeletable({
       segments,
-      config: log.config,
+      config: isTiered
+        ? { ...config, retentionMs: config.localRetentionMs, retentionBytes: config.localRetentionBytes }
+        : config,
       nowMs: log.world.clock.now(),
       logStartOffset: log.logStartOffset,
       highWatermark: log.highWatermark,
@@ -79,8 +81,29 @@ export class LogRetention {
       modifiedMs: (segment) => log.reader.modifiedMs(segment),
     })
     // If compaction has joined segments meanwhile, the count is wrong. The next run of retention removes them.
-    if (deletable === 0 || !log.readable || log.segments !== segments) return 0
-    return await this.#dropSegments(deletable, this.#deleteDelayMs())
+    if (deletable === 0 || !log.readable || log.segments !== segments || log.isTiered !== isTiered) return 0
+    const count = isTiered ? this.#countUploaded(deletable) : deletable
+    return count === 0 ? 0 : await this.#dropSegments(count, this.#deleteDelayMs())
+  }
+
+  /**
+   * How many of the first `expired` segments have no record that exists only here. If only the active one has, it is
+   * rolled, so that it gets uploaded.
+   */
+  #countUploaded(expired: number): number {
+    const { segments, localStartOffset, remote } = this.#log
+    const safeEnd = remote?.uploadedEnd(localStartOffset) ?? localStartOffset
+    let count = 0
+    while (count < expired && (segments[count + 1]?.baseOffset ?? Infinity) <= safeEnd) count++
+    if (expired === segments.length && count === expired - 1) this.roll()
+    return count
+  }
+
+  /** Call it when the topic gets or loses tiered storage. Without it, the log starts with its first segment. */
+  setTiered(isTiered: boolean): void {
+    const log = this.#log
+    if (log.isTiered && !isTiered) this.#moveStart(log.localStartOffset)
+    log.isTiered = isTiered
   }
 
   /** See PartitionLog. */
@@ -123,8 +146,9 @@ export class LogRetention {
     // All segments will be removed. A new empty one keeps the end offset of the log.
     if (count === log.segments.length) this.roll()
     const dropped = log.segments.slice(0, count)
+    const { isTiered } = log
     await this.#writer.exclusively(async () => {
-      if (dropped.some(({ replaced }) => replaced)) return
+      if (dropped.some(({ replaced }) => replaced) || log.isTiered !== isTiered) return
       // The writer still has to finish the other segments, and cannot do that on a full disk.
       const gone = dropped.filter(
         (segment) => log.segments.includes(segment) && (segment.finished || log.state === 'full'),
@@ -138,7 +162,7 @@ export class LogRetention {
       if (!first.finished && first.file === null) await log.createFiles(first)
       // New segments may have been added while the files were created.
       log.segments = log.segments.filter((segment) => !gone.includes(segment))
-      this.#moveStart(log.segments[0]!.baseOffset)
+      if (!log.isTiered) this.#moveStart(log.segments[0]!.baseOffset)
       const begin = log.segments[0]!.baseOffset
       // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides
       // them.
@@ -178,7 +202,8 @@ export class LogRetention {
       await log.writeEpochs()
     } catch (error) {
       if (!isNoSpace(error)) throw error
-      await log.removeEpochs()
+      // A start can rebuild the epochs only from local batches.
+      if (!log.isTiered) await log.removeEpochs()
     }
   }
 

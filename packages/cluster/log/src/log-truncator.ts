@@ -5,9 +5,11 @@
 import { batchBaseOffset } from '@ottla/protocol'
 import { LOG_SUFFIX, TXN_INDEX_SUFFIX } from './format.ts'
 import type { LogCore } from './log-core.ts'
+import { encodeProducerSnapshot } from './producer-snapshot.ts'
 import { ProducerState } from './producer-state.ts'
+import type { RemoteHistory } from './remote-log.ts'
 import { Segment } from './segment.ts'
-import { readSnapshot, removeSnapshotsAbove } from './segment-files.ts'
+import { readSnapshot, removeSnapshotsAbove, writeSnapshot } from './segment-files.ts'
 
 export class LogTruncator {
   readonly #log: LogCore
@@ -28,8 +30,8 @@ export class LogTruncator {
     if (at > 0 && log.segments[at]!.file === null && !log.segments[at]!.finished) at--
     const segment = log.segments[at]!
     const { position, offset } = await this.#cutOf(segment, from)
-    // The batch began below the start of the log, so no record is left.
-    if (offset < log.logStartOffset) return await this.startAt(log.logStartOffset)
+    // The batch began below the start of the log, so no record is left. A tiered log must get its history again.
+    if (offset < log.localStartOffset) return await this.startAt(log.logStartOffset)
     const dropped = log.segments.splice(at + 1)
     const lowersRecoveryPoint = offset < log.recoveryPoint
     if (segment.offsetIndex === null) {
@@ -57,8 +59,8 @@ export class LogTruncator {
     log.notify()
   }
 
-  /** Removes everything. The next record gets `offset`. */
-  async startAt(offset: number): Promise<void> {
+  /** See `PartitionLog.truncateFullyAndStartAt`. */
+  async startAt(offset: number, history?: RemoteHistory): Promise<void> {
     const log = this.#log
     log.truncating = true
     log.fileChanges++
@@ -74,17 +76,32 @@ export class LogTruncator {
     // Flush the removals first. Otherwise a power cut could leave old segments beside the new one.
     await log.disk.syncDir(log.dir)
     const segment = new Segment(offset, log.world.clock.now())
+    const logStartOffset = history?.logStartOffset ?? offset
+    if (log.isTiered) await this.#keepHistory(offset, history ?? { logStartOffset, epochs: [], producers: [] })
     log.segments = [segment]
     log.active = segment
     await log.createFiles(segment)
     log.setEnd(offset)
-    log.logStartOffset = offset
+    log.logStartOffset = logStartOffset
     log.firstOffsetOnDisk = offset
     log.highWatermark = offset
-    log.producers.clear()
+    log.producers.load(history?.producers ?? [], log.world.clock.now(), log.config.producerIdExpirationMs)
     await log.writeEpochs()
     log.truncating = false
     log.notify()
+  }
+
+  /** All this is flushed before the segment exists. So no crash leaves a log without its history. */
+  async #keepHistory(offset: number, { logStartOffset, epochs, producers }: RemoteHistory): Promise<void> {
+    const log = this.#log
+    log.logStartOffset = logStartOffset
+    await log.options.persistLogStart?.(log)
+    if (epochs.length === 0) return
+    await writeSnapshot(log.disk, log.dir, offset, encodeProducerSnapshot(producers))
+    log.lastSnapshotOffset = offset
+    for (const { epoch, startOffset } of epochs) if (startOffset < offset) log.epochs.assign(epoch, startOffset)
+    log.epochs.truncateFromStart(logStartOffset)
+    await log.writeEpochs()
   }
 
   /**

@@ -87,6 +87,7 @@ function offsetOf({ log, loaded }: HeldLog, name: CheckpointName): number | unde
   if (name === 'recovery-point-offset-checkpoint') return log.recoveryPoint
   if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.flushedOffset)
   if (name === 'cleaner-offset-checkpoint') return log.cleanedOffset ?? undefined
+  if (log.isTiered) return log.logStartOffset
   // Segments before the log start may come back after a power cut, until the directory is flushed.
   return log.logStartOffset > log.firstOffsetOnDisk ? log.logStartOffset : undefined
 }

@@ -14,6 +14,7 @@ import type { Finding } from './gaps.ts'
 import { keepRecords } from './kept-records.ts'
 import type { EpochEnd } from './leader-epochs.ts'
 import { emptyLog, type LoadedLog, loadLog } from './loader.ts'
+import { type LocalSegment, localSegments } from './local-segments.ts'
 import { LogAppender } from './log-appender.ts'
 import { durabilityOf, LogCore } from './log-core.ts'
 import { LogMove, type LogMoveOptions } from './log-move.ts'
@@ -23,10 +24,11 @@ import { LogWriter } from './log-writer.ts'
 import { isNoSpace } from './no-space.ts'
 import { CorruptLogError } from './partition-files.ts'
 import { encodeProducerSnapshot } from './producer-snapshot.ts'
+import { type RemoteHistory, type RemoteLog, RemoteLogError } from './remote-log.ts'
 import { nothingAt } from './results.ts'
 import { scrub } from './scrub.ts'
 import { finishSegmentFiles, writeSnapshot } from './segment-files.ts'
-import { findByTimestamp, findMaxTimestamp, type TimeSearchView } from './time-search.ts'
+import { findByTimestamp, findMaxTimestamp, findRemoteByTimestamp, type TimeSearchView } from './time-search.ts'
 import type {
   AbortedTransaction,
   ActiveProducer,
@@ -161,6 +163,7 @@ export class PartitionLog {
     const log = this.#log
     log.config = config
     log.durability = durabilityOf(config)
+    this.#retention.setTiered(config.remoteStorage)
     this.#appender.drawJitter()
     log.flushTimer?.cancel()
     log.flushTimer = null
@@ -182,6 +185,28 @@ export class PartitionLog {
 
   get logStartOffset(): number {
     return this.#log.logStartOffset
+  }
+  /** The records from `logStartOffset` up to this offset are only in the object store. */
+  get localStartOffset(): number {
+    return this.#log.localStartOffset
+  }
+  get isTiered(): boolean {
+    return this.#log.isTiered
+  }
+  /** null without tiered storage, and until that has started. */
+  get remote(): RemoteLog | null {
+    return this.#log.remote
+  }
+  set remote(remote: RemoteLog | null) {
+    this.#log.remote = remote
+  }
+  /** The oldest first. */
+  localSegments(): LocalSegment[] {
+    return localSegments(this.#log)
+  }
+  /** The first offset whose leader epoch is known, or the end of the log. */
+  get firstOffsetWithEpoch(): number {
+    return this.#log.epochs.entries[0]?.startOffset ?? this.#log.endOffset
   }
   /**
    * The offset of the next record. Only the leader itself may use it: a full disk can undo unwritten records, and then
@@ -314,7 +339,24 @@ export class PartitionLog {
       return nothingAt(offset, ErrorCode.OFFSET_OUT_OF_RANGE)
     const limitOffset = Math.min(options?.limitOffset ?? log.writtenOffset, log.writtenOffset)
     if (offset >= limitOffset) return nothingAt(offset, ErrorCode.NONE)
+    if (offset < log.localStartOffset) return this.#readRemote(offset, maxBytes, options)
     return this.#readFrom(offset, maxBytes, limitOffset, options?.minOneBatch ?? true)
+  }
+
+  async #readRemote(offset: number, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
+    try {
+      const result = await this.#needRemote().read(offset, maxBytes)
+      return result.sizeInBytes > 0 ? result : await this.read(result.nextOffset, maxBytes, options)
+    } catch (error) {
+      if (!(error instanceof RemoteLogError)) throw error
+      return nothingAt(offset, error.errorCode)
+    }
+  }
+
+  #needRemote(): RemoteLog {
+    const { remote, where } = this.#log
+    if (remote !== null) return remote
+    throw new RemoteLogError(ErrorCode.REPLICA_NOT_AVAILABLE, `the remote segments of ${where} are not known yet`)
   }
 
   #readFrom(
@@ -358,22 +400,35 @@ export class PartitionLog {
     return found.sort((a, b) => a.firstOffset - b.firstOffset)
   }
 
-  /** The first record with a timestamp of at least `timestamp`, or null. */
+  /** The first record with a timestamp of at least `timestamp`, or null. Throws DiskError and RemoteLogError. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampOffset | null> {
-    return await this.#search((view) => findByTimestamp(view, timestamp))
+    return await this.#search(async (view) => {
+      const remote = this.#hasRemotePart() ? await findRemoteByTimestamp(view, this.#needRemote(), timestamp) : null
+      return remote ?? (await findByTimestamp(view, timestamp))
+    })
   }
 
   /** The first record with the largest timestamp, or null. It may be below the log start. */
   async offsetOfMaxTimestamp(): Promise<TimestampOffset | null> {
-    return await this.#search(findMaxTimestamp)
+    return await this.#search(async (view) => {
+      const local = await findMaxTimestamp(view)
+      const latest = this.#hasRemotePart() ? this.#needRemote().maxTimestamp() : -1
+      if (latest < Math.max(0, local?.timestamp ?? 0)) return local
+      return (await findRemoteByTimestamp(view, this.#needRemote(), latest)) ?? local
+    })
   }
 
-  /** Searches again if compaction has replaced a segment meanwhile. */
+  #hasRemotePart(): boolean {
+    return this.logStartOffset < this.localStartOffset
+  }
+
+  /** Searches again if compaction has replaced a segment meanwhile, or if one is only in the object store now. */
   async #search(find: (view: TimeSearchView) => Promise<TimestampOffset | null>): Promise<TimestampOffset | null> {
     const log = this.#log
     while (log.replacing !== null) await log.replacing
     const view = this.#timeSearchView()
-    const isOutdated = (): boolean => view.segments.some(({ replaced }) => replaced)
+    const isOutdated = (): boolean =>
+      view.segments.some(({ replaced }) => replaced) || (log.isTiered && view.segments[0] !== log.segments[0])
     try {
       const found = await find(view)
       if (!isOutdated()) return found
@@ -462,10 +517,10 @@ export class PartitionLog {
     return this.#retention.deleteSegmentsBelow(offset)
   }
 
-  /** Starts a new segment if the next append would. Resolves when the old one can be compacted. */
+  /** Starts a new segment if the next append would. Resolves when all old ones can be compacted or uploaded. */
   async rollIfDue(): Promise<void> {
-    if (this.state !== 'online' || !this.#appender.isRollDue()) return
-    this.roll()
+    if (this.state !== 'online') return
+    if (this.#appender.isRollDue()) this.roll()
     // The writer finishes the old segment before it runs a job.
     await this.#writer.exclusively(async () => {})
     await this.#writer.whenIdle()
@@ -504,9 +559,9 @@ export class PartitionLog {
     await scrub(this.#log, pause).catch((error: Error) => this.#writer.onError(error))
   }
 
-  /** Removes everything. The next record gets `offset`. */
-  async truncateFullyAndStartAt(offset: number): Promise<void> {
-    await this.#writer.exclusively(() => this.#truncator.startAt(offset))
+  /** Removes everything. The next record gets `offset`. With `history`, the older records are in the object store. */
+  async truncateFullyAndStartAt(offset: number, history?: RemoteHistory): Promise<void> {
+    await this.#writer.exclusively(() => this.#truncator.startAt(offset, this.isTiered ? history : undefined))
   }
 
   /** The producers for DescribeProducers. */

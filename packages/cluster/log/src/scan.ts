@@ -48,8 +48,10 @@ export interface ScanOptions {
   readonly previousEpoch: number
 }
 
+type SegmentExtent = Pick<Segment, 'baseOffset' | 'writtenSize'>
+
 /** Scans from a position to the end of the written data, without checking checksums and epochs. */
-export function scanOf({ baseOffset, writtenSize }: Segment, from: number): ScanOptions {
+export function scanOf({ baseOffset, writtenSize }: SegmentExtent, from: number): ScanOptions {
   const checks = { verifyCrc: false, segmentBase: baseOffset, previousLastOffset: baseOffset - 1, previousEpoch: -1 }
   return { from, size: writtenSize, ...checks }
 }
@@ -175,7 +177,7 @@ export function isSurelyTorn(fault: BatchFault, rest: Buffer, position: number):
 }
 
 /** The first batches of `bytes` that are valid. `bytes` has only complete batches of `segment`. */
-export function validBatches(bytes: Buffer, segment: Segment): Omit<ScanEnd, 'lastEpoch'> {
+export function validBatches(bytes: Buffer, segment: SegmentExtent): Omit<ScanEnd, 'lastEpoch'> {
   const options = { ...scanOf(segment, 0), verifyCrc: true }
   let lastOffset = options.previousLastOffset
   for (let at = 0; at < bytes.length; at += batchSizeInBytes(bytes, at)) {

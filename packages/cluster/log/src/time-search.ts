@@ -14,6 +14,7 @@ import {
   readLegacyRecords,
 } from '@ottla/protocol'
 import type { LogReader } from './log-reader.ts'
+import type { RemoteLog } from './remote-log.ts'
 import type { Segment } from './segment.ts'
 import type { ReadResult, TimestampOffset } from './types.ts'
 
@@ -34,6 +35,8 @@ export interface TimeSearchView {
   read(offset: number, maxBytes: number, limitOffset: number): ReadResult | Promise<ReadResult>
 }
 
+type Batches = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
+
 /**
  * The first record with a timestamp of at least `timestamp`, or null. Like Kafka, this searches only the first segment
  * whose largest timestamp is late enough. If that record was deleted, nothing is found. For a segment without
@@ -44,13 +47,33 @@ export async function findByTimestamp(log: TimeSearchView, timestamp: number): P
     const latest = await log.reader.maxTimestamp(segment)
     if ((latest >= 0 ? latest : await log.reader.modifiedMs(segment)) < timestamp) continue
     const from = Math.max(await log.reader.offsetBefore(segment, timestamp), segment.baseOffset, log.logStartOffset)
-    const isWanted = (record: FoundRecord): boolean =>
-      record.timestamp >= timestamp && record.offset >= log.logStartOffset
-    return await search(log, from, log.segments[at + 1]?.baseOffset ?? log.endOffset, (chunk, batch) =>
-      maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(log, chunk, batch, isWanted) ?? undefined),
-    )
+    return await findBetween(log, timestamp, from, log.segments[at + 1]?.baseOffset ?? log.endOffset)
   }
   return null
+}
+
+/** Like `findByTimestamp`, for the records that are only in the object store. Rejects with RemoteLogError. */
+export async function findRemoteByTimestamp(
+  local: TimeSearchView,
+  remote: RemoteLog,
+  timestamp: number,
+): Promise<TimestampOffset | null> {
+  const { budget, logStartOffset } = local
+  const log: Batches = { budget, logStartOffset, read: (offset, maxBytes) => remote.read(offset, maxBytes) }
+  let range = await remote.rangeOfTime(timestamp, logStartOffset)
+  for (; range !== null; range = await remote.rangeOfTime(timestamp, range.to)) {
+    const found = await findBetween(log, timestamp, range.from, range.to)
+    if (found !== null) return found
+  }
+  return null
+}
+
+function findBetween(log: Batches, timestamp: number, from: number, to: number): Promise<TimestampOffset | null> {
+  const isWanted = (record: FoundRecord): boolean =>
+    record.timestamp >= timestamp && record.offset >= log.logStartOffset
+  return search(log, from, to, (chunk, batch) =>
+    maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(log, chunk, batch, isWanted) ?? undefined),
+  )
 }
 
 /**
@@ -78,7 +101,7 @@ export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOf
 
 /** Calls `judge` for one batch after another until it returns a result. undefined means: continue. */
 async function search(
-  log: TimeSearchView,
+  log: Batches,
   from: number,
   to: number,
   judge: (chunk: Buffer, batch: number) => TimestampOffset | null | undefined,
@@ -112,7 +135,7 @@ interface FoundRecord {
 }
 
 function firstRecord(
-  log: TimeSearchView,
+  log: Batches,
   chunk: Buffer,
   at: number,
   isWanted: (record: FoundRecord) => boolean,

@@ -24,6 +24,11 @@ export interface LogConfig {
   readonly indexIntervalBytes: number
   readonly retentionBytes: number
   readonly retentionMs: number
+  /** `remote.storage.enable`. Then the two above count for the whole log, and the leader's tiering applies them. */
+  readonly remoteStorage: boolean
+  /** With `remoteStorage`: how much of what is uploaded stays on the disk. Never -2. */
+  readonly localRetentionBytes: number
+  readonly localRetentionMs: number
   readonly fileDeleteDelayMs: number
   /** Kafka's value for "not set" is 2^63-1. Here any number above 2^53 counts as not set. */
   readonly flushMessages: number
@@ -62,6 +67,9 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   indexIntervalBytes: 4096,
   retentionBytes: -1,
   retentionMs: 604_800_000,
+  remoteStorage: false,
+  localRetentionBytes: -1,
+  localRetentionMs: 604_800_000,
   fileDeleteDelayMs: 60_000,
   flushMessages: Number.MAX_VALUE,
   flushMs: Number.MAX_VALUE,
@@ -169,7 +177,7 @@ export interface ReadOptions {
 
 /** The bytes of whole batches, in order. */
 export interface ReadResult {
-  /** NONE, OFFSET_OUT_OF_RANGE (below the start or above the end), or KAFKA_STORAGE_ERROR. */
+  /** NONE, OFFSET_OUT_OF_RANGE (below the start or above the end), or an error of the disk or the object store. */
   readonly errorCode: number
   /**
    * Views of the tail or of a separate buffer. They are valid until your next `await`. If you call `retain` before it,
@@ -251,6 +259,8 @@ export interface OpenLogOptions {
   readonly recoveryPoint?: number
   /** From `log-start-offset-checkpoint`. Default: the base offset of the first segment. */
   readonly logStartOffset?: number
+  /** True if the records before the first segment may be in an object store. Default: `config.remoteStorage`. */
+  readonly isTiered?: boolean
   /** From `replication-offset-checkpoint`. Default: the log start. */
   readonly highWatermark?: number
   /** From `cleaner-offset-checkpoint`: all records below it were compacted. Default: none. */

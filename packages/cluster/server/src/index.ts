@@ -1,6 +1,6 @@
 export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCryptography } from '@ottla/io-node'
 export { NodeDisk } from '@ottla/io-node/disk'
-export { type DevOptions, devProperties } from './config/dev-properties.ts'
+export { DEV_TIERING, type DevOptions, devProperties } from './config/dev-properties.ts'
 export { replicationAdvice } from './config/replication-advice.ts'
 export {
   checkServable,

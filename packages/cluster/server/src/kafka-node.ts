@@ -15,7 +15,9 @@
 import type { Address } from '@ottla/base'
 import { type Broker, factsOf } from '@ottla/broker'
 import type { AuditLog, SaslServer } from '@ottla/dispatch'
-import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
+import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
+import type { Tiering } from '@ottla/tiering'
+import { remoteStorageOf } from './config/remote-storage.ts'
 import { checkServable, nodeSettingsOf } from './config/settings.ts'
 import { Closers } from './lifecycle/closers.ts'
 import { NodeFailure } from './lifecycle/failure.ts'
@@ -29,13 +31,14 @@ import { openController } from './roles/controller.ts'
 import { registerController } from './roles/controller-registration.ts'
 import { hangOf, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
-import { MirrorWatch } from './roles/mirror-watch.ts'
+import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
 import { authorizerOf } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
 import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
 import { withFewDescriptors } from './storage/open-files.ts'
+import { checkStore, hasRemoteSegments } from './storage/remote-storage.ts'
 import { formatIfEmpty, openStorage } from './storage/storage.ts'
 import { refuseUnknownFeatures } from './storage/unknown-features.ts'
 import { WatchedDisk } from './storage/watched-disk.ts'
@@ -51,6 +54,7 @@ interface Opened {
   readonly metadata: NodeMetadata
   /** null on a node that is only a controller. */
   readonly broker: NodeBroker | null
+  readonly tiering: OnDemand<Tiering> | null
 }
 
 export class KafkaNode {
@@ -86,6 +90,12 @@ export class KafkaNode {
     const { config, world } = options
     const settings = nodeSettingsOf(config)
     checkServable(config, settings)
+    const remoteStorage = config.isBroker ? remoteStorageOf(config) : null
+    if (remoteStorage?.url === null && world.objectStore === undefined) {
+      throw new ConfigError(
+        'remote.log.storage.system.enable=true needs a store, such as ottla.remote.storage=s3://bucket/prefix',
+      )
+    }
     const { logger } = world
     const disk = new WatchedDisk(world.disk, world.clock, settings.diskTimeoutMs)
     const context: NodeContext = {
@@ -95,6 +105,7 @@ export class KafkaNode {
       failure: new NodeFailure(logger, options.onFatal),
       toBrokers: config.isBroker ? accessToBrokers(world, config) : null,
       toControllers: accessToControllers(world, config),
+      remoteStorage,
     }
     context.closers.add('watch of the disk', () => disk.close())
     const { signal } = options
@@ -159,6 +170,11 @@ export class KafkaNode {
     return broker.notReady()
   }
 
+  /** For a test that has advanced the clock. Resolves when the uploads and deletions that are due have been tried. */
+  async runTiering(): Promise<void> {
+    await (await this.#opened.tiering?.current())?.runNow()
+  }
+
   /**
    * Answers open requests, hands over the partitions, flushes the logs, and closes everything. Idempotent. You can call
    * it under load.
@@ -214,12 +230,14 @@ async function open(context: NodeContext): Promise<Opened> {
   await metadata.quorum.start()
   if (config.isController) closers.add('other brokers that stop', () => cluster.othersStopped())
   if (config.isController) registerController(context, cluster, metadata, listeners)
-  if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null }
+  if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null, tiering: null }
 
   // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set
   // their logs aside.
   await failure.unless(cluster.caughtUp())
-  refuseUnknownFeatures(metadata.loader.image, config.nodeId)
+  refuseUnknownFeatures(metadata.loader.image, context)
+  const { remoteStorage } = context
+  if (remoteStorage !== null) await checkStore(world, remoteStorage, hasRemoteSegments(metadata.loader.image))
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
   const standing = await broker.join(listeners, metadata)
   await listeners.serve('broker', {
@@ -237,11 +255,13 @@ async function open(context: NodeContext): Promise<Opened> {
     broker.broker.answerWaiting()
     await drained
   })
-  const mirrors = new MirrorWatch(context, broker.broker)
-  metadata.loader.addPublisher(mirrors)
-  closers.add('mirrors', () => {
-    metadata.loader.removePublisher(mirrors)
-    mirrors.close()
-  })
-  return { clusterId, formatted, listeners, metadata, broker }
+  const tiering = tieringOnDemand(context, broker.broker)
+  for (const part of [tiering, mirrorsOnDemand(context, broker.broker)]) {
+    metadata.loader.addPublisher(part)
+    closers.add(part.name, () => {
+      metadata.loader.removePublisher(part)
+      part.close()
+    })
+  }
+  return { clusterId, formatted, listeners, metadata, broker, tiering }
 }

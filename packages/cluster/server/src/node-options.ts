@@ -1,4 +1,4 @@
-import type { Clock, Cryptography, Disk, Logger, Metrics, Network, Random } from '@ottla/base'
+import type { Clock, Cryptography, Disk, Logger, Metrics, Network, ObjectStore, Random } from '@ottla/base'
 import type { BrokerEvents, RecordRulesSource } from '@ottla/broker'
 import type { ConnectionContext, TokenCheck } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -42,6 +42,8 @@ export interface NodeWorld {
   readonly logger: Logger
   /** Missing if the node reads the records of compressed batches in its event loop. */
   readonly summarizer?: RecordSummarizer
+  /** The store for `remote.log.storage.system.enable=true`, if the configs name none. */
+  readonly objectStore?: (() => ObjectStore | Promise<ObjectStore>) | undefined
 }
 
 export type Intercept = (handler: ConnectionHandler<ConnectionContext>) => ConnectionHandler<ConnectionContext>

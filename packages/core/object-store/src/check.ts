@@ -5,8 +5,11 @@ import { type ObjectStore, ObjectStoreError } from '@ottla/base'
  * Lists the store. With `write`, it also writes, reads and deletes a small object. Rejects with an `ObjectStoreError`
  * that says what is wrong, and the fix. It is retriable if the server cannot be reached.
  */
-export async function checkObjectStore(store: ObjectStore, { write }: { readonly write: boolean }): Promise<void> {
-  const key = `ottla-check-${randomUUID()}`
+export async function checkObjectStore(
+  store: ObjectStore,
+  { write, keyPrefix = '' }: { readonly write: boolean; readonly keyPrefix?: string },
+): Promise<void> {
+  const key = `${keyPrefix}ottla-check-${randomUUID()}`
   await store.list(key)[Symbol.asyncIterator]().next()
   if (!write) return
   const bytes = Buffer.from(key)

@@ -2,12 +2,13 @@
  * `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event.
  */
 import { join, resolve } from 'node:path'
-import { type Disk, DiskError, formatAddress, MetricRegistry } from '@ottla/base'
+import { type Disk, DiskError, formatAddress, MetricRegistry, type ObjectStore } from '@ottla/base'
 import { CONNECTORS_TOPIC, type DevServices, RunningNode, runConnectors, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand } from '@ottla/host/process'
 import { BrokerConfig } from '@ottla/metadata'
 import {
   createTopics,
+  DEV_TIERING,
   devProperties,
   ListenError,
   lineLogger,
@@ -34,11 +35,16 @@ export async function dev(options: DevOptions): Promise<void> {
       devProperties({
         logDir: dataDir === null ? '/kafka' : join(dataDir, 'kafka'),
         kafkaPort: options.kafkaPort,
-        config: { 'ottla.durability': options.durability, 'ottla.console.search.bytes.per.second': 'unlimited' },
+        config: {
+          ...DEV_TIERING,
+          'ottla.durability': options.durability,
+          'ottla.console.search.bytes.per.second': 'unlimited',
+        },
       }),
     ),
     clock,
     disk: dataDir === null ? await memoryDisk(clock) : new NodeDisk(),
+    objectStore: () => storeIn(dataDir, clock),
     logger,
     consoleLogger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     metrics: new MetricRegistry(),
@@ -138,6 +144,12 @@ function startedOf(
     command: ottlaCommand(),
     memoryCommand: `${devCommand()} --memory`,
   }
+}
+
+/** For tiered topics. */
+async function storeIn(dataDir: string | null, clock: NodeClock): Promise<ObjectStore> {
+  if (dataDir === null) return new (await import('@ottla/io-sim')).SimBucket('memory').connect(clock)
+  return await (await import('@ottla/object-store')).openObjectStore(join(dataDir, 'remote'))
 }
 
 async function memoryDisk(clock: NodeClock): Promise<Disk> {

@@ -6,7 +6,7 @@ import { CONNECT_PORT, REGISTRY_PORT } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { readMetaProperties } from '@ottla/log'
 import { formatStorage } from '@ottla/raft'
-import { devProperties, formatRecords, NodeClock, NodeDisk, NodeNetwork, NodeRandom } from '@ottla/server'
+import { DEV_TIERING, devProperties, formatRecords, NodeClock, NodeDisk, NodeNetwork, NodeRandom } from '@ottla/server'
 
 export interface LocalNode {
   readonly id: number
@@ -83,7 +83,7 @@ function propertiesOf(
   logDir: string,
   { kafkaPorts, controllerPorts, httpPorts }: Ports,
   voters: readonly string[],
-  { brokers, durability }: LocalClusterOptions,
+  { brokers, durability, dir }: LocalClusterOptions,
 ): Map<string, string> {
   const isController = id <= voters.length
   const kafka = `PLAINTEXT://${HOST}:${kafkaPorts[id - 1]!}`
@@ -96,6 +96,8 @@ function propertiesOf(
       'node.id': String(id),
       listeners: isController ? `${kafka},CONTROLLER://${HOST}:${controllerPorts[id - 1]!}` : kafka,
       'controller.quorum.voters': voters.join(','),
+      ...DEV_TIERING,
+      'ottla.remote.storage': join(dir, 'remote'),
       'ottla.durability': durability,
       'ottla.console.search.bytes.per.second': 'unlimited',
       'ottla.http.address': `${HOST}:${httpPorts[id - 1]!}`,

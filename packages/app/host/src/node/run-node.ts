@@ -23,6 +23,7 @@ import {
   type NodeClock,
   NodeNetwork,
   NodeRandom,
+  type NodeWorld,
   nodeSecurity,
   nodeSettingsOf,
   SummaryThreads,
@@ -44,6 +45,7 @@ export interface RunOptions {
   readonly config: BrokerConfig
   readonly clock: NodeClock
   readonly disk: Disk
+  readonly objectStore?: NodeWorld['objectStore']
   readonly logger: Logger
   /** Gets a line for each change that a user makes in the console. Default: `logger`. */
   readonly consoleLogger?: Logger
@@ -125,6 +127,7 @@ export class RunningNode {
           clock: options.clock,
           random: new NodeRandom(),
           disk: options.disk,
+          objectStore: options.objectStore,
           network: new NodeNetwork({
             onAcceptError: (error) =>
               options.logger.log('warn', 'a connection was not accepted', { error: error.message }),

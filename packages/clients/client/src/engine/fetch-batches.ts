@@ -1,8 +1,20 @@
 import { ZERO_UUID } from '@ottla/base'
-import { type AbortedTransaction, ErrorCode, FetchRequestType, type FetchResponse, inOnePiece } from '@ottla/protocol'
+import {
+  type AbortedTransaction,
+  ErrorCode,
+  FetchRequestType,
+  type FetchResponse,
+  inOnePiece,
+  type ListOffsetsRequest,
+  ListOffsetsRequestType,
+} from '@ottla/protocol'
+import { KafkaError } from '../errors.ts'
 import type { TopicPartition } from './call-leaders.ts'
 import { leaderOf } from './destination.ts'
 import type { CallOptions, Engine } from './engine.ts'
+
+const EARLIEST = -2n
+const EARLIEST_LOCAL = -4n
 
 export interface FetchedBatches {
   /**
@@ -27,14 +39,50 @@ export interface FetchBatchesOptions extends CallOptions<FetchResponse> {
 
 /**
  * Reads about `maxBytes` of one partition, without waiting for new records. The leader always sends at least one batch,
- * even if it is larger.
+ * even if it is larger. It waits for records in an object store, and rejects with REQUEST_TIMED_OUT if they are late.
  */
 export async function fetchBatches(
+  engine: Engine,
+  place: TopicPartition,
+  offset: number,
+  maxBytes: number,
+  options: FetchBatchesOptions = {},
+): Promise<FetchedBatches> {
+  for (const deadline = engine.deadline(options.totalTimeoutMs, options.signal); ; ) {
+    const fetched = await fetchOnce(engine, place, offset, maxBytes, options)
+    // A broker that waits for its object store responds without records and without an error.
+    if (fetched.bytes.length > 0 || offset >= fetched.end) return fetched
+    if (offset >= (await localStart(engine, place, options))) return fetched
+    if (await deadline.backOff()) continue
+    const message = `offset ${offset} of ${place.topic}-${place.partition} is in an object store, and the broker did not get it in time`
+    throw new KafkaError('REQUEST_TIMED_OUT', message, { errorCode: ErrorCode.REQUEST_TIMED_OUT, retriable: true })
+  }
+}
+
+/** The first offset on the leader's disk. A broker that is too old for the question has no tiered storage. */
+async function localStart(
+  engine: Engine,
+  { topic: name, partition }: TopicPartition,
+  { signal }: FetchBatchesOptions,
+): Promise<number> {
+  const body = (version: number): ListOffsetsRequest => {
+    const timestamp = version >= 8 ? EARLIEST_LOCAL : EARLIEST
+    const partitions = [{ partitionIndex: partition, currentLeaderEpoch: -1, timestamp, unknownTags: null }]
+    return ListOffsetsRequestType.create({ replicaId: -1, topics: [{ name, partitions, unknownTags: null }] })
+  }
+  const { topics } = await engine.call(ListOffsetsRequestType, body, leaderOf(name, partition), {
+    ...(signal && { signal }),
+    errorOf: (response) => response.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  })
+  return topics[0]!.partitions[0]!.offset
+}
+
+async function fetchOnce(
   engine: Engine,
   { topic, partition }: TopicPartition,
   offset: number,
   maxBytes: number,
-  { isCommitted = false, givesUpAtQuota = false, ...options }: FetchBatchesOptions = {},
+  { isCommitted = false, givesUpAtQuota = false, ...options }: FetchBatchesOptions,
 ): Promise<FetchedBatches> {
   const body = FetchRequestType.create({
     maxWaitMs: 0,

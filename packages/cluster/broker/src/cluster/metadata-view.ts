@@ -122,6 +122,13 @@ export class MetadataView {
     await this.reached((await this.#options.committedMetadataOffset()) - 1)
   }
 
+  /** Like `caughtUp`, but resolves to false if no controller responds, or if this broker stays behind. */
+  async isCurrent(): Promise<boolean> {
+    const last = (await this.#options.committedMetadataOffset()) - 1
+    await this.reached(last)
+    return last >= 0 && this.appliedOffset >= last
+  }
+
   /** Like `caughtUp`, if the offset of the record is known. */
   reached(offset: number): Promise<void> {
     if (this.appliedOffset >= offset) return Promise.resolve()

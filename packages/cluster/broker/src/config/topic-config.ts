@@ -9,8 +9,17 @@ export interface TopicConfig {
   readonly minInsyncReplicas: number
   /** `leader.` and `follower.replication.throttled.replicas`: entries `partition:broker`, or `*` for all. */
   readonly throttledReplicas: { readonly leader: ReadonlySet<string>; readonly follower: ReadonlySet<string> }
+  readonly remote: RemoteConfig
   /** null if the topic never was a mirror. */
   readonly mirror: TopicMirror | null
+}
+
+/** For the uploads of a topic with tiered storage. */
+export interface RemoteConfig {
+  readonly copyDisabled: boolean
+  /** A segment is uploaded when it is this old, or when so many bytes follow it (KIP-1241). -1 is never. */
+  readonly copyLagMs: number
+  readonly copyLagBytes: number
 }
 
 /** `values` are the configs of the topic as text, from `ConfigResolver.topicValues`. */
@@ -20,15 +29,27 @@ export function topicConfigOf(
   producerIdExpirationMs: number,
   mirror: TopicMirror | null = null,
 ): TopicConfig {
+  const log = logConfigOf(values, durability, producerIdExpirationMs)
+  const lag = (name: string, retention: number): number =>
+    Number(values.get(name)) === -1 ? retention : Number(values.get(name))
   return {
     mirror,
-    log: logConfigOf(values, durability, producerIdExpirationMs),
+    log,
+    remote: {
+      copyDisabled: isTrue(values.get('remote.log.copy.disable')),
+      copyLagMs: lag('remote.copy.lag.ms', log.localRetentionMs),
+      copyLagBytes: lag('remote.copy.lag.bytes', log.localRetentionBytes),
+    },
     minInsyncReplicas: Number(values.get('min.insync.replicas')),
     throttledReplicas: {
       leader: entriesOf(values.get('leader.replication.throttled.replicas')),
       follower: entriesOf(values.get('follower.replication.throttled.replicas')),
     },
   }
+}
+
+function isTrue(text: string | null | undefined): boolean {
+  return text?.trim().toLowerCase() === 'true'
 }
 
 function entriesOf(list: string | null | undefined): Set<string> {
@@ -43,6 +64,8 @@ function logConfigOf(
 ): LogConfig {
   const text = (name: string): string => values.get(name) ?? ''
   const number = (name: string): number => Number(text(name))
+  const local = (name: string, total: string): number => number(number(name) === -2 ? total : name)
+  const remoteStorage = isTrue(values.get('remote.storage.enable'))
   const policies = text('cleanup.policy')
     .split(',')
     .map((policy) => policy.trim())
@@ -55,12 +78,16 @@ function logConfigOf(
     indexIntervalBytes: number('index.interval.bytes'),
     retentionBytes: number('retention.bytes'),
     retentionMs: number('retention.ms'),
+    remoteStorage,
+    localRetentionBytes: local('local.retention.bytes', 'retention.bytes'),
+    localRetentionMs: local('local.retention.ms', 'retention.ms'),
     fileDeleteDelayMs: number('file.delete.delay.ms'),
     flushMessages: number('flush.messages'),
     flushMs: number('flush.ms'),
     maxMessageBytes: number('max.message.bytes'),
     maxRecordBytes: number('max.decompressed.message.bytes'),
-    cleanupCompact: policies.includes('compact'),
+    // The default of the cluster may have changed. A tombstone must not go while the store has the older value.
+    cleanupCompact: policies.includes('compact') && !remoteStorage,
     cleanupDelete: policies.includes('delete'),
     minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),
     minCompactionLagMs: number('min.compaction.lag.ms'),

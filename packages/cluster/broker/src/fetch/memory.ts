@@ -5,6 +5,8 @@ const SHARE_BYTES = 8 * 1024 * 1024
 
 /** The part of `FetchMemory` for one client. */
 export interface FetchAccount {
+  /** The address and the principal. */
+  readonly client: string
   /** How many more bytes the client may read now. */
   left(): number
   /** A negative number gives bytes back. */
@@ -23,6 +25,7 @@ export class FetchMemory {
   of({ principal, clientHost }: { readonly principal: string; readonly clientHost: string }): FetchAccount {
     const key = `${clientHost} ${principal}`
     return {
+      client: key,
       left: () => Math.max(0, TOTAL_BYTES - this.#bytes, SHARE_BYTES - (this.#byClient.get(key) ?? 0)),
       add: (bytes) => {
         this.#bytes += bytes

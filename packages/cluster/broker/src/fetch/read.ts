@@ -8,8 +8,11 @@
  *
  * Kafka also sends the beginning of the next batch. Ottla does not, because clients cannot use it and some fail on it.
  * But these bytes are counted as if they had been sent, for `minBytes` and for the limits of other partitions.
+ *
+ * Records in the object store are read only from the cache. Until they are there, the partition looks empty, and its
+ * download wakes the fetch. So a slow store never holds up the other partitions of a request.
  */
-import type { AbortedTransaction, PartitionLog, ReadResult } from '@ottla/log'
+import type { AbortedTransaction, PartitionLog, ReadResult, RemoteFetch } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import type { Partition } from '../replication/partition.ts'
 import type { FetchAccount } from './memory.ts'
@@ -46,6 +49,8 @@ export interface PartitionOutcome extends TargetOutcome {
   readonly abortedTransactions: readonly AbortedTransaction[] | null
   /** Retained. Call `release` when the bytes are sent or not needed. */
   readonly records: ReadResult | null
+  /** True if the records are in the object store, and are not here yet. A retriable error says why. */
+  readonly awaitsStore?: boolean
 }
 
 /** True if the topic or partition does not exist. Kafka checks this before it reads anything. */
@@ -68,6 +73,8 @@ export class FetchRead {
    * again without a pause.
    */
   absent = 0
+  /** True if a partition waits for the object store. */
+  awaitsStore = false
   readonly #memory: FetchAccount | null
   #recordBytes = 0
   /** The bytes that `#memory` has counted for this read. */
@@ -86,7 +93,8 @@ export class FetchRead {
     }
     this.reserve(0)
     this.outcomes.push(outcome)
-    if (isAbsent(outcome.errorCode)) this.absent++
+    if (outcome.awaitsStore === true) this.awaitsStore = true
+    else if (isAbsent(outcome.errorCode)) this.absent++
     else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
   }
 
@@ -176,6 +184,11 @@ function readTarget(
   const diverging = divergence(log, target)
   if (typeof diverging === 'number') return failed(diverging, partition)
   if (diverging !== null) return served(partition, log, limits, null, diverging)
+  const isRemote = target.fetchOffset < log.localStartOffset
+  // Only followers have no memory account. They need the log start from this response.
+  if (isRemote && limits.memory === null) {
+    return { ...served(partition, log, limits, null, null), errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE }
+  }
   const preferredReplica = limits.preferredReplica(partition, target.fetchOffset)
   if (preferredReplica !== null) {
     return { ...served(partition, log, limits, null, null), preferredReplica, hasNotice: true }
@@ -191,10 +204,52 @@ function readTarget(
   // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
   if (room < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
   if (room === 0 && !minOneBatch) return served(partition, log, limits, null, null)
-  const result = log.read(target.fetchOffset, room, { limitOffset, minOneBatch })
+  const wanted = { offset: target.fetchOffset, maxBytes: room, limitOffset, minOneBatch }
+  return isRemote ? fromStore(partition, limits, look, wanted) : fromDisk(partition, limits, look, wanted)
+}
+
+type Wanted = Omit<RemoteFetch, 'readCommitted' | 'client'>
+
+function fromDisk(
+  partition: Partition,
+  limits: FetchLimits,
+  look: FetchRead,
+  wanted: Wanted,
+): PartitionOutcome | Promise<PartitionOutcome> {
+  const log = partition.log!
+  const result = log.read(wanted.offset, wanted.maxBytes, wanted)
   if (!(result instanceof Promise)) return fromLog(partition, log, limits, result)
-  look.reserve(room)
-  return result.then((late) => fromLog(partition, log, limits, late))
+  look.reserve(wanted.maxBytes)
+  return result.then((late) => {
+    const outcome = fromLog(partition, log, limits, late)
+    if (!limits.readCommitted || !log.isTiered || wanted.offset >= log.localStartOffset) return outcome
+    // The segment was removed during the read, and with it its aborted transactions.
+    outcome.records?.release()
+    return failed(ErrorCode.KAFKA_STORAGE_ERROR, partition)
+  })
+}
+
+function fromStore(
+  partition: Partition,
+  limits: FetchLimits,
+  look: FetchRead,
+  wanted: Wanted,
+): PartitionOutcome | Promise<PartitionOutcome> {
+  const log = partition.log!
+  if (log.remote === null) return { ...failed(ErrorCode.REPLICA_NOT_AVAILABLE, partition), awaitsStore: true }
+  const { readCommitted, memory } = limits
+  const found = log.remote.tryRead({ ...wanted, readCommitted, client: memory!.client })
+  if (found === null) return { ...served(partition, log, limits, null, null), awaitsStore: true }
+  const { errorCode, sizeInBytes, nextOffset } = found.records
+  if (errorCode !== ErrorCode.NONE) {
+    return { ...failed(errorCode, partition), awaitsStore: errorCode !== ErrorCode.CORRUPT_MESSAGE }
+  }
+  // A topic that once was compacted has gaps.
+  if (sizeInBytes === 0 && nextOffset >= log.localStartOffset) {
+    return fromDisk(partition, limits, look, { ...wanted, offset: nextOffset })
+  }
+  const outcome = served(partition, log, limits, found.records, null)
+  return readCommitted ? { ...outcome, abortedTransactions: found.aborted } : outcome
 }
 
 function fromLog(partition: Partition, log: PartitionLog, limits: FetchLimits, result: ReadResult): PartitionOutcome {

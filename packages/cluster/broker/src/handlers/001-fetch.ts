@@ -11,6 +11,8 @@
  * - v7: sessions (KIP-227). v9: leader epochs. v11: the leader may send a consumer to a follower in its rack (KIP-392).
  *   v12: the client sends its last epoch, and the response says where its history differs (KIP-595). v13: topic ids.
  *   v16: the response has the new leader of a partition that has moved (KIP-951).
+ * - For records that are only in the object store (KIP-405), a consumer waits at least `remote.fetch.max.wait.ms`. A
+ *   follower gets OFFSET_MOVED_TO_TIERED_STORAGE.
  * - A consumer above its quota gets an empty response, and the time to wait.
  * - Clients of old versions get zstd too, although they cannot read it. Kafka does the same.
  */
@@ -206,6 +208,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
   readonly #limits: FetchLimits
   readonly #beganMs: number
   readonly #replicaId: number
+  #maxWaitMs: number
   #hasLooked = false
   /** The number of targets that did not exist at the first read. */
   #absentAtFirst: number | null = null
@@ -216,6 +219,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     this.#context = context
     this.#resolve = resolve
     this.#beganMs = call.clock.monotonic()
+    this.#maxWaitMs = request.maxWaitMs
     this.#replicaId = replicaOf(request, call)
     this.#limits = {
       maxBytes: Math.min(
@@ -257,7 +261,13 @@ class FetchAnswering implements FetchWork<FetchResponse> {
   }
 
   isEnough(look: FetchRead): boolean {
-    if (look.urgent || this.#request.maxWaitMs <= 0) return true
+    if (look.urgent) return true
+    // Some clients take an empty response for the end of the partition.
+    if (look.awaitsStore && look.bytes === 0) {
+      this.#maxWaitMs = Math.max(this.#maxWaitMs, this.#remoteWaitMs())
+      return false
+    }
+    if (this.#request.maxWaitMs <= 0) return true
     // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at
     // once.
     this.#absentAtFirst ??= look.absent
@@ -265,11 +275,15 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     return look.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)
   }
 
+  #remoteWaitMs(): number {
+    return Number(this.#call.broker.metadata.configs.brokerValue('remote.fetch.max.wait.ms'))
+  }
+
   park(partitions: readonly Partition[], waiter: Waiter): Parked {
     const { broker, clock } = this.#call
     // The time for reading files also counts.
     const waited = clock.monotonic() - this.#beganMs
-    const delayMs = Math.max(0, Math.min(this.#request.maxWaitMs, MAX_WAIT_MS) - waited)
+    const delayMs = Math.max(0, Math.min(this.#maxWaitMs, MAX_WAIT_MS) - waited)
     const keys = this.#replicaId < 0 ? partitions : partitions.flatMap(({ log }) => log ?? [])
     return broker.fetchWaiters.park(keys, delayMs, waiter)
   }

@@ -6,9 +6,9 @@
  * | -1 latest | 1 | high watermark, or last stable offset with read_committed; the log end for replicas and debuggers |
  * | -2 earliest | 1 | log start |
  * | -3 max timestamp | 7 | first record that has the largest timestamp |
- * | -4 earliest local | 8 | log start: there is no tiered storage |
- * | -5 latest tiered | 9 | -1 |
- * | -6 earliest pending upload | 11 | -1 |
+ * | -4 earliest local | 8 | first offset on this broker's disk |
+ * | -5 latest tiered | 9 | last offset in the object store, or -1 |
+ * | -6 earliest pending upload | 11 | the offset after that one, or -1 |
  * | 0 and above | 1 | first record that is not older |
  *
  * - The client needs DESCRIBE on each topic.
@@ -17,10 +17,10 @@
  * - If the request names a partition twice, the response has it once, with INVALID_REQUEST.
  * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too
  *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
- * - v10: a timeout, which is only for tiered storage.
+ * - v10: a timeout for searches in the object store. The default is `remote.list.offsets.request.timeout.ms`.
  */
-import { DiskError } from '@ottla/base'
-import type { PartitionLog, TimestampOffset } from '@ottla/log'
+import { DiskError, settledWithin } from '@ottla/base'
+import { type PartitionLog, RemoteLogError, type TimestampOffset } from '@ottla/log'
 import {
   createListOffsetsResponse,
   createListOffsetsResponseListOffsetsPartitionResponse,
@@ -132,8 +132,9 @@ function lookUp(
   wanted: Wanted | null,
   answer: PartitionResponse,
   request: ListOffsetsRequest,
-  { broker, apiVersion }: Call,
+  call: Call,
 ): (() => Promise<void>) | null {
+  const { broker, apiVersion } = call
   const refuse = (errorCode: number): null => {
     answer.errorCode = errorCode
     return null
@@ -148,20 +149,56 @@ function lookUp(
   const error = partition.checkLeader(currentLeaderEpoch)
   if (error !== ErrorCode.NONE) return refuse(error)
   const log = partition.log!
-  if (timestamp === EARLIEST || timestamp === EARLIEST_LOCAL) {
-    found(answer, -1, log.logStartOffset, log.epochForOffset(log.logStartOffset), apiVersion)
+  const start = startFor(log, timestamp)
+  if (start !== undefined) {
+    if (start >= 0) found(answer, -1, start, log.epochForOffset(start), apiVersion)
     return null
   }
-  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return null
   const unavailable = isBehindItsEpoch(partition, request)
     ? apiVersion >= OFFSET_NOT_AVAILABLE
       ? ErrorCode.OFFSET_NOT_AVAILABLE
       : ErrorCode.LEADER_NOT_AVAILABLE
     : ErrorCode.NONE
-  if (timestamp !== LATEST) return () => search(partition, wanted, answer, request, apiVersion, unavailable)
+  if (timestamp !== LATEST) {
+    const searchInto = (into: PartitionResponse): Promise<void> =>
+      search(partition, wanted, into, request, apiVersion, unavailable)
+    return log.isTiered ? withTimeout(searchInto, answer, request, call) : () => searchInto(answer)
+  }
   if (unavailable !== ErrorCode.NONE) return refuse(unavailable)
   found(answer, -1, endFor(log, request), partition.leaderEpoch, apiVersion)
   return null
+}
+
+/** The offset for -2 and for -4 to -6, or -1 if there is none. undefined for other timestamps. */
+function startFor(log: PartitionLog, timestamp: bigint): number | undefined {
+  if (timestamp === EARLIEST) return log.logStartOffset
+  if (timestamp === EARLIEST_LOCAL) return log.localStartOffset
+  if (timestamp !== LATEST_TIERED && timestamp !== EARLIEST_PENDING_UPLOAD) return undefined
+  const end = log.remote?.uploadedEnd(log.localStartOffset) ?? log.localStartOffset
+  if (end === log.logStartOffset) return -1
+  return timestamp === LATEST_TIERED ? end - 1 : end
+}
+
+/** The time counts from now, and not from the beginning of the search. */
+function withTimeout(
+  searchInto: (answer: PartitionResponse) => Promise<void>,
+  answer: PartitionResponse,
+  { timeoutMs }: ListOffsetsRequest,
+  { broker, clock }: Call,
+): () => Promise<void> {
+  const limitMs = Number(broker.metadata.configs.brokerValue('remote.list.offsets.request.timeout.ms'))
+  const deadline = clock.monotonic() + (timeoutMs > 0 ? timeoutMs : limitMs)
+  return async () => {
+    const late = { ...answer }
+    answer.errorCode = ErrorCode.REQUEST_TIMED_OUT
+    if (clock.monotonic() >= deadline) return
+    let isOver = false
+    const searching = searchInto(late).finally(() => (isOver = true))
+    await settledWithin(clock, deadline - clock.monotonic(), searching)
+    if (!isOver) return
+    await searching
+    Object.assign(answer, late)
+  }
 }
 
 async function search(
@@ -178,8 +215,8 @@ async function search(
   try {
     hit = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(Number(timestamp)))
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    answer.errorCode = ErrorCode.KAFKA_STORAGE_ERROR
+    if (!(error instanceof DiskError || error instanceof RemoteLogError)) throw error
+    answer.errorCode = error instanceof RemoteLogError ? error.errorCode : ErrorCode.KAFKA_STORAGE_ERROR
     return
   }
   // The broker may have lost the partition during the search.

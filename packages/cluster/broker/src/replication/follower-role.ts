@@ -2,7 +2,7 @@
  * The work of a partition's follower: it keeps its log equal to the leader's. `ReplicaFetcher` passes the leader's
  * responses to this object. After `end` it ignores everything, because a response of an old leader may still arrive.
  */
-import type { PartitionLog } from '@ottla/log'
+import type { PartitionLog, RemoteHistory } from '@ottla/log'
 import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
 
@@ -101,16 +101,17 @@ export class FollowerRole {
       const wereCommitted = from < log.highWatermark
       // The high watermark on the disk is some seconds old. So a leader that knows none of the records is suspect, too.
       if (from < to && (wereCommitted || this.#distrustsLeader || from === log.logStartOffset)) {
-        kept = { from, to, wereCommitted, path: await log.keepFrom(from) }
+        const first = Math.max(from, log.localStartOffset)
+        if (first < to) kept = { from: first, to, wereCommitted, path: await log.keepFrom(first) }
       }
       await log.truncateTo(from)
     })
     return kept
   }
 
-  /** The leader has deleted the next records. Removes all records; the next one gets `offset`. */
-  startAt(offset: number): Promise<void> {
-    return this.#exclusively(() => this.#log.truncateFullyAndStartAt(offset))
+  /** The leader has deleted the next records, or has them only in the object store. Removes all records here. */
+  startAt(offset: number, history?: RemoteHistory): Promise<void> {
+    return this.#exclusively(() => this.#log.truncateFullyAndStartAt(offset, history))
   }
 
   /**

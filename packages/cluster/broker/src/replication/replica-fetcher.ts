@@ -40,6 +40,7 @@ import type { ReplicationQuota } from '../quotas/replication-quota.ts'
 import { FollowerFetchSession, type WantedPartition } from './follower-fetch-session.ts'
 import type { FollowerRole, KeptRecords } from './follower-role.ts'
 import type { Partition } from './partition.ts'
+import { findRemoteStart } from './remote-start.ts'
 
 export interface ReplicaFetcherOptions {
   readonly brokerId: number
@@ -60,6 +61,7 @@ const BY_ID = 13
 const REPLICA_STATE = 15
 const LATEST = -1n
 const EARLIEST = -2n
+const EARLIEST_LOCAL = -4n
 /** The pause after an error, in ms. It doubles with each further error, up to `replica.fetch.backoff.ms`. */
 const FIRST_BACKOFF_MS = 50
 
@@ -213,6 +215,7 @@ export class ReplicaFetcher {
     const { partition } = followed
     // The partition may have a new leader by now. Then do not append the records of its previous leader.
     if (role.ended || partition.leaderEpoch !== asked.currentLeaderEpoch || !this.#followed.has(partition)) return
+    if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) return void this.#startFromStore(asked)
     try {
       const code = await this.#follow(asked, data)
       if (code === ErrorCode.NONE) followed.failures = 0
@@ -262,6 +265,35 @@ export class ReplicaFetcher {
     if (start.offset > fetchOffset) await role.startAt(start.offset)
     else this.#tellOf(await role.truncateTo(end.offset), followed)
     return ErrorCode.NONE
+  }
+
+  /**
+   * The next records are only in the object store, so this replica begins after them. The other partitions of this
+   * fetcher do not wait for the store. Never rejects.
+   */
+  async #startFromStore(asked: Asked): Promise<void> {
+    const { followed, role, currentLeaderEpoch, fetchOffset } = asked
+    const { partition } = followed
+    const { brokerId, metadata, logger } = this.#options
+    followed.notBeforeMs = Infinity
+    try {
+      const [start, local] = [await this.#askLeader(asked, EARLIEST), await this.#askLeader(asked, EARLIEST_LOCAL)]
+      const errorCode = start.errorCode === ErrorCode.NONE ? local.errorCode : start.errorCode
+      if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
+      if (local.offset <= Math.max(start.offset, fetchOffset)) throw new Error('the start of the leader has moved')
+      const skipsLocal = metadata.configs.brokerValue('follower.fetch.last.tiered.offset.enable') === 'true'
+      const isNewest = skipsLocal && partition.log!.sizeInBytes === 0
+      const leader = { channel: this.#channel, brokerId, currentLeaderEpoch }
+      const found = await findRemoteStart(partition, leader, local.offset, isNewest)
+      const history = { ...(await found.load()), logStartOffset: start.offset }
+      if (this.#followed.get(partition) !== followed) return
+      await role.startAt(found.offset, history)
+      const fields = { partition: `${partition.topic}-${partition.index}`, offset: found.offset }
+      logger.log('info', 'this replica begins after the records in the object store', fields)
+      followed.notBeforeMs = 0
+    } catch (error) {
+      this.#failed(followed, (error as Error).message)
+    }
   }
 
   #tellOf(kept: KeptRecords | null, { partition }: Followed): void {

@@ -49,8 +49,8 @@ export class BrokerConfig {
   readonly logDirs: readonly string[]
   readonly metadataLogDir: string
   /**
-   * `properties`, where `broker.id` and `node.id` are both present if one of them is. DescribeConfigs shows these as
-   * static configs.
+   * `properties`, where `broker.id` and `node.id` are both present if one of them is, and where `ottla.remote.storage`
+   * has switched tiered storage on. DescribeConfigs shows these as static configs.
    */
   readonly describedProperties: ReadonlyMap<string, string>
   readonly #values = new Map<string, ConfigValue>()
@@ -75,7 +75,7 @@ export class BrokerConfig {
     const logDirs = this.list('log.dirs')
     this.logDirs = logDirs.length > 0 ? logDirs : this.list('log.dir')
     this.metadataLogDir = this.text('metadata.log.dir') ?? this.logDirs[0]!
-    this.describedProperties = withBothIds(this.properties)
+    this.describedProperties = withImplied(this.properties)
     checkTogether(this)
   }
 
@@ -329,7 +329,10 @@ const ORDERED: readonly (readonly [string, string])[] = [
   ['group.share.delivery.count.limit', 'group.share.max.delivery.count.limit'],
 ]
 
-function withBothIds(properties: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+function withImplied(properties: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const implied = new Map<string, string>()
   const nodeId = properties.get('node.id') ?? properties.get('broker.id')
-  return nodeId === undefined ? properties : new Map([['broker.id', nodeId], ['node.id', nodeId], ...properties])
+  if (nodeId !== undefined) implied.set('broker.id', nodeId).set('node.id', nodeId)
+  if (properties.has('ottla.remote.storage')) implied.set('remote.log.storage.system.enable', 'true')
+  return new Map([...implied, ...properties])
 }

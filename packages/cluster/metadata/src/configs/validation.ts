@@ -26,26 +26,11 @@ export function validateTopicConfigs(configs: ReadonlyMap<string, string>): void
       `conflict topic config setting min.compaction.lag.ms (${configs.get('min.compaction.lag.ms')}) > max.compaction.lag.ms (${configs.get('max.compaction.lag.ms')})`,
     )
   }
-  validateLocalRetention(configs, 'local.retention.ms', 'retention.ms')
-  validateLocalRetention(configs, 'local.retention.bytes', 'retention.bytes')
 }
 
 function number(configs: ReadonlyMap<string, string>, name: string): number | undefined {
   const text = configs.get(name)
   return text === undefined ? undefined : Number(text)
-}
-
-/** The local retention must not be longer than the whole retention (KIP-405). It only matters with remote storage. */
-function validateLocalRetention(configs: ReadonlyMap<string, string>, local: string, total: string): void {
-  if (configs.get('remote.storage.enable')?.trim().toLowerCase() !== 'true') return
-  const localValue = number(configs, local)
-  const totalValue = number(configs, total)
-  if (localValue === undefined || totalValue === undefined || localValue === -2 || totalValue === -1) return
-  if (localValue === -1)
-    throw ConfigError.invalid(local, localValue, `Value must not be -1 as ${total} value is set as ${totalValue}.`)
-  if (localValue > totalValue) {
-    throw ConfigError.invalid(local, localValue, `Value must not be more than property: ${total} value.`)
-  }
 }
 
 /** Checks all configs of a group. Throws ConfigError. */

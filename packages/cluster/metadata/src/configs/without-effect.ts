@@ -9,9 +9,9 @@ import { brokerConfigOf } from './definitions.ts'
 const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
   [
     'Ottla has no such threads',
-    /^(background\.threads|num\.(io|network|recovery)\.threads.*|log\.cleaner\.threads|.*\.thread\.pool\.size|remote\.log\.reader\.threads|group\.(consumer|share|streams)\.assignor\.offload\.enable)$/,
+    /^(background\.threads|num\.(io|network|recovery)\.threads.*|log\.cleaner\.threads|remote\.log\.manager\.follower\.thread\.pool\.size|group\.(consumer|share|streams)\.assignor\.offload\.enable)$/,
   ],
-  ['Ottla has no remote storage yet', /^(remote\.|log\.(remote|local)\.|follower\.fetch\.last\.tiered\.)/],
+  ['the indexes of remote segments are in the cache of ottla.remote.cache.bytes', /^remote\.log\.index\./],
   ['Ottla reads it only at the start', /^num\.replica\.fetchers$/],
   ['Ottla finds the type in the file', /^ssl\.(key|trust)store\.type$/],
   ['Ottla reads it only from server.properties', /^ssl\.(?!(keystore\.location|truststore\.(location|password))$)/],

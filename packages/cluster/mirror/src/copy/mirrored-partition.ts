@@ -117,6 +117,11 @@ export class MirroredPartition {
       this.failed(new Divergence(`all records of this partition are from after the switch at offset ${offset}`))
       return
     }
+    // The truncation begins no new leader epoch. So nothing could tell old remote segments from new ones.
+    if (this.log.isTiered) {
+      this.failed(new Divergence(`a topic with tiered storage cannot be truncated to the switch at offset ${offset}`))
+      return
+    }
     this.#isTruncating = true
     void this.truncate((log) => log.truncateTo(offset))
       .catch((error: Error) => this.failed(error))

@@ -3,7 +3,7 @@
 import { assert, type Disk, type Logger, MetricRegistry, silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeCryptography } from '@ottla/io-node'
-import { ProcessClock, SimClock, SimDisk, SimNetwork, SimRandom } from '@ottla/io-sim'
+import { ProcessClock, SimBucket, SimClock, SimDisk, SimNetwork, SimRandom } from '@ottla/io-sim'
 import { BrokerConfig, type PartitionRegistration } from '@ottla/metadata'
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import { schemaRules } from '@ottla/registry/enforcement'
@@ -37,6 +37,8 @@ export class SimCluster {
   readonly clock: SimClock
   readonly network: SimNetwork
   readonly clusterId: string
+  /** For nodes with `remote.log.storage.system.enable=true`. */
+  readonly bucket: SimBucket = new SimBucket()
   /** The logger of nodes that are started from now on. */
   logger: Logger = silentLogger
   /** More properties of a node, by its id. Only a listener with the name USERS can have SASL. */
@@ -84,6 +86,18 @@ export class SimCluster {
     await this.#add(id, this.#members.get(id)!.roles, {}, `new disk ${this.#starts++}`)
   }
 
+  /** Restarts a broker with one more log directory. */
+  async addLogDir(id: number, path: string): Promise<void> {
+    await this.stop(id)
+    const { clock, clusterId } = this
+    const logDirs = ['/kafka', path]
+    this.properties.set(id, { ...this.properties.get(id), 'log.dirs': logDirs.join() })
+    const place = { disk: this.disk(id), logDirs, metadataLogDir: '/kafka', controllerEndpoints: null }
+    const rest = { random: this.#random.fork(path), bootstrapRecords: formatRecords()!, ignoreFormatted: true }
+    await clock.drive(formatStorage({ clock, clusterId, nodeId: id, ...place, ...rest }))
+    await clock.drive(this.start(id))
+  }
+
   /** Resolves when the node is ready. Drive the clock, or await another start that this one waits for. */
   async start(id: number): Promise<KafkaNode> {
     const member = this.#members.get(id)
@@ -103,6 +117,7 @@ export class SimCluster {
         disk: member.disk.mount() as Disk,
         network: this.network.host(hostOf(id)),
         logger: this.logger,
+        objectStore: () => this.bucket.connect(clock),
         ...(hasSasl && { security: nodeSecurity(config, clock, this.logger) }),
       },
       metrics,

@@ -12,6 +12,12 @@ export interface DevOptions {
   readonly config?: Readonly<Record<string, string>>
 }
 
+/** Tiered storage for a node whose world has a store. A developer does not wait Kafka's 30 s for an upload. */
+export const DEV_TIERING: Readonly<Record<string, string>> = {
+  'remote.log.storage.system.enable': 'true',
+  'remote.log.manager.task.interval.ms': '1000',
+}
+
 export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: DevOptions): Map<string, string> {
   // One broker may die, and clients can still write.
   const minIsr = String(copies < 3 ? 1 : 2)

@@ -14,7 +14,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 const ONLY_NAMES =
   /test|simulation|metadata.src.configs.(?!broker-config|resolver)|dynamic-config-checks|dev-properties/
 const code = globSync(
-  'packages/cluster/{broker,controller,coordinator,dispatch,log,metadata,raft,server}/src/**/*.ts',
+  'packages/cluster/{broker,controller,coordinator,dispatch,log,metadata,raft,server,tiering}/src/**/*.ts',
   {
     cwd: ROOT,
   },
@@ -52,11 +52,9 @@ const limits = new Set(
     .filter(isRead)
     .flatMap((name) => ['min', 'max'].map((end) => name.replace(/^(\w+)\.(?:num\.)?/, `group.$1.${end}.`))),
 )
-/** The code reads these only to refuse a topic with remote storage. */
-const ONLY_CHECKED = ['remote.log.storage.system.enable', 'remote.storage.enable']
 
 function isFollowed(name: string): boolean {
-  return (isRead(name) || defaults.has(name) || limits.has(name)) && !ONLY_CHECKED.includes(name)
+  return isRead(name) || defaults.has(name) || limits.has(name)
 }
 
 /** The keys in the first column of a table in the docs. `*` stands for any text. */

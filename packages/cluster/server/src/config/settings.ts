@@ -13,6 +13,7 @@ import {
 } from '@ottla/metadata'
 import { authorizerOf } from '../security/authorizer.ts'
 import { asksForIdentity } from '../security/listener-security.ts'
+import { REMOTE_CACHE, REMOTE_STORAGE, remoteStorageOf } from './remote-storage.ts'
 
 export interface NodeSettings {
   /** `ottla.durability`: which failures an acknowledged record survives. */
@@ -49,6 +50,8 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   DISK_TIMEOUT,
   SCRUB_LIMIT,
   SEARCH_LIMIT,
+  REMOTE_STORAGE,
+  REMOTE_CACHE,
 ])
 
 /**
@@ -116,11 +119,7 @@ export function searchLimitOf(name: string, value = '50000000'): number {
 
 /** Throws ConfigError if the configuration asks for something that this release does not serve. */
 export function checkServable(config: BrokerConfig, settings: NodeSettings): void {
-  if (config.isBroker && config.properties.get('remote.log.storage.system.enable')?.trim().toLowerCase() === 'true') {
-    throw new ConfigError(
-      'remote.log.storage.system.enable=true: Ottla does not have tiered storage. If no topic of this broker uses it, remove the key',
-    )
-  }
+  if (config.isBroker) remoteStorageOf(config)
   authorizerOf(config, () => MetadataImage.EMPTY)
   parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? '')
   for (const listener of config.listeners) checkListener(listener, config, settings)

@@ -1,4 +1,5 @@
 import type { LogWorld } from '@ottla/log'
+import type { RemoteStorage } from '../config/remote-storage.ts'
 import type { KafkaNodeOptions } from '../node-options.ts'
 import type { PeerAccess } from '../security/listener-security.ts'
 import type { WatchedDisk } from '../storage/watched-disk.ts'
@@ -15,6 +16,8 @@ export interface NodeContext {
   /** The ways to other nodes. A node that is only a controller has no way to brokers. */
   readonly toBrokers: PeerAccess | null
   readonly toControllers: PeerAccess
+  /** null if the node is no broker, or has no tiered storage. */
+  readonly remoteStorage: RemoteStorage | null
 }
 
 /** The parts of the world that logs need. */

@@ -3,7 +3,7 @@ import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
 import { fetchBatches, readRanges } from '@ottla/client/internal'
 import { nextBatch, setLeaderEpoch } from '@ottla/protocol'
 import { hostOf, type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
-import { loadMirrors } from '../roles/mirror-watch.ts'
+import { loadOptionalParts } from '../roles/on-demand.ts'
 
 const PROPERTIES = {
   'offsets.topic.num.partitions': '1',
@@ -36,7 +36,7 @@ export class TwoClusters {
   }
 
   static async start({ sourceNodes = 1, targetNodes = 1, properties = {} }: Options = {}): Promise<TwoClusters> {
-    await loadMirrors()
+    await loadOptionalParts()
     const format = (seed: number, first: number, count: number, neighbor?: SimCluster): Promise<SimCluster> => {
       const roles = new Map(
         Array.from({ length: count }, (_, at): [number, Roles] => [first + at, 'broker,controller']),

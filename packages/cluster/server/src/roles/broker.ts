@@ -12,10 +12,12 @@ import {
   Standing,
 } from '@ottla/broker'
 import { LogManager } from '@ottla/log'
+import type { MetadataImage } from '@ottla/metadata'
 import { nodeSettingsOf } from '../config/settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
+import { wasTiered } from '../storage/remote-storage.ts'
 import type { Storage } from '../storage/storage.ts'
 import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
 import type { NodeCluster } from './cluster-link.ts'
@@ -70,7 +72,7 @@ export class NodeBroker {
     })
     // Changes before the registration are reported with it.
     let assignments: DirectoryAssignments | null = null
-    const logs = await openLogs(context, storage, view, (partition) => assignments?.changed(partition))
+    const logs = await openLogs(context, storage, view, loader.image, (partition) => assignments?.changed(partition))
     const broker = new Broker({
       config,
       clusterId: storage.clusterId,
@@ -98,10 +100,7 @@ export class NodeBroker {
     if (missing.length > 0) await logs.flushMarkers.remove()
     assignments = new DirectoryAssignments(broker, storage.idOf, missing)
     const reports = [new RecoveredPartitions(broker), assignments]
-    const publishers = [
-      guardedFromUnknownFeatures(config.nodeId, broker, (error) => context.failure.report(error)),
-      ...reports,
-    ]
+    const publishers = [guardedFromUnknownFeatures(context, broker), ...reports]
     for (const publisher of publishers) loader.addPublisher(publisher)
     closers.add('broker', async () => {
       for (const publisher of publishers) loader.removePublisher(publisher)
@@ -189,12 +188,14 @@ async function openLogs(
   { options, failure }: NodeContext,
   storage: Storage,
   metadata: MetadataView,
+  image: MetadataImage,
   onChanged: DirectoryAssignments['changed'],
 ): Promise<LogManager> {
   const { config, tailBytes } = options
   return await LogManager.open({
     dirs: storage.logDirs,
     configFor: (topic) => metadata.topicConfig(topic).log,
+    isTiered: (topic) => wasTiered(image, topic),
     cleaner: () => cleanerSettingsOf(metadata.configs),
     isCordoned: (dir) => isCordoned(metadata.configs, dir.path),
     world: logWorldOf(options),

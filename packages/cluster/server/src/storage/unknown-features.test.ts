@@ -2,18 +2,19 @@ import { replaceWhole } from '@ottla/base'
 import type { MetadataImage } from '@ottla/metadata'
 import { expect, it } from 'vitest'
 import { SimCluster } from '../cluster-tests/cluster.test-support.ts'
+import type { NodeContext } from '../lifecycle/parts.ts'
 import { SimMachine } from '../node.test-support.ts'
 import { refuseUnknownFeatures } from './unknown-features.ts'
 
 const TIERING = { 'remote.log.storage.system.enable': 'true' }
 
-it('refuses a broker whose properties ask for tiered storage, before it writes a file', async () => {
+it('refuses a broker whose properties ask for tiered storage without a store, before it writes a file', async () => {
   const machine = new SimMachine(1)
-  await expect(machine.clock.drive(machine.start(TIERING))).rejects.toThrow('Ottla does not have tiered storage')
+  await expect(machine.clock.drive(machine.start(TIERING))).rejects.toThrow('needs a store')
   expect(machine.disk.paths()).toEqual([])
 })
 
-it('refuses a broker with a replica of a tiered topic, and leaves its partitions as they are', async () => {
+it('refuses a broker without a store that has a replica of a tiered topic, and leaves its partitions as they are', async () => {
   const cluster = await SimCluster.format(
     1,
     new Map([
@@ -49,7 +50,7 @@ it('refuses a broker with a replica of a tiered topic, and leaves its partitions
   await cluster.stopAll()
 })
 
-it('stops a running broker when one of its topics becomes tiered', async () => {
+it('stops a running broker without a store when one of its topics becomes tiered', async () => {
   const cluster = await SimCluster.format(
     1,
     new Map([
@@ -83,5 +84,7 @@ it.for([
   ['transaction.version', 3],
 ] as const)('refuses the feature %s at level %i', ([name, level]) => {
   const image = { features: { all: () => new Map([[name, level]]) } } as MetadataImage
-  expect(() => refuseUnknownFeatures(image, 1)).toThrow(`${name} at level ${level}, which this release does not`)
+  expect(() => refuseUnknownFeatures(image, {} as NodeContext)).toThrow(
+    `${name} at level ${level}, which this release does not`,
+  )
 })

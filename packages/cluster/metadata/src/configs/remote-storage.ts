@@ -1,0 +1,56 @@
+/** The rules for the configs of a topic with tiered storage (KIP-405, KIP-950, KIP-1241). */
+import { ConfigError } from './definition.ts'
+import type { ConfigResolver } from './resolver.ts'
+
+/** Has a record for each change of a remote segment. */
+export const REMOTE_LOG_METADATA_TOPIC = '__remote_log_metadata'
+
+const ENABLE = 'remote.storage.enable'
+const UNLIMITED = -1
+/** The local retention is the same as the whole retention. */
+const AS_A_WHOLE = -2
+
+type Configs = ReadonlyMap<string, string>
+
+/** True if the topic's own configs have this boolean, and it is true. */
+export function isFlagSet(configs: Configs, name: string): boolean {
+  return configs.get(name)?.trim().toLowerCase() === 'true'
+}
+
+/** Checks a change of the topic's own configs. The defaults come from `resolver`. Throws ConfigError. */
+export function validateRemoteStorage(topic: string, before: Configs, after: Configs, resolver: ConfigResolver): void {
+  if (!isFlagSet(after, ENABLE)) {
+    if (!isFlagSet(before, ENABLE) || isFlagSet(after, 'remote.log.delete.on.disable')) return
+    throw new ConfigError(
+      `It is invalid to disable remote storage without deleting remote data. To keep the remote data and stop the uploads, set remote.log.copy.disable=true. To delete it, set ${ENABLE}=false together with remote.log.delete.on.disable=true.`,
+    )
+  }
+  if (resolver.brokerValue('remote.log.storage.system.enable') !== 'true') {
+    throw new ConfigError(
+      `Tiered Storage functionality is disabled in the broker. Topic ${topic} cannot be configured with remote log storage. Set ottla.remote.storage on all brokers and controllers.`,
+    )
+  }
+  if (topic === REMOTE_LOG_METADATA_TOPIC)
+    throw new ConfigError(`${topic} describes the remote segments, so it must stay local.`)
+  if (resolver.topicValue(after, 'cleanup.policy')?.includes('compact') === true) {
+    throw new ConfigError(
+      'Remote log storage only supports topics with cleanup.policy=delete or an empty cleanup.policy.',
+    )
+  }
+  for (const unit of ['ms', 'bytes']) {
+    const [totalName, localName, lagName] = [`retention.${unit}`, `local.retention.${unit}`, `remote.copy.lag.${unit}`]
+    const value = (name: string): number => Number(resolver.topicValue(after, name))
+    const total = value(totalName)
+    const local = value(localName) === AS_A_WHOLE ? total : value(localName)
+    if (total > UNLIMITED && (local === UNLIMITED || local > total)) {
+      throw ConfigError.invalid(localName, local, `Value must not be more than ${totalName}, which is ${total}.`)
+    }
+    if (local !== total && isFlagSet(after, 'remote.log.copy.disable')) {
+      const fix = `With remote.log.copy.disable=true, new records are only local. Set it to ${totalName}, or to -2.`
+      throw ConfigError.invalid(localName, local, fix)
+    }
+    if (local > UNLIMITED && value(lagName) > local) {
+      throw ConfigError.invalid(lagName, value(lagName), `Value must not be more than the local retention, ${local}.`)
+    }
+  }
+}

@@ -1,0 +1,88 @@
+/** The parts of a broker that most clusters do not use. Their code is loaded when the metadata first needs it. */
+import type { Broker } from '@ottla/broker'
+import { ConfigResourceType, type MetadataImage, type MetadataPublisher } from '@ottla/metadata'
+import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
+import type { Tiering } from '@ottla/tiering'
+import type { NodeContext } from '../lifecycle/parts.ts'
+import { hasRemoteSegments } from '../storage/remote-storage.ts'
+import type * as MirrorsModule from './mirrors.ts'
+import type * as TieringModule from './tiering.ts'
+
+let mirrors: typeof MirrorsModule | null = null
+let tiering: typeof TieringModule | null = null
+
+/** A simulation calls it first. Otherwise its virtual time would pass while the files are read. */
+export async function loadOptionalParts(): Promise<void> {
+  ;[mirrors, tiering] = await Promise.all([import('./mirrors.ts'), import('./tiering.ts')])
+}
+
+export function mirrorsOnDemand(context: NodeContext, broker: Broker): OnDemand<Part> {
+  const isNeeded = ({ configs }: MetadataImage): boolean =>
+    [...configs.of(ConfigResourceType.BROKER, '').keys()].some((key) => key.startsWith(MIRROR_LINK_PREFIX))
+  const start = async (): Promise<Part> => (mirrors ?? (await import('./mirrors.ts'))).startMirrors(context, broker)
+  return new OnDemand('mirrors', broker, isNeeded, start)
+}
+
+export function tieringOnDemand(context: NodeContext, broker: Broker): OnDemand<Tiering> {
+  const { remoteStorage } = context
+  let seen: MetadataImage['configs'] | null = null
+  const isNeeded = (image: MetadataImage): boolean => {
+    if (remoteStorage === null || image.configs === seen) return false
+    seen = image.configs
+    return hasRemoteSegments(image)
+  }
+  const start = async (): Promise<Tiering> =>
+    await (tiering ?? (await import('./tiering.ts'))).startTiering(context, broker, remoteStorage!)
+  return new OnDemand('tiered storage', broker, isNeeded, start)
+}
+
+interface Part {
+  update(): void
+  close(): void
+}
+
+/** Starts a part once, and tells it about each metadata image after the partitions have applied it. */
+export class OnDemand<T extends Part> implements MetadataPublisher {
+  readonly name: string
+  readonly #broker: Broker
+  readonly #isNeeded: (image: MetadataImage) => boolean
+  readonly #start: () => Promise<T>
+  #part: Promise<T> | null = null
+  #started: T | null = null
+  #isClosed = false
+
+  constructor(name: string, broker: Broker, isNeeded: (image: MetadataImage) => boolean, start: () => Promise<T>) {
+    this.name = name
+    this.#broker = broker
+    this.#isNeeded = isNeeded
+    this.#start = start
+  }
+
+  onMetadataUpdate(): void {
+    void this.current().catch((error: unknown) =>
+      this.#broker.logger.log('error', 'a part of the broker has failed', { part: this.name, error }),
+    )
+  }
+
+  /** null if it is not needed. */
+  async current(): Promise<T | null> {
+    if (this.#part === null && !this.#isNeeded(this.#broker.metadata.newest)) return null
+    const part = await (this.#part ??= this.#begin())
+    await this.#broker.whenIdle()
+    if (this.#isClosed) return null
+    part.update()
+    return part
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#started?.close()
+  }
+
+  async #begin(): Promise<T> {
+    await this.#broker.whenIdle()
+    this.#started = await this.#start()
+    if (this.#isClosed) this.#started.close()
+    return this.#started
+  }
+}

@@ -1,0 +1,2 @@
+export type { TieringSettings } from './context.ts'
+export { Tiering } from './tiering.ts'

@@ -1,0 +1,60 @@
+/**
+ * Which remote segments have the records of a replica. After an unclean election the store has other records with the
+ * same offsets. Two records are the same if their offsets and their leader epochs are.
+ */
+import type { PartitionLog } from '@ottla/log'
+import type { PartitionSegments, RemoteSegment } from './remote-segments.ts'
+
+/** The offsets from `from` to before `to` can be read from this segment. */
+export interface Span {
+  readonly segment: RemoteSegment
+  readonly from: number
+  readonly to: number
+}
+
+/** The span that begins at `offset`, or else the next one. Of several it is the longest. null if there is none. */
+export function spanFrom(log: PartitionLog, segments: PartitionSegments, offset: number): Span | null {
+  let best: Span | null = null
+  for (const segment of segments.finishedAfter(offset)) {
+    const from = Math.max(offset, segment.startOffset)
+    if (best !== null && from > best.from) break
+    const to = commonEnd(log, segment)
+    if (to > (best?.to ?? from)) best = { segment, from, to }
+  }
+  return best
+}
+
+/** The spans from `offset` to the local start. If segments are missing, a span begins later than the last has ended. */
+export function* remoteSpans(log: PartitionLog, segments: PartitionSegments, offset: number): Generator<Span> {
+  for (let span = spanFrom(log, segments, offset); span !== null; span = spanFrom(log, segments, span.to)) {
+    const { localStartOffset } = log
+    if (span.from >= localStartOffset) return
+    yield { ...span, to: Math.min(span.to, localStartOffset) }
+  }
+}
+
+/**
+ * The first offset from `offset` on that is not in the store. A segment with only some records of this replica does not
+ * count here, because Apache Kafka does not read it.
+ */
+export function uploadedEnd(log: PartitionLog, segments: PartitionSegments, offset: number): number {
+  let end = offset
+  for (const segment of segments.finishedAfter(offset)) {
+    if (segment.startOffset > end) break
+    if (segment.nextOffset > end && commonEnd(log, segment) === segment.nextOffset) end = segment.nextOffset
+  }
+  return end
+}
+
+/** The first offset at which the segment and the log differ, or one of them ends. */
+function commonEnd(log: PartitionLog, { epochs, nextOffset }: RemoteSegment): number {
+  for (const [at, { epoch, startOffset }] of epochs.entries()) {
+    const from = Math.max(startOffset, log.firstOffsetWithEpoch)
+    const to = epochs[at + 1]?.startOffset ?? nextOffset
+    if (from >= to) continue
+    if (log.epochForOffset(from) !== epoch) return from
+    const { endOffset } = log.endOffsetForEpoch(epoch)
+    if (endOffset < to) return endOffset
+  }
+  return nextOffset
+}

@@ -1,0 +1,141 @@
+/** Creates, writes and follows `__remote_log_metadata`. Each broker reads all of it. */
+import { type Logger, settledWithin, type Uuid } from '@ottla/base'
+import { type Broker, type BrokerPeers, writeToTopic } from '@ottla/broker'
+import { REMOTE_LOG_METADATA_TOPIC as METADATA_TOPIC } from '@ottla/metadata'
+import {
+  BatchBuilder,
+  CreateTopicsRequestType,
+  createCreateTopicsRequest,
+  createCreateTopicsRequestCreatableTopic,
+  createCreateTopicsRequestCreatableTopicConfig,
+  decodeRemoteLogRecord,
+  ErrorCode,
+  errorInfo,
+} from '@ottla/protocol'
+import type { TieringSettings } from '../context.ts'
+import { metadataPartitionOf, recordOf } from './records.ts'
+import { type PartitionId, type RemoteSegment, RemoteSegments, SegmentState } from './remote-segments.ts'
+import { TopicFollower } from './topic-follower.ts'
+
+/** How long in ms a write may take until this broker has read it. */
+const WRITE_TIMEOUT_MS = 60_000
+
+export class MetadataTopic {
+  readonly segments: RemoteSegments = new RemoteSegments()
+  readonly #broker: Broker
+  readonly #peers: BrokerPeers
+  readonly #logger: Logger
+  readonly #settings: TieringSettings['metadataTopic']
+  readonly #waiting = new Set<() => void>()
+  #follower: TopicFollower | null = null
+  #topicId: Uuid | null = null
+  #isClosed = false
+
+  /** `peers` must be its own, because its fetches wait. */
+  constructor(broker: Broker, peers: BrokerPeers, logger: Logger, settings: TieringSettings['metadataTopic']) {
+    this.#broker = broker
+    this.#peers = peers
+    this.#logger = logger
+    this.#settings = settings
+  }
+
+  /** Call it for each metadata image. */
+  update(): void {
+    const topic = this.#broker.metadata.image.topics.topic(METADATA_TOPIC)
+    if (topic === undefined || this.#isClosed) return
+    if (topic.id !== this.#topicId) {
+      this.#topicId = topic.id
+      this.#follower?.close()
+      this.#follower = new TopicFollower(this.#broker, this.#peers, this.#logger, topic.id, {
+        replay: (value) => this.segments.replay(decodeRemoteLogRecord(value)),
+        moved: () => this.#wake(),
+      })
+    }
+    this.#follower!.update()
+  }
+
+  /** Creates the topic if it is missing. Rejects with the reason of the controller. */
+  async create(): Promise<void> {
+    const { metadata, controller } = this.#broker
+    if (metadata.image.topics.topic(METADATA_TOPIC) !== undefined) return
+    const { partitions: numPartitions, replicationFactor, minIsr, retentionMs } = this.#settings
+    const configs = Object.entries({
+      'cleanup.policy': 'delete',
+      'retention.ms': String(retentionMs),
+      'retention.bytes': '-1',
+      'remote.storage.enable': 'false',
+      'min.insync.replicas': String(minIsr),
+    }).map(([name, value]) => createCreateTopicsRequestCreatableTopicConfig({ name, value }))
+    const topic = createCreateTopicsRequestCreatableTopic({
+      name: METADATA_TOPIC,
+      numPartitions,
+      replicationFactor,
+      configs,
+    })
+    const request = createCreateTopicsRequest({ topics: [topic], timeoutMs: WRITE_TIMEOUT_MS })
+    const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
+    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) {
+      throw new Error(`${METADATA_TOPIC} cannot be created: ${errorMessage ?? errorInfo(errorCode).text}`)
+    }
+    await metadata.caughtUp()
+    this.update()
+  }
+
+  /** True if this broker has read the records of the partition to their end, at least once. */
+  isLoaded(partition: PartitionId): boolean {
+    return this.#follower?.isLoaded(this.#partitionOf(partition)) === true
+  }
+
+  /** True if this broker leads the partition of this topic that has the records of `partition`. */
+  isLeaderFor(partition: PartitionId): boolean {
+    const { metadata, id } = this.#broker
+    return metadata.image.topics.topic(METADATA_TOPIC)?.partitions.get(this.#partitionOf(partition))?.leader === id
+  }
+
+  /**
+   * Gives segments of one partition a new state. Resolves when this broker has read the records. If it rejects, they
+   * may still be written.
+   */
+  async write(segments: readonly RemoteSegment[], state: number): Promise<void> {
+    const { id, clock, metadata, replicas } = this.#broker
+    const { partition } = segments[0]!
+    const builder = new BatchBuilder()
+    for (const segment of segments) builder.append(clock.now(), null, recordOf(segment, state, id, clock.now()))
+    const writer = { id, clock, metadata, replicas, peers: this.#peers, logger: this.#logger }
+    await writeToTopic(writer, METADATA_TOPIC, this.#partitionOf(partition), builder.build())
+    const known = this.segments.of(partition)
+    const unknown = state === SegmentState.COPY_STARTED ? -1 : SegmentState.DELETE_FINISHED
+    await this.until(() => segments.every((segment) => (known.get(segment.id)?.state ?? unknown) >= state))
+  }
+
+  /** Resolves when the records that this broker has read make `test` true. Rejects after a minute. */
+  async until(test: () => boolean): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const check = (): void => {
+      if (this.#isClosed || test()) resolve()
+    }
+    this.#waiting.add(check)
+    check()
+    await settledWithin(this.#broker.clock, WRITE_TIMEOUT_MS, promise)
+    this.#waiting.delete(check)
+    if (!test()) throw new Error(`this broker cannot read the newest records of ${METADATA_TOPIC}`)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#follower?.close()
+    this.#peers.close()
+    this.#wake()
+  }
+
+  #wake(): void {
+    for (const check of this.#waiting) check()
+  }
+
+  #partitionOf(partition: PartitionId): number {
+    return metadataPartitionOf(
+      partition,
+      this.#broker.metadata.image.topics.topic(METADATA_TOPIC)?.partitions.size ?? 1,
+    )
+  }
+}

@@ -1,0 +1,59 @@
+/** Kafka's metrics of tiered storage. Each exists for each topic, and for all together. */
+import type { MetricId, MetricSample, Metrics } from '@ottla/base'
+
+const METERS = [
+  'RemoteCopyBytesPerSec',
+  'RemoteCopyRequestsPerSec',
+  'RemoteCopyErrorsPerSec',
+  'RemoteFetchBytesPerSec',
+  'RemoteFetchRequestsPerSec',
+  'RemoteFetchErrorsPerSec',
+  'RemoteDeleteRequestsPerSec',
+  'RemoteDeleteErrorsPerSec',
+  'BuildRemoteLogAuxStateRequestsPerSec',
+  'BuildRemoteLogAuxStateErrorsPerSec',
+] as const
+
+const GAUGES = [
+  'RemoteCopyLagBytes',
+  'RemoteCopyLagSegments',
+  'RemoteDeleteLagBytes',
+  'RemoteDeleteLagSegments',
+  'RemoteLogSizeBytes',
+  'RemoteLogMetadataCount',
+] as const
+
+/** The values of one partition that this broker leads. */
+export type PartitionGauges = Readonly<Record<(typeof GAUGES)[number], number>> & { readonly topic: string }
+
+export class TieringMetrics {
+  readonly #metrics: Metrics
+
+  constructor(metrics: Metrics, partitions: () => readonly PartitionGauges[]) {
+    this.#metrics = metrics
+    for (const name of METERS) metrics.meter(idOf(name, null))
+    metrics.source(() => {
+      const all = partitions()
+      const groups = new Map<string | null, readonly PartitionGauges[]>(Map.groupBy(all, ({ topic }) => topic))
+      return [...groups.set(null, all)].flatMap(([topic, some]) =>
+        GAUGES.map(
+          (name): MetricSample => ({
+            id: idOf(name, topic),
+            kind: 'gauge',
+            value: some.reduce((sum, one) => sum + one[name], 0),
+          }),
+        ),
+      )
+    })
+  }
+
+  /** `topic` is null for a topic that is deleted. */
+  mark(topic: string | null, name: (typeof METERS)[number], count = 1): void {
+    this.#metrics.meter(idOf(name, null)).mark(count)
+    if (topic !== null) this.#metrics.meter(idOf(name, topic)).mark(count)
+  }
+}
+
+function idOf(name: string, topic: string | null): MetricId {
+  return { group: 'kafka.server', type: 'BrokerTopicMetrics', name, ...(topic !== null && { tags: { topic } }) }
+}

@@ -1,0 +1,43 @@
+import { WindowedRate } from '@ottla/base'
+import type { Broker } from '@ottla/broker'
+import { dynamicNumber } from './context.ts'
+
+const KEYS = {
+  copy: {
+    limit: 'remote.log.manager.copy.max.bytes.per.second',
+    windows: 'remote.log.manager.copy.quota.window.num',
+    seconds: 'remote.log.manager.copy.quota.window.size.seconds',
+  },
+  fetch: {
+    limit: 'remote.log.manager.fetch.max.bytes.per.second',
+    windows: 'remote.log.manager.fetch.quota.window.num',
+    seconds: 'remote.log.manager.fetch.quota.window.size.seconds',
+  },
+}
+
+/** The limit of a broker for the bytes to or from the object store (KIP-956). */
+export class StoreQuota {
+  readonly #broker: Broker
+  readonly #limit: string
+  readonly #otherLimit: number
+  readonly #rate: WindowedRate
+
+  /** `otherLimit` is in bytes per second. The lower limit counts. */
+  constructor(broker: Broker, kind: keyof typeof KEYS, otherLimit: number = Infinity) {
+    const { limit, windows, seconds } = KEYS[kind]
+    this.#broker = broker
+    this.#limit = limit
+    this.#otherLimit = otherLimit
+    this.#rate = new WindowedRate(broker.config.number(windows), 1000 * broker.config.number(seconds))
+  }
+
+  /** 0 if the next transfer may begin now. */
+  get delayMs(): number {
+    const perSecond = Math.min(this.#otherLimit, dynamicNumber(this.#broker, this.#limit))
+    return this.#rate.delayMs(perSecond, this.#broker.clock.monotonic())
+  }
+
+  add(bytes: number): void {
+    this.#rate.add(bytes, this.#broker.clock.monotonic())
+  }
+}

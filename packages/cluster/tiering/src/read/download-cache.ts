@@ -1,0 +1,184 @@
+/**
+ * What a broker has downloaded, for all its partitions. The least recently used entries go first.
+ *
+ * A read is a generator that yields what it needs. So the same code serves a fetch, which must not wait (`attempt`),
+ * and other callers, which may (`complete`).
+ */
+import type { Broker } from '@ottla/broker'
+import { dynamicNumber } from '../context.ts'
+import { StoreQuota } from '../quota.ts'
+
+export interface Download<T = unknown> {
+  readonly key: string
+  readonly bytes: number
+  load(): Promise<T>
+}
+
+export type Steps<R> = Generator<Download, R, unknown>
+
+export function* need<T>(download: Download<T>): Steps<T> {
+  return (yield download) as T
+}
+
+/** A failed download is not repeated for this time in ms. */
+const RETRY_MS = 500
+/** What an entry costs besides its bytes. */
+const ENTRY_BYTES = 1024
+/** Each client may have this part of the downloads that run or wait. */
+const CLIENT_SHARE = 1 / 4
+/** The entries that are downloaded in advance, and were not read yet, may have this part of the cache. */
+const AHEAD_SHARE = 1 / 4
+
+interface Entry {
+  readonly bytes: number
+  readonly result: { readonly value: unknown } | { readonly error: Error; readonly atMs: number }
+}
+
+interface Pending {
+  readonly download: Download
+  readonly client: string
+  readonly wake: Set<() => void>
+}
+
+export class DownloadCache {
+  readonly limitBytes: number
+  readonly #broker: Broker
+  readonly #quota: StoreQuota
+  readonly #entries = new Map<string, Entry>()
+  readonly #pending = new Map<string, Pending>()
+  readonly #queue: Pending[] = []
+  readonly #ahead = new Map<string, number>()
+  /** Readers that have found no room for their download. */
+  readonly #refused = new Set<() => void>()
+  #bytes = 0
+  #isThrottled = false
+
+  constructor(broker: Broker, limitBytes: number) {
+    this.#broker = broker
+    this.limitBytes = limitBytes
+    this.#quota = new StoreQuota(broker, 'fetch')
+    const id = { group: 'org.apache.kafka.storage.internals.log', type: 'RemoteStorageThreadPool' }
+    broker.metrics.gauge({ ...id, name: 'RemoteLogReaderTaskQueueSize' }, () => this.#queue.length)
+  }
+
+  /**
+   * Runs the steps if all they need is here. Otherwise returns null, and calls `wake` when it is worth trying again.
+   * Throws the error of the last download, until another one has succeeded.
+   */
+  attempt<R>(steps: Steps<R>, client: string, wake: () => void): R | null {
+    for (let step = steps.next(); ; ) {
+      if (step.done === true) return step.value
+      const found = this.#use(step.value, client, wake)
+      if (found === null) return null
+      step = steps.next(found.value)
+    }
+  }
+
+  async complete<R>(steps: Steps<R>): Promise<R> {
+    for (let step = steps.next(); ; ) {
+      if (step.done === true) return step.value
+      const { promise, resolve } = Promise.withResolvers<void>()
+      // An old error says nothing about now.
+      if (this.#isRetryDue(step.value.key)) this.#remove(step.value.key)
+      const found = this.#use(step.value, 'broker', resolve)
+      if (found === null) await promise
+      else step = steps.next(found.value)
+    }
+  }
+
+  /** Begins the first download that the steps miss, unless that would delay others, or push out what they need. */
+  readAhead(steps: Steps<unknown>, client: string): void {
+    for (let step = steps.next(); step.done !== true; ) {
+      const { key, bytes } = step.value
+      const result = this.#entries.get(key)?.result
+      if (result !== undefined && 'value' in result) {
+        step = steps.next(result.value)
+        continue
+      }
+      if (result !== undefined || this.#pending.has(key) || this.#queue.length > 0) return
+      const aheadBytes = [...this.#ahead.values()].reduce((sum, one) => sum + one, bytes)
+      if (aheadBytes <= this.limitBytes * AHEAD_SHARE && this.#begin(step.value, client) !== null)
+        this.#ahead.set(key, bytes)
+      return
+    }
+  }
+
+  #use(download: Download, client: string, wake: () => void): { readonly value: unknown } | null {
+    const { key } = download
+    const entry = this.#entries.get(key)
+    this.#ahead.delete(key)
+    if (entry === undefined || this.#isRetryDue(key)) {
+      const pending = this.#pending.get(key) ?? this.#begin(download, client)
+      ;(pending?.wake ?? this.#refused).add(wake)
+    }
+    if (entry === undefined) return null
+    this.#entries.delete(key)
+    this.#entries.set(key, entry)
+    if ('error' in entry.result) throw entry.result.error
+    return entry.result
+  }
+
+  #isRetryDue(key: string): boolean {
+    const result = this.#entries.get(key)?.result
+    return result !== undefined && 'error' in result && this.#broker.clock.monotonic() >= result.atMs + RETRY_MS
+  }
+
+  /** null if too many downloads wait. */
+  #begin(download: Download, client: string): Pending | null {
+    const limit = this.#broker.config.number('remote.log.reader.max.pending.tasks')
+    const own = [...this.#pending.values()].filter((one) => one.client === client).length
+    if (this.#queue.length >= limit || own >= Math.max(1, limit * CLIENT_SHARE)) return null
+    const pending = { download, client, wake: new Set<() => void>() }
+    this.#pending.set(download.key, pending)
+    this.#queue.push(pending)
+    this.#pump()
+    return pending
+  }
+
+  #pump(): void {
+    const most = dynamicNumber(this.#broker, 'remote.log.reader.threads')
+    while (this.#queue.length > 0 && this.#pending.size - this.#queue.length < most && !this.#isThrottled) {
+      const { delayMs } = this.#quota
+      if (delayMs === 0) void this.#run(this.#queue.shift()!)
+      else {
+        this.#isThrottled = true
+        this.#broker.clock.schedule(Math.min(Math.ceil(delayMs), RETRY_MS), () => {
+          this.#isThrottled = false
+          this.#pump()
+        })
+      }
+    }
+  }
+
+  async #run({ download, wake }: Pending): Promise<void> {
+    const { key } = download
+    this.#quota.add(download.bytes)
+    const entry = await download.load().then(
+      (value): Entry => ({ bytes: download.bytes + ENTRY_BYTES, result: { value } }),
+      (error: Error): Entry => ({ bytes: ENTRY_BYTES, result: { error, atMs: this.#broker.clock.monotonic() } }),
+    )
+    const wasAhead = this.#ahead.get(key)
+    this.#pending.delete(key)
+    this.#remove(key)
+    for (const oldest of this.#entries.keys()) {
+      if (this.#bytes + entry.bytes <= this.limitBytes) break
+      this.#remove(oldest)
+    }
+    // Nobody has asked for a failed download in advance, so nobody gets its error.
+    if (wasAhead === undefined || 'value' in entry.result) {
+      this.#entries.set(key, entry)
+      this.#bytes += entry.bytes
+      if (wasAhead !== undefined) this.#ahead.set(key, wasAhead)
+    }
+    const readers = [...wake, ...this.#refused]
+    this.#refused.clear()
+    this.#pump()
+    for (const reader of readers) reader()
+  }
+
+  #remove(key: string): void {
+    this.#bytes -= this.#entries.get(key)?.bytes ?? 0
+    this.#entries.delete(key)
+    this.#ahead.delete(key)
+  }
+}

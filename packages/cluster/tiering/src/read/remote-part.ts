@@ -1,0 +1,204 @@
+/** The remote part of one replica's log. */
+import { ObjectStoreError } from '@ottla/base'
+import type { Partition } from '@ottla/broker'
+import {
+  type AbortedTransaction,
+  nothingAt,
+  type PartitionLog,
+  type ReadResult,
+  type RemoteFetch,
+  type RemoteLog,
+  RemoteLogError,
+  type RemoteRecords,
+  type RemoteStart,
+} from '@ottla/log'
+import { batchMagic, batchSizeInBytes, ErrorCode, isTransactional } from '@ottla/protocol'
+import type { TieringContext } from '../context.ts'
+import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
+import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segments.ts'
+import { BadObjectError } from '../store/layout.ts'
+import type { DownloadCache, Steps } from './download-cache.ts'
+import { CHUNK_BYTES, SegmentReader, type Wanted } from './segment-reader.ts'
+
+const CHUNKS_AHEAD = 4
+/** The log gets at most one line for each partition in this time in ms. */
+const LOG_INTERVAL_MS = 60_000
+
+export class RemotePart implements RemoteLog {
+  readonly #context: TieringContext
+  readonly #cache: DownloadCache
+  readonly #partition: Partition
+  readonly #log: PartitionLog
+  readonly #segments: PartitionSegments
+  #quietUntilMs = 0
+
+  constructor(context: TieringContext, cache: DownloadCache, partition: Partition) {
+    this.#context = context
+    this.#cache = cache
+    this.#partition = partition
+    this.#log = partition.log!
+    this.#segments = context.topic.segments.of(partition)
+  }
+
+  /** Before that, a segment may seem complete although a later record has deleted it. */
+  get #isLoaded(): boolean {
+    return this.#context.topic.isLoaded(this.#partition)
+  }
+
+  uploadedEnd(from: number): number {
+    return this.#isLoaded ? uploadedEnd(this.#log, this.#segments, from) : from
+  }
+
+  tryRead(wanted: RemoteFetch): RemoteRecords | null {
+    try {
+      return this.#cache.attempt(this.#fetch(wanted), wanted.client, this.#wake)
+    } catch (error) {
+      return { records: nothingAt(wanted.offset, this.#failure(error).errorCode), aborted: [] }
+    }
+  }
+
+  read(offset: number, maxBytes: number): Promise<ReadResult> {
+    return this.#complete(this.#records({ offset, maxBytes, limitOffset: Infinity, minOneBatch: true }, null))
+  }
+
+  rangeOfTime(timestamp: number, from: number): Promise<{ readonly from: number; readonly to: number } | null> {
+    return this.#complete(this.#rangeOfTime(timestamp, from))
+  }
+
+  maxTimestamp(): number {
+    let latest = -1
+    for (const { segment } of this.#spans(this.#log.logStartOffset)) latest = Math.max(latest, segment.maxTimestamp)
+    return latest
+  }
+
+  startsFrom(minOffset: number): RemoteStart[] {
+    if (!this.#isLoaded) return []
+    const { metrics } = this.#context
+    const { topic } = this.#partition
+    const startOf = (segment: RemoteSegment): RemoteStart => ({
+      offset: segment.nextOffset,
+      epoch: segment.epochs.findLast(({ startOffset }) => startOffset < segment.nextOffset)?.epoch ?? -1,
+      load: async () => {
+        metrics.mark(topic, 'BuildRemoteLogAuxStateRequestsPerSec')
+        return await this.#complete(this.#reader(segment).history()).catch((error: unknown) => {
+          metrics.mark(topic, 'BuildRemoteLogAuxStateErrorsPerSec')
+          throw error
+        })
+      },
+    })
+    return Array.from(this.#segments.finishedAfter(minOffset - 1), startOf).sort((a, b) => a.offset - b.offset)
+  }
+
+  readonly #wake = (): void => {
+    const { fetchWaiters, shares } = this.#context.broker
+    fetchWaiters.wake(this.#partition)
+    shares.waiters.wake(this.#partition)
+  };
+
+  *#fetch(wanted: RemoteFetch): Steps<RemoteRecords> {
+    const records = yield* this.#records(wanted, wanted.client)
+    const needsAborts = wanted.readCommitted && records.chunks.some(hasTransaction)
+    return { records, aborted: needsAborts ? yield* this.#aborted(records, wanted.offset) : [] }
+  }
+
+  /** Reads ahead for a `client`. */
+  *#records(wanted: Wanted, client: string | null): Steps<ReadResult> {
+    let { offset } = wanted
+    for (const span of this.#spans(offset)) {
+      const limitOffset = Math.min(span.to, wanted.limitOffset)
+      const { records, position } = yield* this.#reader(span.segment).read({ ...wanted, offset, limitOffset })
+      if (records.sizeInBytes > 0 && client !== null) this.#readAhead(span, position, client)
+      if (records.sizeInBytes > 0 || records.nextOffset < span.to) return records
+      offset = span.to
+    }
+    return nothingAt(offset, ErrorCode.NONE)
+  }
+
+  #readAhead({ segment, to }: Span, position: number, client: string): void {
+    const next = to < this.#log.localStartOffset ? spanFrom(this.#log, this.#segments, to)?.segment : undefined
+    for (let at = position; at <= position + CHUNKS_AHEAD * CHUNK_BYTES; at += CHUNK_BYTES) {
+      const [holder, within] = at < segment.size ? [segment, at] : [next, at - segment.size]
+      if (holder === undefined || within >= holder.size) return
+      if (holder === next) this.#cache.readAhead(this.#reader(holder).offsetIndex(), client)
+      this.#cache.readAhead(this.#reader(holder).chunk(within), client)
+    }
+  }
+
+  /** The marker of a transaction may be in any later segment, also in a local one. */
+  *#aborted({ baseOffset, nextOffset }: ReadResult, offset: number): Steps<AbortedTransaction[]> {
+    const byMarker = new Map<number, AbortedTransaction>()
+    const sorted = (): AbortedTransaction[] => [...byMarker.values()].sort((a, b) => a.firstOffset - b.firstOffset)
+    for (const { segment, to } of this.#spans(offset)) {
+      for (const entry of yield* this.#reader(segment).aborted()) {
+        if (entry.lastOffset >= to) break
+        if (entry.lastOffset >= baseOffset && entry.firstOffset < nextOffset) byMarker.set(entry.lastOffset, entry)
+        // All later entries begin after the records.
+        if (entry.lastStableOffset >= nextOffset) return sorted()
+      }
+    }
+    for (const entry of this.#log.abortedTransactions(baseOffset, nextOffset)) byMarker.set(entry.lastOffset, entry)
+    return sorted()
+  }
+
+  *#rangeOfTime(timestamp: number, offset: number): Steps<{ from: number; to: number } | null> {
+    for (const { segment, from, to } of this.#spans(offset)) {
+      if (segment.maxTimestamp < timestamp) continue
+      const index = yield* this.#reader(segment).timeIndex()
+      return { from: Math.max(from, index.offsetAt(index.slotBelow(timestamp))), to }
+    }
+    return null
+  }
+
+  /** The spans from `offset` to the local start. Throws RemoteLogError at a gap, so that no reader skips records. */
+  *#spans(offset: number): Generator<Span> {
+    if (!this.#isLoaded)
+      throw new RemoteLogError(ErrorCode.REPLICA_NOT_AVAILABLE, 'the remote segments are not known yet')
+    let next = offset
+    for (const span of remoteSpans(this.#log, this.#segments, offset)) {
+      if (span.from > next) break
+      yield span
+      next = span.to
+    }
+    if (next >= this.#log.localStartOffset) return
+    throw new RemoteLogError(ErrorCode.KAFKA_STORAGE_ERROR, `no remote segment is known for offset ${next}`)
+  }
+
+  #reader(segment: RemoteSegment): SegmentReader {
+    return new SegmentReader(this.#context, segment)
+  }
+
+  async #complete<R>(steps: Steps<R>): Promise<R> {
+    try {
+      return await this.#cache.complete(steps)
+    } catch (error) {
+      throw this.#failure(error)
+    }
+  }
+
+  /** Clients retry KAFKA_STORAGE_ERROR, and report CORRUPT_MESSAGE to the application. */
+  #failure(error: unknown): RemoteLogError {
+    const { broker, logger, metrics } = this.#context
+    const isLost =
+      error instanceof BadObjectError ||
+      (error instanceof ObjectStoreError && ['missing', 'short'].includes(error.code))
+    const code = isLost ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.KAFKA_STORAGE_ERROR
+    const failure =
+      error instanceof RemoteLogError ? error : new RemoteLogError(code, (error as Error).message, { cause: error })
+    if (failure.errorCode === ErrorCode.REPLICA_NOT_AVAILABLE) return failure
+    const { topic, index } = this.#partition
+    metrics.mark(topic, 'RemoteFetchErrorsPerSec')
+    if (broker.clock.monotonic() >= this.#quietUntilMs) {
+      this.#quietUntilMs = broker.clock.monotonic() + LOG_INTERVAL_MS
+      const fields = { partition: `${topic}-${index}`, problem: failure.message }
+      logger.log(isLost ? 'error' : 'warn', 'records cannot be read from the object store', fields)
+    }
+    return failure
+  }
+}
+
+function hasTransaction(batches: Buffer): boolean {
+  for (let at = 0; at < batches.length; at += batchSizeInBytes(batches, at)) {
+    if (batchMagic(batches, at) === 2 && isTransactional(batches, at)) return true
+  }
+  return false
+}

@@ -1,0 +1,198 @@
+/** The steps that read one remote segment. Nothing in the store is trusted, so they throw BadObjectError. */
+import {
+  type AbortedTransaction,
+  decodeAborted,
+  decodeProducerSnapshot,
+  found,
+  isBatchOfEntry,
+  nothingAt,
+  OffsetIndex,
+  parseEpochCheckpoint,
+  type ReadResult,
+  type RemoteHistory,
+  TimeIndex,
+  validBatches,
+} from '@ottla/log'
+import {
+  BATCH_HEADER_SIZE,
+  batchBaseOffset,
+  batchMagic,
+  batchSizeInBytes,
+  ErrorCode,
+  isHeaderWhole,
+  lastOffsetOf,
+  smallestBatch,
+} from '@ottla/protocol'
+import type { TieringContext } from '../context.ts'
+import type { RemoteSegment } from '../metadata/remote-segments.ts'
+import { BadObjectError, type IndexName, type Manifest } from '../store/layout.ts'
+import { type Download, need, type Steps } from './download-cache.ts'
+
+/** The bytes of one request to the store, and the most that one read returns, unless a batch is larger. */
+export const CHUNK_BYTES: number = 2 * 1024 * 1024
+/** A read begins at an entry of the index, so it needs about so many bytes more than it returns. */
+const INDEX_SLACK_BYTES = 8192
+
+export interface Wanted {
+  readonly offset: number
+  readonly maxBytes: number
+  readonly limitOffset: number
+  readonly minOneBatch: boolean
+}
+
+export interface SegmentRead {
+  /** Without batches, `nextOffset` is `limitOffset` if the segment has no record in between. */
+  readonly records: ReadResult
+  /** Where the next read will begin. */
+  readonly position: number
+}
+
+export class SegmentReader {
+  readonly #context: TieringContext
+  readonly #segment: RemoteSegment
+
+  constructor(context: TieringContext, segment: RemoteSegment) {
+    this.#context = context
+    this.#segment = segment
+  }
+
+  *read({ offset, maxBytes, limitOffset, minOneBatch }: Wanted): Steps<SegmentRead> {
+    const { size } = this.#segment
+    const room = Math.min(maxBytes, CHUNK_BYTES)
+    const index = yield* this.offsetIndex()
+    const slot = index.slotOf(offset)
+    let position = index.positionAt(slot)
+    let expected: number | null = slot < 0 ? this.#segment.startOffset : null
+    while (position < size) {
+      const bytes = yield* this.#batchesAt(position, room + INDEX_SLACK_BYTES)
+      if (expected === null && !isBatchOfEntry(bytes, index, slot, size - position))
+        throw this.#damaged(position, 'index')
+      let [from, to] = [0, 0]
+      expected ??= batchBaseOffset(bytes, 0)
+      for (; to < bytes.length; to += batchSizeInBytes(bytes, to)) {
+        const [next, end] = [lastOffsetOf(bytes, to) + 1, to + batchSizeInBytes(bytes, to)]
+        if (batchBaseOffset(bytes, to) !== expected && batchMagic(bytes, to) === 2) {
+          yield* this.#checkGap(position + to, position + end, batchBaseOffset(bytes, to) > expected, next)
+        }
+        if (next > limitOffset || (next > offset && end - from > room && (to > from || !minOneBatch))) break
+        if (next <= offset) from = end
+        expected = next
+      }
+      position += to
+      if (to > from) {
+        const records = bytes.subarray(from, to)
+        return { records: found([records], to - from, batchBaseOffset(records, 0), expected, true), position }
+      }
+      if (to < bytes.length) {
+        return {
+          records: nothingAt(batchBaseOffset(bytes, to) >= limitOffset ? limitOffset : offset, ErrorCode.NONE),
+          position,
+        }
+      }
+    }
+    return { records: nothingAt(limitOffset, ErrorCode.NONE), position }
+  }
+
+  /** The chunk that has this position. */
+  *chunk(position: number): Steps<Buffer> {
+    const segment = this.#segment
+    const start = position - (position % CHUNK_BYTES)
+    const range = { position: start, length: Math.min(CHUNK_BYTES, segment.size - start) }
+    return yield* need(this.#download(String(start), range.length, () => this.#context.store.records(segment, range)))
+  }
+
+  offsetIndex(): Steps<OffsetIndex> {
+    const { startOffset, size, nextOffset } = this.#segment
+    return this.#index('offset', (bytes) => OffsetIndex.parse(bytes, startOffset, size, nextOffset))
+  }
+
+  timeIndex(): Steps<TimeIndex> {
+    return this.#index('timestamp', (bytes) =>
+      TimeIndex.parse(bytes, this.#segment.startOffset, this.#segment.nextOffset),
+    )
+  }
+
+  /** The aborted transactions whose marker is in this segment. */
+  *aborted(): Steps<readonly AbortedTransaction[]> {
+    return this.#segment.hasAborts ? yield* this.#index('transaction', decodeAborted) : []
+  }
+
+  /** The state of the log at the end of this segment. */
+  *history(): Steps<Omit<RemoteHistory, 'logStartOffset'>> {
+    const epochs = yield* this.#index('leaderEpoch', (bytes) => parseEpochCheckpoint(bytes.toString('utf8')))
+    return { epochs, producers: yield* this.#index('producerSnapshot', decodeProducerSnapshot) }
+  }
+
+  /** One or more complete and valid batches. They are about `length` bytes. */
+  *#batchesAt(position: number, length: number): Steps<Buffer> {
+    const { size, startOffset } = this.#segment
+    let bytes = yield* this.#bytes(position, length)
+    const first = isHeaderWhole(bytes, 0) ? batchSizeInBytes(bytes, 0) : 0
+    if (first === 0 || first < smallestBatch(batchMagic(bytes, 0)) || first > size - position)
+      throw this.#damaged(position, 'length')
+    if (first > this.#context.settings.cacheBytes / 2) {
+      throw new BadObjectError(`a batch has ${first} bytes. Set ottla.remote.cache.bytes to at least twice as many`)
+    }
+    if (first > bytes.length) bytes = yield* this.#bytes(position, first)
+    const { end, fault } = validBatches(bytes, { baseOffset: startOffset, writtenSize: size })
+    if (end === 0) throw this.#damaged(position, fault!)
+    return bytes.subarray(0, end)
+  }
+
+  /**
+   * The checksum of a batch does not cover its base offset. Compaction and mirrors leave real gaps. But after a changed
+   * offset, the batch overlaps the next one.
+   */
+  *#checkGap(position: number, end: number, isLater: boolean, nextOffset: number): Steps<void> {
+    const segment = this.#segment
+    const header = end < segment.size ? yield* this.#bytes(end, BATCH_HEADER_SIZE) : null
+    const following = header !== null && isHeaderWhole(header, 0) ? batchBaseOffset(header, 0) : segment.nextOffset
+    if (!isLater || nextOffset > following) throw this.#damaged(position, 'offset')
+  }
+
+  /** Fewer bytes only at the end of the segment. */
+  *#bytes(position: number, length: number): Steps<Buffer> {
+    const end = Math.min(position + length, this.#segment.size)
+    const parts: Buffer[] = []
+    for (let at = position; at < end; at += parts.at(-1)!.length) {
+      const from = at % CHUNK_BYTES
+      parts.push((yield* this.chunk(at)).subarray(from, from + end - at))
+    }
+    return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
+  }
+
+  *#index<T>(name: IndexName, parse: (bytes: Buffer) => T | null): Steps<T> {
+    const { store } = this.#context
+    const segment = this.#segment
+    const manifest = yield* need<Manifest>(this.#download('manifest', 0, () => store.manifest(segment)))
+    return yield* need(
+      this.#download(name, manifest[name]?.length ?? 0, async () => {
+        const parsed = parse(await store.index(segment, manifest, name))
+        if (parsed === null) throw new BadObjectError(`the index ${name} of segment ${segment.startOffset} is damaged`)
+        return parsed
+      }),
+    )
+  }
+
+  #download<T>(name: string, bytes: number, load: () => Promise<T>): Download<T> {
+    const { metrics } = this.#context
+    const { partition, id } = this.#segment
+    return {
+      key: `${partition.topicId}/${id}/${name}`,
+      bytes,
+      load: async () => {
+        metrics.mark(partition.topic, 'RemoteFetchRequestsPerSec')
+        const value = await load()
+        metrics.mark(partition.topic, 'RemoteFetchBytesPerSec', bytes)
+        return value
+      },
+    }
+  }
+
+  #damaged(position: number, fault: string): BadObjectError {
+    const { startOffset, id } = this.#segment
+    return new BadObjectError(
+      `the segment ${startOffset} with the id ${id} is damaged at position ${position} (${fault})`,
+    )
+  }
+}

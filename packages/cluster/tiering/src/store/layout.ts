@@ -1,0 +1,125 @@
+/**
+ * The objects of a segment, as Aiven's plug-in for Kafka has them: `.log` is the segment, `.indexes` has its five other
+ * files in a row, and `.rsm-manifest` says where they are.
+ */
+import { type ByteRange, readUnsignedVarint } from '@ottla/base'
+import { segmentFileName } from '@ottla/log'
+import type { RemoteSegment } from '../metadata/remote-segments.ts'
+
+export const INDEX_NAMES = ['offset', 'timestamp', 'producerSnapshot', 'leaderEpoch', 'transaction'] as const
+export type IndexName = (typeof INDEX_NAMES)[number]
+/** A segment without aborted transactions has no such index. */
+export type Manifest = Readonly<Record<IndexName, ByteRange | null>>
+
+/** An index or a snapshot is read into memory as a whole. */
+const MAX_INDEX_BYTES = 128 * 1024 * 1024
+const TAG = { PREFIX: 1, KEY: 2 }
+
+/** An object is not what its name says, or is of a kind that Ottla cannot read. */
+export class BadObjectError extends Error {
+  override name = 'BadObjectError'
+}
+
+/** The key of the segment's objects, without their suffixes. */
+export function keyOf(segment: RemoteSegment, keyPrefix: string): string {
+  const { topic, topicId, index } = segment.partition
+  const name = segmentFileName(segment.startOffset, `-${segment.id}`)
+  const custom = customStrings(segment.customMetadata)
+  const key = custom.get(TAG.KEY) ?? `${topic}-${topicId}/${index}/${name}`
+  // Otherwise a forged record could name the objects of another segment.
+  if (!key.endsWith(`-${topicId}/${index}/${name}`)) throw new BadObjectError(`${key} is not the key of ${name}`)
+  return (custom.get(TAG.PREFIX) ?? keyPrefix) + key
+}
+
+/** The plug-in can store the prefix and the key of a segment in its metadata, as tagged fields. */
+function customStrings(bytes: Buffer | null): Map<number, string> {
+  const strings = new Map<number, string>()
+  if (bytes === null || bytes.length === 0) return strings
+  const at = { position: 0 }
+  const next = (): number => {
+    const value = readUnsignedVarint(bytes, at, bytes.length)
+    if (!(value >= 0)) throw new BadObjectError("the custom metadata of a segment is not that of Aiven's plug-in")
+    return value
+  }
+  for (let fields = next(); fields > 0; fields--) {
+    const [tag, size] = [next(), next()]
+    const end = at.position + size
+    if (tag === TAG.PREFIX || tag === TAG.KEY) {
+      next()
+      strings.set(tag, bytes.toString('utf8', at.position, end))
+    }
+    at.position = end
+  }
+  return strings
+}
+
+export function formatManifest(
+  segment: RemoteSegment,
+  indexes: Record<IndexName, Buffer | null>,
+  chunkBytes: number,
+): Buffer {
+  const { partition, size } = segment
+  let end = 0
+  const places = INDEX_NAMES.map((name) => {
+    const bytes = indexes[name]
+    return [name, bytes && { position: (end += bytes.length) - bytes.length, size: bytes.length }] as const
+  })
+  const topicPartition = { topic: partition.topic, partition: partition.index }
+  const manifest = {
+    version: '1',
+    chunkIndex: {
+      type: 'fixed',
+      originalChunkSize: chunkBytes,
+      originalFileSize: size,
+      transformedChunkSize: chunkBytes,
+      finalTransformedChunkSize: size % chunkBytes || Math.min(size, chunkBytes),
+    },
+    segmentIndexes: Object.fromEntries(places),
+    compression: false,
+    remoteLogSegmentMetadata: {
+      remoteLogSegmentId: { topicIdPartition: { topicId: partition.topicId, topicPartition }, id: segment.id },
+      startOffset: segment.startOffset,
+      endOffset: segment.nextOffset - 1,
+      maxTimestampMs: segment.maxTimestamp,
+      brokerId: segment.brokerId,
+      eventTimestampMs: segment.startedMs,
+      segmentLeaderEpochs: Object.fromEntries(segment.epochs.map(({ epoch, startOffset }) => [epoch, startOffset])),
+      txnIdxEmpty: !segment.hasAborts,
+    },
+  }
+  return Buffer.from(JSON.stringify(manifest))
+}
+
+interface ManifestJson {
+  readonly version?: unknown
+  readonly compression?: unknown
+  readonly encryption?: unknown
+  readonly chunkIndex?: { readonly originalFileSize?: unknown }
+  readonly segmentIndexes?: Partial<Record<IndexName, { readonly position: number; readonly size: number } | null>>
+}
+
+/** Throws BadObjectError. */
+export function parseManifest(bytes: Buffer, segment: RemoteSegment): Manifest {
+  let json: ManifestJson | null
+  try {
+    json = JSON.parse(bytes.toString('utf8')) as ManifestJson | null
+  } catch {
+    throw new BadObjectError('the manifest is not JSON')
+  }
+  if (json?.version !== '1') throw new BadObjectError('the manifest does not have version 1')
+  if (json.compression !== false || json.encryption != null) {
+    throw new BadObjectError("Aiven's plug-in has compressed or encrypted the segment. Only Apache Kafka can read it")
+  }
+  if (json.chunkIndex?.originalFileSize !== segment.size)
+    throw new BadObjectError('the manifest has another size than the segment')
+  const rangeOf = (name: IndexName): ByteRange | null => {
+    const place = json.segmentIndexes?.[name]
+    if (place == null && name === 'transaction') return null
+    const isSound = (value: number): boolean => Number.isInteger(value) && value >= 0
+    if (place == null || !isSound(place.position) || !isSound(place.size) || place.size > MAX_INDEX_BYTES) {
+      throw new BadObjectError(`the manifest has no valid place for the index ${name}`)
+    }
+    return { position: place.position, length: place.size }
+  }
+  return Object.fromEntries(INDEX_NAMES.map((name) => [name, rangeOf(name)])) as Manifest
+}

@@ -1,0 +1,63 @@
+/** Puts, gets and deletes the objects of segments. Calls reject with ObjectStoreError or BadObjectError. */
+import type { ByteRange, ObjectStore } from '@ottla/base'
+import { formatEpochCheckpoint, type SegmentFiles } from '@ottla/log'
+import type { TieringSettings } from '../context.ts'
+import type { RemoteSegment } from '../metadata/remote-segments.ts'
+import { formatManifest, INDEX_NAMES, type IndexName, keyOf, type Manifest, parseManifest } from './layout.ts'
+
+export class SegmentStore {
+  readonly #store: ObjectStore
+  readonly #settings: TieringSettings
+
+  constructor(store: ObjectStore, settings: TieringSettings) {
+    this.#store = store
+    this.#settings = settings
+  }
+
+  get url(): string {
+    return this.#store.url
+  }
+
+  /** The manifest is the last object, so a segment with a manifest is complete. */
+  async put(segment: RemoteSegment, files: SegmentFiles): Promise<void> {
+    const indexes = {
+      offset: files.offsetIndex,
+      timestamp: files.timeIndex,
+      producerSnapshot: files.producerSnapshot,
+      leaderEpoch: Buffer.from(formatEpochCheckpoint(files.epochs)),
+      transaction: files.transactionIndex,
+    }
+    const key = this.#keyOf(segment)
+    await this.#store.put(`${key}.log`, files.log)
+    await this.#store.put(`${key}.indexes`, Buffer.concat(INDEX_NAMES.flatMap((name) => indexes[name] ?? [])))
+    await this.#store.put(`${key}.rsm-manifest`, formatManifest(segment, indexes, this.#settings.chunkBytes))
+  }
+
+  async manifest(segment: RemoteSegment): Promise<Manifest> {
+    return parseManifest(await this.#store.get(`${this.#keyOf(segment)}.rsm-manifest`), segment)
+  }
+
+  /** Empty if the segment does not have the index. */
+  async index(segment: RemoteSegment, manifest: Manifest, name: IndexName): Promise<Buffer> {
+    const range = manifest[name]
+    if (range === null || range.length === 0) return Buffer.alloc(0)
+    return await this.#store.get(`${this.#keyOf(segment)}.indexes`, range)
+  }
+
+  async records(segment: RemoteSegment, range: ByteRange): Promise<Buffer> {
+    return await this.#store.get(`${this.#keyOf(segment)}.log`, range)
+  }
+
+  async delete(segment: RemoteSegment): Promise<void> {
+    const key = this.#keyOf(segment)
+    for (const suffix of ['.rsm-manifest', '.indexes', '.log']) await this.#store.delete(key + suffix)
+  }
+
+  close(): void {
+    this.#store.close()
+  }
+
+  #keyOf(segment: RemoteSegment): string {
+    return keyOf(segment, this.#settings.keyPrefix)
+  }
+}

@@ -1,0 +1,176 @@
+/** The tiered storage of one broker. Each `remote.log.manager.task.interval.ms` it begins the work that is due. */
+import type { Logger, ObjectStore, Timer } from '@ottla/base'
+import type { Broker, BrokerPeers, Partition } from '@ottla/broker'
+import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/metadata'
+import { dynamicNumber, type TieringContext, type TieringSettings } from './context.ts'
+import { MetadataTopic } from './metadata/metadata-topic.ts'
+import { SegmentState } from './metadata/remote-segments.ts'
+import { type PartitionGauges, TieringMetrics } from './metrics.ts'
+import { StoreQuota } from './quota.ts'
+import { DownloadCache } from './read/download-cache.ts'
+import { RemotePart } from './read/remote-part.ts'
+import { SegmentStore } from './store/segment-store.ts'
+import { DeletedTopics } from './write/deleted-topics.ts'
+import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
+import { Jobs } from './write/jobs.ts'
+import { retainedStart } from './write/retention.ts'
+import { notUploaded, Uploads } from './write/uploads.ts'
+
+/** How many logs apply their retention at once. */
+const CONCURRENT_RETENTION = 4
+
+export interface TieringOptions {
+  readonly broker: Broker
+  readonly logger: Logger
+  readonly settings: TieringSettings
+  /** Both are closed with the tiering. */
+  readonly store: ObjectStore
+  readonly peers: BrokerPeers
+}
+
+export class Tiering {
+  readonly #context: TieringContext
+  readonly #cache: DownloadCache
+  readonly #quota: StoreQuota
+  readonly #deletedTopics: DeletedTopics
+  readonly #uploads = new WeakMap<Partition, Uploads>()
+  /** Each kind has its own jobs, so a store that hangs does not stop the retention. */
+  readonly #jobs: Readonly<Record<'retention' | 'upload' | 'deletion', Jobs>>
+  /** The replicas of this broker that are tiered, or have been. */
+  #partitions: Partition[] = []
+  #timer: Timer
+
+  constructor({ broker, logger, settings, store, peers }: TieringOptions) {
+    this.#context = {
+      broker,
+      logger,
+      settings,
+      store: new SegmentStore(store, settings),
+      topic: new MetadataTopic(broker, peers, logger, settings.metadataTopic),
+      metrics: new TieringMetrics(broker.metrics, () => this.#gauges()),
+    }
+    this.#cache = new DownloadCache(broker, settings.cacheBytes)
+    this.#quota = new StoreQuota(broker, 'copy', settings.uploadBytesPerSecond)
+    this.#deletedTopics = new DeletedTopics(this.#context)
+    const jobs = (failure: string, most: () => number): Jobs => new Jobs(broker.clock, logger, failure, most)
+    this.#jobs = {
+      retention: jobs('the retention of a tiered log has failed', () => CONCURRENT_RETENTION),
+      upload: jobs('segments cannot be uploaded to the object store. They stay on the disk until they are', () =>
+        dynamicNumber(broker, 'remote.log.manager.copier.thread.pool.size'),
+      ),
+      deletion: jobs('segments cannot be deleted in the object store; trying again', () =>
+        dynamicNumber(broker, 'remote.log.manager.expiration.thread.pool.size'),
+      ),
+    }
+    this.#timer = this.#schedule()
+  }
+
+  /** Call it when the partitions of the broker have applied a metadata image. */
+  update(): void {
+    const { broker, topic } = this.#context
+    topic.update()
+    this.#partitions = [...broker.replicas.all()].filter((partition) => {
+      const { log } = partition
+      if (log?.isTiered === true) log.remote ??= new RemotePart(this.#context, this.#cache, partition)
+      if (log?.remote == null) return false
+      this.#deletedTopics.setLeader(topic.segments.of(partition), partition.isLeader)
+      return true
+    })
+    if (this.#partitions.length > 0) this.#jobs.upload.add(REMOTE_LOG_METADATA_TOPIC, () => topic.create())
+  }
+
+  /** For a test that has advanced the clock. Resolves when all work that is due has been tried. */
+  async runNow(): Promise<void> {
+    const { topic } = this.#context
+    const idle = (): Promise<unknown> => Promise.all(Object.values(this.#jobs).map((jobs) => jobs.whenIdle()))
+    await idle()
+    await topic.until(() => this.#partitions.every((partition) => topic.isLoaded(partition)))
+    // A segment is rolled, then uploaded, and then removed from the disk.
+    for (let step = 0; step < 3; step++) {
+      this.#round()
+      await idle()
+      for (const { log } of this.#partitions) await log!.rollIfDue()
+    }
+  }
+
+  close(): void {
+    this.#timer.cancel()
+    for (const jobs of Object.values(this.#jobs)) jobs.close()
+    this.#context.topic.close()
+    this.#context.store.close()
+  }
+
+  #schedule(): Timer {
+    const { clock, config } = this.#context.broker
+    return clock.schedule(config.number('remote.log.manager.task.interval.ms'), () => {
+      this.#timer = this.#schedule()
+      this.#round()
+    })
+  }
+
+  #round(): void {
+    const context = this.#context
+    const { broker, topic } = context
+    const { retention, upload, deletion } = this.#jobs
+    this.update()
+    for (const partition of this.#partitions.filter((one) => topic.isLoaded(one) && one.log!.state !== 'corrupt')) {
+      const key = `${partition.topic}-${partition.index}`
+      if (partition.log!.isTiered) retention.add(key, () => this.#retain(partition))
+      if (!partition.isLeader) continue
+      if (partition.log!.isTiered) upload.add(key, () => this.#uploadsOf(partition).next())
+      deletion.add(key, () =>
+        deleteSegments(context, () => (partition.isLeader ? obsoleteSegments(context, partition) : [])),
+      )
+    }
+    for (const segments of topic.segments.all()) {
+      const { topic: name, topicId, index } = segments.partition
+      const partition = broker.replicas.get(topicId, index)
+      // Tiering was switched off before this broker started, and the segments are still there.
+      if (partition?.log != null && segments.all.length > 0)
+        partition.log.remote ??= new RemotePart(context, this.#cache, partition)
+      if (!this.#deletedTopics.isDue(segments)) continue
+      const choose = (): typeof segments.all => (this.#deletedTopics.isDue(segments) ? segments.all : [])
+      deletion.add(`${name}-${topicId}-${index}`, () => deleteSegments(context, choose))
+    }
+  }
+
+  async #retain(partition: Partition): Promise<void> {
+    const { broker, topic } = this.#context
+    const log = partition.log!
+    if (partition.isLeader) {
+      const start = await retainedStart(log, topic.segments.of(partition), broker.clock.now())
+      if (start > log.logStartOffset) await partition.deleteRecordsTo(start)
+    }
+    await log.deleteOldSegments()
+  }
+
+  #uploadsOf(partition: Partition): Uploads {
+    let uploads = this.#uploads.get(partition)
+    if (uploads?.leaderEpoch !== partition.leaderEpoch) {
+      uploads = new Uploads(this.#context, this.#quota, partition)
+      this.#uploads.set(partition, uploads)
+    }
+    return uploads
+  }
+
+  #gauges(): PartitionGauges[] {
+    const context = this.#context
+    const sizeOf = (segments: readonly { size: number }[]): number => segments.reduce((sum, { size }) => sum + size, 0)
+    const led = this.#partitions.filter(({ isLeader }) => isLeader)
+    return led.map((partition) => {
+      const { all } = context.topic.segments.of(partition)
+      const isCopied =
+        partition.log!.isTiered && !context.broker.metadata.topicConfig(partition.topic).remote.copyDisabled
+      const [toCopy, toDelete] = [isCopied ? notUploaded(partition) : [], obsoleteSegments(context, partition)]
+      return {
+        topic: partition.topic,
+        RemoteCopyLagBytes: sizeOf(toCopy),
+        RemoteCopyLagSegments: toCopy.length,
+        RemoteDeleteLagBytes: sizeOf(toDelete),
+        RemoteDeleteLagSegments: toDelete.length,
+        RemoteLogSizeBytes: sizeOf(all.filter(({ state }) => state === SegmentState.COPY_FINISHED)),
+        RemoteLogMetadataCount: all.length,
+      }
+    })
+  }
+}

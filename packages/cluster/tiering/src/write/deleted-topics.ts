@@ -1,0 +1,46 @@
+/**
+ * Finds the remote segments of deleted topics. The last leader of a partition deletes them at once. If it cannot, the
+ * leader of their metadata does, so that they also go after a crash.
+ */
+import type { TieringContext } from '../context.ts'
+import type { PartitionSegments } from '../metadata/remote-segments.ts'
+
+/**
+ * How long in ms a topic must be unknown. A broker may know the segments of a new topic before the topic itself, and a
+ * controller that has just been replaced would confirm its old metadata.
+ */
+const UNKNOWN_MS = 60_000
+
+export class DeletedTopics {
+  readonly #context: TieringContext
+  readonly #led = new WeakSet<PartitionSegments>()
+  readonly #unknownSinceMs = new WeakMap<PartitionSegments, number>()
+
+  constructor(context: TieringContext) {
+    this.#context = context
+  }
+
+  /** Call it while the partition exists. */
+  setLeader(segments: PartitionSegments, isLeader: boolean): void {
+    if (isLeader) this.#led.add(segments)
+    else this.#led.delete(segments)
+  }
+
+  /** True if the topic is deleted, and this broker should delete the segments. */
+  isDue(segments: PartitionSegments): boolean {
+    const { broker, topic } = this.#context
+    const { partition } = segments
+    if (broker.metadata.newest.topics.topicById(partition.topicId) !== undefined) {
+      this.#unknownSinceMs.delete(segments)
+      return false
+    }
+    if (!topic.isLoaded(partition)) return false
+    if (segments.all.length === 0) topic.segments.forget(partition)
+    const nowMs = broker.clock.monotonic()
+    if (!this.#unknownSinceMs.has(segments)) this.#unknownSinceMs.set(segments, nowMs)
+    return (
+      this.#led.has(segments) ||
+      (topic.isLeaderFor(partition) && nowMs >= this.#unknownSinceMs.get(segments)! + UNKNOWN_MS)
+    )
+  }
+}

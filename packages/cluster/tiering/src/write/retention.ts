@@ -1,0 +1,47 @@
+/** `retention.ms` and `retention.bytes` of a tiered log. They only move the log start, so they need no store. */
+import type { PartitionLog } from '@ottla/log'
+import { remoteSpans, spanFrom } from '../metadata/lineage.ts'
+import type { PartitionSegments } from '../metadata/remote-segments.ts'
+
+interface Piece {
+  readonly nextOffset: number
+  readonly size: number
+  newestMs(): number | Promise<number>
+}
+
+/** Where the leader's log should start now. Throws DiskError. */
+export async function retainedStart(log: PartitionLog, segments: PartitionSegments, nowMs: number): Promise<number> {
+  const { cleanupDelete, retentionMs, retentionBytes } = log.config
+  let start = startAfterDeletions(log, segments)
+  if (!cleanupDelete || (retentionMs < 0 && retentionBytes < 0)) return start
+  const pieces = piecesFrom(log, segments, start)
+  let excess = retentionBytes < 0 ? -1 : pieces.reduce((sum, { size }) => sum + size, -retentionBytes)
+  for (const piece of pieces) {
+    if (piece.nextOffset > log.highWatermark) break
+    const isTooMuch = excess > 0 && excess >= piece.size
+    if (!isTooMuch && !(retentionMs >= 0 && nowMs - (await piece.newestMs()) > retentionMs)) break
+    excess -= piece.size
+    start = piece.nextOffset
+  }
+  return start
+}
+
+/**
+ * The last leader may have deleted segments before this replica got its log start. Only the record of a deletion moves
+ * the start. Any other missing segment stays an error for readers.
+ */
+function startAfterDeletions(log: PartitionLog, segments: PartitionSegments): number {
+  const { logStartOffset, localStartOffset } = log
+  const firstRemote = spanFrom(log, segments, logStartOffset)?.from ?? Infinity
+  return Math.max(logStartOffset, Math.min(segments.deletedUpTo, firstRemote, localStartOffset))
+}
+
+/** Each offset counts once: not again for its local copy, for overlapping segments, or for failed uploads. */
+function piecesFrom(log: PartitionLog, segments: PartitionSegments, start: number): Piece[] {
+  const remote = Array.from(remoteSpans(log, segments, start), ({ segment, from, to }) => ({
+    nextOffset: to,
+    size: (segment.size * (to - from)) / (segment.nextOffset - segment.startOffset),
+    newestMs: () => (segment.maxTimestamp >= 0 ? segment.maxTimestamp : segment.startedMs),
+  }))
+  return [...remote, ...log.localSegments().filter(({ nextOffset, size }) => nextOffset > start && size > 0)]
+}

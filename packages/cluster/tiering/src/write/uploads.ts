@@ -1,0 +1,127 @@
+/** The uploads of a partition in one leader epoch. The oldest segment goes first. */
+import { randomUuid, sleep } from '@ottla/base'
+import type { Partition } from '@ottla/broker'
+import type { LocalSegment, SegmentFiles } from '@ottla/log'
+import type { TieringContext } from '../context.ts'
+import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
+import type { StoreQuota } from '../quota.ts'
+
+/** An upload over the quota looks again after at most this time in ms. */
+const QUOTA_CHECK_MS = 1000
+
+/** The segments that a leader has closed, and that are not in the store yet. */
+export function notUploaded({ log }: Partition): LocalSegment[] {
+  const end = log!.remote?.uploadedEnd(log!.localStartOffset) ?? log!.localStartOffset
+  return log!.localSegments().filter(({ isFinished, nextOffset }) => isFinished && nextOffset > end)
+}
+
+export class Uploads {
+  readonly leaderEpoch: number
+  readonly #context: TieringContext
+  readonly #quota: StoreQuota
+  readonly #partition: Partition
+  /** The next attempt uses the same id. Otherwise an outage of the store would fill the metadata topic. */
+  #unfinished: RemoteSegment | null = null
+
+  constructor(context: TieringContext, quota: StoreQuota, partition: Partition) {
+    this.#context = context
+    this.#quota = quota
+    this.#partition = partition
+    this.leaderEpoch = partition.leaderEpoch
+  }
+
+  /** Uploads one segment. Resolves to false if none is due. */
+  async next(): Promise<boolean> {
+    const { metrics } = this.#context
+    const { topic } = this.#partition
+    const local = this.#isAllowed() ? notUploaded(this.#partition)[0] : undefined
+    if (local === undefined || !(await this.#isDue(local))) return false
+    metrics.mark(topic, 'RemoteCopyRequestsPerSec')
+    try {
+      await local.withFiles((files) => this.#upload(local, files))
+    } catch (error) {
+      // Retention or a new leader has made the upload needless.
+      if (!this.#isAllowed() || local.nextOffset <= this.#partition.log!.logStartOffset) return true
+      metrics.mark(topic, 'RemoteCopyErrorsPerSec')
+      throw error
+    }
+    metrics.mark(topic, 'RemoteCopyBytesPerSec', local.size)
+    return true
+  }
+
+  #isAllowed(): boolean {
+    const { isLeader, leaderEpoch, log, topic } = this.#partition
+    const isOn = log!.isTiered && !this.#context.broker.metadata.topicConfig(topic).remote.copyDisabled
+    return isOn && isLeader && leaderEpoch === this.leaderEpoch
+  }
+
+  /** A segment with an open transaction waits. A lag is what KIP-1241 calls the delay that the topic asks for. */
+  async #isDue(local: LocalSegment): Promise<boolean> {
+    const { metadata, clock } = this.#context.broker
+    const log = this.#partition.log!
+    if (local.nextOffset > log.lastStableOffset) return false
+    const { copyLagMs, copyLagBytes } = metadata.topicConfig(this.#partition.topic).remote
+    if (copyLagMs === 0 || copyLagBytes === 0) return true
+    const later = log.localSegments().filter(({ baseOffset }) => baseOffset > local.baseOffset)
+    if (copyLagBytes > 0 && later.reduce((sum, { size }) => sum + size, 0) >= copyLagBytes) return true
+    return copyLagMs > 0 && clock.now() - (await local.newestMs()) >= copyLagMs
+  }
+
+  async #upload(local: LocalSegment, files: SegmentFiles): Promise<void> {
+    const { store, topic } = this.#context
+    const { damage } = this.#partition.log!
+    if (damage !== null) throw new Error(`the local log is damaged: ${damage}`)
+    const known = topic.segments.of(this.#partition)
+    const before = this.#unfinished
+    const isRetry =
+      before?.startOffset === local.baseOffset && known.get(before.id)?.state === SegmentState.COPY_STARTED
+    const segment = isRetry ? before : this.#describe(local, files)
+    this.#unfinished = segment
+    if (!isRetry) await topic.write([segment], SegmentState.COPY_STARTED)
+    const read: SegmentFiles['log']['read'] = async (range) => {
+      await this.#withinQuota(range.length)
+      return await files.log.read(range)
+    }
+    await store.put(segment, { ...files, log: { size: local.size, read } })
+    if (known.get(segment.id)?.state !== SegmentState.COPY_STARTED) {
+      // Its deletion may have come before these objects.
+      if (known.get(segment.id)?.state !== SegmentState.COPY_FINISHED) await store.delete(segment)
+      return
+    }
+    if (!files.isUnchanged() || !this.#isAllowed()) throw new Error('the log has changed during the upload')
+    // From here on the segment may count as complete, so its objects must not be written again.
+    this.#unfinished = null
+    await topic.write([segment], SegmentState.COPY_FINISHED)
+  }
+
+  async #withinQuota(bytes: number): Promise<void> {
+    for (let waitMs = this.#quota.delayMs; waitMs > 0; waitMs = this.#quota.delayMs) {
+      if (!this.#isAllowed()) throw new Error('the upload is not needed any more')
+      await sleep(this.#context.broker.clock, Math.min(Math.ceil(waitMs), QUOTA_CHECK_MS))
+    }
+    this.#quota.add(bytes)
+  }
+
+  #describe({ baseOffset, nextOffset, size }: LocalSegment, files: SegmentFiles): RemoteSegment {
+    const { id: brokerId, clock, random } = this.#context.broker
+    const epochs = files.epochs
+      .filter((_, at) => (files.epochs[at + 1]?.startOffset ?? Infinity) > baseOffset)
+      .map(({ epoch, startOffset }) => ({ epoch, startOffset: Math.max(startOffset, baseOffset) }))
+    if (epochs.length === 0)
+      throw new Error('a segment from before Kafka 0.11 has no leader epoch, and cannot be uploaded')
+    return {
+      partition: this.#context.topic.segments.of(this.#partition).partition,
+      id: randomUuid(random),
+      startOffset: baseOffset,
+      nextOffset,
+      size,
+      maxTimestamp: files.maxTimestamp,
+      epochs,
+      hasAborts: files.transactionIndex !== null,
+      brokerId,
+      startedMs: clock.now(),
+      customMetadata: null,
+      state: SegmentState.COPY_STARTED,
+    }
+  }
+}
