@@ -108,6 +108,7 @@ export const stages: readonly Stage[] = [
   interop('registry/apicurio', 20, 'all'),
   interop('registry/confluent-node', 20, 'all'),
   interop('registry/confluent-python', 50, REGISTRY),
+  interop('registry/contracts', 40, REGISTRY),
   interop('registry/json-schema-suite', 5, REGISTRY),
   interop('registry/karapace', 5, 'all'),
   interop('security/acls', 40, BROKER),

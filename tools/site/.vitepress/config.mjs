@@ -67,6 +67,7 @@ export default {
         '/docs/client/kafkajs': 'Migrate from KafkaJS',
         '/docs/share-groups': 'Share groups',
         '/docs/schema-registry': 'Schema Registry',
+        '/docs/governance': 'Governance',
         '/docs/streams': 'Streams',
         '/docs/sql': 'SQL',
         '/docs/connect': 'Connect and CDC',

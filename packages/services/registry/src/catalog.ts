@@ -167,5 +167,18 @@ function hasSameExtras(one: Version, wanted: Content): boolean {
 }
 
 function isSame(one: Metadata | Content['ruleSet'], wanted: Metadata | Content['ruleSet']): boolean {
-  return wanted === null || JSON.stringify(one) === JSON.stringify(wanted)
+  return wanted === null || (one !== null && JSON.stringify(essenceOf(one)) === JSON.stringify(essenceOf(wanted)))
 }
+
+/** Clients send rules back in their own order of properties, and add or drop those that are null, false or empty. */
+function essenceOf(value: unknown, depth = 0): unknown {
+  if (typeof value !== 'object' || value === null) return value === false ? null : value
+  if (depth > MAX_RULE_DEPTH) return value
+  const entries = Object.entries(value)
+    .map(([name, one]) => [name, essenceOf(one, depth + 1)] as const)
+    .filter(([, one]) => one !== null && one !== undefined)
+  return entries.length === 0 ? null : entries.sort(([a], [b]) => (a < b ? -1 : 1))
+}
+
+/** The set, a list, a rule, and its params. */
+const MAX_RULE_DEPTH = 3

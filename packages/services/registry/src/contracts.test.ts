@@ -93,6 +93,16 @@ it.each([
   await expect(write(kafka, name, person, ADA)).rejects.toThrow(reason)
 })
 
+it('finds a version by its rules, also if a client has changed their form', async () => {
+  await declare('found', person, { ruleSet: { domainRules: [condition('true')] } })
+  const find = (expr: string): Promise<unknown> => {
+    const ruleSet = { migrationRules: [], domainRules: [{ expr, disabled: false, doc: null, ...condition(expr) }] }
+    return client.call('POST', '/subjects/found-value', { schema: person.definition.text, ruleSet })
+  }
+  expect(await find('true')).toMatchObject({ version: 1 })
+  await expect(find('false')).rejects.toMatchObject({ status: 404 })
+})
+
 it('goes on with onFailure NONE', async () => {
   await declare('lenient', person, {
     ruleSet: { domainRules: [condition('false', { mode: 'WRITEREAD', onFailure: 'NONE,ERROR' })] },

@@ -1,9 +1,10 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { type ConsumerRecord, string, topic } from '@ottla/client'
+import { type ConsumerRecord, Kafka, string, topic } from '@ottla/client'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
+import { startKafka } from '@ottla/testing'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { encryption, SECRET, startBench } from './contracts.test-support.ts'
 import { serveRegistry } from './served.test-support.ts'
@@ -18,9 +19,9 @@ const person = record({ name: 'id', type: 'string' }, tagged(['null', 'string'])
 const ADA = { id: 'ada-1815', email: SECRET }
 const rules = (...domainRules: object[]): object => ({ ruleSet: { domainRules } })
 
-async function recordsOf(name: string, count: number): Promise<ConsumerRecord[]> {
+async function recordsOf(name: string, count: number, from = kafka): Promise<ConsumerRecord[]> {
   const all: ConsumerRecord[] = []
-  for await (const one of kafka.consumer({ topics: [name], autoOffsetReset: 'earliest' }))
+  for await (const one of from.consumer({ topics: [name], autoOffsetReset: 'earliest' }))
     if (all.push(one) === count) break
   return all
 }
@@ -218,6 +219,19 @@ describe('keys of persons', () => {
       ])
     },
   )
+
+  it('leave their topic after an erasure, also if nothing else is written', async () => {
+    await using cluster = await startKafka({ registry: true })
+    await using reader = new Kafka({ brokers: cluster.brokers })
+    const own = new RegistryClient(cluster.registryUrl)
+    const path = `persons/${personOf('ada')}`
+    await own.call('POST', `/person-keys/v1/keks/k/subjects/s/${path}`, { encryptedKeyMaterial: 'AAAA' })
+    await own.call('DELETE', `/person-keys/v1/${path}`)
+    const first = async (): Promise<string> => String((await recordsOf('_ottla_person_keys', 1, reader))[0]!.value)
+    expect(await first()).toContain('AAAA')
+    await cluster.clock.advance('30m')
+    await vi.waitFor(async () => expect(await first()).toBe('null'), 20_000)
+  })
 
   it('are in a topic that forgets soon, and has no id', async () => {
     await declare('persons', person, rules(rule))

@@ -109,7 +109,9 @@ async function encoderOf(
   const known = await registry.byId(id)
   const isProtobuf = known.schemaType === 'PROTOBUF'
   const message = isProtobuf ? (named ?? (await lastMessage(kafka, registry, topic, part))) : undefined
-  const remedy = isProtobuf && part === 'value' ? `For another message of the file, add --message NAME. ${RAW}` : RAW
+  // With --raw, a secret would be sent as plain text.
+  const raw = known.ruleSet === undefined ? RAW : `To see the schema, run: ottla schema get ${subject}`
+  const remedy = isProtobuf && part === 'value' ? `For another message of the file, add --message NAME. ${raw}` : raw
   let deadLetters: Producer | undefined
   const sendDeadLetter: RuleContext['sendDeadLetter'] = ({ topic: to, ...letter }) => {
     deadLetters ??= kafka.producer()
@@ -119,7 +121,6 @@ async function encoderOf(
     try {
       return await bytesToSend(registry, encodedAsPrinted(text, id, known, message), { topic, part, sendDeadLetter })
     } catch (error) {
-      // The advice to use --raw would send a secret as plain text.
       if (error instanceof SchemaError)
         throw new CliError(`the ${part} is not sent: ${error.message}`, {
           exitCode: error instanceof RuleError ? 2 : 1,

@@ -51,6 +51,31 @@ async function start(registries: number): Promise<Stage> {
   }
 }
 
+it('the permissions of a topic apply to its keys, but an erasure needs those for all subjects', async () => {
+  const { allow, send } = await start(2)
+  const [kek, key] = [{ name: 'main', kmsType: 'local-kms', kmsKeyId: 'id' }, { encryptedKeyMaterial: 'AAAA' }]
+  const [person, keks] = [`persons/${'a'.repeat(64)}`, '/dek-registry/v1/keks']
+  const keysOf = (topic: string): string[] => [
+    `${keks}/main/deks/${topic}-value`,
+    `/person-keys/v1/keks/main/subjects/${topic}-value/${person}`,
+  ]
+  await allow('write', 'orders')
+  expect([await send(ALICE, `POST ${keks}`, kek), await send(ADMIN, `POST ${keks}`, kek)]).toEqual([403, 200])
+  for (const [topic, status] of [
+    ['orders', 200],
+    ['payments', 403],
+  ] as const)
+    for (const path of keysOf(topic))
+      expect([await send(ALICE, `POST ${path}`, key), await send(ALICE, `GET ${path}`)]).toEqual([status, status])
+  for (const [path, status] of [
+    [keysOf('orders')[0], 204],
+    [`/person-keys/v1/${person}`, 200],
+  ] as const) {
+    expect(await send(ALICE, `DELETE ${path}`)).toBe(403)
+    expect([await send(ADMIN, `DELETE ${path}`), await send(ADMIN, `DELETE ${path}`)]).toEqual([status, status])
+  }
+})
+
 it('S63: the permissions of a topic apply to its subjects, and to no others', async () => {
   const { allow, send } = await start(1)
   expect(await send(ADMIN, 'POST /subjects/payments-value/versions', { schema: '"long"' })).toBe(200)

@@ -38,7 +38,7 @@ export class Actions {
     const action = failure === null ? rule.onSuccess : rule.onFailure
     // Whatever the rule says: a value that was not encrypted is not sent.
     if (action === 'NONE' && !(failure !== null && isEncryption(rule) && rule.mode === 'WRITE')) return
-    const error = this.#errorOf(rule, failure)
+    const error = ruleErrorOf(rule, failure, this.#known)
     if (action === 'DLQ') {
       const { topic, part } = this.#context
       const about = {
@@ -71,15 +71,16 @@ export class Actions {
       throw cause
     }, failed)
   }
+}
 
-  #errorOf(rule: Rule, failure: Error | null): RuleError {
-    if (failure instanceof RuleError) return failure
-    if (failure === null)
-      return new RuleError(rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
-    if (!(failure instanceof SchemaError) && hasSecrets(this.#known.ruleSet))
-      return new RuleError(rule.name, `has failed. ${HIDDEN}`)
-    const { status = null, code } = failure as { readonly status?: number | null; readonly code?: string }
-    const error = new RuleError(rule.name, `has failed: ${failure.message}`, status === 404 ? null : status)
-    return code === undefined ? error : Object.assign(error, { code })
-  }
+/** `failure` is null if the rule has succeeded. */
+export function ruleErrorOf(rule: Rule, failure: Error | null, known: KnownSchema): RuleError {
+  if (failure instanceof RuleError) return failure
+  if (failure === null)
+    return new RuleError(rule.name, `refuses the record, because its onSuccess is ${rule.onSuccess}`)
+  if (!(failure instanceof SchemaError) && hasSecrets(known.ruleSet))
+    return new RuleError(rule.name, `has failed. ${HIDDEN}`)
+  const { status = null, code } = failure as { readonly status?: number | null; readonly code?: string }
+  const error = new RuleError(rule.name, `has failed: ${failure.message}`, status === 404 ? null : status)
+  return code === undefined ? error : Object.assign(error, { code })
 }

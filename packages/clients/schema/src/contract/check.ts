@@ -8,7 +8,7 @@ import { allRules, appliesTo, enabledRules, isEncryption, type Rule, RuleError, 
 const encryptsFields = (rule: Rule): boolean => isEncryption(rule) && rule.type !== 'ENCRYPT_PAYLOAD'
 
 /** The fields of all messages of a file. */
-function allFields(known: KnownSchema): Field[] {
+export function allFields(known: KnownSchema): Field[] {
   if (!isProtobuf(known.schema)) return fieldsOf({ known })
   return known.schema.parsed.file.messageType.flatMap((message) => fieldsOf({ known, message }))
 }

@@ -13,7 +13,7 @@ import { Actions, type RuleContext, subjectOf } from './actions.ts'
 import { checkEncryptedFields } from './check.ts'
 import type { Described } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
-import { isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactedText, withoutValues } from './secrets.ts'
 
 /** A rule with its compiled expression. The value of ENCRYPT_PAYLOAD is the encoded data. */
@@ -152,9 +152,6 @@ class Value {
     this.#data = null
   }
 }
-
-/** Each rule may do so much work beyond that for the size of its record: about 50 ms. */
-const RULE_WORK = 5_000_000
 
 /** A registry or KMS that is away says nothing about the record, so no action runs for it. */
 function failureOf(work: () => void): Error | null {

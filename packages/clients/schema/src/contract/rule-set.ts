@@ -44,6 +44,9 @@ export class RuleError extends SchemaError {
   }
 }
 
+/** Each rule may do so much work beyond that for the size of its record: about 50 ms. */
+export const RULE_WORK = 5_000_000
+
 const TYPES: Readonly<Record<Group, readonly string[]>> = {
   domainRules: ['CEL', 'CEL_FIELD', 'ENCRYPT', 'ENCRYPT_PERSON'],
   encodingRules: ['ENCRYPT_PAYLOAD'],

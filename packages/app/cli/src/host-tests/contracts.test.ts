@@ -1,0 +1,221 @@
+/** One data contract in each part that reads or writes records with a schema. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { converterOf } from '@ottla/connect'
+import { personOf, RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
+import { output, run, runWith } from '../commands.test-support.ts'
+
+const SECRET = 'ada@secret.example'
+const ADA = { id: 'ada', email: SECRET, age: 36 }
+const CHILD = JSON.stringify({ ...ADA, age: 3 })
+const fields = [
+  { name: 'id', type: 'string' },
+  { name: 'email', type: ['null', 'string'] },
+  { name: 'age', type: 'int' },
+]
+const SCHEMA = { type: 'record', name: 'Person', fields }
+const KEY = { 'encrypt.kek.name': 'main', 'encrypt.kms.type': 'local-kms', 'encrypt.kms.key.id': 'id' }
+const ADULT = { name: 'adult', kind: 'CONDITION', mode: 'WRITE', type: 'CEL', expr: 'message.age >= 18' }
+const HIDE = { name: 'hide', kind: 'TRANSFORM', mode: 'WRITEREAD', type: 'ENCRYPT', tags: ['PII'], params: KEY }
+
+let dev: Ottla
+let at: Record<'kafka' | 'http' | 'registry' | 'connect', string>
+
+beforeAll(async () => {
+  vi.stubEnv('LOCAL_SECRET', 'for tests')
+  dev = new Ottla(['dev', '--json', '--memory', '--kafka-port', '0', '--http-port', '0'])
+  at = (await dev.json()) as typeof at
+  vi.stubEnv('OTTLA_BROKERS', at.kafka)
+  vi.stubEnv('OTTLA_REGISTRY', at.registry)
+})
+afterAll(async () => {
+  vi.unstubAllEnvs()
+  dev.child.kill('SIGINT')
+  await dev.ended
+  removeScratch()
+})
+
+function file(name: string, content: object): string {
+  const path = join(scratchDir(), name)
+  writeFileSync(path, JSON.stringify(content))
+  return path
+}
+
+/** JSON is also YAML. */
+function project(topic: string, ...domainRules: object[]): string {
+  const schema = { type: 'avro', schema: SCHEMA, tags: { '**.email': 'PII' }, rules: { domainRules } }
+  return file('ottla.yaml', { topics: { [topic]: { partitions: 1 } }, schemas: { [`${topic}-value`]: schema } })
+}
+
+async function declare(topic: string, ...domainRules: object[]): Promise<void> {
+  await output('apply', '-f', project(topic, ...domainRules))
+  expect(await runWith(JSON.stringify(ADA), 'produce', topic)).toMatchObject({ code: 0 })
+}
+
+const consumed = async (topic: string): Promise<unknown> => JSON.parse(await output('consume', topic, '-c', '1'))
+
+async function stored(topic: string, brokers = [at.kafka]): Promise<Buffer> {
+  await using kafka = new Kafka({ brokers })
+  for await (const { value } of kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' }))
+    return Buffer.from(value!)
+  throw new Error('no record')
+}
+
+async function send(method: string, url: string, body?: object): Promise<string> {
+  const headers = { 'content-type': 'application/json' }
+  return await (await fetch(url, { method, headers, body: JSON.stringify(body) ?? null })).text()
+}
+
+it('`ottla schema` sets tags and rules, and `produce` and `consume` execute them', async () => {
+  await output('topic', 'create', 'typed', '-p', '1')
+  await output('topic', 'create', 'refused', '-p', '1')
+  await output('schema', 'register', 'typed-value', file('person.avsc', SCHEMA))
+  const adult = { ...ADULT, onFailure: 'DLQ', params: { 'dlq.topic': 'refused' } }
+  const rules = file('rules.json', { domainRules: [adult, HIDE] })
+  expect((await run('schema', 'rules', 'typed-value', rules)).err).toContain('no field has the tag PII')
+  expect((await run('schema', 'tag', 'typed-value', 'email', 'PII')).err).toContain('is no field')
+  await output('schema', 'tag', 'typed-value', '**.email', 'PII')
+  expect(await output('schema', 'tag', 'typed-value')).toMatch(/Person.email +string +PII/)
+  expect(await output('schema', 'rules', 'typed-value', rules)).toContain('has version 3')
+  expect(await output('schema', 'rules', 'typed-value', rules)).toContain('has version 3')
+  expect(JSON.parse(await output('schema', 'rules', 'typed-value'))).toMatchObject({ domainRules: [adult, HIDE] })
+
+  expect(await runWith(CHILD, 'produce', 'typed')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('"adult"') as string,
+  })
+  expect(await consumed('refused')).toEqual({ ...ADA, age: 3, email: '<REDACTED>' })
+  for (const wrong of [`{"email":"${SECRET}"`, JSON.stringify({ ...ADA, age: SECRET })]) {
+    const { code, err } = await runWith(wrong, 'produce', 'typed')
+    expect([code, err.includes(SECRET), err.includes('--raw')]).toEqual([2, false, false])
+  }
+  await runWith(JSON.stringify(ADA), 'produce', 'typed')
+  expect([(await stored('typed')).includes(SECRET), await consumed('typed')]).toEqual([false, ADA])
+
+  vi.stubEnv('LOCAL_SECRET', undefined)
+  onTestFinished(() => void vi.stubEnv('LOCAL_SECRET', 'for tests'))
+  expect((await runWith(JSON.stringify(ADA), 'produce', 'typed')).err).toContain('LOCAL_SECRET')
+  const { out, err } = await run('consume', 'typed', '-e')
+  expect([out.includes(SECRET), out.split('\n').length, err.includes('LOCAL_SECRET')]).toEqual([false, 2, true])
+})
+
+it('`ottla schema register --rules` makes one version', async () => {
+  const rules = file('rules.json', { domainRules: [ADULT] })
+  for (const _ of [1, 2])
+    expect(await output('schema', 'register', 'once-value', file('a.avsc', SCHEMA), '--rules', rules)).toContain(
+      'version 1 ',
+    )
+})
+
+it('`ottla apply` registers a contract once, also an earlier one, and refuses a wrong one', async () => {
+  const plan = (...rules: object[]): Promise<string> => output('apply', '-f', project('applied', ...rules))
+  expect(await plan(ADULT, HIDE)).toContain('new rules')
+  expect(await plan(ADULT, HIDE)).toBe('')
+  expect(await plan(HIDE)).toContain('new rules')
+  expect(await plan(ADULT, HIDE)).toContain('new rules')
+  expect(await plan(ADULT, HIDE)).toBe('')
+  await expect(plan({ ...ADULT, type: 'WASM' })).rejects.toThrow(/ottla.yaml:1.*WASM/)
+})
+
+it('SQL decrypts for a query, and a `create` keeps the ciphertext', async () => {
+  await declare('queried', HIDE)
+  expect(await output('sql', 'select email from queried', '-e')).toContain(SECRET)
+  const query = new Ottla([
+    'sql',
+    '-b',
+    at.kafka,
+    '-r',
+    at.registry,
+    'create stream copied as select id, email from queried',
+  ])
+  onTestFinished(async () => void (query.child.kill('SIGINT'), await query.ended))
+  await vi.waitFor(async () => expect(await output('topic', 'ls')).toContain('copied'), 60_000)
+  expect(JSON.parse(String(await stored('copied')))).toEqual({
+    id: 'ada',
+    email: expect.stringMatching(/^[\w+/=]{60,}$/) as string,
+  })
+})
+
+it('the converters of Connect decrypt, check and encrypt', async () => {
+  await declare('converted', ADULT, HIDE)
+  const converter = converterOf('io.confluent.connect.avro.AvroConverter', 'value.converter', {
+    'value.converter.schema.registry.url': at.registry,
+    'value.converter.auto.register.schemas': 'false',
+    'value.converter.use.latest.version': 'true',
+  })
+  const { schema, value } = await converter.fromBytes('converted', await stored('converted'))
+  expect(value).toEqual(ADA)
+  const bytes = (await converter.toBytes('converted', { schema, value }))!
+  expect([bytes.includes(SECRET), (await converter.fromBytes('converted', bytes)).value]).toEqual([false, ADA])
+  await expect(converter.toBytes('converted', { schema, value: { ...ADA, age: 3 } })).rejects.toThrow('"adult"')
+})
+
+it('a sink that fails shows no decrypted value in its dead letters or in the log', async () => {
+  await declare('sunk', HIDE)
+  await send('PUT', `${at.connect}/connectors/sunk/config`, {
+    'connector.class': 'FileStreamSink',
+    file: join(scratchDir(), 'out'),
+    topics: 'sunk',
+    'key.converter': 'org.apache.kafka.connect.storage.StringConverter',
+    'value.converter': 'io.confluent.connect.avro.AvroConverter',
+    'value.converter.schema.registry.url': at.registry,
+    transforms: 'cast',
+    'transforms.cast.type': 'org.apache.kafka.connect.transforms.Cast$Value',
+    'transforms.cast.spec': 'email:int32',
+    'errors.tolerance': 'all',
+    'errors.log.enable': 'true',
+    'errors.deadletterqueue.topic.name': 'sunk-dead',
+    'errors.deadletterqueue.topic.replication.factor': '1',
+    'errors.deadletterqueue.context.headers.enable': 'true',
+  }).then((text) => expect(text).not.toContain('error_code'))
+  await vi.waitFor(async () => expect(await output('topic', 'ls')).toContain('sunk-dead'), 60_000)
+  await using kafka = new Kafka({ brokers: [at.kafka] })
+  for await (const { value, headers } of kafka.consumer({ topics: ['sunk-dead'], autoOffsetReset: 'earliest' })) {
+    const all = `${String(value)} ${Object.values(headers).map(String).join()} ${dev.err}`
+    expect([all.includes('The details are hidden'), all.includes(SECRET)]).toEqual([true, false])
+    break
+  }
+})
+
+it('the console checks and encrypts what it writes, and never decrypts', async () => {
+  await output('apply', '-f', project('shown', ADULT, HIDE))
+  const schemaId = (await new RegistryClient(at.registry).latestVersion('shown-value'))!.id
+  const write = (value: string): Promise<string> =>
+    send('POST', `${at.http}/api/topics/shown/records`, { schemaId, value })
+  expect(await write(CHILD)).toContain('adult')
+  expect(await write(JSON.stringify(ADA))).toContain('"records":1')
+  expect([(await stored('shown')).includes(SECRET), await consumed('shown')]).toEqual([false, ADA])
+  const shown = await send('GET', `${at.http}/api/topics/shown/export`)
+  expect([shown.includes('age'), shown.includes(SECRET)]).toEqual([true, false])
+})
+
+it('a mirror has the keys, and an erasure reaches it', async () => {
+  await declare('mirrored', { ...HIDE, type: 'ENCRYPT_PERSON', params: { ...KEY, 'encrypt.person.field': 'id' } })
+  await using target = await startKafka({ registry: true })
+  await using kafka = new Kafka({ brokers: target.brokers })
+  await kafka.admin().mirrors.create('copy', { from: at.kafka, topics: 'mirrored' })
+  const copyIs = (expected: object): Promise<void> =>
+    vi.waitFor(
+      async () => {
+        const text = await output(
+          'consume',
+          'mirrored',
+          '-e',
+          '-b',
+          target.bootstrapServers,
+          '--registry',
+          target.registryUrl,
+        )
+        expect(JSON.parse(text)).toEqual(expected)
+      },
+      { timeout: 60_000, interval: 200 },
+    )
+  await copyIs(ADA)
+  await send('DELETE', `${at.registry}/person-keys/v1/persons/${personOf('ada')}`)
+  expect(await consumed('mirrored')).toEqual({ ...ADA, email: null })
+  await copyIs({ ...ADA, email: null })
+})

@@ -1,0 +1,73 @@
+/** Checks the conditions of a contract on a record as it is stored. It needs no key and no registry, and loads CEL. */
+import { decoded, type Framed } from '../serde/decode.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { budgetForData, withBudget } from '../work.ts'
+import { ruleErrorOf } from './actions.ts'
+import { compileCel } from './cel.ts'
+import { allFields } from './check.ts'
+import { appliesTo, RULE_WORK, type Rule, type RuleError, rulesFor } from './rule-set.ts'
+import { withoutValues } from './secrets.ts'
+
+export interface Conditions {
+  /** The names of the conditions that `check` executes. */
+  readonly checked: readonly string[]
+  /** The names of those that it cannot, because a later rule may change or encrypt what they read. */
+  readonly skipped: readonly string[]
+  /**
+   * Returns the first condition that the record breaks, or null. An expression that fails or uses up its budget (about
+   * 50 ms) is broken. Throws as `decoded` does if the data does not fit the schema. No error shows an encrypted value.
+   */
+  check(stored: Framed): RuleError | null
+}
+
+/**
+ * Compiles the conditions for writers, except those that go on after a failure. Throws RuleError if Ottla cannot execute
+ * one of the rules, and SchemaError if the schema is too complex.
+ */
+export function compileConditions(known: KnownSchema): Conditions {
+  const rules = rulesFor(known.ruleSet, 'WRITE')
+  const all = rules.filter(({ kind, onFailure }) => kind === 'CONDITION' && onFailure !== 'NONE')
+  const skipped = all.filter((rule) =>
+    rules.slice(rules.indexOf(rule)).some((later) => later.kind === 'TRANSFORM' && mayChange(later, rule, known)),
+  )
+  const steps = all.filter((rule) => !skipped.includes(rule)).map((rule) => ({ rule, run: compileCel(rule) }))
+  return {
+    checked: steps.map(({ rule }) => rule.name),
+    skipped: skipped.map(({ name }) => name),
+    check(stored) {
+      const value = steps.length === 0 ? null : valueOf(stored)
+      for (const { rule, run } of steps) {
+        try {
+          withBudget('it', () => run(stored, value), RULE_WORK + budgetForData(stored.data.length))
+        } catch (error) {
+          return ruleErrorOf(rule, error as Error, known)
+        }
+      }
+      return null
+    },
+  }
+}
+
+function valueOf(stored: Framed): unknown {
+  try {
+    return decoded(stored)
+  } catch (error) {
+    throw withoutValues(error, stored.known)
+  }
+}
+
+/** It looks only at the text of the condition, and says true if in doubt. */
+function mayChange(transform: Rule, condition: Rule, known: KnownSchema): boolean {
+  if (transform.type === 'CEL' || transform.type === 'ENCRYPT_PAYLOAD') return true
+  const fields = allFields(known)
+  const changed = fields.filter((field) => appliesTo(transform, field))
+  if (condition.type === 'CEL_FIELD' && changed.some((field) => appliesTo(condition, field))) return true
+  const names = new Set(changed.map(({ name }) => name))
+  const records = new Set(fields.filter(({ type }) => type === 'RECORD').map(({ name }) => name))
+  // A whole record, such as `message` or `message.address`, may have a changed field.
+  return Array.from(condition.expr.matchAll(/\bmessage\b((?:\.\w+\b(?!\s*\())*)/g)).some(([, path]) => {
+    const parts = path!.split('.').slice(1)
+    const last = parts.at(-1)
+    return last === undefined || records.has(last) ? changed.length > 0 : parts.some((name) => names.has(name))
+  })
+}
