@@ -16,6 +16,7 @@ const LONG = [
   'packages/cluster/log/src/log-move.test.ts',
   'packages/app/cli/src/runbook.test.ts',
   'packages/cluster/server/src/cluster-tests/whole-replicas.test.ts',
+  'packages/cluster/server/src/backup-tests/{drill,faults}.test.ts',
   'packages/cluster/server/src/mirror-tests/campaign.test.ts',
   'packages/app/testing/src/mirror.test.ts',
   'packages/cluster/server/src/cluster-tests/versions/every-version.test.ts',

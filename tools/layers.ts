@@ -81,6 +81,8 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing'),
     entryPoints: ['/testing'],
   },
+  // A backup is made and restored by a client, so no broker reads a URL. `metadata` has the names of the configs.
+  backup: { level: 4, pure: true, imports: below('base', 'protocol', 'client', 'metadata') },
   // The registry needs only a client, so it works with every Kafka cluster.
   registry: {
     level: 4,
@@ -139,7 +141,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 6,
     pure: false,
     imports: below(...nodeParts, 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
-    tests: below('registry'),
+    tests: below('backup', 'registry', 'streams'),
   },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
   project: {
@@ -183,6 +185,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below(
       ...nodeParts,
+      'backup',
       'client',
       'connect',
       'console',

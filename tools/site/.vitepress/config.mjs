@@ -77,6 +77,7 @@ export default {
       section('Operate', {
         '/docs/configuration': 'Configuration',
         '/docs/cluster': 'Clusters and replication',
+        '/docs/backup': 'Backup and restore',
         '/docs/mirroring': 'Mirroring',
         '/docs/mirror-maker': 'MirrorMaker',
         '/docs/tiered-storage': 'Tiered storage',

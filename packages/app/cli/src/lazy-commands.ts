@@ -75,6 +75,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/cluster.ts')).cluster,
   },
   {
+    name: 'backup',
+    description: 'copies of a cluster in a bucket or folder: create, restore, verify, list',
+    define: async () => (await import('./commands/backup.ts')).backup,
+  },
+  {
     name: 'mirror',
     description: 'copies of the topics of another cluster: create, status, promote, failover, reverse',
     define: async () => (await import('./commands/mirror.ts')).mirror,

@@ -3,6 +3,7 @@
  */
 export { parseJaas } from '@ottla/net'
 export { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+export { BACKUPS_TOPIC, type BackupReport, lastBackups, reportBackup } from './admin/backups.ts'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'
 export {
   checkHealth,
@@ -14,6 +15,7 @@ export {
   offlineReplicasText,
   quorumProblems,
 } from './admin/health.ts'
+export { randomProducerIdFloor } from './admin/mirrors/mirrors.ts'
 export {
   type BrokerReport,
   brokerReportKey,
@@ -28,6 +30,7 @@ export {
 export { beginReverse, planReverse, type ReversePlan } from './admin/mirrors/reverse.ts'
 export { agrees } from './admin/mirrors/same-batch.ts'
 export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
+export { wholeBatches } from './admin/mirrors/whole-batches.ts'
 export { setShareOffsets } from './admin/share-groups.ts'
 export { kafkaOptionsOf } from './client-properties.ts'
 export { deserialize } from './consumer/deserialize.ts'

@@ -60,7 +60,15 @@ export interface MirrorMark {
   readonly abortedTransactions?: number
   /** The stop is complete: the topic with this id accepts writes. */
   readonly writableTopicId?: string
+  /** The source is a backup, and a client sends its batches (`RESTORE_TAG`). `linkId` names what is restored. */
+  readonly isRestore?: boolean
 }
+
+/**
+ * A tagged field of a Produce request. It asks to append batches of a backup with their offsets. Its data is the offset
+ * that the log must have reached, as int64, and then the `linkId` of the topic's mark.
+ */
+export const RESTORE_TAG = 20_308
 
 type Check = (value: unknown) => boolean
 
@@ -96,6 +104,7 @@ const MARK: Readonly<Record<keyof MirrorMark, Check>> = {
   stoppedAt: optional(isOffsets),
   abortedTransactions: optional(isCount),
   writableTopicId: optional(isString),
+  isRestore: optional(isBoolean),
 }
 
 /** Returns null if the value is not valid, or has a field that this version does not know. */

@@ -2,8 +2,8 @@
 import { MIRROR_TOPIC_PREFIX, PRODUCER_ID_FLOOR, parseMirrorMark, parseProducerIdFloor } from '@ottla/protocol'
 
 export type TopicMirror =
-  /** Clients must not change the topic. `refusal` is the message for them. */
-  | { readonly isReadOnly: true; readonly refusal: string }
+  /** Clients must not change the topic. `refusal` is the message for them. A restore with `restoreId` fills it. */
+  | { readonly isReadOnly: true; readonly refusal: string; readonly restoreId?: string }
   | {
       readonly isReadOnly: false
       /** For each partition: the records below this offset are from another cluster. */
@@ -24,6 +24,10 @@ export function topicMirrorOf(
   const mark = parseMirrorMark(value)
   if (mark === null) {
     return { isReadOnly: true, refusal: `Topic ${topic} is read-only, because the broker config ${key} is not valid.` }
+  }
+  if (mark.writableTopicId === undefined && mark.isRestore === true) {
+    const refusal = `Topic ${topic} is read-only until its restore is complete. If that has stopped, run "ottla backup restore" again.`
+    return { isReadOnly: true, refusal, restoreId: mark.linkId }
   }
   if (mark.writableTopicId === undefined) {
     const how = `Write to that cluster, or switch over with: ottla mirror promote ${mark.mirror}`

@@ -15,6 +15,7 @@
  *   error is INVALID_TXN_STATE, or TRANSACTION_ABORTABLE in v11.
  * - If the schema registry has a rule for the records of a topic, a batch that breaks it is refused with
  *   INVALID_RECORD.
+ * - Only in Ottla: a request with `RESTORE_TAG` has batches of a backup (`produce/restore.ts`).
  */
 import { type ProduceRequest, ProduceRequestType, type ProduceResponse, ProduceResponseType } from '@ottla/protocol'
 import { type AnyHandler, handler } from '../handler.ts'

@@ -72,9 +72,10 @@ async function deleteTo(
   if (typeof partition === 'number') return answer(partition)
   const error = partition.checkLeader(-1)
   if (error !== ErrorCode.NONE) return answer(error)
-  if (partition.isReadOnly) return answer(ErrorCode.POLICY_VIOLATION)
   const log = partition.log!
-  if (log.config.cleanupCompact && !log.config.cleanupDelete) return answer(ErrorCode.POLICY_VIOLATION)
+  const isKept = partition.isReadOnly || (log.config.cleanupCompact && !log.config.cleanupDelete)
+  // A restore gives each log its old start.
+  if (isKept && partition.restoreId === null) return answer(ErrorCode.POLICY_VIOLATION)
   const outcome = await partition.deleteRecordsTo(offset)
   if (outcome !== ErrorCode.NONE) return answer(outcome)
   const required = offset < 0 ? log.logStartOffset : offset

@@ -1,9 +1,10 @@
 /** The way of a Produce request from the handler to the logs. If no stage has to wait, all of it is synchronous. */
-import type { ProduceRequest, ProduceResponse } from '@ottla/protocol'
+import { type ProduceRequest, type ProduceResponse, RESTORE_TAG } from '@ottla/protocol'
 import type { Answered, Call } from '../handler.ts'
 import { append } from './append.ts'
 import { summarizeInOrder } from './order.ts'
 import { checkRecordRules } from './record-rules.ts'
+import { restore } from './restore.ts'
 import { joinTransaction } from './transaction.ts'
 import { ProduceWork, type Stage } from './work.ts'
 
@@ -16,6 +17,8 @@ const STAGES: readonly Stage[] = [
 ]
 
 export function produce(request: ProduceRequest, call: Call): Answered<ProduceResponse> {
+  const order = request.unknownTags?.find(({ tag }) => tag === RESTORE_TAG)
+  if (order !== undefined) return restore(request, order.data, call)
   return continueAt(0, new ProduceWork(request, call))
 }
 

@@ -92,6 +92,12 @@ export class Partition {
     return this.#options.mirror?.()?.isReadOnly === true
   }
 
+  /** The restore that fills the topic from a backup, or null. */
+  get restoreId(): string | null {
+    const mirror = this.#options.mirror?.()
+    return mirror?.isReadOnly === true ? (mirror.restoreId ?? null) : null
+  }
+
   /** null if this broker is not the leader. */
   get leaderRole(): LeaderRole | null {
     return this.#leader

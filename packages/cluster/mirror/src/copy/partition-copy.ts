@@ -1,13 +1,10 @@
 /** Decides from which offset a partition fetches, and appends what the source responds. */
 import { backoffMs, type Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { agrees, brokerError } from '@ottla/client/internal'
+import { agrees, brokerError, wholeBatches } from '@ottla/client/internal'
 import {
   batchBaseOffset,
-  batchLastOffsetDelta,
-  batchMagic,
   batchNextOffset,
-  CORRUPT_BATCH,
   ErrorCode,
   errorInfo,
   type FetchResponsePartitionData,
@@ -21,9 +18,6 @@ const MAX_UNCOMMITTED = 3
 const FIRST_BACKOFF_MS = 50
 const MAX_BACKOFF_MS = 2000
 const ACKS_LEADER = 1
-/** Far above real values. A number holds such an offset exactly, and the index of a segment such a batch. */
-const MAX_OFFSET = 2 ** 52
-const MAX_RECORDS = 2 ** 30
 
 export class PartitionCopy {
   readonly mirrored: MirroredPartition
@@ -130,20 +124,4 @@ export class PartitionCopy {
     partition.whenCommitted(result.lastOffset, () => this.#uncommitted--)
     this.stored = new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_LEADER, resolve))
   }
-}
-
-/** Cuts off the beginning of a batch at the end. Throws if the first batch cannot be mirrored. */
-function wholeBatches(records: Buffer): Buffer {
-  let end = 0
-  let size = nextBatch(records, 0)
-  while (size > 0 && batchMagic(records, end) === 2) {
-    const isPossible = batchNextOffset(records, end) <= MAX_OFFSET && batchLastOffsetDelta(records, end) < MAX_RECORDS
-    if (!isPossible) throw new Error('the source has sent a batch with impossible offsets')
-    end += size
-    size = nextBatch(records, end)
-  }
-  if (end === 0 && size === CORRUPT_BATCH) throw new Error('the source has sent a damaged batch')
-  if (end === 0 && size > 0)
-    throw new Error('the source has messages in the format from before Kafka 0.11. Use MirrorMaker for this topic')
-  return records.subarray(0, end)
 }

@@ -318,3 +318,8 @@ function writeAnyInt64(buffer: Buffer, position: number, value: number | bigint)
   else if (value === 2 ** 63) buffer.writeBigInt64BE(2n ** 63n - 1n, position)
   else writeInt64(buffer, position, value)
 }
+
+/** For a batch from another cluster. A number holds such offsets exactly, and the index of a segment such a batch. */
+export function hasPossibleOffsets(buffer: Buffer, position: number): boolean {
+  return batchNextOffset(buffer, position) <= 2 ** 52 && batchLastOffsetDelta(buffer, position) < 2 ** 30
+}

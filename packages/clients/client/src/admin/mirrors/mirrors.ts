@@ -1,4 +1,4 @@
-import { sleep } from '@ottla/base'
+import { type Random, sleep } from '@ottla/base'
 import {
   DEFAULT_MIRROR_EXCLUDE,
   MAX_PRODUCER_ID_FLOOR,
@@ -83,8 +83,7 @@ export class Mirrors {
     for (const [topic, mark] of marks) {
       set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({ mirror: name, linkId: link.id, from: link.from, ...mark })
     }
-    const floor = MIN_PRODUCER_ID_FLOOR + Math.floor(random.float() * (MAX_PRODUCER_ID_FLOOR - MIN_PRODUCER_ID_FLOOR))
-    if (!hasFloor) set[PRODUCER_ID_FLOOR] = String(floor)
+    if (!hasFloor) set[PRODUCER_ID_FLOOR] = String(randomProducerIdFloor(random))
     await this.#configs.change(ALL_BROKERS, { set }, options)
     const stored = await this.#untilStored(name, link, options)
     if (stored) return
@@ -219,6 +218,11 @@ export class Mirrors {
     const shown = await Promise.allSettled([...this.#engine.metadata.brokers.keys()].map(isShownBy))
     return shown.every((result) => result.status === 'rejected' || result.value)
   }
+}
+
+/** A value for `PRODUCER_ID_FLOOR`. */
+export function randomProducerIdFloor(random: Random): number {
+  return MIN_PRODUCER_ID_FLOOR + Math.floor(random.float() * (MAX_PRODUCER_ID_FLOOR - MIN_PRODUCER_ID_FLOOR))
 }
 
 function checked(fields: object): MirrorLink {

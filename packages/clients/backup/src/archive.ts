@@ -1,0 +1,161 @@
+/** Reads and writes the objects of a backup, with checksums and retries. */
+import { backoffMs, type Clock, crc32c, type ObjectStore, ObjectStoreError, sleep } from '@ottla/base'
+import { batchMagic, batchNextOffset, nextBatch } from '@ottla/protocol'
+import * as v from 'valibot'
+import { BackupError, type Chunk, FORMAT, padded, type Run } from './format.ts'
+import { headSchema, runSchema } from './schemas.ts'
+import { batchesOf } from './work.ts'
+
+const TRIES = 6
+const HEAD = 'backup.json'
+const NEWLINE = 0x0a
+const runKey = (number: number): string => `runs/${padded(number)}.json`
+
+/** A line with the format and the checksum, a line with the value, and then `rest`. */
+export function sealed(value: object, rest: readonly Buffer[] = []): Buffer {
+  const body = Buffer.concat([Buffer.from(`${JSON.stringify(value)}\n`), ...rest])
+  return Buffer.concat([Buffer.from(`${JSON.stringify({ ottlaBackup: FORMAT, crc32c: crc32c(body) })}\n`), body])
+}
+
+export const hasCode = (error: unknown, code: string): boolean => (error as { code?: unknown }).code === code
+
+export class Archive {
+  readonly url: string
+  readonly #store: ObjectStore
+  readonly #clock: Clock
+
+  constructor(store: ObjectStore, clock: Clock) {
+    this.url = store.url
+    this.#store = store
+    this.#clock = clock
+  }
+
+  put(key: string, bytes: Buffer): Promise<void> {
+    return this.#retried(() => this.#store.put(key, bytes))
+  }
+
+  /** Resolves to false if the key exists. It may be from a try of this call whose response was lost. */
+  async putIfAbsent(key: string, bytes: Buffer): Promise<boolean> {
+    try {
+      await this.#retried(() => this.#store.put(key, bytes, { ifAbsent: true }))
+      return true
+    } catch (error) {
+      if (hasCode(error, 'exists')) return false
+      throw error
+    }
+  }
+
+  delete(key: string): Promise<void> {
+    return this.#retried(() => this.#store.delete(key))
+  }
+
+  keys(prefix: string): Promise<string[]> {
+    return this.#retried(async () => {
+      const keys: string[] = []
+      for await (const { key } of this.#store.list(prefix)) keys.push(key)
+      return keys
+    })
+  }
+
+  /** The numbers in the keys of a folder, in ascending order. */
+  async numbers(folder: 'runs' | 'keys'): Promise<number[]> {
+    return (await this.keys(`${folder}/`)).flatMap((key) => /^\w+\/(\d{10})(\.json)?$/.exec(key)?.[1] ?? []).map(Number)
+  }
+
+  /** Reads what `sealed` has made. */
+  async read<T>(key: string, schema: v.GenericSchema<unknown, T>): Promise<{ value: T; rest: Buffer }> {
+    const bytes = await this.#get(key)
+    const body = bytes.subarray(bytes.indexOf(NEWLINE) + 1)
+    const seal = /^\{"ottlaBackup":(\d+),"crc32c":(\d+)\}\n$/.exec(
+      bytes.toString('latin1', 0, bytes.length - body.length),
+    )
+    if (seal === null || Number(seal[2]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
+    if (Number(seal[1]) !== FORMAT) {
+      throw new BackupError(`${this.url}/${key} has the format ${seal[1]}. Use a newer version of Ottla`)
+    }
+    const end = body.indexOf(NEWLINE)
+    try {
+      return { value: v.parse(schema, JSON.parse(body.toString('utf8', 0, end))), rest: body.subarray(end + 1) }
+    } catch (error) {
+      throw this.damaged(key, (error as Error).message)
+    }
+  }
+
+  /** Resolves to the batches that end after `from`. */
+  async chunk({ key, size, from, crc32c: checksum }: Chunk): Promise<Buffer[]> {
+    const bytes = await this.#get(key)
+    if (bytes.length !== size || crc32c(bytes) !== checksum) throw this.damaged(key, 'its checksum is wrong')
+    return [...batchesOf(this.batches(key, bytes))].filter((batch) => batchNextOffset(batch, 0) > from)
+  }
+
+  /** Returns `bytes` if they are whole batches. */
+  batches(key: string, bytes: Buffer): Buffer {
+    for (let at = 0, size = 0; at < bytes.length; at += size) {
+      size = nextBatch(bytes, at)
+      if (size <= 0 || batchMagic(bytes, at) !== 2) throw this.damaged(key, `it has no batch at position ${at}`)
+    }
+    return bytes
+  }
+
+  /** The number of the last run, or 0. */
+  async lastNumber(): Promise<number> {
+    const head = (await this.keys(HEAD)).includes(HEAD) ? (await this.read(HEAD, headSchema)).value.run : 0
+    return Math.max(head, (await this.numbers('runs')).at(-1) ?? 0)
+  }
+
+  async run(number: number): Promise<Run> {
+    const { value } = await this.read(runKey(number), runSchema)
+    if (value.number !== number) throw this.damaged(runKey(number), `it has run ${value.number}`)
+    return value
+  }
+
+  /** The runs from the first to `last`, or all. There is at least one. */
+  async runs(last?: number): Promise<Run[]> {
+    const count = last ?? (await this.lastNumber())
+    if (count === 0) {
+      throw new BackupError(`${this.url} has no backup. Check the bucket and the prefix, or run: ottla backup create`)
+    }
+    const runs: Run[] = []
+    for (let number = 1; number <= count; number++) {
+      const run = await this.run(number)
+      if (run.previous !== (runs.at(-1)?.attempt ?? null)) throw this.damaged(runKey(number), 'it is of another backup')
+      runs.push(run)
+    }
+    return runs
+  }
+
+  /** Resolves to false if another attempt has this number. */
+  async commit(run: Run): Promise<boolean> {
+    const isNew = await this.putIfAbsent(runKey(run.number), sealed(run))
+    if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
+    await this.put(HEAD, sealed({ run: run.number }))
+    return true
+  }
+
+  damaged(key: string, reason: string): BackupError {
+    return new BackupError(`${this.url}/${key} is damaged: ${reason}. ${REMEDY}`)
+  }
+
+  async #get(key: string): Promise<Buffer> {
+    try {
+      return await this.#retried(() => this.#store.get(key))
+    } catch (error) {
+      throw hasCode(error, 'missing')
+        ? new BackupError(`${this.url}/${key} is missing. ${REMEDY}`, { cause: error })
+        : error
+    }
+  }
+
+  async #retried<T>(call: () => Promise<T>): Promise<T> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await call()
+      } catch (error) {
+        if (!(error instanceof ObjectStoreError) || !error.retriable || tries === TRIES) throw error
+        await sleep(this.#clock, backoffMs(tries, 100, 5000))
+      }
+    }
+  }
+}
+
+const REMEDY = 'Get it back from a copy of the store, or make a new backup under another prefix'

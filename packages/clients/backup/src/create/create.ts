@@ -1,0 +1,142 @@
+import type { ObjectStore } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
+import { type Kafka, KafkaError } from '@ottla/client'
+import { committedOffsets, fetchBatches, reportBackup } from '@ottla/client/internal'
+import { Archive, hasCode } from '../archive.ts'
+import { BackupError, OFFSETS_TOPIC, padded, type Run, type SavedGroup } from '../format.ts'
+import { type RunSummary, summaryOf } from '../inspect.ts'
+import { isKeyTopic, writeKeys } from '../keys.ts'
+import { eachOf, type Observer } from '../work.ts'
+import { RecordsBackup } from './records.ts'
+
+export interface CreateOptions extends Observer {
+  /** A pattern (RE2) for the whole names of topics that are left out. It does not apply to those with keys. */
+  readonly exclude?: string | undefined
+  /** Default true. */
+  readonly acls?: boolean
+  /** Writes the time of the backup to the topic `_ottla_backups`. Default true. */
+  readonly note?: boolean
+  /** A chunk ends with the batch that reaches this size. Default 8 MiB. */
+  readonly chunkBytes?: number
+}
+
+/**
+ * Adds a run to the backup in `store`, with what is new in the cluster. Rejects with a BackupError, an ObjectStoreError
+ * or a KafkaError. A run that fails leaves the earlier runs as they are.
+ */
+export async function createBackup(kafka: Kafka, store: ObjectStore, options: CreateOptions = {}): Promise<RunSummary> {
+  const { clock, random } = kafka.engine.world
+  const archive = new Archive(store, clock)
+  const excluded = new Pattern(options.exclude ?? '')
+  const { clusterId } = await kafka.admin().cluster.describe()
+  const number = (await archive.lastNumber()) + 1
+  const previous = number === 1 ? null : await archive.run(number - 1)
+  if (previous !== null && previous.clusterId !== clusterId) {
+    const clusters = `a backup of the cluster ${previous.clusterId}, and this is ${clusterId}`
+    throw new BackupError(`${archive.url} has ${clusters}. Use another prefix`)
+  }
+  const { marks } = await kafka.admin().mirrors.stored().catch(orWithoutMarks)
+  if ([...marks.values()].some((mark) => mark.isRestore && mark.writableTopicId === undefined)) {
+    throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
+  }
+  const warnings: string[] = []
+  const warn = (text: string): void => {
+    if (warnings.includes(text)) return
+    warnings.push(text)
+    options.onWarning?.(text)
+  }
+  const acls = options.acls === false ? [] : await aclsOf(kafka)
+  const hasOffsetsLog = await canReadOffsetsLog(kafka)
+  const attempt = random.bytes(8).toString('hex')
+  const prefix = `records/${padded(number)}-${attempt}/`
+  const records = await new RecordsBackup(
+    { kafka, archive, prefix, chunkBytes: options.chunkBytes ?? 8 << 20, warn },
+    previous,
+    (name, isInternal) =>
+      name === OFFSETS_TOPIC ? hasOffsetsLog : !isInternal && !isKeyTopic(name) && !excluded.matches(name),
+    options,
+  ).run(() => groupsOf(kafka, hasOffsetsLog, warn))
+  // After the records, so that each of them has its key.
+  const keys = await writeKeys(kafka, archive, clusterId, previous?.keys ?? 0)
+  const run: Run = {
+    number,
+    attempt,
+    previous: previous?.attempt ?? null,
+    clusterId,
+    keys: keys.number,
+    ...records,
+    acls,
+    warnings,
+  }
+  if (!(await archive.commit(run))) {
+    await removeUnused(archive, await archive.run(number))
+    throw new BackupError(
+      `another program has written run ${number} of ${archive.url} meanwhile. That run is complete, and this one is dropped`,
+    )
+  }
+  for (const one of previous === null ? [run] : [previous, run]) await removeUnused(archive, one)
+  if (options.note !== false) {
+    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...run.topics, ...keys.topics]).catch(
+      (error: Error) =>
+        options.onWarning?.(
+          `the backup is complete, but the cluster cannot show its age: ${error.message}. --no-note leaves this out`,
+        ),
+    )
+  }
+  return summaryOf(run)
+}
+
+/** A backup does not need the permission to read the configs of brokers. */
+function orWithoutMarks(error: unknown): { marks: Map<string, never> } {
+  if (error instanceof KafkaError && !error.retriable) return { marks: new Map<string, never>() }
+  throw error
+}
+
+/** Deletes the chunks of attempts that wanted the number of this run. They can never become a run. */
+async function removeUnused(archive: Archive, { number, topics }: Run): Promise<void> {
+  const used = new Set(
+    topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks.map(({ key }) => key))),
+  )
+  const unused = (await archive.keys(`records/${padded(number)}-`)).filter((key) => !used.has(key))
+  await eachOf(unused, (key) => archive.delete(key))
+}
+
+async function aclsOf(kafka: Kafka): Promise<Run['acls']> {
+  try {
+    return await kafka.admin().acls.list()
+  } catch (error) {
+    if (hasCode(error, 'SECURITY_DISABLED')) return []
+    if (!hasCode(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
+    throw new BackupError('this user may not read the ACLs. Allow DESCRIBE on the cluster, or add --no-acls')
+  }
+}
+
+async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
+  if (!(await kafka.admin().topics.list({ internal: true })).some(({ name }) => name === OFFSETS_TOPIC)) return false
+  try {
+    await fetchBatches(kafka.engine, { topic: OFFSETS_TOPIC, partition: 0 }, 0, 1)
+    return true
+  } catch (error) {
+    if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return true
+    if (hasCode(error, 'TOPIC_AUTHORIZATION_FAILED')) return false
+    throw error
+  }
+}
+
+async function groupsOf(kafka: Kafka, hasOffsetsLog: boolean, warn: (text: string) => void): Promise<SavedGroup[]> {
+  const groups: SavedGroup[] = []
+  await eachOf(await kafka.admin().groups.list(), async ({ groupId, type }) => {
+    const isShared = type.toLowerCase() === 'share'
+    if (hasOffsetsLog && !isShared) return
+    const offsets = await (isShared
+      ? kafka.admin().groups.committed(groupId)
+      : committedOffsets(kafka.engine, groupId, {}))
+    if (offsets.length > 0) groups.push({ groupId, isShared, offsets })
+  })
+  if (groups.some(({ isShared }) => !isShared)) {
+    warn(
+      `without READ on the topic ${OFFSETS_TOPIC}, the offsets of groups are a little older than the records. After a restore, applications with exactly-once may process records twice`,
+    )
+  }
+  return groups
+}

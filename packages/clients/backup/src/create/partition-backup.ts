@@ -1,0 +1,167 @@
+/** Copies the new batches of one partition into chunks. */
+import { crc32c } from '@ottla/base'
+import type { Kafka, TopicPartition } from '@ottla/client'
+import { agrees } from '@ottla/client/internal'
+import {
+  BATCH_HEADER_SIZE,
+  batchMaxTimestamp,
+  batchNextOffset,
+  batchRecordCount,
+  isTransactional,
+} from '@ottla/protocol'
+import { type Archive, hasCode } from '../archive.ts'
+import { BackupError, type Chunk, type Marker, padded, type SavedPartition } from '../format.ts'
+import { fetchFrom, offsetsOf } from '../source.ts'
+import { OpenTransactions } from '../transactions.ts'
+import { nameOf, sum } from '../work.ts'
+
+export interface Attempt {
+  readonly kafka: Kafka
+  readonly archive: Archive
+  /** The folder of its chunks. */
+  readonly prefix: string
+  readonly chunkBytes: number
+  readonly warn: (text: string) => void
+}
+
+export class PartitionBackup {
+  readonly at: TopicPartition
+  /** The next offset to copy. */
+  end: number
+  /** The copy has no gap from this offset on. */
+  start: number
+  readonly #attempt: Attempt
+  readonly #mayHaveHoles: boolean
+  readonly #chunks: Chunk[] = []
+  #base: SavedPartition['base'] = 'new'
+  #lastBatch: string | null = null
+  #open = new OpenTransactions([])
+
+  constructor(attempt: Attempt, at: TopicPartition, start: number, mayHaveHoles: boolean) {
+    this.#attempt = attempt
+    this.at = at
+    this.start = start
+    this.end = start
+    this.#mayHaveHoles = mayHaveHoles
+  }
+
+  /**
+   * Goes on after the previous run, if the log still has what that run has seen. `mayLackTombstones`: compaction may
+   * have removed tombstones and markers since then.
+   */
+  async continueAfter(before: SavedPartition, sourceEnd: number, mayLackTombstones: boolean): Promise<void> {
+    if (sourceEnd < before.end || !(await this.#stillHas(before, sourceEnd))) {
+      this.#attempt.warn(`partition ${nameOf(this.at)} has lost records since the previous run, and is copied anew`)
+    } else if (mayLackTombstones && sourceEnd > before.end) {
+      this.#base = 'recopied'
+    } else {
+      const { start } = this
+      this.#base = 'continued'
+      this.start = before.start
+      this.end = before.end
+      this.#lastBatch = before.lastBatch
+      this.#open = new OpenTransactions(before.open)
+      if (start > before.end) this.#skipTo(start)
+    }
+  }
+
+  /** Copies at least up to `end`. `advance` gets the number of offsets. */
+  async copyTo(end: number, advance: (offsets: number) => void): Promise<void> {
+    let waiting: Buffer[] = []
+    let size = 0
+    for (let offset = this.end; offset < end; ) {
+      const batches = await this.#fetch(offset, end)
+      const from = offset
+      for (const batch of batches ?? []) {
+        if (offset >= end) break
+        waiting.push(batch)
+        offset = batchNextOffset(batch, 0)
+        if ((size += batch.length) < this.#attempt.chunkBytes) continue
+        await this.#write(waiting)
+        ;[waiting, size] = [[], 0]
+      }
+      if (batches?.length === 0) offset = end
+      if (batches === null) {
+        await this.#write(waiting)
+        ;[waiting, size] = [[], 0]
+        this.#skipTo((offset = await this.#startAbove(offset)))
+      }
+      advance(Math.min(offset, end) - from)
+    }
+    await this.#write(waiting)
+    this.end = Math.max(this.end, end)
+  }
+
+  /** `start` and `cut` are the offsets of the log at the time of the run. */
+  saved(start: number, cut: number): SavedPartition {
+    const from = Math.max(start, this.start)
+    const [base, lastBatch, chunks] = [this.#base, this.#lastBatch, this.#chunks]
+    return { base, start: from, cut: Math.max(from, cut), end: this.end, lastBatch, open: this.#open.list(), chunks }
+  }
+
+  async #stillHas({ lastBatch }: SavedPartition, sourceEnd: number): Promise<boolean> {
+    if (lastBatch === null) return true
+    const own = Buffer.from(lastBatch, 'base64')
+    const offset = batchNextOffset(own, 0) - 1
+    const [theirs] = offset < this.start ? [] : ((await this.#fetch(offset, sourceEnd, 1)) ?? [])
+    return theirs === undefined || agrees(own, theirs)
+  }
+
+  /** null if the log does not have the offset. */
+  async #fetch(offset: number, end: number, maxBytes?: number): Promise<readonly Buffer[] | null> {
+    try {
+      const range = { offset, end, mayHaveHoles: this.#mayHaveHoles, maxBytes }
+      return (await fetchFrom(this.#attempt.kafka, this.at, range)).batches
+    } catch (error) {
+      if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return null
+      throw error
+    }
+  }
+
+  async #startAbove(offset: number): Promise<number> {
+    const start = (await offsetsOf(this.#attempt.kafka, [this.at], 'start')).get(nameOf(this.at))!
+    if (start > offset) return start
+    throw new BackupError(`partition ${nameOf(this.at)} has lost records during the backup. Run it again`)
+  }
+
+  #skipTo(start: number): void {
+    // Kafka Streams deletes these records as soon as it has read them.
+    if (!this.at.topic.endsWith('-repartition')) {
+      const offsets = `the offsets ${this.end} to ${start - 1} of partition ${nameOf(this.at)}`
+      this.#attempt.warn(`the cluster has deleted ${offsets} before they were copied. Back up more often`)
+    }
+    this.start = start
+    this.end = start
+    this.#open = new OpenTransactions([])
+  }
+
+  async #write(batches: readonly Buffer[]): Promise<void> {
+    const last = batches.at(-1)
+    if (last === undefined) return
+    const { archive, prefix } = this.#attempt
+    const [from, to] = [this.end, batchNextOffset(last, 0)]
+    const key = `${prefix}${this.at.topic}/${this.at.partition}/${padded(from, 20)}`
+    const bytes = Buffer.concat(batches)
+    await archive.put(key, bytes)
+    const markers = new Map<string, Marker>()
+    for (const batch of batches) {
+      const marker = this.#open.add(batch)
+      if (marker !== null) markers.set(marker.producerId, marker)
+    }
+    this.#chunks.push({
+      key,
+      size: bytes.length,
+      crc32c: crc32c(bytes),
+      from,
+      to,
+      firstMs: batchMaxTimestamp(batches[0]!, 0),
+      maxMs: batches.reduce((max, batch) => Math.max(max, batchMaxTimestamp(batch, 0)), -1),
+      hasHoles: sum(batches.map((batch) => batchRecordCount(batch, 0))) < to - from,
+      hasTransactions: batches.some((batch) => isTransactional(batch, 0)),
+      open: this.#open.list(),
+      markers: [...markers.values()],
+    })
+    this.end = to
+    this.#lastBatch = last.toString('base64', 0, BATCH_HEADER_SIZE)
+  }
+}

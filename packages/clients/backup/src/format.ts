@@ -1,0 +1,108 @@
+/**
+ * The objects of a backup. Only `backup.json` is ever replaced.
+ *
+ * | key | content |
+ * | --- | --- |
+ * | `runs/N.json` | what run N has added, and the state of the cluster. The run counts from the moment this exists |
+ * | `records/N-ATTEMPT/TOPIC/PARTITION/OFFSET` | a chunk: batches as Fetch returns them |
+ * | `keys/N` | the topics with encryption keys. Only the highest N counts |
+ * | `backup.json` | a run that must exist, so that the loss of the last one is noticed |
+ */
+import type { Acl, CommittedOffset } from '@ottla/client'
+
+export class BackupError extends Error {
+  override readonly name = 'BackupError'
+}
+
+export const FORMAT = 1
+export const OFFSETS_TOPIC = '__consumer_offsets'
+
+export interface OpenTransaction {
+  /** An int64 in decimal. */
+  readonly producerId: string
+  readonly epoch: number
+  /** The offset of its first batch. */
+  readonly first: number
+}
+
+export interface Marker {
+  readonly producerId: string
+  readonly epoch: number
+  readonly isCommit: boolean
+  readonly atMs: number
+}
+
+export interface Chunk {
+  readonly key: string
+  readonly size: number
+  readonly crc32c: number
+  /** It has all batches that the source had between these offsets. */
+  readonly from: number
+  readonly to: number
+  /** The largest timestamps of its first batch, and of all batches. */
+  readonly firstMs: number
+  readonly maxMs: number
+  /** Compaction has removed records before they were copied. */
+  readonly hasHoles: boolean
+  readonly hasTransactions: boolean
+  /** The transactions that are open at its end, and the last marker of each producer in it. */
+  readonly open: readonly OpenTransaction[]
+  readonly markers: readonly Marker[]
+}
+
+export interface SavedPartition {
+  /**
+   * `continued`: the chunks follow those of the previous run. `recopied`: they have the same log from its start.
+   * `new`: they have another log.
+   */
+  readonly base: 'continued' | 'recopied' | 'new'
+  readonly start: number
+  /** The end of the log at the time of the run. The chunks go a little further, to `end`. */
+  readonly cut: number
+  readonly end: number
+  /** For the next run: the header of the last batch in base64, and the open transactions. */
+  readonly lastBatch: string | null
+  readonly open: readonly OpenTransaction[]
+  readonly chunks: readonly Chunk[]
+}
+
+export interface TopicSettings {
+  readonly name: string
+  readonly id: string
+  readonly replicas: number
+  readonly configs: Readonly<Record<string, string>>
+}
+
+export interface SavedTopic extends TopicSettings {
+  readonly partitions: readonly SavedPartition[]
+}
+
+export interface SavedGroup {
+  readonly groupId: string
+  readonly isShared: boolean
+  readonly offsets: readonly CommittedOffset[]
+}
+
+export interface Run {
+  readonly number: number
+  /** Random. `previous` is that of the run before. */
+  readonly attempt: string
+  readonly previous: string | null
+  readonly clusterId: string
+  readonly atMs: number
+  /** The number of the object with the keys is at least this. */
+  readonly keys: number
+  readonly topics: readonly SavedTopic[]
+  /** The groups whose offsets are not in the copy of `__consumer_offsets`. */
+  readonly groups: readonly SavedGroup[]
+  readonly acls: readonly Record<keyof Acl, string>[]
+  readonly warnings: readonly string[]
+}
+
+/** After it come `size` bytes of batches for each partition. */
+export interface SavedKeys {
+  readonly clusterId: string
+  readonly topics: readonly (TopicSettings & { readonly partitions: readonly { end: number; size: number }[] })[]
+}
+
+export const padded = (number: number, digits = 10): string => String(number).padStart(digits, '0')

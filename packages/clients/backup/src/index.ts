@@ -1,0 +1,7 @@
+export { createBackup } from './create/create.ts'
+export { BackupError } from './format.ts'
+export { listBackup, verifyBackup } from './inspect.ts'
+export { refreshKeyTopics } from './keys.ts'
+export { cancelRestore } from './restore/marks.ts'
+export { restoreBackup } from './restore/restore.ts'
+export type { Observer } from './work.ts'

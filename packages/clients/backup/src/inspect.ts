@@ -1,0 +1,69 @@
+/** What can be learned about a backup without a cluster. */
+import type { Clock, ObjectStore } from '@ottla/base'
+import { isCrcValid } from '@ottla/protocol'
+import { Archive } from './archive.ts'
+import { BackupError, type Chunk, OFFSETS_TOPIC, type Run } from './format.ts'
+import { readKeys } from './keys.ts'
+import { eachOf, type Observer, stepOf, sum } from './work.ts'
+
+export interface RunSummary {
+  readonly run: number
+  /** The time of its state, in ms since 1970. */
+  readonly atMs: number
+  readonly clusterId: string
+  /** Without the topics of encryption keys. */
+  readonly topics: number
+  /** What this run has added. */
+  readonly objects: number
+  readonly bytes: number
+  readonly warnings: readonly string[]
+}
+
+const chunksOf = ({ topics }: Run): Chunk[] =>
+  topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks))
+
+export function summaryOf(run: Run): RunSummary {
+  const { number, atMs, clusterId, warnings } = run
+  const sizes = chunksOf(run).map(({ size }) => size)
+  const topics = run.topics.filter(({ name }) => name !== OFFSETS_TOPIC).length
+  return { run: number, atMs, clusterId, topics, objects: sizes.length, bytes: sum(sizes), warnings }
+}
+
+/** The runs of a backup, oldest first. Rejects with a BackupError if there is none, or one is missing or damaged. */
+export async function listBackup(store: ObjectStore, clock: Clock): Promise<RunSummary[]> {
+  return (await new Archive(store, clock).runs()).map(summaryOf)
+}
+
+/**
+ * Reads all objects, and checks their checksums and those of their batches. `problems` has a line for each damaged or
+ * missing object. Rejects like `listBackup`, and with an ObjectStoreError if the store fails.
+ */
+export async function verifyBackup(
+  store: ObjectStore,
+  clock: Clock,
+  observer: Observer = {},
+): Promise<{ runs: RunSummary[]; problems: string[] }> {
+  const archive = new Archive(store, clock)
+  const runs = await archive.runs()
+  const problems: string[] = []
+  const noted = (error: unknown): void => {
+    if (!(error instanceof BackupError)) throw error
+    problems.push(error.message)
+  }
+  await readKeys(archive, runs.at(-1)!.keys).catch(noted)
+  if ((await archive.numbers('keys')).length > 1) {
+    observer.onWarning?.(`${archive.url}/keys has an older state of the encryption keys. The next run deletes it`)
+  }
+  const chunks = runs.flatMap(chunksOf)
+  const advance = stepOf(observer, 'bytes', sum(chunks.map(({ size }) => size)))
+  const check = async (chunk: Chunk): Promise<void> => {
+    for (const batch of await archive.chunk(chunk)) {
+      if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'a batch has a wrong checksum')
+    }
+  }
+  await eachOf(chunks, async (chunk) => {
+    await check(chunk).catch(noted)
+    advance(chunk.size)
+  })
+  return { runs: runs.map(summaryOf), problems: problems.sort() }
+}

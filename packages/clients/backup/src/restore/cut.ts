@@ -1,0 +1,176 @@
+/**
+ * Decides where each partition ends, and how the transactions end that are open there.
+ *
+ * The ends of a run are not from one instant, and neither are the markers of a transaction. So a transaction counts as
+ * decided if one of its markers is below a cut, or if a decided transaction has committed an offset after its records.
+ * The cuts grow until they have all records of the decided transactions. They only take in what was written before a
+ * decision, so this ends. All other open transactions are aborted.
+ */
+import { batchBaseOffset, batchMaxTimestamp, batchNextOffset } from '@ottla/protocol'
+import type { Archive } from '../archive.ts'
+import { type Marker, OFFSETS_TOPIC, type OpenTransaction, type SavedGroup } from '../format.ts'
+import { isTransactionData, markerOf, OpenTransactions, producerOf, transactionOf } from '../transactions.ts'
+import { eachOf, nameOf } from '../work.ts'
+import { GroupOffsets } from './group-offsets.ts'
+import type { SavedLog } from './logs.ts'
+
+/** Markers that are this much later than the point in time cannot be a part of it. */
+const HORIZON_MS = 60_000
+/** Before Kafka 4.0, transactions have no epoch of their own. Markers within this time count as one transaction. */
+const SAME_TRANSACTION_MS = 50
+
+/** A transaction in one partition that does not end below the first cut. */
+interface Pending extends OpenTransaction {
+  /** The offset after its last batch. 0 if that is below the first cut. */
+  next: number
+  marker: (Marker & { readonly offset: number }) | null
+  /** null while it is not decided. */
+  isCommit: boolean | null
+}
+
+export interface Cut {
+  readonly log: SavedLog
+  /** The batches that begin below this offset are restored. */
+  offset: number
+  readonly pending: Pending[]
+}
+
+/** The transactions that need a marker after the cut. */
+export function endingsOf({ offset, pending }: Cut): (OpenTransaction & { readonly isCommit: boolean })[] {
+  return pending
+    .filter(({ first, marker }) => first < offset && (marker?.offset ?? Infinity) >= offset)
+    .map((one) => ({ ...one, isCommit: one.isCommit === true }))
+}
+
+export class Cuts {
+  /** By `nameOf`. */
+  readonly all: Map<string, Cut> = new Map()
+  readonly #archive: Archive
+  readonly #atMs: number
+  readonly #warn: (text: string) => void
+  /** The last marker of each producer below the first cuts, or of a decided transaction. */
+  readonly #latest = new Map<string, Marker>()
+
+  constructor(archive: Archive, atMs: number, warn: (text: string) => void) {
+    this.#archive = archive
+    this.#atMs = atMs
+    this.#warn = warn
+  }
+
+  /** Fills `all`. Resolves to the offsets of the groups at the cuts. */
+  async find(logs: readonly SavedLog[], advance: (logs: number) => void): Promise<SavedGroup[]> {
+    await eachOf(logs, async (log) => {
+      this.all.set(nameOf(log), await this.#firstCut(log))
+      advance(1)
+    })
+    const firstMarkers = new Map(this.#latest)
+    const groups = new GroupOffsets(this.#archive)
+    for (let hasChanged = true; hasChanged; ) {
+      while ([...this.all.values()].filter((cut) => this.#settle(cut, firstMarkers)).length > 0);
+      for (const cut of this.all.values()) {
+        if (cut.log.topic === OFFSETS_TOPIC) await groups.readTo(cut.log, cut.offset, endingsOf(cut))
+      }
+      hasChanged = groups.commits().filter((commit) => commit.isTransactional && this.#include(commit)).length > 0
+    }
+    return groups.groups()
+  }
+
+  async #firstCut(log: SavedLog): Promise<Cut> {
+    const cut: Cut = { log, offset: await this.#offsetAtTime(log), pending: [] }
+    const below = log.chunks.filter(({ to }) => to <= cut.offset)
+    for (const { markers } of below) for (const marker of markers) this.#saw(marker)
+    const before = new OpenTransactions(below.at(-1)?.open ?? [])
+    let open: Map<string, Pending> | null = null
+    const begin = (transaction: OpenTransaction): [string, Pending] => {
+      cut.pending.push({ ...transaction, next: 0, marker: null, isCommit: null })
+      return [transaction.producerId, cut.pending.at(-1)!]
+    }
+    const openAtCut = (): Map<string, Pending> => (open ??= new Map(before.list().map(begin)))
+    for (const chunk of log.chunks.slice(below.length).filter(({ hasTransactions }) => hasTransactions)) {
+      for (const batch of await this.#archive.chunk(chunk)) {
+        const offset = batchBaseOffset(batch, 0)
+        if (offset < cut.offset) {
+          this.#saw(before.add(batch))
+          continue
+        }
+        const [producerId, marker, pending] = [producerOf(batch), markerOf(batch), openAtCut()]
+        if (isTransactionData(batch)) {
+          if (!pending.has(producerId)) pending.set(...begin(transactionOf(batch)))
+          pending.get(producerId)!.next = batchNextOffset(batch, 0)
+        } else if (marker !== null && pending.has(producerId)) {
+          pending.get(producerId)!.marker = { ...marker, offset }
+          pending.delete(producerId)
+        }
+      }
+      const isPast = chunk.to >= cut.offset && chunk.markers.some(({ atMs }) => atMs > this.#atMs + HORIZON_MS)
+      if (isPast && log.minCut < log.maxCut) break
+    }
+    openAtCut()
+    return cut
+  }
+
+  /** Before the first batch that has a later record. */
+  async #offsetAtTime({ chunks, minCut, maxCut }: SavedLog): Promise<number> {
+    for (const chunk of minCut === maxCut ? [] : chunks) {
+      if (chunk.to <= minCut || chunk.maxMs <= this.#atMs) continue
+      const isLater = (batch: Buffer): boolean =>
+        batchNextOffset(batch, 0) > minCut && batchMaxTimestamp(batch, 0) > this.#atMs
+      const later = (await this.#archive.chunk(chunk)).find(isLater)
+      if (later !== undefined) return Math.max(minCut, Math.min(maxCut, batchBaseOffset(later, 0)))
+    }
+    return maxCut
+  }
+
+  #saw(marker: Marker | null): void {
+    if (marker === null) return
+    const known = this.#latest.get(marker.producerId)
+    const isLater = known === undefined || (marker.epoch - known.epoch || marker.atMs - known.atMs) > 0
+    if (isLater) this.#latest.set(marker.producerId, marker)
+  }
+
+  /** Returns true if it has decided a transaction. */
+  #settle(cut: Cut, firstMarkers: ReadonlyMap<string, Marker>): boolean {
+    let hasChanged = false
+    for (const one of cut.pending.filter(({ isCommit }) => isCommit === null)) {
+      const { marker, epoch, producerId } = one
+      const latest = this.#latest.get(producerId)
+      // With KIP-890, the markers of a transaction have the epoch after that of its records.
+      const hasEnded = latest !== undefined && latest.epoch > epoch
+      if (marker === null) {
+        if (hasEnded) this.#decide(cut, one, latest.isCommit && latest.epoch === epoch + 1)
+      } else if (hasEnded || marker.offset < cut.offset || this.#isNear(one, firstMarkers.get(producerId))) {
+        this.#decide(cut, one, marker.isCommit)
+      }
+      hasChanged ||= one.isCommit !== null
+    }
+    return hasChanged
+  }
+
+  #isNear({ marker, epoch, producerId }: Pending, seen: Marker | undefined): boolean {
+    if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * SAME_TRANSACTION_MS)
+      return false
+    this.#warn(
+      `producer ${producerId} has ended transactions near this time with the protocol from before Kafka 4.0. Their markers are matched by time, so one of them may be restored in part`,
+    )
+    return marker!.atMs <= seen.atMs + SAME_TRANSACTION_MS
+  }
+
+  #decide(cut: Cut, one: Pending, isCommit: boolean): void {
+    one.isCommit = isCommit
+    if (isCommit) cut.offset = Math.max(cut.offset, one.next)
+    this.#saw(one.marker)
+  }
+
+  /** A transaction has read the partition up to `offset`, so all transactions before it had ended. */
+  #include({ offset, ...at }: { topic: string; partition: number; offset: number }): boolean {
+    const cut = this.all.get(nameOf(at))
+    if (cut === undefined || offset > Math.max(cut.log.maxCut, cut.log.chunks.at(-1)?.to ?? 0)) return false
+    const read = cut.pending.filter(
+      ({ first, marker, isCommit }) => isCommit === null && marker !== null && first < offset,
+    )
+    const hasChanged = offset > cut.offset || read.length > 0
+    cut.offset = Math.max(cut.offset, offset)
+    for (const one of read) this.#decide(cut, one, one.marker!.isCommit)
+    return hasChanged
+  }
+}

@@ -1,0 +1,88 @@
+/** Reads the copy of `__consumer_offsets` as a group coordinator does. So the offsets fit the records of any time. */
+import type { CommittedOffset } from '@ottla/client'
+import { batchBaseOffset, batchNextOffset, decodeGroupRecord, isControlBatch } from '@ottla/protocol'
+import type { Archive } from '../archive.ts'
+import type { SavedGroup } from '../format.ts'
+import { isTransactionData, markerOf, producerOf, recordsOf } from '../transactions.ts'
+import type { SavedLog } from './logs.ts'
+
+interface Commit extends CommittedOffset {
+  readonly groupId: string
+  readonly isTransactional: boolean
+  /** The offset of its record. */
+  readonly position: number
+}
+
+interface Replay {
+  next: number
+  /** By group and partition. A deleted offset is -1. */
+  readonly commits: Map<string, Commit>
+  /** The commits of the open transaction of each producer. */
+  readonly open: Map<string, Commit[]>
+}
+
+export class GroupOffsets {
+  readonly #archive: Archive
+  readonly #replays = new Map<number, Replay>()
+
+  constructor(archive: Archive) {
+    this.#archive = archive
+  }
+
+  /** Goes on to a higher cut. `endings` are the transactions that are open there. */
+  async readTo(
+    log: SavedLog,
+    cut: number,
+    endings: readonly { producerId: string; isCommit: boolean }[],
+  ): Promise<void> {
+    const replay: Replay = this.#replays.get(log.partition) ?? { next: log.start, commits: new Map(), open: new Map() }
+    this.#replays.set(log.partition, replay)
+    for (const chunk of log.chunks) {
+      if (chunk.to <= replay.next || chunk.from >= cut || replay.next >= cut) continue
+      for (const batch of await this.#archive.chunk(chunk)) {
+        if (batchNextOffset(batch, 0) <= replay.next || batchBaseOffset(batch, 0) >= cut) continue
+        add(replay, batch)
+        replay.next = batchNextOffset(batch, 0)
+      }
+    }
+    for (const { producerId, isCommit } of endings) if (isCommit) apply(replay, replay.open.get(producerId) ?? [])
+  }
+
+  commits(): Commit[] {
+    return [...this.#replays.values()].flatMap(({ commits }) =>
+      [...commits.values()].filter(({ offset }) => offset >= 0),
+    )
+  }
+
+  groups(): SavedGroup[] {
+    const byGroup = Map.groupBy(this.commits(), ({ groupId }) => groupId)
+    return Array.from(byGroup, ([groupId, offsets]) => ({ groupId, isShared: false, offsets }))
+  }
+}
+
+function add(replay: Replay, batch: Buffer): void {
+  const producerId = producerOf(batch)
+  if (isControlBatch(batch, 0)) {
+    if (markerOf(batch)?.isCommit === true) apply(replay, replay.open.get(producerId) ?? [])
+    replay.open.delete(producerId)
+    return
+  }
+  const isTransactional = isTransactionData(batch)
+  const commits = recordsOf(batch).flatMap(({ key, value, offset: position }): Commit[] => {
+    // The types 0 and 1 are offsets. The others describe members.
+    const record = key === null || key.readInt16BE(0) > 1 ? null : decodeGroupRecord(key, value)
+    if (record?.type !== 'OffsetCommit' && record?.type !== 'LegacyOffsetCommit') return []
+    const { group: groupId, topic, partition } = record.key
+    const [offset, metadata] = [Number(record.value?.offset ?? -1), record.value?.metadata ?? '']
+    return [{ groupId, topic, partition, offset, metadata, isTransactional, position }]
+  })
+  if (isTransactional) replay.open.set(producerId, [...(replay.open.get(producerId) ?? []), ...commits])
+  else apply(replay, commits)
+}
+
+function apply({ commits }: Replay, more: readonly Commit[]): void {
+  for (const commit of more) {
+    const key = `${commit.topic}/${commit.partition}/${commit.groupId}`
+    if (commit.position > (commits.get(key)?.position ?? -1)) commits.set(key, commit)
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * The state of a restore is in the marks of its topics, as for a mirror. A mark is written before its topic, and keeps
+ * clients out. When everything is restored, the marks make the topics writable.
+ */
+import { type Kafka, partial } from '@ottla/client'
+import { randomProducerIdFloor } from '@ottla/client/internal'
+import { MIRROR_TOPIC_PREFIX, type MirrorMark, PRODUCER_ID_FLOOR } from '@ottla/protocol'
+import { BackupError } from '../format.ts'
+
+const ALL_BROKERS = { type: 'broker', name: '' } as const
+const MARKS_AT_ONCE = 500
+const SHOWN_MS = 30_000
+
+/** The marks of restores by topic, without those of topics that were deleted after their restore. */
+export async function restoreMarks(kafka: Kafka): Promise<Map<string, MirrorMark>> {
+  const { marks } = await kafka.admin().mirrors.stored()
+  const ids = new Set<string>((await kafka.admin().topics.list()).map(({ id }) => id))
+  return new Map(
+    [...marks].filter(([, { isRestore, writableTopicId: id }]) => isRestore && (id === undefined || ids.has(id))),
+  )
+}
+
+/** Resolves when all brokers know the marks. null removes one. */
+export async function writeMarks(
+  kafka: Kafka,
+  marks: readonly (readonly [string, MirrorMark | null])[],
+): Promise<void> {
+  const { configs, mirrors } = kafka.admin()
+  for (let at = 0; at < marks.length; at += MARKS_AT_ONCE) {
+    const some = marks
+      .slice(at, at + MARKS_AT_ONCE)
+      .map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark === null ? undefined : JSON.stringify(mark)] as const)
+    const set = Object.fromEntries(some.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
+    const reset = some.flatMap(([key, value]) => (value === undefined ? key : []))
+    if (!(await mirrors.stored()).hasFloor)
+      set[PRODUCER_ID_FLOOR] = String(randomProducerIdFloor(kafka.engine.world.random))
+    await configs.change(ALL_BROKERS, { set, reset })
+    if (await isShown(kafka, ...some.at(-1)!)) continue
+    await configs.change(ALL_BROKERS, { reset: Object.keys(set) })
+    throw new BackupError(
+      'all brokers of the target of a restore must be Ottla. Apache Kafka cannot append records at their old offsets',
+    )
+  }
+}
+
+/** Resolves to false if a broker hides the value, as those of Apache Kafka do. */
+async function isShown(kafka: Kafka, key: string, value: string | undefined): Promise<boolean> {
+  const { brokers } = await kafka.admin().cluster.describe()
+  for (const { id } of brokers) {
+    const deadline = kafka.engine.deadline(SHOWN_MS)
+    for (let shown; (shown = await kafka.admin().configs.defaultAt(id, key, {})) !== value; ) {
+      if (shown === null) return false
+      if (!(await deadline.backOff()))
+        throw new BackupError(`broker ${id} does not have the config ${key}. Is another restore running?`)
+    }
+  }
+  return true
+}
+
+/** Deletes the topics of a restore that is not complete. Resolves to their names. Throws a KafkaError. */
+export async function cancelRestore(kafka: Kafka): Promise<string[]> {
+  const marks = await restoreMarks(kafka)
+  const names = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
+  if (names.length === 0) return []
+  if (names.length < marks.size) throw new BackupError('this restore only lacks its last step. Run it again')
+  const { failed } = await partial(kafka.admin().topics.delete(names))
+  for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+  await writeMarks(
+    kafka,
+    names.map((name) => [name, null]),
+  )
+  return names
+}

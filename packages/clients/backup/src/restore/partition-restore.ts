@@ -1,0 +1,106 @@
+/** Sends the batches of one partition to its leader, which appends them with their offsets. */
+import { ZERO_UUID } from '@ottla/base'
+import type { Kafka, TopicPartition } from '@ottla/client'
+import { leaderOf } from '@ottla/client/internal'
+import {
+  BatchBuilder,
+  batchBaseOffset,
+  batchNextOffset,
+  ControlRecordType,
+  endTxnMarkerBatch,
+  ProduceRequestType,
+  RESTORE_TAG,
+  setBaseOffset,
+  writeInt64,
+} from '@ottla/protocol'
+import type { Archive } from '../archive.ts'
+import type { Chunk } from '../format.ts'
+import { type Cut, endingsOf } from './cut.ts'
+
+const REQUEST_BYTES = 4 << 20
+const TIMEOUT_MS = 20_000
+/** The last version of Produce that has topic names. */
+const BY_NAME = 12
+
+export const chunksBelow = ({ log, offset }: Cut): Chunk[] =>
+  log.chunks.filter(({ from, to }) => from < offset && to > log.start)
+
+export class PartitionRestore {
+  readonly #kafka: Kafka
+  readonly #at: TopicPartition
+  readonly #restoreId: string
+  /** The end of the log in the target. */
+  #end: number
+
+  constructor(kafka: Kafka, at: TopicPartition, restoreId: string, end: number) {
+    this.#kafka = kafka
+    this.#at = { topic: at.topic, partition: at.partition }
+    this.#restoreId = restoreId
+    this.#end = end
+  }
+
+  /** Restores the log up to the cut, and ends its open transactions. `advance` gets bytes. */
+  async restore(archive: Archive, cut: Cut, atMs: number, advance: (bytes: number) => void): Promise<void> {
+    const { start } = cut.log
+    let end = Math.max(start, cut.offset)
+    for (const chunk of chunksBelow(cut)) {
+      // The last chunk is always read, because the cut may be inside a batch.
+      if (chunk.to > this.#end || chunk.to >= cut.offset) {
+        const batches = (await archive.chunk(chunk)).filter(
+          (batch) => batchNextOffset(batch, 0) > start && batchBaseOffset(batch, 0) < cut.offset,
+        )
+        await this.send(batches)
+        if (batches.length > 0) end = Math.max(end, batchNextOffset(batches.at(-1)!, 0))
+      }
+      advance(chunk.size)
+    }
+    await this.endAt(end, atMs)
+    const markers = endingsOf(cut).map(({ producerId, epoch, isCommit }, index) => {
+      const type = isCommit ? ControlRecordType.COMMIT : ControlRecordType.ABORT
+      const batch = endTxnMarkerBatch(type, BigInt(producerId), epoch, 0, atMs)
+      setBaseOffset(batch, 0, end + index)
+      return batch
+    })
+    await this.send(markers)
+    if (start > 0) await this.#kafka.admin().topics.deleteRecords({ ...this.#at, offset: start })
+  }
+
+  /** A log whose last records were deleted gets an empty batch, as after a compaction. So no offset is used again. */
+  async endAt(end: number, atMs: number): Promise<void> {
+    if (this.#end >= end) return
+    await this.send([new BatchBuilder({ baseOffset: end - 1, lastOffsetDelta: 0, maxTimestampMs: atMs }).build()])
+  }
+
+  /** Skips the batches that the target has. */
+  async send(batches: readonly Buffer[]): Promise<void> {
+    let waiting: Buffer[] = []
+    let size = 0
+    for (const batch of batches.filter((one) => batchNextOffset(one, 0) > this.#end)) {
+      waiting.push(batch)
+      if ((size += batch.length) < REQUEST_BYTES) continue
+      await this.#produce(waiting)
+      ;[waiting, size] = [[], 0]
+    }
+    if (waiting.length > 0) await this.#produce(waiting)
+  }
+
+  async #produce(batches: readonly Buffer[]): Promise<void> {
+    const { topic, partition } = this.#at
+    const data = Buffer.concat([Buffer.alloc(8), Buffer.from(this.#restoreId)])
+    writeInt64(data, 0, this.#end)
+    const partitionData = [{ index: partition, records: Buffer.concat(batches), unknownTags: null }]
+    const request = ProduceRequestType.create({
+      acks: -1,
+      timeoutMs: TIMEOUT_MS,
+      topicData: [{ name: topic, topicId: ZERO_UUID, partitionData, unknownTags: null }],
+      unknownTags: [{ tag: RESTORE_TAG, data }],
+    })
+    await this.#kafka.engine.call(ProduceRequestType, request, leaderOf(topic, partition), {
+      maxVersion: BY_NAME,
+      // A connection has one such request at a time.
+      lane: `restore-${partition % 4}`,
+      errorOf: ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,
+    })
+    this.#end = batchNextOffset(batches.at(-1)!, 0)
+  }
+}

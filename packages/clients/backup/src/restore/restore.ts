@@ -1,0 +1,174 @@
+/** The steps of a restore. Each of them can be repeated, so a restore that has crashed is simply run again. */
+import type { ObjectStore } from '@ottla/base'
+import type { Acl, Kafka } from '@ottla/client'
+import { commitOffsets, setShareOffsets } from '@ottla/client/internal'
+import type { MirrorMark } from '@ottla/protocol'
+import { Archive, hasCode } from '../archive.ts'
+import { BackupError } from '../format.ts'
+import { offsetsOf } from '../source.ts'
+import { batchesOf, eachOf, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { restoreMarks, writeMarks } from './marks.ts'
+import { chunksBelow, PartitionRestore } from './partition-restore.ts'
+import { expiredTopics, type Plan, type Point, planOf, pointOf } from './plan.ts'
+import { checkNoMembers, createTopics, fitted, listed, usedTopics } from './target.ts'
+
+export interface RestoreOptions extends Observer {
+  /** The point in time, in ms since 1970. Default: that of the last run. */
+  readonly atMs?: number | undefined
+  /** Default true. */
+  readonly acls?: boolean
+  /** false gives all topics an unlimited retention. Default true. */
+  readonly retention?: boolean
+}
+
+export interface Restored {
+  readonly atMs: number
+  readonly topics: number
+  /** True if an earlier call has done all of it. */
+  readonly wasComplete: boolean
+}
+
+/**
+ * Fills an empty Ottla cluster from the backup in `store`, or goes on with a restore that has stopped. Rejects with a
+ * BackupError, an ObjectStoreError or a KafkaError. The topics stay read-only until a call resolves.
+ */
+export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: RestoreOptions = {}): Promise<Restored> {
+  const archive = new Archive(store, kafka.engine.world.clock)
+  const runs = await archive.runs()
+  const marks = await restoreMarks(kafka)
+  const [begun] = marks.values()
+  const point = pointOf(runs, options.atMs, begun?.linkId)
+  const other = [...marks.values()].filter(({ linkId }) => linkId !== point.id)
+  if (other.some(({ writableTopicId }) => writableTopicId === undefined)) {
+    throw new BackupError(
+      'another restore into this cluster is not complete. Run it again with its URL and time, or delete its topics with: ottla backup cancel',
+    )
+  }
+  const isOwn = (name: string): boolean => marks.get(name)?.linkId === point.id
+  const writable = [...marks].filter(([name, mark]) => isOwn(name) && mark.writableTopicId !== undefined)
+  if (writable.length > 0) {
+    const wasComplete = writable.length === marks.size
+    // Some topics that are gone since then must not look restored.
+    if (wasComplete) await checkComplete(kafka, point)
+    await makeWritable(kafka, marks)
+    return { atMs: point.atMs, topics: marks.size, wasComplete }
+  }
+  const used = await usedTopics(kafka, isOwn)
+  if (used.length > 0) throw notEmpty(used)
+  await checkNoMembers(kafka)
+  const warned = new Set<string>()
+  const warn = (text: string): void => {
+    if (!warned.has(text)) options.onWarning?.(text)
+    warned.add(text)
+  }
+  const plan = await planOf(archive, point, runs.at(-1)!.keys, options, warn)
+  const acls = options.acls === false ? [] : (plan.acls as readonly Acl[])
+  if (acls.length > 0) await checkAuthorizer(kafka)
+  const expired = options.retention === false ? [] : expiredTopics(plan, kafka.engine.world.clock.now())
+  if (expired.length > 0)
+    warn(
+      `the brokers will delete records that are older than retention.ms in: ${listed(expired)}. --no-retention keeps them`,
+    )
+  const topics = [...plan.topics, ...plan.keys]
+  const wanted = await fitted(kafka, topics, options.retention === false, warn)
+  await createTopics(kafka, wanted, true)
+
+  const source = {
+    mirror: 'restore',
+    linkId: point.id,
+    from: 'a backup',
+    sourceClusterId: runs[0]!.clusterId,
+    isRestore: true,
+  }
+  const all = new Map(topics.map(({ name, id }): [string, MirrorMark] => [name, { ...source, sourceTopicId: id }]))
+  const added = [...all].filter(([name]) => !isOwn(name))
+  await writeMarks(kafka, added)
+  const written = await usedTopics(kafka, (name) => isOwn(name) || !all.has(name))
+  if (written.length > 0) {
+    await writeMarks(
+      kafka,
+      added.map(([name]) => [name, null]),
+    )
+    throw notEmpty(written)
+  }
+  await createTopics(kafka, wanted, false)
+  await restoreRecords(kafka, archive, point, plan, options)
+  await restoreGroups(kafka, plan)
+  if (acls.length > 0) await kafka.admin().acls.create(acls)
+  await makeWritable(kafka, all)
+  return { atMs: point.atMs, topics: all.size, wasComplete: false }
+}
+
+function notEmpty(topics: readonly string[]): BackupError {
+  return new BackupError(
+    `a restore needs an empty cluster, and these topics have had records: ${listed(topics)}. Start a new cluster, or delete them`,
+  )
+}
+
+async function checkComplete(kafka: Kafka, { runs, atMs }: Point): Promise<void> {
+  const names = new Set((await kafka.admin().topics.list({ internal: true })).map(({ name }) => name))
+  const { topics } = runs.findLast((run) => run.atMs <= atMs) ?? runs[0]!
+  const gone = topics.map(({ name }) => name).filter((name) => !names.has(name) && !name.startsWith('__'))
+  if (gone.length > 0)
+    throw new BackupError(
+      `this cluster was restored before, and has lost ${listed(gone)} since. A restore needs an empty cluster`,
+    )
+}
+
+async function checkAuthorizer(kafka: Kafka): Promise<void> {
+  try {
+    await kafka.admin().acls.list()
+  } catch (error) {
+    if (!hasCode(error, 'SECURITY_DISABLED')) throw error
+    throw new BackupError(
+      'the backup has ACLs, but this cluster has no authorizer. Set authorizer.class.name, or add --no-acls',
+    )
+  }
+}
+
+async function restoreRecords(
+  kafka: Kafka,
+  archive: Archive,
+  { id, atMs }: Point,
+  plan: Plan,
+  observer: Observer,
+): Promise<void> {
+  const keys = plan.keys.flatMap(({ name, partitions }) =>
+    partitions.map((one, partition) => ({ ...one, topic: name, partition })),
+  )
+  const ends = await offsetsOf(kafka, [...plan.cuts.map(({ log }) => log), ...keys], 'end')
+  const restoreOf = (at: { topic: string; partition: number }) =>
+    new PartitionRestore(kafka, at, id, ends.get(nameOf(at))!)
+  const advance = stepOf(observer, 'bytes', sum(plan.cuts.flatMap(chunksBelow).map(({ size }) => size)))
+  await eachOf(plan.cuts, (cut) => restoreOf(cut.log).restore(archive, cut, atMs, advance))
+  await eachOf(keys, async (one) => {
+    const partition = restoreOf(one)
+    await partition.send([...batchesOf(one.batches)])
+    await partition.endAt(one.end, atMs)
+  })
+}
+
+async function restoreGroups(kafka: Kafka, { groups, cuts }: Plan): Promise<void> {
+  const ends = new Map(cuts.map(({ log, offset }) => [nameOf(log), Math.max(log.start, offset)]))
+  await eachOf(groups, async ({ groupId, isShared, offsets }) => {
+    const kept = offsets
+      .filter((one) => ends.has(nameOf(one)))
+      .map((one) => ({ ...one, offset: Math.min(one.offset, ends.get(nameOf(one))!) }))
+    if (kept.length > 0) await (isShared ? setShareOffsets : commitOffsets)(kafka.engine, groupId, kept, {})
+  })
+}
+
+async function makeWritable(kafka: Kafka, marks: ReadonlyMap<string, MirrorMark>): Promise<void> {
+  const due = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
+  const topics = await kafka.admin().topics.describe(due)
+  const partitionsOf = ({ name, partitions }: (typeof topics)[number]) =>
+    partitions.map((_, partition) => ({ topic: name, partition }))
+  const ends = await offsetsOf(kafka, topics.flatMap(partitionsOf), 'end')
+  await writeMarks(
+    kafka,
+    topics.map((topic) => {
+      const stoppedAt = partitionsOf(topic).map((at) => ends.get(nameOf(at))!)
+      return [topic.name, { ...marks.get(topic.name)!, stoppedAt, writableTopicId: topic.id }]
+    }),
+  )
+}

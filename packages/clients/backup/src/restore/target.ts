@@ -1,0 +1,111 @@
+/** Checks the target of a restore, and creates its topics. */
+import { type Kafka, type NewTopic, partial } from '@ottla/client'
+import { BACKUPS_TOPIC } from '@ottla/client/internal'
+import { topicConfigs } from '@ottla/metadata'
+import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+import { BackupError, type TopicSettings } from '../format.ts'
+import { offsetsOf } from '../source.ts'
+import { eachOf, nameOf } from '../work.ts'
+
+const TIERED = /^(remote\.|local\.retention\.)/
+const OWN: ReadonlySet<string> = new Set([BACKUPS_TOPIC, MIRROR_STATUS_TOPIC, '__remote_log_metadata'])
+const TOPICS_AT_ONCE = 50
+const NAMED = 5
+
+export const listed = (names: readonly string[]): string =>
+  names.slice(0, NAMED).join(', ') + (names.length > NAMED ? ` and ${names.length - NAMED} more` : '')
+
+/** The topics that have or had records, except those that `isKnown`. */
+export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolean): Promise<string[]> {
+  const topics = (await kafka.admin().topics.list()).filter(({ name }) => !OWN.has(name) && !isKnown(name))
+  const partitions = topics.flatMap(({ name, partitions: all }) =>
+    all.map((_, partition) => ({ topic: name, partition })),
+  )
+  const ends = await offsetsOf(kafka, partitions, 'end')
+  return [...new Set(partitions.filter((at) => ends.get(nameOf(at))! > 0).map(({ topic }) => topic))]
+}
+
+/** A consumer or a worker of Connect would begin before its offsets are back. A schema registry only reads along. */
+export async function checkNoMembers(kafka: Kafka): Promise<void> {
+  const active = (await kafka.admin().groups.list()).filter(
+    ({ protocolType, state }) => protocolType !== 'sr' && !/^(Empty|Dead)$/.test(state),
+  )
+  if (active.length === 0) return
+  throw new BackupError(
+    `these groups have members: ${listed(active.map(({ groupId }) => groupId))}. Stop all consumers and workers of Connect until the restore is complete`,
+  )
+}
+
+/** The topics as this cluster can have them. Changes nothing. */
+export async function fitted(
+  kafka: Kafka,
+  topics: readonly (TopicSettings & { readonly partitions: readonly unknown[] })[],
+  keepsAll: boolean,
+  warn: (text: string) => void,
+): Promise<NewTopic[]> {
+  const { brokers } = await kafka.admin().cluster.describe()
+  const [own] = await kafka
+    .admin()
+    .configs.describe({ type: 'broker', name: String(brokers[0]!.id) }, { keys: ['default.replication.factor'] })
+  const tiered = topics.filter(({ configs }) => configs['remote.storage.enable'] === 'true').map(({ name }) => name)
+  const hasStore = tiered.length === 0 || (await canTier(kafka))
+  if (!hasStore) {
+    warn(
+      `this cluster has no tiered storage. These topics lose remote.* and local.retention.*, and keep all their records on the disks of the brokers: ${listed(tiered)}`,
+    )
+  }
+  const fewer = topics.filter(({ replicas }) => replicas > brokers.length).map(({ name }) => name)
+  if (fewer.length > 0) warn(`this cluster has too few brokers, so these topics get fewer replicas: ${listed(fewer)}`)
+  return topics.map(({ name, partitions, replicas, configs }) => {
+    const kept = Object.entries(configs).filter(([key]) => {
+      if (!topicConfigs.has(key)) warn(`Ottla does not have the topic config ${key}, so it is not restored`)
+      return topicConfigs.has(key) && (hasStore || !TIERED.test(key))
+    })
+    return {
+      name,
+      partitions: partitions.length,
+      replicationFactor: Math.min(brokers.length, Math.max(replicas, Number(own!.entries[0]?.value ?? 1))),
+      configs: { ...Object.fromEntries(kept), ...(keepsAll && { 'retention.ms': '-1', 'retention.bytes': '-1' }) },
+    }
+  })
+}
+
+async function canTier(kafka: Kafka): Promise<boolean> {
+  const name = `probe-${kafka.engine.world.random.bytes(8).toString('hex')}`
+  const topic = {
+    name,
+    partitions: 1,
+    replicationFactor: 1,
+    configs: { 'remote.storage.enable': 'true', 'cleanup.policy': 'delete' },
+  }
+  const [error] = (await partial(kafka.admin().topics.create(topic, { validateOnly: true }))).failed.values()
+  if (error !== undefined && error.code !== 'INVALID_CONFIG') throw error
+  return error === undefined
+}
+
+/** Creates the missing topics. Those that exist are empty or from this restore, and get the configs. */
+export async function createTopics(kafka: Kafka, wanted: readonly NewTopic[], validateOnly: boolean): Promise<void> {
+  const { topics, configs } = kafka.admin()
+  const counts = new Map((await topics.list()).map(({ name, partitions }) => [name, partitions.length]))
+  const other = wanted
+    .filter(({ name, partitions }) => (counts.get(name) ?? partitions) !== partitions)
+    .map(({ name }) => name)
+  if (other.length > 0)
+    throw new BackupError(
+      `these empty topics have another number of partitions than in the backup: ${listed(other)}. Delete them`,
+    )
+  const missing = wanted.filter(({ name }) => !counts.has(name))
+  for (let at = 0; at < missing.length; at += TOPICS_AT_ONCE) {
+    const { failed } = await partial(topics.create(missing.slice(at, at + TOPICS_AT_ONCE), { validateOnly }))
+    for (const [name, error] of failed)
+      throw new BackupError(`topic ${name} cannot be created: ${error.message}`, { cause: error })
+  }
+  const existing = wanted.filter(({ name }) => counts.has(name))
+  await eachOf(existing, async ({ name, configs: set = {} }) => {
+    const [described] = await configs.describe({ type: 'topic', name })
+    const reset = described!.entries
+      .filter((entry) => entry.source === 'topic' && !(entry.name in set))
+      .map((entry) => entry.name)
+    await configs.change({ type: 'topic', name }, { set, reset }, { validateOnly })
+  })
+}

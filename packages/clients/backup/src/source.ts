@@ -1,0 +1,98 @@
+/** Reads a cluster as a client: its topics with their configs, and their batches. */
+import { sleep } from '@ottla/base'
+import type { ConfigEntry, Kafka, TopicPartition } from '@ottla/client'
+import { BACKUPS_TOPIC, type FetchedBatches, fetchBatches, wholeBatches } from '@ottla/client/internal'
+import { batchNextOffset, isCrcValid, MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+import { BackupError, type TopicSettings } from './format.ts'
+import { batchesOf, nameOf } from './work.ts'
+
+const FETCH_BYTES = 4 << 20
+const EMPTY_TRIES = 300
+const EMPTY_PAUSE_MS = 200
+/** They describe this cluster, and would be wrong in another one. Apache Kafka does not call the first internal. */
+const NEVER: ReadonlySet<string> = new Set(['__remote_log_metadata', MIRROR_STATUS_TOPIC, BACKUPS_TOPIC])
+/** These are saved also if they are defaults. With other defaults, the target would delete what the source keeps. */
+const ALWAYS = /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms)$/
+/** These are about the brokers of a cluster. They are saved only if the topic sets them. */
+const OF_BROKERS = /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.)/
+
+export interface SourceTopic extends TopicSettings {
+  readonly partitions: readonly TopicPartition[]
+}
+
+export const isCompacted = ({ configs }: TopicSettings): boolean => /compact/.test(configs['cleanup.policy'] ?? '')
+
+export async function sourceTopics(
+  kafka: Kafka,
+  isWanted: (name: string, isInternal: boolean) => boolean,
+): Promise<SourceTopic[]> {
+  const all = await kafka.admin().topics.list({ internal: true })
+  const listed = all.filter(({ name, isInternal }) => !NEVER.has(name) && isWanted(name, isInternal))
+  const described = await kafka.admin().configs.describe(listed.map(({ name }) => ({ type: 'topic', name })))
+  const entries = new Map(described.map((one) => [one.name, one.entries]))
+  return listed.map(({ name, id, partitions }) => ({
+    name,
+    id,
+    replicas: partitions[0]?.replicas.length ?? 1,
+    configs: Object.fromEntries(
+      entries
+        .get(name)!
+        .filter(isSaved)
+        .map((entry) => [entry.name, entry.value!]),
+    ),
+    partitions: partitions.map((_, partition) => ({ topic: name, partition })),
+  }))
+}
+
+function isSaved({ name, value, source }: ConfigEntry): boolean {
+  if (value === null || name.endsWith('.throttled.replicas')) return false
+  return source === 'topic' || ALWAYS.test(name) || (source !== 'default' && !OF_BROKERS.test(name))
+}
+
+/** The offsets by `nameOf`. */
+export async function offsetsOf(
+  kafka: Kafka,
+  partitions: readonly TopicPartition[],
+  position: 'start' | 'end',
+): Promise<Map<string, number>> {
+  const found = partitions.length === 0 ? [] : await kafka.admin().offsets.list(partitions, position)
+  return new Map(found.map((one) => [nameOf(one), one.offset]))
+}
+
+export interface Fetched extends Pick<FetchedBatches, 'aborted'> {
+  /** Empty only if compaction has left nothing from the offset to the end. */
+  readonly batches: readonly Buffer[]
+}
+
+/** Reads from `offset`, which must be below `end`. The log must have had this end. Throws OFFSET_OUT_OF_RANGE. */
+export async function fetchFrom(
+  kafka: Kafka,
+  at: TopicPartition,
+  range: {
+    readonly offset: number
+    readonly end: number
+    readonly mayHaveHoles: boolean
+    readonly isCommitted?: boolean
+    readonly maxBytes?: number | undefined
+  },
+): Promise<Fetched> {
+  const { offset, isCommitted = false, maxBytes = FETCH_BYTES } = range
+  for (let tries = 0; tries < EMPTY_TRIES; tries++) {
+    const { bytes, end, aborted } = await fetchBatches(kafka.engine, at, offset, maxBytes, { isCommitted })
+    const batches = checked(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
+    if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return { batches, aborted }
+    // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
+    await sleep(kafka.engine.world.clock, EMPTY_PAUSE_MS)
+  }
+  throw new BackupError(`partition ${nameOf(at)} ends at ${range.end}, but returns no records from offset ${offset} on`)
+}
+
+function checked(at: TopicPartition, bytes: Buffer): Buffer[] {
+  try {
+    const batches = [...batchesOf(wholeBatches(bytes))]
+    if (batches.every((batch) => isCrcValid(batch, 0, batch.length))) return batches
+    throw new Error('the source has sent a batch with a wrong checksum')
+  } catch (error) {
+    throw new BackupError(`partition ${nameOf(at)}: ${(error as Error).message}. --exclude leaves a topic out`)
+  }
+}

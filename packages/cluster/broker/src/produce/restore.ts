@@ -1,0 +1,84 @@
+/**
+ * A Produce request with `RESTORE_TAG`: batches of a backup for one partition. They keep their offsets, as in a mirror.
+ *
+ * A restore always sends the same batch for an offset. So a batch below the end of the log is a repetition, and is
+ * skipped. The batches can have any producer id and any marker, so the client needs ALTER on the cluster.
+ */
+import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'
+import {
+  batchBaseOffset,
+  batchMagic,
+  batchNextOffset,
+  createProduceResponse,
+  createProduceResponsePartitionProduceResponse,
+  createProduceResponseTopicProduceResponse,
+  ErrorCode,
+  hasPossibleOffsets,
+  nextBatch,
+  type ProduceRequest,
+  type ProduceResponse,
+  readInt64,
+} from '@ottla/protocol'
+import type { Call } from '../handler.ts'
+import { ACKS_ALL, type Partition } from '../replication/partition.ts'
+import { Acknowledgements } from './acknowledgements.ts'
+
+type Problem = readonly [errorCode: number, message: string | null]
+
+export async function restore(request: ProduceRequest, order: Buffer, call: Call): Promise<ProduceResponse> {
+  const [topic] = request.topicData
+  const [data] = topic?.partitionData ?? []
+  const result = createProduceResponsePartitionProduceResponse({ index: data?.index ?? 0, baseOffset: -1 })
+  const partition = partitionOf(request, order, call)
+  const problem = 'topic' in partition ? appendTo(partition, data!.records!, readInt64(order, 0)) : partition
+  if (problem !== null) [result.errorCode, result.errorMessage] = problem
+  else if ('topic' in partition) {
+    const acknowledgements = new Acknowledgements()
+    acknowledgements.add(result, partition, partition.log!.endOffset - 1)
+    await acknowledgements.whenComplete(ACKS_ALL, request.timeoutMs, call.clock)
+  }
+  const response = createProduceResponseTopicProduceResponse({ name: topic?.name ?? '', partitionResponses: [result] })
+  return createProduceResponse({ responses: [response] })
+}
+
+function partitionOf({ topicData, acks }: ProduceRequest, order: Buffer, call: Call): Partition | Problem {
+  const [topic] = topicData
+  const isOne = topicData.length === 1 && topic!.partitionData.length === 1 && topic!.partitionData[0]!.records !== null
+  if (!isOne || acks !== ACKS_ALL || order.length < 8) {
+    return [ErrorCode.INVALID_REQUEST, 'A request of a restore has records for one partition, and acks=all.']
+  }
+  if (!isAllowedOnCluster(call, 'ALTER')) return [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null]
+  if (!isAllowed(call, 'WRITE', 'TOPIC', topic!.name)) return [ErrorCode.TOPIC_AUTHORIZATION_FAILED, null]
+  const partition = call.broker.replicas.findByName(topic!.name, topic!.partitionData[0]!.index)
+  if (typeof partition === 'number') return [partition, null]
+  const errorCode = partition.checkLeader(-1)
+  if (errorCode !== ErrorCode.NONE) return [errorCode, null]
+  if (partition.restoreId === order.toString('utf8', 8)) return partition
+  return [ErrorCode.POLICY_VIOLATION, `Topic ${topic!.name} is not a part of this restore.`]
+}
+
+function appendTo(partition: Partition, records: Buffer, requiredEnd: number): Problem | null {
+  const { endOffset } = partition.log!
+  if (endOffset < requiredEnd) {
+    return [
+      ErrorCode.OFFSET_OUT_OF_RANGE,
+      `The log ends at ${endOffset}, before ${requiredEnd}. Run the restore again.`,
+    ]
+  }
+  let first = 0
+  for (let at = 0, size = 0; at < records.length; at += size) {
+    size = nextBatch(records, at)
+    if (size <= 0 || batchMagic(records, at) !== 2 || !hasPossibleOffsets(records, at)) {
+      return [ErrorCode.INVALID_RECORD, `The batch at position ${at} is not valid.`]
+    }
+    if (at === first && batchNextOffset(records, at) <= endOffset) first += size
+  }
+  if (first === records.length) return null
+  if (batchBaseOffset(records, first) < endOffset) {
+    return [ErrorCode.OFFSET_OUT_OF_RANGE, `The log ends at ${endOffset}, in the middle of a batch of the backup.`]
+  }
+  // The memory of the request is only borrowed.
+  const result = partition.leaderRole!.appendMirrored(Buffer.from(records.subarray(first)))
+  if (typeof result === 'number') return [result, null]
+  return result.errorCode === ErrorCode.NONE ? null : [result.errorCode, result.errorMessage]
+}

@@ -1,0 +1,261 @@
+import { cancelRestore, createBackup, listBackup, refreshKeyTopics } from '@ottla/backup'
+import { lastBackups } from '@ottla/client/internal'
+import { describe, expect, it } from 'vitest'
+import { Site, WITH_ACLS } from './backup.test-support.ts'
+
+const ORDERS = { topic: 'orders', partition: 0 }
+const COMPACT = { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.cleanable.dirty.ratio': '0.01' }
+
+describe('a restore', () => {
+  it('brings back topics, configs, records, offsets and ACLs on three brokers', async () => {
+    const site = await Site.start(3, { ...WITH_ACLS, 'log.retention.ms': '999999999' })
+    const admin = site.kafka.admin()
+    await site.run(
+      admin.topics.create([
+        { name: 'orders', partitions: 2, configs: { 'max.message.bytes': '5000' } },
+        'trimmed',
+        'skip',
+        '__remote_log_metadata',
+      ]),
+    )
+    await site.write('orders', ['a', 'b', 'c'])
+    await site.write('trimmed', ['a', 'b'])
+    await site.run(
+      admin.topics.deleteRecords([
+        { ...ORDERS, offset: 1 },
+        { topic: 'trimmed', partition: 0, offset: 2 },
+      ]),
+    )
+    await site.run(admin.groups.commit('billing', { ...ORDERS, offset: 2, metadata: 'm' }))
+    await site.run(admin.groups.commit('gone', { ...ORDERS, offset: 2 }))
+    await site.run(admin.groups.delete('gone'))
+    const acls = await site.run(
+      admin.acls.create({ resource: 'topic', name: 'orders', principal: 'User:a', operation: 'read' }),
+    )
+    await site.pass(100)
+    await site.backUp({ exclude: 'sk.p' })
+    await site.destroy(site.source)
+    const plain = await site.newCluster()
+    await expect(site.restore(plain.kafka)).rejects.toThrow('has no authorizer')
+    const { kafka } = await site.newCluster(3, WITH_ACLS)
+    expect(await site.restore(kafka)).toMatchObject({ topics: 2, wasComplete: false })
+    const topics = await site.run(kafka.admin().topics.list())
+    expect(topics.map(({ name, partitions }) => [name, partitions.length, partitions[0]!.replicas.length])).toEqual([
+      ['orders', 2, 3],
+      ['trimmed', 1, 3],
+    ])
+    const [configs] = await site.run(
+      kafka
+        .admin()
+        .configs.describe({ type: 'topic', name: 'orders' }, { keys: ['max.message.bytes', 'retention.ms'] }),
+    )
+    expect(configs!.entries.map(({ value }) => value)).toEqual(['5000', '999999999'])
+    expect(await site.range(kafka, 'trimmed')).toEqual([2, 2])
+    await site.write('orders', ['d'], kafka)
+    expect(await site.read(kafka, 'orders')).toEqual(['1:b', '2:c', '3:d'])
+    expect(await site.run(kafka.admin().groups.committed('billing'))).toEqual([{ ...ORDERS, offset: 2, metadata: 'm' }])
+    expect(await site.run(kafka.admin().groups.committed('gone'))).toEqual([])
+    expect(await site.run(kafka.admin().acls.list())).toEqual(acls)
+    expect(await site.restore(kafka)).toMatchObject({ wasComplete: true })
+    expect(site.warnings).toEqual([])
+  })
+
+  it('keeps aborted records aborted, aborts open transactions, and takes no new batch for a duplicate', async () => {
+    const site = await Site.start()
+    await site.write('orders', ['plain'])
+    const producer = site.kafka.producer({ transactionalId: 't' })
+    for (const value of ['committed', 'aborted', 'open']) {
+      const transaction = await site.run(producer.beginTransaction())
+      await site.run(transaction.send('orders', { value }))
+      await site.run(transaction.sendOffsets({ groupId: 'g' }, [{ ...ORDERS, offset: value === 'committed' ? 1 : 2 }]))
+      if (value !== 'open') await site.run(value === 'committed' ? transaction.commit() : transaction.abort())
+    }
+    await site.backUp()
+    const kafka = await site.restored()
+    await site.write('orders', ['new'], kafka)
+    expect(await site.read(kafka, 'orders')).toEqual(['0:plain', '1:committed', '7:new'])
+    expect(await site.run(kafka.admin().groups.committed('g'))).toMatchObject([{ offset: 1 }])
+  })
+
+  it('brings back a compacted topic, and no key whose tombstone has gone between two runs', async () => {
+    const site = await Site.start()
+    await site.run(
+      site.kafka.admin().topics.create({ name: 'table', configs: { ...COMPACT, 'delete.retention.ms': '1000' } }),
+    )
+    await site.write('table', ['a=1', 'b=1', 'c=1'])
+    await site.backUp()
+    for (const record of ['a=', 'b=2', 'x=1', 'x=2', 'x=3']) {
+      await site.write('table', [record])
+      await site.pass(40_000)
+    }
+    const records = await site.read(site.kafka, 'table')
+    expect(records.join()).not.toContain('a=')
+    await site.backUp()
+    expect(await site.read(await site.restored(), 'table')).toEqual(records)
+  })
+
+  it('goes back to a point in time, before a topic was trimmed or deleted', async () => {
+    const site = await Site.start()
+    const admin = site.kafka.admin()
+    await site.write('orders', ['a'])
+    await site.write('lost', ['x'])
+    await site.backUp()
+    await site.write('orders', ['b'])
+    await site.run(admin.groups.commit('g', { ...ORDERS, offset: 1 }))
+    const atMs = await site.pass(1000)
+    await site.pass(1000)
+    await site.write('orders', ['c'])
+    await site.run(admin.groups.commit('g', { ...ORDERS, offset: 3 }))
+    await site.run(admin.topics.deleteRecords({ ...ORDERS, offset: 1 }))
+    await site.run(admin.topics.delete('lost'))
+    const last = await site.backUp()
+    const kafka = await site.restored({ atMs })
+    expect([await site.read(kafka, 'orders'), await site.read(kafka, 'lost')]).toEqual([['0:a', '1:b'], ['0:x']])
+    expect(await site.run(kafka.admin().groups.committed('g'))).toMatchObject([{ offset: 1 }])
+    expect(site.warnings).toEqual([expect.stringContaining('topic lost was deleted')])
+    expect(await site.read(await site.restored(), 'orders')).toEqual(['1:b', '2:c'])
+    await expect(site.restored({ atMs: last.atMs + 1 })).rejects.toThrow('the backup ends at')
+  })
+
+  it('needs an empty cluster without consumers, but takes over an empty topic', async () => {
+    const site = await Site.start()
+    await site.write('orders', ['a'])
+    await site.backUp()
+    const { kafka } = await site.newCluster()
+    await site.write('other', ['x'], kafka)
+    await expect(site.restore(kafka)).rejects.toThrow('these topics have had records: other')
+    await site.run(kafka.admin().topics.delete('other'))
+    await site.run(kafka.admin().topics.create('orders'))
+    const consumer = kafka.consumer({ groupId: 'early', topics: ['orders'] })
+    const running = consumer.run({ eachBatch: () => {} })
+    await site.pass(3000)
+    await expect(site.restore(kafka)).rejects.toThrow('these groups have members: early')
+    await site.run(consumer.close())
+    await running
+    await site.restore(kafka)
+    expect(await site.read(kafka, 'orders')).toEqual(['0:a'])
+  })
+
+  it('keeps clients out while it is not complete, and can be cancelled', async () => {
+    const site = await Site.start()
+    await site.write('orders', ['a'])
+    const { atMs } = await site.backUp()
+    const { cluster, kafka } = await site.newCluster()
+    site.bucket.fault = (_, key) => (key.startsWith('records/') ? 'fail' : undefined)
+    await expect(site.restore(kafka)).rejects.toThrow('simulated error')
+    site.bucket.heal()
+    await expect(site.write('orders', ['x'], kafka)).rejects.toThrow('until its restore is complete')
+    await expect(site.restore(kafka, { atMs: atMs - 1 })).rejects.toThrow('another restore')
+    expect(await site.run(cancelRestore(kafka))).toEqual(['orders'])
+    await site.write('orders', ['x'], cluster.client())
+    expect(await site.read(kafka, 'orders')).toEqual(['0:x'])
+  })
+
+  it('warns about records that the retention will delete, and can keep them', async () => {
+    const site = await Site.start()
+    await site.run(site.kafka.admin().topics.create({ name: 'orders', configs: { 'retention.ms': '5000' } }))
+    await site.write('orders', ['a'])
+    await site.backUp()
+    await site.pass(6000)
+    const [plain, kept] = [await site.restored(), await site.restored({ retention: false })]
+    expect(site.warnings).toEqual([expect.stringContaining('older than retention.ms in: orders')])
+    await site.pass(340_000)
+    expect([await site.read(plain, 'orders'), await site.read(kept, 'orders')]).toEqual([[], ['0:a']])
+  })
+})
+
+describe('a later run', () => {
+  it('copies only what is new, and leaves a note for the topics that it has', async () => {
+    const site = await Site.start()
+    await site.write('orders', ['a', 'b'])
+    const first = await site.backUp()
+    expect(await site.backUp()).toMatchObject({ run: 2, objects: 0 })
+    await site.write('orders', ['c'])
+    const { atMs } = await site.backUp()
+    const runs = await listBackup(site.store, site.source.cluster.clock)
+    expect(runs.map(({ bytes }) => bytes)).toEqual([first.bytes, 0, first.bytes / 2])
+    expect(await site.read(await site.restored(), 'orders')).toEqual(['0:a', '1:b', '2:c'])
+    await site.write('newer', ['a'])
+    const [orders, newer] = await site.run(
+      site.kafka
+        .admin()
+        .topics.describe('orders')
+        .then(async (one) => [...one, ...(await site.kafka.admin().topics.describe('newer'))]),
+    )
+    expect(await site.run(lastBackups(site.kafka, orders!))).toEqual([{ url: site.store.url, atMs }])
+    expect(await site.run(lastBackups(site.kafka, newer!))).toEqual([])
+  })
+
+  it('reports records that were deleted before it, and notices a topic that was created again', async () => {
+    const site = await Site.start()
+    await site.write('orders', ['a'])
+    await site.write('again', ['old'])
+    await site.backUp()
+    await site.write('orders', ['b', 'c'])
+    await site.run(site.kafka.admin().topics.deleteRecords({ ...ORDERS, offset: 2 }))
+    await site.run(site.kafka.admin().topics.delete('again'))
+    await site.write('again', ['new', 'newer'], site.source.cluster.client())
+    expect((await site.backUp()).warnings).toEqual([
+      expect.stringContaining('the offsets 1 to 1 of partition orders-0'),
+    ])
+    const kafka = await site.restored()
+    expect([await site.read(kafka, 'orders'), await site.read(kafka, 'again')]).toEqual([['2:c'], ['0:new', '1:newer']])
+  })
+
+  it('refuses another cluster', async () => {
+    const site = await Site.start()
+    await site.backUp()
+    const { kafka } = await site.newCluster()
+    await expect(site.run(createBackup(kafka, site.store))).rejects.toThrow('Use another prefix')
+    await expect(site.run(refreshKeyTopics(kafka, site.store))).rejects.toThrow('Connect to that cluster')
+  })
+})
+
+describe.for(['_ottla_person_keys', '_dek_registry_keys-eu'])('the keys in %s', (name) => {
+  const has = (site: Site, text: string): boolean =>
+    [...site.bucket.objects.values()].some((bytes) => bytes.includes(text))
+  const withKeys = async (): Promise<Site> => {
+    const site = await Site.start()
+    await site.run(site.kafka.admin().topics.create({ name, configs: { 'cleanup.policy': 'compact' } }))
+    await site.write(name, ['anna=secret-a', 'ben=secret-b', 'cem=secret-c'])
+    return site
+  }
+
+  it('leave the backup when they are destroyed, also for an earlier time', async () => {
+    const site = await withKeys()
+    const { atMs } = await site.backUp()
+    expect(has(site, 'secret-a')).toBe(true)
+    await site.write(name, ['anna='])
+    await site.backUp()
+    await site.write(name, ['ben=destroyed'])
+    expect(await site.run(refreshKeyTopics(site.kafka, site.store))).toEqual([name])
+    expect([has(site, 'secret-a'), has(site, 'secret-b'), site.keys('keys/').length]).toEqual([false, false, 1])
+    const kafka = await site.restored({ atMs })
+    expect(await site.read(kafka, name)).toEqual(['2:cem=secret-c', '3:anna=', '4:ben=destroyed'])
+    await site.write(name, ['cem='], kafka)
+    await site.run(refreshKeyTopics(kafka, site.store))
+    expect(has(site, 'secret-c')).toBe(false)
+  })
+
+  it('do not come back with a slow run', async () => {
+    const site = await withKeys()
+    await site.backUp()
+    let isHeld = false
+    site.bucket.fault = (operation, key) =>
+      operation === 'put' && key.startsWith('keys/') && !isHeld && (isHeld = true) ? 'late' : undefined
+    const slow = createBackup(site.kafka, site.store)
+    await site.source.cluster.until(() => isHeld)
+    await site.write(name, ['anna='])
+    for (const _ of [1, 2]) await site.run(refreshKeyTopics(site.kafka, site.store))
+    await site.run(slow)
+    expect(has(site, 'secret-a')).toBe(false)
+  })
+
+  it('stay if their topic is deleted by mistake', async () => {
+    const site = await withKeys()
+    await site.backUp()
+    await site.run(site.kafka.admin().topics.delete(name))
+    await expect(site.backUp()).rejects.toThrow('which the cluster has lost')
+    expect(has(site, 'secret-a')).toBe(true)
+  })
+})
