@@ -139,6 +139,13 @@ async function bundleExports(from: string, to: string, manifest: Manifest): Prom
   return metafile
 }
 
+/** Packages with the Apache licence, in which one file has another licence in its first comment. */
+const NOTICES: Readonly<Record<string, string>> = { '@bufbuild/protobuf': 'dist/esm/wire/varint.js' }
+
+function firstCommentOf(file: string): string {
+  return /^(?:\/\/.*\n)*/.exec(readFileSync(file, 'utf8'))![0].replaceAll(/^\/\/ ?/gm, '')
+}
+
 /** The licence texts of all bundled third-party packages. Their licences require this. */
 function licencesOf(bundles: readonly Metafile[]): string {
   const names = new Set<string>()
@@ -152,8 +159,11 @@ function licencesOf(bundles: readonly Metafile[]): string {
     const file = readdirSync(folder).find((path) => /^licen[cs]e(\.\w+)?$/i.test(path))
     const { version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest
     // Some packages of AWS only name their licence. Its text is the same for everybody, and it is ours too.
-    if (file === undefined && license !== 'Apache-2.0') throw new Error(`${name} is bundled but has no licence file`)
-    const text = file === undefined ? 'Apache License 2.0: see LICENSE' : readFileSync(join(folder, file), 'utf8')
+    const notice = NOTICES[name] === undefined ? '' : firstCommentOf(join(folder, NOTICES[name]))
+    if (file === undefined && license !== 'Apache-2.0' && notice === '')
+      throw new Error(`${name} is bundled but has no licence file`)
+    const text =
+      file === undefined ? `Apache License 2.0: see LICENSE\n\n${notice}` : readFileSync(join(folder, file), 'utf8')
     parts.push(`${name} ${version}\n\n${text.trim()}\n`)
   }
   return parts.join('\n---\n\n')

@@ -21,8 +21,8 @@ export interface Place {
 
 export interface ContractClient {
   readonly name: string
-  write(place: Place, value: object): Promise<Buffer>
-  read(place: Place, bytes: Buffer): Promise<unknown>
+  readonly write: (place: Place, value: object) => Promise<Buffer>
+  readonly read: (place: Place, bytes: Buffer) => Promise<unknown>
 }
 
 export function ottlaClient(url: string): ContractClient {

@@ -240,7 +240,7 @@ describe('keys of persons', () => {
     expect(`${String(key)}${String(value)}`).not.toContain('ada-')
     const keys = ['cleanup.policy', 'max.compaction.lag.ms', 'segment.ms']
     const [found] = await kafka.admin().configs.describe({ type: 'topic', name: '_ottla_person_keys' }, { keys })
-    expect(found!.entries.map((one) => one.value).sort()).toEqual(['600000', '600000', 'compact'])
+    expect(found!.entries.map((one) => String(one.value)).sort()).toEqual(['600000', '600000', 'compact'])
     await expect(write(kafka, 'persons', person, { ...ADA, id: '' })).rejects.toThrow('needs the id of its person')
   })
 })

@@ -181,6 +181,41 @@ it('a sink that fails shows no decrypted value in its dead letters or in the log
   }
 })
 
+it('a source encrypts, and its failed transformation shows no value', async () => {
+  const schema = { type: 'record', name: 'Line', fields: [{ name: 'email', type: 'string' }] }
+  const schemas = {
+    'lines-value': { type: 'avro', schema, tags: { '**.email': 'PII' }, rules: { domainRules: [HIDE] } },
+  }
+  await output('apply', '-f', file('ottla.yaml', { topics: { lines: { partitions: 1 } }, schemas }))
+  const path = join(scratchDir(), 'lines')
+  writeFileSync(path, `12345678\n${SECRET}\n`)
+  const transform = (name: string, type: string, key: string, value: string): object => ({
+    [`transforms.${name}.type`]: `org.apache.kafka.connect.transforms.${type}$Value`,
+    [`transforms.${name}.${key}`]: value,
+  })
+  await send('PUT', `${at.connect}/connectors/lines/config`, {
+    'connector.class': 'FileStreamSource',
+    file: path,
+    topic: 'lines',
+    'value.converter': 'io.confluent.connect.avro.AvroConverter',
+    'value.converter.schema.registry.url': at.registry,
+    'value.converter.auto.register.schemas': 'false',
+    'value.converter.use.latest.version': 'true',
+    transforms: 'number,string,wrap',
+    ...transform('number', 'Cast', 'spec', 'int32'),
+    ...transform('string', 'Cast', 'spec', 'string'),
+    ...transform('wrap', 'HoistField', 'field', 'email'),
+    'errors.tolerance': 'all',
+    'errors.log.enable': 'true',
+  }).then((text) => expect(text).not.toContain('error_code'))
+  expect([(await stored('lines')).includes('12345678'), await consumed('lines')]).toEqual([
+    false,
+    { email: '12345678' },
+  ])
+  await vi.waitFor(() => expect(dev.err).toMatch(/connector=lines.*The details are hidden/), 60_000)
+  expect(dev.err).not.toContain(SECRET)
+})
+
 it('the console checks and encrypts what it writes, and never decrypts', async () => {
   await output('apply', '-f', project('shown', ADULT, HIDE))
   const schemaId = (await new RegistryClient(at.registry).latestVersion('shown-value'))!.id

@@ -95,7 +95,9 @@ export function addBudget(expr: Expr | undefined, onCall: (name: string) => void
       if (name === '_+_') wrap(expr!, '@size')
       return nodes
     }
-    default:
+    case 'constExpr':
+    case 'identExpr':
+    case undefined:
       return 1n
   }
 }

@@ -21,8 +21,8 @@ export interface Conditions {
 }
 
 /**
- * Compiles the conditions for writers, except those that go on after a failure. Throws RuleError if Ottla cannot execute
- * one of the rules, and SchemaError if the schema is too complex.
+ * Compiles the conditions for writers, except those that go on after a failure. Throws RuleError if Ottla cannot
+ * execute one of the rules, and SchemaError if the schema is too complex.
  */
 export function compileConditions(known: KnownSchema): Conditions {
   const rules = rulesFor(known.ruleSet, 'WRITE')

@@ -10,7 +10,7 @@ import type { Data } from '../data/schema.ts'
 export interface Converter {
   toBytes(topic: string, data: Data): Buffer | null | Promise<Buffer | null>
   fromBytes(topic: string, bytes: Buffer | null, headers?: ConsumerRecord['headers']): Data | Promise<Data>
-  /** True once it has read encrypted data. From then on, an error about a record may quote a secret. */
+  /** True once it has read or written encrypted data. From then on, an error about a record may quote a secret. */
   readonly hasSecrets?: boolean
   /** A task sets it, for the rules with the action DLQ. */
   sendDeadLetter?: RegistryConnection['sendDeadLetter']

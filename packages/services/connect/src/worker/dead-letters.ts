@@ -15,7 +15,11 @@ export function sendRuleDeadLetters({ key, value }: Converters, clients: TaskCli
   for (const converter of [key, value].filter((one) => 'sendDeadLetter' in one)) {
     converter.sendDeadLetter = async ({ topic, ...letter }) => {
       const producer = clients.producer()
-      await producer.send(topic, letter).finally(() => producer.close())
+      try {
+        await producer.send(topic, letter)
+      } finally {
+        await producer.close()
+      }
     }
   }
 }

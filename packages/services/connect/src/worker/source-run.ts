@@ -17,7 +17,7 @@ import { OffsetsToStore } from './offsets-to-store.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { during, StageError, Tolerance } from './tolerance.ts'
+import { during, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
 import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
 
 /** The source waits if more records than this are not stored yet. */
@@ -188,10 +188,16 @@ class SourceRun {
 
   /** null if a transformation has dropped the record. */
   async #converted(from: ConnectRecord): Promise<Sent | null> {
-    const record = await during('TRANSFORMATION', () => this.#transform(from))
+    const { key, value, header } = this.#converters
+    let record: ConnectRecord | null
+    try {
+      record = await during('TRANSFORMATION', () => this.#transform(from))
+    } catch (error) {
+      const hasSecrets = key.hasSecrets === true || value.hasSecrets === true
+      throw hasSecrets && error instanceof StageError ? withoutSecrets(error) : error
+    }
     if (record === null) return null
     const { topic, partition, timestamp } = record
-    const { key, value, header } = this.#converters
     const headers: Record<string, (Buffer | null)[]> = {}
     for (const one of record.headers) {
       const bytes = await during('HEADER_CONVERTER', () => header.toBytes(topic, one.data))

@@ -126,6 +126,7 @@ export class RegistryConverter implements Converter {
     const id = await this.#idOf(client, subject, schema)
     const known = await schemaForWriter(client, subject, id)
     this.#checkType(known)
+    this.hasSecrets ||= hasSecrets(known.ruleSet)
     const { indexes, encode } = this.#format.writer(schema, known)
     const before = prefix({ id }, indexes)
     const message = indexes && messageAt(known.schema as ProtobufSchema, indexes)
