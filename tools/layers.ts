@@ -96,7 +96,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 4,
     pure: false,
     imports: below('base', 'http', 'object-store', 'client', 'schema'),
-    tests: below('testing'),
+    tests: below('testing', 'io-sim'),
     entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },
   sql: {

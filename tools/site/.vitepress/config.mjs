@@ -72,6 +72,7 @@ export default {
         '/docs/sql': 'SQL',
         '/docs/connect': 'Connect and CDC',
         '/docs/connectors': 'Write a connector',
+        '/docs/iceberg': 'Iceberg tables',
         '/packages/app/testing/': 'Testing',
       }),
       section('Operate', {

@@ -3,6 +3,7 @@ import { type AvroSchema, avroFormat } from './avro/avro.ts'
 import type { Avro } from './avro/types.ts'
 
 export type { AvroSchema } from './avro/avro.ts'
+export { decodeAvro } from './avro/decode.ts'
 export { fromDefault } from './avro/defaults.ts'
 export { branchOf, encodeAvro, encodeAvroRecord } from './avro/encode.ts'
 export { haveSameUnit, unitName } from './avro/logical.ts'

@@ -82,6 +82,8 @@ export interface SourceConnector<D extends ConfigDef = ConfigDef> extends Connec
 /** A record for a sink. */
 export interface SinkRecord {
   readonly topic: string
+  /** The topic before the transformations. `partition` and `offset` belong to it. Default: `topic`. */
+  readonly originalTopic?: string
   readonly partition: number
   readonly offset: number
   readonly key: unknown

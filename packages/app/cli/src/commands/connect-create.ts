@@ -58,6 +58,7 @@ Examples:
   ottla connect create shop.db --tables orders,customers
   ottla connect create postgres://shop@localhost/shop --topics orders
   ottla connect create mongodb://localhost/shop --tables orders
+  ottla connect create iceberg+http://localhost:8181 --topics orders
   ottla connect create ./access.log
   ottla connect create http://localhost:3000/orders --topics orders
   ottla connect create lines connector.class=FileStreamSource file=access.log topic=access

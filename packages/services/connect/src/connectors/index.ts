@@ -6,6 +6,7 @@ import { fileSink, fileSource } from './file.ts'
 import { generated } from './generated.ts'
 import { httpSink } from './http-sink.ts'
 import { httpSource } from './http-source.ts'
+import { icebergSink } from './iceberg/sink.ts'
 import { debeziumJdbcSink } from './jdbc/debezium-sink.ts'
 import { jdbcSink } from './jdbc/sink.ts'
 import { jdbcSource } from './jdbc/source.ts'
@@ -28,6 +29,7 @@ export const connectors: readonly Connector[] = [
   generated,
   httpSink,
   httpSource,
+  icebergSink,
   jdbcSink,
   // The short name JdbcSink means the first of the two.
   debeziumJdbcSink,

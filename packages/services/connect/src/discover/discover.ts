@@ -3,6 +3,7 @@ import { open, stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { ConfigError } from '../errors.ts'
 import { planForDatabase } from './database-plan.ts'
+import { planForIceberg } from './iceberg-plan.ts'
 import { planForMongoDb } from './mongodb-plan.ts'
 import { asText, type Plan, safeName, sharedFormat, type Wishes } from './plan.ts'
 import { planForWeb } from './web-plan.ts'
@@ -15,6 +16,7 @@ const OTHERS =
 export async function plansFor(address: string, wishes: Wishes): Promise<readonly Plan[]> {
   const url = address.replace(/^jdbc:/, '')
   if (/^mongodb(\+srv)?:/.test(url)) return await planForMongoDb(url, wishes)
+  if (/^iceberg\+https?:\/\//.test(url)) return planForIceberg(url.slice('iceberg+'.length), wishes)
   const isDatabase = /^(postgres(ql)?|mysql|mariadb|sqlite):/.test(url)
   if (isDatabase || (!url.includes('://') && (await isSqlite(url)))) {
     return await planForDatabase(isDatabase ? url : `sqlite:${url}`, wishes)
@@ -23,7 +25,7 @@ export async function plansFor(address: string, wishes: Wishes): Promise<readonl
   if (/^https?:\/\//.test(url)) return [await planForWeb(url, wishes)]
   if (url.includes('://')) {
     throw new ConfigError(
-      `the address must begin with postgres://, mysql://, mongodb://, sqlite: or http://, or be the path of a file. ${OTHERS}`,
+      `the address must begin with postgres://, mysql://, mongodb://, sqlite:, iceberg+http:// or http://, or be the path of a file. ${OTHERS}`,
     )
   }
   return [await planForFile(resolve(url), wishes)]

@@ -8,6 +8,7 @@ import type { ConnectRecord } from '../record.ts'
  */
 export class ReadRecord implements SinkRecord {
   readonly topic: string
+  readonly originalTopic: string
   readonly partition: number
   readonly offset: number
   readonly timestamp: SinkRecord['timestamp']
@@ -21,6 +22,7 @@ export class ReadRecord implements SinkRecord {
 
   constructor({ topic, key, value, headers }: ConnectRecord, original: ConsumerRecord) {
     this.topic = topic
+    this.originalTopic = original.topic
     this.partition = original.partition
     this.offset = original.offset
     this.timestamp = original.timestamp

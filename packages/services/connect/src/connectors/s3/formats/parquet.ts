@@ -19,7 +19,7 @@ const CODECS: Readonly<Record<string, 'UNCOMPRESSED' | 'SNAPPY' | 'GZIP' | 'ZSTD
   gzip: 'GZIP',
   zstd: 'ZSTD',
 }
-const COMPRESSORS = {
+export const COMPRESSORS: Readonly<Record<'GZIP' | 'ZSTD', (bytes: Uint8Array) => Uint8Array>> = {
   GZIP: (bytes: Uint8Array) => new Uint8Array(gzipSync(bytes)),
   ZSTD: (bytes: Uint8Array) => new Uint8Array(zstdCompressSync(bytes)),
 }

@@ -1,0 +1,72 @@
+/** Avro's object container files: a header with the schema, and blocks of records. */
+import { createHash } from 'node:crypto'
+import { promisify } from 'node:util'
+import { deflateRaw, inflateRaw, zstdDecompress } from 'node:zlib'
+import { decodeAvro, encodeAvro, parseAvro } from '@ottla/schema/avro'
+
+const MAGIC = Buffer.from('Obj\x01')
+const BLOCK_BYTES = 64 * 1024
+const MARK_BYTES = 16
+/** For all blocks of a file, after decompression. */
+const MAX_READ_BYTES = 256 * 1024 * 1024
+const LONG = parseAvro('"long"')
+const BYTES = parseAvro('"bytes"')
+const HEADER = parseAvro('{"type":"map","values":"bytes"}')
+
+/** `records` are encoded. `codec` is `null` or `deflate`. The same arguments give the same bytes. */
+export async function writeContainer(
+  schema: string,
+  records: readonly Buffer[],
+  codec: string,
+  more: Readonly<Record<string, string>> = {},
+): Promise<Buffer> {
+  const mark = createHash('md5').update(schema).digest()
+  const meta = Object.entries({ 'avro.schema': schema, 'avro.codec': codec, ...more })
+  const header = Object.fromEntries(meta.map(([key, text]) => [key, Buffer.from(text)]))
+  const parts = [MAGIC, encodeAvro(HEADER, header), mark]
+  for (let end = 0; end < records.length; ) {
+    const start = end
+    for (let size = 0; end < records.length && size < BLOCK_BYTES; end++) size += records[end]!.length
+    const data = Buffer.concat(records.slice(start, end))
+    const packed = codec === 'deflate' ? await promisify(deflateRaw)(data) : data
+    parts.push(encodeAvro(LONG, end - start), encodeAvro(BYTES, packed), mark)
+  }
+  return Buffer.concat(parts)
+}
+
+/** Throws if the file is damaged, too large, or has another codec than `null`, `deflate` or `zstandard`. */
+export async function readContainer(file: Buffer): Promise<{ schema: string; records: unknown[] }> {
+  if (!file.subarray(0, MAGIC.length).equals(MAGIC)) throw new RangeError('it is no Avro file')
+  const header = decodeAvro(file.subarray(MAGIC.length), HEADER) as Readonly<Record<string, Buffer>>
+  const [schema, codec] = [String(header['avro.schema']), String(header['avro.codec'] ?? 'null')]
+  const type = parseAvro(schema)
+  const records: unknown[] = []
+  // The header and each block end with the same mark.
+  const mark = file.subarray(-MARK_BYTES)
+  const headerEnd = file.indexOf(mark)
+  // A map in blocks with sizes is a few bytes longer than ours.
+  if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER, header).length) > MARK_BYTES) {
+    throw new RangeError('it is cut off')
+  }
+  let bytesLeft = MAX_READ_BYTES
+  for (let at = headerEnd + MARK_BYTES; at < file.length; at += MARK_BYTES) {
+    const count = encodeAvro(LONG, decodeAvro(file.subarray(at), LONG))
+    const packed = decodeAvro(file.subarray(at + count.length), BYTES) as Buffer
+    at += count.length + encodeAvro(LONG, packed.length).length + packed.length
+    if (!file.subarray(at, at + MARK_BYTES).equals(mark)) throw new RangeError('a block is damaged')
+    const data = await unpacked(packed, codec, Math.max(bytesLeft, 1))
+    bytesLeft -= data.length
+    // A count, the records and a zero are an array.
+    const block = decodeAvro(Buffer.concat([count, data, Buffer.of(0)]), { kind: 'array', items: type, props: {} })
+    if ((block as unknown[]).length > data.length) throw new RangeError('a block has records without bytes')
+    for (const record of block as unknown[]) records.push(record)
+  }
+  return { schema, records }
+}
+
+async function unpacked(packed: Buffer, codec: string, maxOutputLength: number): Promise<Buffer> {
+  if (codec === 'null') return packed
+  if (codec === 'deflate') return await promisify(inflateRaw)(packed, { maxOutputLength })
+  if (codec === 'zstandard') return await promisify(zstdDecompress)(packed, { maxOutputLength })
+  throw new RangeError(`its codec is ${codec.slice(0, 20)}, and not deflate or zstandard`)
+}

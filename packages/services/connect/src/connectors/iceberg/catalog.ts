@@ -1,0 +1,184 @@
+/** A client for Iceberg's REST catalog. */
+import { createHash } from 'node:crypto'
+import { parseJson, responseText, stringifyJson } from '@ottla/base'
+import { type AwsSigner, awsSigner } from '@ottla/object-store/aws'
+import { type Props, withPrefix } from '../../config/read.ts'
+import { type Fields, isFields, settingsOf } from '../../data/values.ts'
+import { ConfigError, RetriableError } from '../../errors.ts'
+import { connectorErrorOf } from '../object-store.ts'
+import type { IcebergConfig } from './config.ts'
+import { type Properties, type Table, tableOf } from './metadata.ts'
+
+interface Reply {
+  readonly status: number
+  readonly body: Fields
+}
+
+const part = (value: unknown): Fields => (isFields(value) ? value : {})
+
+export function usesSigV4(config: IcebergConfig): boolean {
+  return config['iceberg.catalog.rest.sigv4-enabled'] || config['iceberg.catalog.rest.auth.type'] === 'sigv4'
+}
+
+/** After a RetriableError, a change may have happened, or may happen later. No change is sent twice. */
+export class Catalog {
+  readonly #config: IcebergConfig
+  readonly #headers: Props
+  readonly #signal: AbortSignal
+  readonly #sign: AwsSigner | null
+  readonly #uri: string
+  #token: string | null
+  /** Those of the connector, between the defaults and the overrides of the catalog. */
+  #settings: Properties | null = null
+  readonly #own: Props
+
+  constructor(config: IcebergConfig, props: Props, signal: AbortSignal) {
+    this.#config = config
+    this.#own = withPrefix(props, 'iceberg.catalog.')
+    this.#headers = withPrefix(this.#own, 'header.')
+    this.#signal = signal
+    this.#uri = config['iceberg.catalog.uri'].replace(/\/+$/, '')
+    this.#token = config['iceberg.catalog.token']
+    const accessKeyId = config['iceberg.catalog.rest.access-key-id'] ?? undefined
+    const secretAccessKey = config['iceberg.catalog.rest.secret-access-key'] ?? undefined
+    this.#sign = usesSigV4(config) ? awsSigner({ accessKeyId, secretAccessKey }) : null
+  }
+
+  async settings(): Promise<Properties> {
+    if (this.#settings !== null) return this.#settings
+    const warehouse = this.#config['iceberg.catalog.warehouse']
+    const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
+    const { body } = accepted(await this.#ask('GET', `/v1/config${query}`), 'to tell its settings')
+    this.#settings = { ...settingsOf(part(body['defaults'])), ...this.#own, ...settingsOf(part(body['overrides'])) }
+    return this.#settings
+  }
+
+  /** null if the table does not exist. */
+  async load(name: string): Promise<Table | null> {
+    const reply = await this.#ask('GET', await this.#pathOf(name))
+    return reply.status === 404 ? null : await this.#table(name, accepted(reply, `to load ${name}`))
+  }
+
+  /** Also creates its namespace. If another task is faster, the result is its table. */
+  async create(name: string, definition: Fields): Promise<Table> {
+    const levels = name.split('.')
+    const path = (await this.#pathOf(name)).replace(/\/[^/]*$/, '')
+    for (let count = 1; count < levels.length; count++) {
+      const namespace = levels.slice(0, count)
+      const reply = await this.#ask('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
+      // A user may be allowed to create tables only.
+      if (reply.status !== 409 && reply.status !== 403) accepted(reply, `to create ${namespace.join('.')}`)
+    }
+    const reply = await this.#ask('POST', path, { name: levels.at(-1), ...definition })
+    if (reply.status !== 409) accepted(reply, `to create ${name}`)
+    const table = await this.load(name)
+    if (table === null) throw new RetriableError(`the catalog does not show the new table ${name} yet`)
+    return table
+  }
+
+  /** Returns false if the table has changed, so that a requirement does not hold. */
+  async commit(table: Table, requirements: readonly Fields[], updates: readonly Fields[]): Promise<boolean> {
+    const levels = table.name.split('.')
+    const reply = await this.#ask('POST', await this.#pathOf(table.name), {
+      identifier: { namespace: levels.slice(0, -1), name: levels.at(-1) },
+      requirements: [{ type: 'assert-table-uuid', uuid: table['table-uuid'] }, ...requirements],
+      updates,
+    })
+    if (reply.status === 409) return false
+    // A commit to another branch takes the sequence number, and some catalogs call that a bad request.
+    if (reply.status === 400) {
+      const now = await this.load(table.name)
+      if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false
+    }
+    accepted(reply, `a commit to ${table.name}`)
+    return true
+  }
+
+  async #table(name: string, { body }: Reply): Promise<Table> {
+    const table = tableOf(name, body)
+    return { ...table, config: { ...(await this.settings()), ...table.config } }
+  }
+
+  async #root(): Promise<string> {
+    const { prefix = '' } = await this.settings()
+    return prefix === '' ? '/v1' : `/v1/${prefix}`
+  }
+
+  async #pathOf(name: string): Promise<string> {
+    const levels = name.split('.').map(encodeURIComponent)
+    const separator = (await this.settings())['namespace-separator'] ?? '%1F'
+    return `${await this.#root()}/namespaces/${levels.slice(0, -1).join(separator)}/tables/${levels.at(-1)}`
+  }
+
+  async #ask(method: string, path: string, content?: Fields): Promise<Reply> {
+    const [url, body] = [this.#uri + path, content === undefined ? null : stringifyJson(content)]
+    const credential = this.#config['iceberg.catalog.credential']
+    for (;;) {
+      const isNew = credential !== null && this.#token === null
+      if (isNew) this.#token = await this.#newToken(credential)
+      let headers: Record<string, string> = { 'content-type': 'application/json', ...this.#headers }
+      if (this.#token !== null) headers['authorization'] = `Bearer ${this.#token}`
+      if (this.#sign !== null) {
+        headers['x-amz-content-sha256'] = createHash('sha256')
+          .update(body ?? '')
+          .digest('hex')
+        const region = this.#config['iceberg.catalog.rest.signing-region'] ?? this.#own['client.region']!
+        const service = this.#config['iceberg.catalog.rest.signing-name']
+        headers = await this.#sign({ method, url, headers, region, service }).catch(connectorErrorOf)
+      }
+      const reply = await this.#send(url, { method, headers, body })
+      const hasExpired = reply.status === 401 || reply.status === 419
+      if (!hasExpired || credential === null || isNew) return reply
+      this.#token = null
+    }
+  }
+
+  async #newToken(credential: string): Promise<string> {
+    const at = credential.indexOf(':')
+    const body = new URLSearchParams({
+      grant_type: 'client_credentials',
+      ...(at === -1 ? {} : { client_id: credential.slice(0, at) }),
+      client_secret: credential.slice(at + 1),
+      scope: this.#config['iceberg.catalog.scope'],
+    })
+    const url = this.#config['iceberg.catalog.oauth2-server-uri'] ?? `${this.#uri}/v1/oauth/tokens`
+    const reply = await this.#send(url, { method: 'POST', headers: this.#headers, body })
+    const token = accepted(reply, 'a token').body['access_token']
+    if (typeof token !== 'string' || !/^[!-~]+$/.test(token)) throw new ConfigError(`${url} has sent no access token`)
+    return token
+  }
+
+  async #send(url: string, request: RequestInit): Promise<Reply> {
+    const timeout = AbortSignal.timeout(this.#config['iceberg.control.commit.timeout-ms'])
+    const signal = AbortSignal.any([this.#signal, timeout])
+    const { host } = new URL(url)
+    let status: number
+    let text: string
+    try {
+      const response = await fetch(url, { ...request, signal, redirect: 'manual' })
+      status = response.status
+      text = await responseText(response)
+    } catch (error) {
+      const { message } = ((error as Error).cause ?? error) as Error
+      throw new RetriableError(`the catalog at ${host} cannot be used: ${message}`)
+    }
+    const reply = { status, body: text.trimStart().startsWith('{') ? part(parseJson(text)) : {} }
+    if (status === 408 || status === 429 || status >= 500) {
+      throw new RetriableError(`the catalog at ${host} cannot be used: ${reasonOf(reply)}`)
+    }
+    return reply
+  }
+}
+
+function accepted(reply: Reply, purpose: string): Reply {
+  if (reply.status < 300) return reply
+  const isLogin = reply.status === 401 || reply.status === 403
+  const fix = isLogin ? 'token, credential or rest.sigv4-enabled' : 'uri and warehouse'
+  const hint = isLogin || reply.status === 404 ? `. Check iceberg.catalog.${fix}` : ''
+  throw new ConfigError(`the catalog refuses ${purpose}: ${reasonOf(reply)}${hint}`)
+}
+
+function reasonOf({ status, body }: Reply): string {
+  const reason = part(body['error'])['message'] ?? body['error_description'] ?? body['message'] ?? body['error']
+  return typeof reason === 'string' ? `${reason.slice(0, 500)} (status ${status})` : `status ${status}`
+}

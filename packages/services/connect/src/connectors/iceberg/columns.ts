@@ -1,0 +1,172 @@
+/** Finds the columns that records need: from their schemas, or from their values if they have none. */
+import { Decimal } from '@ottla/base'
+import type { SinkRecord } from '../../connector.ts'
+import { scaleOf } from '../../data/decimal.ts'
+import { LogicalType, type Schema } from '../../data/schema.ts'
+import { isFields } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import { type Column, childrenOf, type TableSchema, type Type } from './metadata.ts'
+
+const MAX_NEW_COLUMNS = 10_000
+const MAX_DEPTH = 32
+const MAX_DIGITS = 38
+
+const TYPES: Readonly<Record<string, string>> = {
+  int8: 'int',
+  int16: 'int',
+  int32: 'int',
+  int64: 'long',
+  bytes: 'binary',
+}
+const LOGICAL_TYPES: ReadonlyMap<string | undefined, string> = new Map([
+  [LogicalType.date, 'date'],
+  [LogicalType.time, 'time'],
+  [LogicalType.timestamp, 'timestamptz'],
+])
+
+export interface ColumnOptions {
+  readonly forcesOptional: boolean
+  readonly ignoresCase: boolean
+}
+
+/** A value with its schema. If there is a schema, the value does not matter. */
+interface Sample {
+  readonly schema: Schema | null
+  readonly value?: unknown
+}
+
+/** Changes a schema so that it holds more records. Columns keep their ids, and none is removed. */
+export class SchemaDraft {
+  schema: TableSchema
+  lastId: number
+  readonly #options: ColumnOptions
+  /** Columns with a higher id are not in the table yet. */
+  readonly #storedId: number
+  readonly #seen = new Set<Schema>()
+
+  /** Without `schema`, it is for a new table. */
+  constructor(options: ColumnOptions, schema?: TableSchema, lastId = 0) {
+    this.#options = options
+    this.schema = schema ?? { type: 'struct', 'schema-id': 0, fields: [] }
+    this.lastId = lastId
+    this.#storedId = lastId
+  }
+
+  /** `schema` stays the same object if the record needs no change. After a DataError, nothing has changed. */
+  add({ value, valueSchema: schema }: SinkRecord): void {
+    if (schema !== null && this.#seen.has(schema)) return
+    const { lastId } = this
+    try {
+      if (!isFields(value)) throw new DataError('a table has columns, so each value must be an object with fields')
+      const sample = { schema: schema?.type === 'struct' ? schema : null, value }
+      this.schema = this.#widened(this.schema, sample, 0, 0) as TableSchema
+      if (sample.schema !== null) this.#seen.add(sample.schema)
+    } catch (error) {
+      this.lastId = lastId
+      throw error
+    }
+  }
+
+  /** `type` is null for a new column. So is the result, if a null or an empty array does not tell the type. */
+  #widened(type: Type | null, sample: Sample, id: number, depth: number): Type | null {
+    if (depth > MAX_DEPTH) throw new DataError(`the value has more than ${MAX_DEPTH} levels`)
+    const kind = kindOf(sample)
+    if (kind === null) return type
+    if (kind !== 'struct' && kind !== 'list' && kind !== 'map') {
+      const isNew = id > this.#storedId && sample.schema === null
+      const isWider =
+        (type === 'int' && kind === 'long' && (sample.schema !== null || !isInt(sample.value))) ||
+        (type === 'float' && kind === 'double' && sample.schema !== null) ||
+        // In JSON, 10 and 10.5 are of one type.
+        (type === 'long' && kind === 'double' && isNew)
+      return type === null || isWider ? kind : type
+    }
+    if (typeof type === 'string' || (type !== null && type.type !== kind)) return type
+    if (type?.type === 'struct' || kind === 'struct') {
+      const before = type === null ? [] : childrenOf(type)
+      const fields = this.#fields(before, sample, depth)
+      return fields === before ? type : { ...type, type: 'struct', fields }
+    }
+    const { schema, value } = sample
+    const parts: Sample[][] =
+      schema === null
+        ? [(value as unknown[]).map((item) => ({ schema, value: item }))]
+        : (kind === 'list' ? [schema.items!] : [schema.keys!, schema.values!]).map((one) => [{ schema: one }])
+    const before = type === null ? [] : childrenOf(type)
+    const [first, second] = parts.map((samples, at) => {
+      // The keys of a map cannot change.
+      if (kind === 'map' && at === 0 && before[0] !== undefined) return before[0]
+      return samples.reduce<Column | undefined>((one, next) => this.#column(one, '', next, true, depth), before[at])
+    })
+    if (first === undefined || (kind === 'map' && second === undefined)) return type
+    if (first === before[0] && second === before[1]) return type
+    if (second === undefined) {
+      return { type: 'list', 'element-id': first.id, 'element-required': first.required, element: first.type }
+    }
+    const values = { 'value-id': second.id, 'value-required': second.required, value: second.type }
+    return { type: 'map', 'key-id': first.id, key: first.type, ...values }
+  }
+
+  #fields(before: readonly Column[], { schema, value }: Sample, depth: number): readonly Column[] {
+    const keyOf = (name: string): string => (this.#options.ignoresCase ? name.toLowerCase() : name)
+    const samples: readonly (Sample & { name: string })[] =
+      schema?.fields ?? Object.entries(value as object).map(([name, one]) => ({ name, schema, value: one as unknown }))
+    const columns = new Map(before.map((column) => [keyOf(column.name), column]))
+    const missing = new Map(columns)
+    for (const sample of samples) {
+      if (sample.name === '') throw new DataError('a field has no name')
+      const key = keyOf(sample.name)
+      // Older rows do not have a new column.
+      const column = this.#column(columns.get(key), sample.name, sample, before.length === 0, depth)
+      if (column !== undefined) columns.set(key, column)
+      missing.delete(key)
+    }
+    // Without a schema, a missing field may be a mistake.
+    if (schema !== null) for (const [key, column] of missing) columns.set(key, this.#optional(column))
+    const after = [...columns.values()]
+    return after.every((column, at) => column === before[at]) ? before : after
+  }
+
+  #column(
+    column: Column | undefined,
+    name: string,
+    sample: Sample,
+    mayBeRequired: boolean,
+    depth: number,
+  ): Column | undefined {
+    const type = this.#widened(column?.type ?? null, sample, column?.id ?? 0, depth + 1)
+    if (type === null) return undefined
+    if (column !== undefined) {
+      const changed = type === column.type ? column : { ...column, type }
+      return sample.schema?.optional === true ? this.#optional(changed) : changed
+    }
+    if (this.lastId >= MAX_NEW_COLUMNS) throw new DataError(`the table would have over ${MAX_NEW_COLUMNS} columns`)
+    const isRequired = sample.schema !== null && sample.schema.optional !== true && !this.#options.forcesOptional
+    return { id: ++this.lastId, name, required: isRequired && mayBeRequired, type }
+  }
+
+  #optional(column: Column): Column {
+    const isIdentifier = this.schema['identifier-field-ids']?.includes(column.id) === true
+    return column.required && !isIdentifier ? { ...column, required: false } : column
+  }
+}
+
+const isInt = (value: unknown): boolean => typeof value === 'number' && (value | 0) === value
+
+/** A primitive type, `struct`, `list` or `map`. null if it is unknown. */
+function kindOf({ schema, value }: Sample): string | null {
+  if (schema?.name === LogicalType.decimal) {
+    const scale = scaleOf(schema)
+    if (scale > MAX_DIGITS) throw new DataError(`a decimal of Iceberg has at most ${MAX_DIGITS} digits`)
+    return `decimal(${MAX_DIGITS}, ${Math.max(scale, 0)})`
+  }
+  if (schema?.type === 'array') return 'list'
+  if (schema !== null) return LOGICAL_TYPES.get(schema.name) ?? TYPES[schema.type] ?? schema.type
+  if (typeof value === 'string' || typeof value === 'boolean') return typeof value
+  if (typeof value === 'bigint' || Number.isSafeInteger(value)) return 'long'
+  if (typeof value === 'number' || value instanceof Decimal) return 'double'
+  if (value instanceof Date) return 'timestamptz'
+  if (value instanceof Uint8Array) return 'binary'
+  if (Array.isArray(value)) return 'list'
+  return isFields(value) ? 'struct' : null
+}

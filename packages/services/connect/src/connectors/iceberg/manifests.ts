@@ -1,0 +1,284 @@
+/** Manifests name data files, and the manifest list of a snapshot names manifests. Both are Avro files. */
+import { createHash, randomUUID } from 'node:crypto'
+import { Decimal } from '@ottla/base'
+import { encodeAvro, parseAvro } from '@ottla/schema/avro'
+import { readContainer, writeContainer } from '../../avro/container.ts'
+import type { Fields } from '../../data/values.ts'
+import type { DataFile } from './data-file.ts'
+import { type Long, numberProperty, type Properties, type Table } from './metadata.ts'
+import { type Partitioner, partitionersOf } from './partitions.ts'
+import { decimalOf, primitiveOf, rangeOf, type Value } from './primitives.ts'
+import { inParallel, locationOf, type Storage } from './storage.ts'
+
+const [EXISTING, ADDED] = [0, 1]
+
+const field = (id: number, name: string, type: unknown): Fields => ({ name, type, 'field-id': id })
+const optional = (id: number, name: string, type: unknown): Fields => ({
+  ...field(id, name, ['null', type]),
+  default: null,
+})
+const record = (name: string, fields: readonly Fields[]): Fields => ({ type: 'record', name, fields })
+const byColumn = (id: number, name: string, key: number, type: string): Fields =>
+  optional(id, name, {
+    type: 'array',
+    logicalType: 'map',
+    items: record(`k${key}_v${key + 1}`, [field(key, 'key', 'int'), field(key + 1, 'value', type)]),
+  })
+
+const LIST_FIELDS = [
+  field(500, 'manifest_path', 'string'),
+  field(501, 'manifest_length', 'long'),
+  field(502, 'partition_spec_id', 'int'),
+  field(517, 'content', 'int'),
+  field(515, 'sequence_number', 'long'),
+  field(516, 'min_sequence_number', 'long'),
+  field(503, 'added_snapshot_id', 'long'),
+  field(504, 'added_files_count', 'int'),
+  field(505, 'existing_files_count', 'int'),
+  field(506, 'deleted_files_count', 'int'),
+  field(512, 'added_rows_count', 'long'),
+  field(513, 'existing_rows_count', 'long'),
+  field(514, 'deleted_rows_count', 'long'),
+  optional(507, 'partitions', {
+    type: 'array',
+    'element-id': 508,
+    items: record('r508', [
+      field(509, 'contains_null', 'boolean'),
+      optional(518, 'contains_nan', 'boolean'),
+      optional(510, 'lower_bound', 'bytes'),
+      optional(511, 'upper_bound', 'bytes'),
+    ]),
+  }),
+  optional(519, 'key_metadata', 'bytes'),
+]
+const LIST_SCHEMA = JSON.stringify(record('manifest_file', LIST_FIELDS))
+
+/** An entry of a manifest list. */
+export interface Manifest extends Fields {
+  readonly manifest_path: string
+  readonly manifest_length: number
+  readonly sequence_number: number
+  readonly added_snapshot_id: Long
+}
+
+/** An entry of a manifest. What is null comes from the manifest list. */
+interface Entry {
+  readonly status: number
+  readonly snapshot_id: Long | null
+  readonly sequence_number: number | null
+  readonly file_sequence_number: number | null
+  readonly data_file: DataFile & { readonly partition: Fields }
+}
+
+export interface PartitionFile {
+  readonly file: DataFile
+  readonly partition: readonly (Value | null)[]
+}
+
+/** The snapshot that is being made. */
+export interface NewSnapshot {
+  readonly storage: Storage
+  readonly table: Table
+  readonly id: bigint
+  readonly sequenceNumber: number
+  /** The files that only this snapshot needs. */
+  readonly written: string[]
+}
+
+/** Writes and merges the manifests for one schema and one partition spec. */
+export class ManifestFormat {
+  readonly partitioners: readonly Partitioner[]
+  readonly #specId: number
+  readonly #header: Properties
+  readonly #schema: string
+  /** The start of the names of its files. */
+  readonly #mark: string
+
+  constructor(table: Table) {
+    this.partitioners = partitionersOf(table.schema, table.spec)
+    this.#specId = table['default-spec-id']
+    this.#header = {
+      schema: JSON.stringify(table.schema),
+      'schema-id': String(table.schema['schema-id']),
+      'partition-spec': JSON.stringify(table.spec),
+      'partition-spec-id': String(this.#specId),
+      'format-version': '2',
+      content: 'data',
+    }
+    const partition = this.partitioners.map((one) => {
+      const { avro } = primitiveOf(one.type)
+      const isFixed = typeof avro !== 'string' && avro['type'] === 'fixed'
+      return optional(one['field-id'], avroName(one.name), isFixed ? { ...avro, name: `f${one['field-id']}` } : avro)
+    })
+    const dataFile = record('r2', [
+      field(134, 'content', 'int'),
+      field(100, 'file_path', 'string'),
+      field(101, 'file_format', 'string'),
+      field(102, 'partition', record('r102', partition)),
+      field(103, 'record_count', 'long'),
+      field(104, 'file_size_in_bytes', 'long'),
+      byColumn(109, 'value_counts', 119, 'long'),
+      byColumn(110, 'null_value_counts', 121, 'long'),
+      byColumn(137, 'nan_value_counts', 138, 'long'),
+      byColumn(125, 'lower_bounds', 126, 'bytes'),
+      byColumn(128, 'upper_bounds', 129, 'bytes'),
+    ])
+    this.#schema = JSON.stringify(
+      record('manifest_entry', [
+        field(0, 'status', 'int'),
+        optional(1, 'snapshot_id', 'long'),
+        optional(3, 'sequence_number', 'long'),
+        optional(4, 'file_sequence_number', 'long'),
+        field(2, 'data_file', dataFile),
+      ]),
+    )
+    this.#mark = createHash('sha256').update(`${this.#specId} ${this.#schema}`).digest('hex').slice(0, 8)
+  }
+
+  add(snapshot: NewSnapshot, files: readonly PartitionFile[]): Promise<Manifest> {
+    const entries = files.map(({ file, partition: values }) => {
+      const partition = this.partitioners.map(({ name, type }, at) => {
+        const [value, decimal] = [values[at] ?? null, decimalOf(type)]
+        return [
+          avroName(name),
+          decimal === null || value === null ? value : new Decimal(value as bigint, decimal.scale),
+        ]
+      })
+      const data_file = {
+        ...file,
+        content: 0,
+        file_format: 'PARQUET',
+        partition: Object.fromEntries(partition) as Fields,
+      }
+      return { status: ADDED, snapshot_id: snapshot.id, sequence_number: null, file_sequence_number: null, data_file }
+    })
+    return this.#write(snapshot, entries)
+  }
+
+  /** Replaces many small manifests of this format with one. Those of other programs stay as they are. */
+  async merged(snapshot: NewSnapshot, manifests: readonly Manifest[]): Promise<readonly Manifest[]> {
+    const { table, storage } = snapshot
+    if (table.properties['commit.manifest-merge.enabled']?.toLowerCase() === 'false') return manifests
+    const targetBytes = numberProperty(table, 'commit.manifest.target-size-bytes', 8 * 1024 * 1024)
+    const small = manifests.filter(
+      ({ manifest_path: path, manifest_length: size }) =>
+        path.startsWith(this.#mark, path.lastIndexOf('/') + 1) && size < targetBytes / 2,
+    )
+    if (small.length < Math.max(2, numberProperty(table, 'commit.manifest.min-count-to-merge', 100))) return manifests
+    let bytes = 0
+    const chosen = small.filter(({ manifest_length: size }) => {
+      bytes += size
+      return bytes <= targetBytes
+    })
+    const entries: Entry[] = []
+    const replaced = new Set<Manifest>()
+    await inParallel(chosen, async (manifest) => {
+      const { schema, records } = await readFile(storage, manifest.manifest_path)
+      if (schema !== this.#schema) return
+      replaced.add(manifest)
+      for (const entry of records as Entry[]) {
+        entries.push({
+          status: EXISTING,
+          snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
+          sequence_number: entry.sequence_number ?? manifest.sequence_number,
+          file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
+          data_file: entry.data_file,
+        })
+      }
+    })
+    if (entries.length === 0) return manifests
+    return [await this.#write(snapshot, entries), ...manifests.filter((one) => !replaced.has(one))]
+  }
+
+  /** All entries have the same status. */
+  async #write(snapshot: NewSnapshot, entries: readonly Entry[]): Promise<Manifest> {
+    const { table, id, sequenceNumber } = snapshot
+    const path = locationOf(table, 'metadata', `${this.#mark}${randomUUID().slice(8)}-m0.avro`)
+    const length = await writeFile(snapshot, path, this.#schema, entries, this.#header)
+    const rows = entries.reduce((sum, entry) => sum + entry.data_file.record_count, 0)
+    const isAdded = entries[0]!.status === ADDED
+    const partitions = this.partitioners.map(({ name, type }) => {
+      const values = entries.map(({ data_file }) => data_file.partition[avroName(name)] as Value | Decimal | null)
+      const { nulls, nans, lower, upper } = rangeOf(values.map((one) => (one instanceof Decimal ? one.unscaled : one)))
+      const [lower_bound, upper_bound] = [lower, upper].map((one) =>
+        one === null ? null : primitiveOf(type).bytes(one),
+      )
+      return { contains_null: nulls > 0, contains_nan: nans > 0, lower_bound, upper_bound }
+    })
+    return {
+      manifest_path: path,
+      manifest_length: length,
+      partition_spec_id: this.#specId,
+      content: 0,
+      sequence_number: sequenceNumber,
+      min_sequence_number: entries.reduce((min, one) => Math.min(min, one.sequence_number ?? min), sequenceNumber),
+      added_snapshot_id: id,
+      added_files_count: isAdded ? entries.length : 0,
+      existing_files_count: isAdded ? 0 : entries.length,
+      deleted_files_count: 0,
+      added_rows_count: isAdded ? rows : 0,
+      existing_rows_count: isAdded ? 0 : rows,
+      deleted_rows_count: 0,
+      partitions,
+    }
+  }
+}
+
+/** Returns its location. */
+export async function writeManifestList(
+  snapshot: NewSnapshot,
+  parentId: Long | null,
+  manifests: readonly Manifest[],
+): Promise<string> {
+  const path = locationOf(snapshot.table, 'metadata', `snap-${snapshot.id}-1-${randomUUID()}.avro`)
+  await writeFile(snapshot, path, LIST_SCHEMA, manifests, {
+    'snapshot-id': String(snapshot.id),
+    'parent-snapshot-id': String(parentId),
+    'sequence-number': String(snapshot.sequenceNumber),
+    'format-version': '2',
+  })
+  return path
+}
+
+export async function readManifestList(storage: Storage, path: string): Promise<Manifest[]> {
+  const { schema, records } = await readFile(storage, path)
+  // Only the ids of the fields are the same for all programs.
+  const { fields = [] } = JSON.parse(schema) as { fields?: readonly Fields[] }
+  const names = LIST_FIELDS.flatMap((ours) => {
+    const theirs = fields.find((one) => one['field-id'] === ours['field-id'])
+    return theirs === undefined ? [] : [[ours['name'] as string, theirs['name'] as string] as const]
+  })
+  if (names[0]?.[0] !== 'manifest_path') throw new Error(`${path} is no manifest list`)
+  // Format version 1 did not have these.
+  const defaults = { content: 0, sequence_number: 0, min_sequence_number: 0 }
+  return (records as Fields[]).map(
+    (one) =>
+      ({ ...defaults, ...Object.fromEntries(names.map(([to, from]) => [to, one[from]])) }) as unknown as Manifest,
+  )
+}
+
+async function readFile(storage: Storage, path: string): ReturnType<typeof readContainer> {
+  return await readContainer(await storage.get(path)).catch((cause: Error) => {
+    throw new Error(`${path} cannot be read: ${cause.message}`, { cause })
+  })
+}
+
+async function writeFile(
+  { storage, written }: NewSnapshot,
+  path: string,
+  schema: string,
+  records: readonly unknown[],
+  header: Properties,
+): Promise<number> {
+  const type = parseAvro(schema)
+  const encoded = records.map((one) => encodeAvro(type, one))
+  const bytes = await writeContainer(schema, encoded, 'deflate', header)
+  written.push(path)
+  await storage.put(path, bytes)
+  return bytes.length
+}
+
+/** Escapes as Iceberg's Java library does. */
+function avroName(name: string): string {
+  return name.replaceAll(/\W/g, (one) => `_x${one.charCodeAt(0).toString(16).toUpperCase()}`).replace(/^\d/, '_$&')
+}

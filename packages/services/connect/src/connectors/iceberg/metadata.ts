@@ -1,0 +1,213 @@
+/** The metadata of a table, as Iceberg's specification writes it in JSON. Only what the sink reads. */
+import * as v from 'valibot'
+
+export interface Column {
+  readonly id: number
+  readonly name: string
+  readonly required: boolean
+  readonly type: Type
+}
+
+export interface StructType {
+  readonly type: 'struct'
+  readonly fields: readonly Column[]
+}
+
+interface ListType {
+  readonly type: 'list'
+  readonly 'element-id': number
+  readonly 'element-required': boolean
+  readonly element: Type
+}
+
+interface MapType {
+  readonly type: 'map'
+  readonly 'key-id': number
+  readonly key: Type
+  readonly 'value-id': number
+  readonly 'value-required': boolean
+  readonly value: Type
+}
+
+/** A string is a primitive type, such as `long` or `decimal(9, 2)`. */
+export type Type = string | StructType | ListType | MapType
+
+export interface TableSchema extends StructType {
+  readonly 'schema-id': number
+  readonly 'identifier-field-ids'?: readonly number[] | null | undefined
+}
+
+export interface PartitionField {
+  readonly 'source-id': number
+  readonly 'field-id': number
+  readonly name: string
+  readonly transform: string
+}
+
+/** A bigint if a number would lose digits. */
+export type Long = number | bigint
+export type Properties = Readonly<Record<string, string>>
+
+export interface Snapshot {
+  readonly 'snapshot-id': Long
+  readonly 'parent-snapshot-id'?: Long | null | undefined
+  readonly 'timestamp-ms': number
+  readonly 'manifest-list': string
+  readonly summary: Properties
+}
+
+interface Ref {
+  readonly 'snapshot-id': Long
+  readonly type: string
+  readonly 'max-snapshot-age-ms'?: Long | null | undefined
+  readonly 'min-snapshots-to-keep'?: Long | null | undefined
+}
+
+export interface Metadata {
+  readonly 'table-uuid': string
+  readonly location: string
+  readonly 'last-sequence-number': number
+  readonly 'last-updated-ms': number
+  readonly 'last-column-id': number
+  readonly 'current-schema-id': number
+  readonly schemas: readonly TableSchema[]
+  readonly 'default-spec-id': number
+  readonly 'partition-specs': readonly { readonly 'spec-id': number; readonly fields: readonly PartitionField[] }[]
+  readonly properties: Properties
+  readonly 'current-snapshot-id'?: Long | null | undefined
+  readonly snapshots: readonly Snapshot[]
+  readonly refs: Readonly<Record<string, Ref>>
+}
+
+const int = v.pipe(v.number(), v.safeInteger())
+const long = v.union([int, v.bigint()])
+const properties = v.nullish(v.record(v.string(), v.string()), {})
+const type: v.GenericSchema<Type> = v.lazy((input) => (typeof input === 'string' ? v.string() : nested))
+const fields = v.array(v.looseObject({ id: int, name: v.string(), required: v.boolean(), type }))
+const nested = v.variant('type', [
+  v.object({ type: v.literal('struct'), fields }),
+  v.object({ type: v.literal('list'), 'element-id': int, 'element-required': v.boolean(), element: type }),
+  v.object({
+    type: v.literal('map'),
+    'key-id': int,
+    key: type,
+    'value-id': int,
+    'value-required': v.boolean(),
+    value: type,
+  }),
+])
+const partitionField = v.object({ 'source-id': int, 'field-id': int, name: v.string(), transform: v.string() })
+
+// What is sent back to the catalog keeps its unknown keys.
+const metadata = v.object({
+  'format-version': v.literal(2, 'the sink writes only tables of format version 2'),
+  'table-uuid': v.string(),
+  location: v.string(),
+  'last-sequence-number': v.nullish(int, 0),
+  'last-updated-ms': int,
+  'last-column-id': int,
+  'current-schema-id': int,
+  schemas: v.array(
+    v.object({ type: v.literal('struct'), 'schema-id': int, 'identifier-field-ids': v.nullish(v.array(int)), fields }),
+  ),
+  'default-spec-id': int,
+  'partition-specs': v.array(v.object({ 'spec-id': int, fields: v.nullish(v.array(partitionField), []) })),
+  properties,
+  'current-snapshot-id': v.nullish(long),
+  snapshots: v.nullish(
+    v.array(
+      v.object({
+        'snapshot-id': long,
+        'parent-snapshot-id': v.nullish(long),
+        'timestamp-ms': int,
+        'manifest-list': v.string(),
+        summary: properties,
+      }),
+    ),
+    [],
+  ),
+  refs: v.nullish(
+    v.record(
+      v.string(),
+      v.looseObject({
+        'snapshot-id': long,
+        type: v.string(),
+        'max-snapshot-age-ms': v.nullish(long),
+        'min-snapshots-to-keep': v.nullish(long),
+      }),
+    ),
+    {},
+  ),
+})
+
+/** A table as the catalog has sent it. */
+export interface Table extends Metadata {
+  readonly name: string
+  readonly schema: TableSchema
+  readonly spec: readonly PartitionField[]
+  /** Settings for its files, maybe with credentials. */
+  readonly config: Properties
+}
+
+const response = v.object({
+  metadata,
+  config: properties,
+  'storage-credentials': v.nullish(v.array(v.object({ prefix: v.string(), config: properties })), []),
+})
+
+/** Reads the response of a catalog. Throws if the sink cannot write this table. */
+export function tableOf(name: string, body: unknown): Table {
+  const { success, output, issues } = v.safeParse(response, body, { abortEarly: true })
+  if (!success) throw new Error(`the table ${name} cannot be used: ${v.getDotPath(issues[0])}: ${issues[0].message}`)
+  const found: Metadata = output.metadata
+  const schema = found.schemas.find((one) => one['schema-id'] === found['current-schema-id'])
+  const spec = found['partition-specs'].find((one) => one['spec-id'] === found['default-spec-id'])?.fields
+  if (schema === undefined || spec === undefined) throw new Error(`the table ${name} lacks its schema or its spec`)
+  const [credentials] = output['storage-credentials']
+    .filter(({ prefix }) => `${found.location}/`.startsWith(prefix))
+    .sort((a, b) => b.prefix.length - a.prefix.length)
+  const current = found['current-snapshot-id'] ?? -1
+  const refs = current === -1 ? found.refs : { main: { type: 'branch', 'snapshot-id': current }, ...found.refs }
+  return { ...found, refs, name, schema, spec, config: { ...output.config, ...credentials?.config } }
+}
+
+/** The newest snapshot of a branch. */
+export function headOf(table: Table, branch: string): Snapshot | undefined {
+  if (!Object.hasOwn(table.refs, branch)) return undefined
+  const ref = table.refs[branch]!
+  const head = table.snapshots.find((one) => one['snapshot-id'] === ref['snapshot-id'])
+  if (head === undefined || ref.type !== 'branch') throw new Error(`${branch} of ${table.name} is no valid branch`)
+  return head
+}
+
+export function numberProperty(table: Table, name: string, otherwise: number): number {
+  const text = table.properties[name] ?? String(otherwise)
+  if (!/^\d+$/.test(text)) throw new Error(`the property ${name} of ${table.name} must be a whole number`)
+  return Number(text)
+}
+
+/** The columns inside a nested type. */
+export function childrenOf(of: Exclude<Type, string>): readonly Column[] {
+  if (of.type === 'struct') return of.fields
+  if (of.type === 'list') {
+    return [{ id: of['element-id'], name: 'element', required: of['element-required'], type: of.element }]
+  }
+  return [
+    { id: of['key-id'], name: 'key', required: true, type: of.key },
+    { id: of['value-id'], name: 'value', required: of['value-required'], type: of.value },
+  ]
+}
+
+/** A primitive column that is in no list and no map. */
+export interface Leaf {
+  readonly id: number
+  readonly type: string
+  readonly path: readonly string[]
+}
+
+export function leavesOf(struct: StructType, above: readonly string[] = []): Leaf[] {
+  return struct.fields.flatMap(({ id, name, type: own }) => {
+    if (typeof own === 'string') return [{ id, type: own, path: [...above, name] }]
+    return own.type === 'struct' ? leavesOf(own, [...above, name]) : []
+  })
+}

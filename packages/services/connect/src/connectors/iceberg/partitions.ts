@@ -1,0 +1,127 @@
+/** Iceberg's partition transforms. */
+import { type Fields, MS_PER_DAY } from '../../data/values.ts'
+import { ConfigError, DataError } from '../../errors.ts'
+import { type Column, leavesOf, type PartitionField, type StructType, type TableSchema } from './metadata.ts'
+import { int64, primitiveOf, truncated, type Value } from './primitives.ts'
+import { valueAt } from './rows.ts'
+
+const FIRST_FIELD_ID = 1000
+const MICROS_PER_HOUR = 3_600_000_000n
+const OF_TIME = /^(year|month|day|hour)$/
+
+interface Transform {
+  /** Of the result. */
+  readonly type: string
+  readonly apply: (value: Value) => Value | null
+}
+
+export interface Partitioner extends PartitionField {
+  readonly type: string
+  readonly of: (row: Fields) => Value | null
+}
+
+/** Reads `day(at), bucket(id, 8), country`. Throws a ConfigError. */
+export function readPartitionBy(text: string): { column: string; transform: string }[] {
+  if (text.trim() === '') return []
+  return text.split(/,(?![^(]*\))/).map((term) => {
+    if (/^[^()]*[^()\s][^()]*$/.test(term.slice(0, 300))) return { column: term.trim(), transform: 'identity' }
+    const [, name, column, width] = /^(\w+?)s?\(([^(),]+)(?:,\s*([1-9]\d{0,8})\s*)?\)$/.exec(term.trim()) ?? []
+    if (name === undefined || !(width === undefined ? OF_TIME : /^(bucket|truncate)$/).test(name)) {
+      const forms = 'COLUMN, year(COLUMN), month, day, hour, bucket(COLUMN, COUNT) or truncate(COLUMN, WIDTH)'
+      throw new ConfigError(`"${term.trim()}" is no partition. Write ${forms}`)
+    }
+    return { column: column!.trim(), transform: width === undefined ? name : `${name}[${width}]` }
+  })
+}
+
+/** The schema and spec of a new table. A string or a long with a transform for times becomes a timestamp. */
+export function partitioned(draft: TableSchema, partitionBy: string): [TableSchema, PartitionField[]] {
+  let schema = draft
+  const spec = readPartitionBy(partitionBy).map(({ column, transform }, at) => {
+    const leaf = leavesOf(schema).find(({ path }) => path.join('.') === column)
+    if (leaf === undefined) throw new ConfigError(`the first records have no field ${column} for the partitions`)
+    if (OF_TIME.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
+      schema = withTimestamp(schema, leaf.id)
+    } else transformOf(transform, leaf.type)
+    const suffix = transform === 'identity' ? '' : `_${transform.replace(/(ate)?\[.*/, '')}`
+    return { 'source-id': leaf.id, 'field-id': FIRST_FIELD_ID + at, name: column + suffix, transform }
+  })
+  return [schema, spec]
+}
+
+function withTimestamp<T extends StructType>(struct: T, id: number): T {
+  const changed = ({ id: own, type }: Column): Column['type'] => {
+    if (own === id) return 'timestamptz'
+    return typeof type !== 'string' && type.type === 'struct' ? withTimestamp(type, id) : type
+  }
+  return { ...struct, fields: struct.fields.map((column) => ({ ...column, type: changed(column) })) }
+}
+
+export function partitionersOf(schema: StructType, spec: readonly PartitionField[]): Partitioner[] {
+  const leaves = leavesOf(schema)
+  return spec.map((field) => {
+    const leaf = leaves.find(({ id }) => id === field['source-id'])
+    if (field.transform === 'void') return { ...field, type: leaf?.type ?? 'int', of: () => null }
+    if (leaf === undefined) throw new ConfigError(`the table has no column for its partition field ${field.name}`)
+    const { type, apply } = transformOf(field.transform, leaf.type)
+    const of = (row: Fields): Value | null => {
+      const value = valueAt(row, leaf.path)
+      return value === null ? null : apply(value)
+    }
+    return { ...field, type, of }
+  })
+}
+
+/** Throws a ConfigError if the transform is unknown, or not for this type. */
+export function transformOf(transform: string, type: string): Transform {
+  const [, name = transform, width] = /^(bucket|truncate)\[([1-9]\d*)\]$/.exec(transform) ?? []
+  if (name === 'identity') return { type, apply: (value) => value }
+  const isTimestamp = type === 'timestamp' || type === 'timestamptz'
+  if (name === 'hour' && isTimestamp) return { type: 'int', apply: hours }
+  if (OF_TIME.test(name) && name !== 'hour' && (isTimestamp || type === 'date')) {
+    const day = (value: Value): number => (isTimestamp ? Math.floor(hours(value) / 24) : (value as number))
+    if (name === 'day') return { type: 'date', apply: day }
+    const apply = (value: Value): number => {
+      const date = new Date(day(value) * MS_PER_DAY)
+      const years = date.getUTCFullYear() - 1970
+      return name === 'year' ? years : years * 12 + date.getUTCMonth()
+    }
+    return { type: 'int', apply }
+  }
+  if (width !== undefined && name === 'bucket' && !/^(boolean|float|double)$/.test(type)) {
+    const bytes = type === 'int' || type === 'date' ? int64 : primitiveOf(type).bytes
+    return { type: 'int', apply: (value) => (murmur3(bytes(value)) & 0x7fffffff) % Number(width) }
+  }
+  if (width !== undefined && name === 'truncate' && /^(int|long|decimal.*|string|binary)$/.test(type)) {
+    return { type, apply: (value) => truncate(value, Number(width), type) }
+  }
+  throw new ConfigError(`the partition transform ${transform} is not possible for the type ${type}`)
+}
+
+const floored = (value: bigint, step: bigint): bigint => value - (((value % step) + step) % step)
+const hours = (micros: Value): number => Number(floored(micros as bigint, MICROS_PER_HOUR) / MICROS_PER_HOUR)
+
+function truncate(value: Value, width: number, type: string): Value {
+  if (typeof value === 'string' || typeof value === 'object') return truncated(value, width)
+  const result = floored(BigInt(value), BigInt(width))
+  const digits = /^decimal\((\d+)/.exec(type)?.[1]
+  const lowest = digits === undefined ? -(2n ** (type === 'int' ? 31n : 63n)) : 1n - 10n ** BigInt(digits)
+  if (result < lowest) throw new DataError(`the partition of a value is too low for the type ${type}`)
+  return type === 'int' ? Number(result) : result
+}
+
+/** MurmurHash3 for x86, with 32 bits and the seed 0. */
+function murmur3(bytes: Buffer): number {
+  const rotated = (value: number, by: number): number => (value << by) | (value >>> (32 - by))
+  const mixed = (block: number): number => Math.imul(rotated(Math.imul(block, 0xcc9e2d51), 15), 0x1b873593)
+  const rest = bytes.length % 4
+  let hash = 0
+  for (let at = 0; at < bytes.length - rest; at += 4) {
+    hash = (Math.imul(rotated(hash ^ mixed(bytes.readInt32LE(at)), 13), 5) + 0xe6546b64) | 0
+  }
+  if (rest > 0) hash ^= mixed(bytes.readUIntLE(bytes.length - rest, rest))
+  hash ^= bytes.length
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
+  return hash ^ (hash >>> 16)
+}

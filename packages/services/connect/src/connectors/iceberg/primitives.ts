@@ -1,0 +1,238 @@
+/** Iceberg's primitive types: their values, and their forms in Parquet, in Avro and in bounds. */
+import { Decimal, stringifyJson } from '@ottla/base'
+import type { SchemaElement } from 'hyparquet'
+import { MS_PER_DAY } from '../../data/values.ts'
+import { ConfigError } from '../../errors.ts'
+
+/** Dates are days. Times are bigints of microseconds, decimals are unscaled bigints, and UUIDs are bytes. */
+export type Value = boolean | number | bigint | string | Uint8Array
+
+export interface Primitive {
+  /** Converts the value of a record. undefined: it does not fit without a loss. */
+  readonly read: (value: unknown) => Value | undefined
+  readonly parquet: Omit<SchemaElement, 'name'>
+  /** Without the name that a `fixed` needs. */
+  readonly avro: string | Readonly<Record<string, unknown>>
+  /** The specification calls it the single-value serialization. */
+  readonly bytes: (value: Value) => Buffer
+}
+
+/** The years 1 to 9999. Beyond that, a number has most likely another unit than ms. */
+const [MIN_MS, MAX_MS] = [-62_135_596_800_000, 253_402_300_799_999]
+const MAX_NUMBER_LENGTH = 100
+const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
+
+function exact(value: unknown, scale: number): Decimal | undefined {
+  const isText = typeof value === 'string' && value.length <= MAX_NUMBER_LENGTH
+  if (!(isText || typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal)) return undefined
+  try {
+    return Decimal.of(value).withScale(scale)
+  } catch {
+    return undefined
+  }
+}
+
+function whole(value: unknown, bits: number): bigint | undefined {
+  const integer = Number.isSafeInteger(value) ? BigInt(value as number) : exact(value, 0)?.unscaled
+  return integer !== undefined && BigInt.asIntN(bits, integer) === integer ? integer : undefined
+}
+
+function real(value: unknown): number | undefined {
+  if (typeof value === 'number' || typeof value === 'bigint') return Number(value)
+  const isText = typeof value === 'string' && /^-?\d{1,400}(\.\d{1,400})?(e[+-]?\d{1,3})?$/i.test(value)
+  const number = isText || value instanceof Decimal ? Number(String(value)) : Number.NaN
+  return Number.isFinite(number) ? number : undefined
+}
+
+/** From a Date, ms since 1970, or ISO 8601. A text without a zone is in UTC. */
+function micros(value: unknown, hasZone = true): bigint | undefined {
+  if (typeof value !== 'string') {
+    const ms = value instanceof Date ? value.getTime() : value
+    const isValid = typeof ms === 'number' && Number.isInteger(ms) && ms >= MIN_MS && ms <= MAX_MS
+    return isValid ? BigInt(ms) * 1000n : undefined
+  }
+  const [, day, minute = '00:00', second = '00', fraction = '', zone = 'Z'] = TIMESTAMP.exec(value) ?? []
+  // Date.parse accepts February 30.
+  if (day === undefined || new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined
+  const offset = zone === 'Z' || !hasZone ? 'Z' : `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`
+  const start = micros(Date.parse(`${day}T${minute}:${second}${offset}`))
+  return start === undefined ? undefined : start + BigInt(fraction.padEnd(6, '0').slice(0, 6))
+}
+
+function days(value: unknown): number | undefined {
+  const time = micros(typeof value === 'number' && Number.isInteger(value) ? value * MS_PER_DAY : value, false)
+  return time === undefined ? undefined : Math.floor(Number(time / 1000n) / MS_PER_DAY)
+}
+
+function timeOfDay(value: unknown): bigint | undefined {
+  const time = micros(typeof value === 'string' ? `1970-01-01T${value}` : value)
+  return time !== undefined && time >= 0n && time < MS_PER_DAY * 1000 ? time : undefined
+}
+
+function text(value: unknown): string | undefined {
+  if (typeof value === 'string') return value.toWellFormed()
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? undefined : value.toISOString()
+  if (value instanceof Uint8Array || value instanceof Map) return undefined
+  try {
+    return stringifyJson(value)
+  } catch {
+    return undefined
+  }
+}
+
+/** JSON has bytes as Base64. A copy lets go of the fetched batch. */
+function binary(value: unknown, size?: number): Buffer | undefined {
+  const bytes = typeof value === 'string' ? Buffer.from(value, 'base64') : value
+  if (!(bytes instanceof Uint8Array) || bytes.length !== (size ?? bytes.length)) return undefined
+  const copy = Buffer.from(bytes)
+  return typeof value !== 'string' || copy.toString('base64') === value ? copy : undefined
+}
+
+function uuid(value: unknown): Buffer | undefined {
+  if (typeof value !== 'string') return binary(value, 16)
+  const isValid = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value)
+  return isValid ? Buffer.from(value.replaceAll('-', ''), 'hex') : undefined
+}
+
+const sized =
+  (size: number, write: (into: Buffer, value: Value) => unknown) =>
+  (value: Value): Buffer => {
+    const into = Buffer.alloc(size)
+    write(into, value)
+    return into
+  }
+const int32 = sized(4, (into, value) => into.writeInt32LE(Number(value)))
+export const int64: (value: Value) => Buffer = sized(8, (into, value) => into.writeBigInt64LE(BigInt(value as bigint)))
+const raw = (value: Value): Buffer => Buffer.from(value as Uint8Array)
+const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value))
+
+const timestamp = (isAdjustedToUTC: boolean): Primitive => ({
+  read: (value) => micros(value, isAdjustedToUTC),
+  parquet: { type: 'INT64', logical_type: { type: 'TIMESTAMP', isAdjustedToUTC, unit: 'MICROS' } },
+  avro: { type: 'long', logicalType: 'timestamp-micros', 'adjust-to-utc': isAdjustedToUTC },
+  bytes: int64,
+})
+
+const PRIMITIVES = new Map<string, Primitive>(
+  Object.entries<Primitive>({
+    boolean: {
+      read: (value) => value === true || value === 'true' || (value === false || value === 'false' ? false : undefined),
+      parquet: { type: 'BOOLEAN' },
+      avro: 'boolean',
+      bytes: (value) => Buffer.of(Number(value)),
+    },
+    int: { read: (value) => numberOf(whole(value, 32)), parquet: { type: 'INT32' }, avro: 'int', bytes: int32 },
+    long: { read: (value) => whole(value, 64), parquet: { type: 'INT64' }, avro: 'long', bytes: int64 },
+    float: {
+      read: (value) => {
+        const number = real(value)
+        if (number === undefined) return undefined
+        return Number.isFinite(Math.fround(number)) === Number.isFinite(number) ? Math.fround(number) : undefined
+      },
+      parquet: { type: 'FLOAT' },
+      avro: 'float',
+      bytes: sized(4, (into, value) => into.writeFloatLE(value as number)),
+    },
+    double: {
+      read: real,
+      parquet: { type: 'DOUBLE' },
+      avro: 'double',
+      bytes: sized(8, (into, value) => into.writeDoubleLE(value as number)),
+    },
+    date: {
+      read: days,
+      parquet: { type: 'INT32', converted_type: 'DATE' },
+      avro: { type: 'int', logicalType: 'date' },
+      bytes: int32,
+    },
+    time: {
+      read: timeOfDay,
+      parquet: { type: 'INT64', logical_type: { type: 'TIME', isAdjustedToUTC: false, unit: 'MICROS' } },
+      avro: { type: 'long', logicalType: 'time-micros' },
+      bytes: int64,
+    },
+    timestamp: timestamp(false),
+    timestamptz: timestamp(true),
+    string: { read: text, parquet: { type: 'BYTE_ARRAY', converted_type: 'UTF8' }, avro: 'string', bytes: raw },
+    uuid: {
+      read: uuid,
+      parquet: { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 16, logical_type: { type: 'UUID' } },
+      avro: { type: 'fixed', size: 16, logicalType: 'uuid' },
+      bytes: raw,
+    },
+    binary: { read: (value) => binary(value), parquet: { type: 'BYTE_ARRAY' }, avro: 'bytes', bytes: raw },
+  }),
+)
+
+export function decimalOf(type: string): { precision: number; scale: number } | null {
+  const [, precision, scale] = /^decimal\(\s*(\d\d?)\s*,\s*(\d\d?)\s*\)$/.exec(type) ?? []
+  return precision === undefined ? null : { precision: Number(precision), scale: Number(scale) }
+}
+
+/** Throws a ConfigError for a type that format version 2 does not have. */
+export function primitiveOf(type: string): Primitive {
+  const known = PRIMITIVES.get(type)
+  if (known !== undefined) return known
+  const decimal = decimalOf(type)
+  if (decimal !== null) return decimalPrimitive(decimal.precision, decimal.scale)
+  const size = Number(/^fixed\[\s*(\d+)\s*\]$/.exec(type)?.[1])
+  if (Number.isNaN(size)) throw new ConfigError(`the sink cannot write columns of the type ${type}`)
+  const parquet = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: size } as const
+  return { read: (value) => binary(value, size), parquet, avro: { type: 'fixed', size }, bytes: raw }
+}
+
+function decimalPrimitive(precision: number, scale: number): Primitive {
+  const limit = 10n ** BigInt(precision)
+  const size = new Decimal(limit - 1n, 0).toBytes().length
+  const stored = precision > 18 ? ({ type: 'FIXED_LEN_BYTE_ARRAY', type_length: size } as const) : null
+  return {
+    read: (value) => {
+      const unscaled = exact(value, scale)?.unscaled
+      return unscaled !== undefined && unscaled < limit && unscaled > -limit ? unscaled : undefined
+    },
+    parquet: { type: precision > 9 ? 'INT64' : 'INT32', ...stored, converted_type: 'DECIMAL', precision, scale },
+    avro: { type: 'fixed', size, logicalType: 'decimal', precision, scale },
+    bytes: (value) => new Decimal(value as bigint, 0).toBytes(),
+  }
+}
+
+const SURROGATE = /[\ud800-\udfff]/
+
+/** Strings are in the order of their UTF-8, and -0 is before 0. */
+function isBefore(a: Value, b: Value): boolean {
+  if (typeof a === 'object' || (typeof a === 'string' && (SURROGATE.test(a) || SURROGATE.test(b as string)))) {
+    return Buffer.compare(raw(a), raw(b)) < 0
+  }
+  return a < b || (Object.is(a, -0) && Object.is(b, 0))
+}
+
+export interface Range {
+  readonly nulls: number
+  readonly nans: number
+  /** null if all values are null or NaN. */
+  readonly lower: Value | null
+  readonly upper: Value | null
+}
+
+export function rangeOf(values: readonly (Value | null)[]): Range {
+  let [nulls, nans] = [0, 0]
+  let lower: Value | null = null
+  let upper: Value | null = null
+  for (const value of values) {
+    if (value === null) nulls++
+    else if (Number.isNaN(value)) nans++
+    else {
+      if (lower === null || isBefore(value, lower)) lower = value
+      if (upper === null || isBefore(upper, value)) upper = value
+    }
+  }
+  return { nulls, nans, lower, upper }
+}
+
+/** The first code points of a string, or the first bytes. */
+export function truncated(value: string | Uint8Array, length: number): string | Uint8Array {
+  if (typeof value !== 'string') return value.subarray(0, length)
+  return Array.from(value.slice(0, 2 * length))
+    .slice(0, length)
+    .join('')
+}

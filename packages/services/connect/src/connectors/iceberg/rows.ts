@@ -1,0 +1,80 @@
+/** Converts the values of records into rows of a table. */
+import { entriesOf, type Fields, isFields, kindOf } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import { type Column, childrenOf, type StructType } from './metadata.ts'
+import { primitiveOf, type Value } from './primitives.ts'
+
+/** About the memory for one value, without its characters or bytes. */
+const VALUE_BYTES = 32
+
+export interface RowOptions {
+  readonly ignoresCase: boolean
+  /** Gets the path of a field that has a value, but no column. */
+  readonly onUnknown: (path: string) => void
+}
+
+type Convert = (value: unknown) => unknown
+
+/** The result throws a DataError for a value that does not fit. `size` estimates the memory of the row. */
+export function rowReader(
+  schema: StructType,
+  { ignoresCase, onUnknown }: RowOptions,
+): (value: unknown) => { fields: Fields; size: number } {
+  let size = 0
+  const keyOf = (name: string): string => (ignoresCase ? name.toLowerCase() : name)
+
+  function ofColumn({ type, required }: Pick<Column, 'type' | 'required'>, path: string): Convert {
+    const convert = ofType(type, path)
+    const wanted = typeof type === 'string' ? type : type.type
+    return (value) => {
+      size += VALUE_BYTES
+      if ((value ?? null) === null && !required) return null
+      const converted = (value ?? null) === null ? undefined : convert(value)
+      if (converted === undefined) {
+        throw new DataError(`${path || 'the value'} (${kindOf(value)}) does not fit the type ${wanted} in the table`)
+      }
+      if (typeof converted === 'string' || converted instanceof Uint8Array) size += converted.length
+      return converted
+    }
+  }
+
+  function ofType(type: Column['type'], path: string): Convert {
+    if (typeof type === 'string') return primitiveOf(type).read
+    const below = path === '' ? '' : `${path}.`
+    const columns = childrenOf(type)
+    const parts = columns.map((column) => ofColumn(column, below + column.name))
+    if (type.type === 'list') return (value) => (Array.isArray(value) ? value.map(parts[0]!) : undefined)
+    if (type.type === 'map') {
+      return (value) =>
+        isFields(value) || value instanceof Map
+          ? entriesOf(value).map(([key, one]) => ({ key: parts[0]!(key), value: parts[1]!(one) }))
+          : undefined
+    }
+    const places = new Map(columns.map(({ name }, at) => [keyOf(name), at]))
+    return (value) => {
+      if (!isFields(value)) return undefined
+      const given: unknown[] = []
+      for (const [name, one] of Object.entries(value)) {
+        if ((one ?? null) === null) continue
+        const at = places.get(keyOf(name))
+        if (at === undefined) onUnknown(below + name)
+        else if (given[at] === undefined) given[at] = one
+        else throw new DataError(`two fields belong to the column ${below}${columns[at]!.name}`)
+      }
+      return Object.fromEntries(columns.map(({ name }, at) => [name, parts[at]!(given[at])]))
+    }
+  }
+
+  const ofRow = ofColumn({ type: schema, required: true }, '')
+  return (value) => {
+    size = 4 * VALUE_BYTES
+    const fields = ofRow(value) as Fields
+    return { fields, size }
+  }
+}
+
+export function valueAt(row: Fields, path: readonly string[]): Value | null {
+  let value: unknown = row
+  for (const name of path) value = (value as Fields | null)?.[name] ?? null
+  return value as Value | null
+}

@@ -1,0 +1,220 @@
+/** Appends records to Iceberg tables, exactly once. The settings are those of Apache Iceberg's own sink. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { backoffMs } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
+import { openObjectStore } from '@ottla/object-store'
+import type { ConfigDefOf, Props } from '../../config/read.ts'
+import {
+  type Connector,
+  type SinkContext,
+  type SinkRecord,
+  type SinkTask,
+  sinkConnector,
+  type TopicOffset,
+} from '../../connector.ts'
+import { isFields } from '../../data/values.ts'
+import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import { Catalog, usesSigV4 } from './catalog.ts'
+import { type IcebergConfig, icebergConfig, otherIcebergSettings } from './config.ts'
+import { readPartitionBy } from './partitions.ts'
+import { partitionKey } from './positions.ts'
+import type { OpenStore } from './storage.ts'
+import { TableWriter, type WriterContext } from './table-writer.ts'
+
+const MAX_TABLES = 1000
+const TABLE_NAME = /^[^.\p{Cc}]{1,255}(\.[^.\p{Cc}]{1,255}){1,9}$/u
+
+type Context = SinkContext<ConfigDefOf<IcebergConfig>>
+
+export const icebergSink: Connector = sinkConnector({
+  class: 'org.apache.iceberg.connect.IcebergSinkConnector',
+  version: '1.0.0',
+  config: icebergConfig,
+  otherSettings: otherIcebergSettings,
+  validate: problemsOf,
+  open: (context) => IcebergTask.open(context, openObjectStore),
+})
+
+export class IcebergTask implements SinkTask {
+  readonly #context: Context
+  readonly #ofWriters: WriterContext
+  readonly #routes: readonly (readonly [table: string, values: Pattern | null])[]
+  readonly #writers = new Map<string, TableWriter>()
+  /** The offsets after the last records, and after those that all tables have. */
+  readonly #received = new Map<string, TopicOffset>()
+  #committed = new Map<string, TopicOffset>()
+  readonly #closed = new AbortController()
+  /** Of a commit in the background. The next call from the worker gets it. */
+  #failure: Error | null = null
+  /** The task does one thing at a time. */
+  #last: Promise<unknown> = Promise.resolve()
+
+  /** A wrong address, login or table fails here. A catalog that is away does not. */
+  static async open(context: Context, openStore: OpenStore): Promise<IcebergTask> {
+    const [problem] = Object.entries(problemsOf(context.config, context.props))
+    if (problem !== undefined) throw new ConfigError(problem.join(': '))
+    const task = new IcebergTask(context, openStore)
+    try {
+      await task.#ofWriters.catalog.settings()
+      for (const [table] of task.#routes) await task.#writerOf(table)
+    } catch (error) {
+      if (!(error instanceof RetriableError)) throw error
+      context.reportRetry(error.message)
+    }
+    void task.#commitRegularly()
+    return task
+  }
+
+  private constructor(context: Context, openStore: OpenStore) {
+    const { config, props, signal } = context
+    this.#context = context
+    this.#ofWriters = { ...context, openStore, catalog: new Catalog(config, props, signal) }
+    this.#routes = config['iceberg.tables'].map((table) => {
+      const regex = props[`iceberg.table.${table}.route-regex`]
+      return [table, regex === undefined ? null : Pattern.ofConfig(regex)]
+    })
+  }
+
+  write(records: readonly SinkRecord[]): Promise<void> {
+    return this.#alone(async () => {
+      const bytes = [...this.#writers.values()].reduce((sum, writer) => sum + writer.bytes, 0)
+      if (bytes >= this.#context.config['ottla.buffer.bytes']) await this.#commit()
+      const byWriter = new Map<TableWriter, SinkRecord[]>()
+      for (const record of records) {
+        try {
+          for (const table of record.value === null ? [] : this.#tablesOf(record)) {
+            const writer = this.#writers.get(table) ?? (await this.#writerOf(table))
+            if (byWriter.has(writer)) byWriter.get(writer)!.push(record)
+            else byWriter.set(writer, [record])
+          }
+        } catch (error) {
+          if (!(error instanceof DataError)) throw error
+          await this.#context.reject(record, error)
+        }
+      }
+      for (const [writer, own] of byWriter) await writer.add(own)
+      for (const record of records) {
+        const { originalTopic: topic = record.topic, partition, offset } = record
+        this.#received.set(partitionKey(record), { topic, partition, offset: offset + 1 })
+      }
+    })
+  }
+
+  flush(): Promise<readonly TopicOffset[]> {
+    return this.#alone(async () => [...this.#committed.values()])
+  }
+
+  onPartitionsRevoked(partitions: readonly Omit<TopicOffset, 'offset'>[]): void {
+    const sources = new Set(partitions.map(partitionKey))
+    // A running commit needs its rows. Later calls wait for this one.
+    this.#last = this.#last.then(() => {
+      for (const writer of this.#writers.values()) writer.drop(sources)
+      for (const source of sources) {
+        this.#received.delete(source)
+        this.#committed.delete(source)
+      }
+    })
+  }
+
+  /** The next task reads the waiting rows again. */
+  async close(): Promise<void> {
+    this.#closed.abort()
+    await this.#last
+    for (const writer of this.#writers.values()) await writer.close()
+  }
+
+  /** Commits the waiting rows now. */
+  commit(): Promise<void> {
+    return this.#alone(() => this.#commit())
+  }
+
+  async #commit(): Promise<void> {
+    for (const writer of this.#writers.values()) await writer.commit()
+    this.#committed = new Map(this.#received)
+  }
+
+  async #commitRegularly(): Promise<void> {
+    const { config, reportRetry } = this.#context
+    const signal = AbortSignal.any([this.#context.signal, this.#closed.signal])
+    const intervalMs = config['iceberg.control.commit.interval-ms']
+    for (let failures = 0; this.#failure === null; ) {
+      const waitMs = failures === 0 ? intervalMs : Math.min(intervalMs, backoffMs(failures, 500, 30_000))
+      await delay(waitMs, undefined, { signal }).catch(() => {})
+      if (signal.aborted) return
+      try {
+        await this.commit()
+        if (failures > 0) reportRetry(null)
+        failures = 0
+      } catch (error) {
+        if (signal.aborted) return
+        failures++
+        reportRetry((error as Error).message)
+        if (!(error instanceof RetriableError)) this.#failure = error as Error
+      }
+    }
+  }
+
+  #tablesOf({ value }: SinkRecord): readonly string[] {
+    const { 'iceberg.tables.route-field': field, 'iceberg.tables.dynamic-enabled': isDynamic } = this.#context.config
+    if (field === null) return this.#context.config['iceberg.tables']
+    let found = value
+    for (const name of field.split('.')) found = isFields(found) && Object.hasOwn(found, name) ? found[name] : null
+    if (!['string', 'number', 'bigint', 'boolean'].includes(typeof found)) {
+      throw new DataError(`the record has no text or number in the route field ${field}`)
+    }
+    const route = String(found)
+    if (isDynamic) return [route.toLowerCase()]
+    return this.#routes.filter(([, values]) => values!.matches(route)).map(([table]) => table)
+  }
+
+  async #writerOf(table: string): Promise<TableWriter> {
+    const Failure = this.#context.config['iceberg.tables.dynamic-enabled'] ? DataError : ConfigError
+    if (!TABLE_NAME.test(table)) throw new Failure('the name of a table must be NAMESPACE.TABLE')
+    if (this.#writers.size >= MAX_TABLES) throw new Failure(`a task writes at most ${MAX_TABLES} tables`)
+    const writer = new TableWriter(table, this.#ofWriters)
+    if (!(await writer.isUsable())) {
+      throw new Failure(`there is no table ${table}. Create it, or set iceberg.tables.auto-create-enabled=true`)
+    }
+    this.#writers.set(table, writer)
+    return writer
+  }
+
+  #alone<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(() => (this.#failure === null ? work() : Promise.reject(this.#failure)))
+    this.#last = result.catch(() => {})
+    return result
+  }
+}
+
+/** Settings that do not fit each other. */
+function problemsOf(config: IcebergConfig, props: Props): Readonly<Record<string, string>> {
+  const problems: Record<string, string> = {}
+  const { 'iceberg.tables': tables, 'iceberg.tables.dynamic-enabled': isDynamic } = config
+  const hasRoute = config['iceberg.tables.route-field'] !== null
+  if (isDynamic === tables.length > 0) {
+    problems['iceberg.tables'] = 'Set either iceberg.tables or iceberg.tables.dynamic-enabled'
+  } else if (!tables.every((table) => TABLE_NAME.test(table))) problems['iceberg.tables'] = 'Write NAMESPACE.TABLE'
+  if (isDynamic && !hasRoute) problems['iceberg.tables.route-field'] = 'Name the field that has the table'
+  for (const table of tables) {
+    if (hasRoute === (props[`iceberg.table.${table}.route-regex`] !== undefined)) continue
+    problems['iceberg.tables.route-field'] = `Set both this and iceberg.table.${table}.route-regex, or neither`
+  }
+  for (const [name, value] of Object.entries(props)) {
+    const [, table] = /^iceberg\.table\.(.+)\.(?:partition-by|commit-branch|route-regex)$/.exec(name) ?? []
+    if (table !== undefined && !isDynamic && !tables.includes(table)) problems[name] = `Add ${table} to iceberg.tables`
+    try {
+      if (/^iceberg\..*partition-by$/.test(name)) readPartitionBy(value)
+      if (/^iceberg\..*\.route-regex$/.test(name)) Pattern.ofConfig(value)
+    } catch (error) {
+      problems[name] = (error as Error).message
+    }
+  }
+  const hasLogin = (config['iceberg.catalog.token'] ?? config['iceberg.catalog.credential']) !== null
+  const type = config['iceberg.catalog.rest.auth.type']
+  if (hasLogin ? usesSigV4(config) || type === 'none' : type === 'oauth2') {
+    problems['iceberg.catalog.rest.auth.type'] = 'Only oauth2 has iceberg.catalog.token or credential, and it needs one'
+  }
+  const region = config['iceberg.catalog.rest.signing-region'] ?? config['iceberg.catalog.client.region']
+  if (usesSigV4(config) && region === null) problems['iceberg.catalog.rest.signing-region'] = 'SigV4 needs a region'
+  return problems
+}

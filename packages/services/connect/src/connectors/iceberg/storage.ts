@@ -1,0 +1,85 @@
+/** The files of one table, by their locations. */
+import { isDeepStrictEqual } from 'node:util'
+import type { ObjectStore } from '@ottla/base'
+import type { ObjectStoreOptions } from '@ottla/object-store'
+import { ConfigError } from '../../errors.ts'
+import { connectorErrorOf } from '../object-store.ts'
+import type { Table } from './metadata.ts'
+
+export type OpenStore = (url: string, options: ObjectStoreOptions) => Promise<ObjectStore>
+
+const PARALLEL_CALLS = 8
+const MAX_BUCKETS = 16
+
+export class Storage {
+  readonly #open: OpenStore
+  readonly #stores = new Map<string, Promise<ObjectStore>>()
+  #options: ObjectStoreOptions = {}
+
+  constructor(open: OpenStore) {
+    this.#open = open
+  }
+
+  /** Takes the settings of the table. A catalog may send new credentials each time. */
+  async use({ name, config, properties }: Table): Promise<void> {
+    const isEncrypted = properties['encryption.key-id'] !== undefined || (config['s3.sse.type'] ?? 'none') !== 'none'
+    if (isEncrypted) throw new ConfigError(`${name} asks for encryption. Use the default encryption of the bucket`)
+    if (config['s3.remote-signing-enabled'] === 'true' && config['s3.access-key-id'] === undefined) {
+      throw new ConfigError(
+        `${name} asks for remote signing. Set iceberg.catalog.header.X-Iceberg-Access-Delegation=vended-credentials`,
+      )
+    }
+    const pathStyle = config['s3.path-style-access']
+    const options = {
+      endpoint: config['s3.endpoint'],
+      region: config['client.region'] ?? config['s3.region'],
+      pathStyle: pathStyle === undefined ? undefined : pathStyle.trim().toLowerCase() === 'true',
+      accessKeyId: config['s3.access-key-id'],
+      secretAccessKey: config['s3.secret-access-key'],
+      sessionToken: config['s3.session-token'],
+    }
+    if (!isDeepStrictEqual(options, this.#options)) await this.close()
+    this.#options = options
+  }
+
+  put(location: string, bytes: Buffer): Promise<void> {
+    return this.#at(location, (store, key) => store.put(key, bytes))
+  }
+
+  get(location: string): Promise<Buffer> {
+    return this.#at(location, (store, key) => store.get(key))
+  }
+
+  delete(location: string): Promise<void> {
+    return this.#at(location, (store, key) => store.delete(key))
+  }
+
+  async close(): Promise<void> {
+    const stores = await Promise.allSettled(this.#stores.values())
+    this.#stores.clear()
+    for (const store of stores) if (store.status === 'fulfilled') store.value.close()
+  }
+
+  async #at<T>(location: string, work: (store: ObjectStore, key: string) => Promise<T>): Promise<T> {
+    const [, bucket, key] = /^s3[an]?:\/\/([\w.-]+)\/(.+)$/s.exec(location) ?? []
+    if (bucket === undefined) throw new ConfigError(`the sink writes only tables in S3, and not ${location}`)
+    const store = this.#stores.get(bucket) ?? this.#open(`s3://${bucket}`, this.#options)
+    this.#stores.set(bucket, store)
+    if (this.#stores.size > MAX_BUCKETS) throw new ConfigError(`a table has files in over ${MAX_BUCKETS} buckets`)
+    return await store.then((opened) => work(opened, key!)).catch(connectorErrorOf)
+  }
+}
+
+/** The location for a new file. */
+export function locationOf(table: Table, folder: 'data' | 'metadata', file: string): string {
+  const path = table.properties[`write.${folder}.path`] ?? `${table.location.replace(/\/+$/, '')}/${folder}`
+  return `${path.replace(/\/+$/, '')}/${file}`
+}
+
+/** Works on a few items at a time. Nothing runs on after a failure. */
+export async function inParallel<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+  for (let at = 0; at < items.length; at += PARALLEL_CALLS) {
+    const results = await Promise.allSettled(items.slice(at, at + PARALLEL_CALLS).map(work))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
+  }
+}

@@ -1,0 +1,309 @@
+/**
+ * Brings records into one table, exactly once.
+ *
+ * The waiting rows of a partition have no gaps, and begin at or before the position in the table. Each attempt to
+ * commit loads the table, drops the rows before its positions, and requires that the branch has not moved since. So it
+ * does not matter whether an earlier attempt has succeeded, or whether another task has the same records.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { backoffMs, type Logger } from '@ottla/base'
+import { type Props, withPrefix } from '../../config/read.ts'
+import type { SinkRecord } from '../../connector.ts'
+import type { Fields } from '../../data/values.ts'
+import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import type { Catalog } from './catalog.ts'
+import { SchemaDraft } from './columns.ts'
+import type { IcebergConfig } from './config.ts'
+import { type DataFile, writeDataFile } from './data-file.ts'
+import { ManifestFormat, type PartitionFile } from './manifests.ts'
+import type { Table, TableSchema } from './metadata.ts'
+import { partitioned } from './partitions.ts'
+import { furthest, type Positions, partitionKey, positionsOf, positionsProperty } from './positions.ts'
+import type { Value } from './primitives.ts'
+import { rowReader } from './rows.ts'
+import { append, expire, maxSnapshotAgeMs } from './snapshots.ts'
+import { inParallel, type OpenStore, Storage } from './storage.ts'
+
+const MAX_ATTEMPTS = 10
+const MAX_WARNINGS = 100
+/** Expiry reads all manifest lists. So it runs only this often within the age that snapshots may reach. */
+const EXPIRIES_PER_AGE = 100
+
+export interface WriterContext {
+  readonly name: string
+  readonly config: IcebergConfig
+  readonly props: Props
+  readonly catalog: Catalog
+  readonly openStore: OpenStore
+  readonly logger: Logger
+  readonly reject: (record: SinkRecord, error: Error) => Promise<void>
+}
+
+/** One schema with one partition spec. Rows keep the one that they were made for. */
+interface Layout {
+  readonly key: string
+  readonly schema: TableSchema
+  readonly format: ManifestFormat
+  readonly read: ReturnType<typeof rowReader>
+}
+
+interface Row {
+  readonly source: string
+  readonly offset: number
+  readonly fields: Fields
+  readonly size: number
+}
+
+/** The rows for one data file. */
+interface Group {
+  readonly layout: Layout
+  readonly partition: readonly (Value | null)[]
+  rows: Row[]
+  /** null until the rows are stored, and again when they change. */
+  file: DataFile | null
+}
+
+export class TableWriter {
+  /** About the memory of the waiting rows. */
+  bytes = 0
+  readonly #name: string
+  readonly #context: WriterContext
+  readonly #storage: Storage
+  readonly #branch: string
+  readonly #property: string
+  readonly #groups = new Map<string, Group>()
+  /** The positions after the waiting rows. */
+  readonly #waiting: Positions = new Map()
+  readonly #unknownFields = new Set<string>()
+  #stored: Positions = new Map()
+  #table: Table | null = null
+  #layout: Layout | null = null
+  #expiredAt = Number.NEGATIVE_INFINITY
+
+  constructor(name: string, context: WriterContext) {
+    const { props, config } = context
+    this.#name = name
+    this.#context = context
+    this.#storage = new Storage(context.openStore)
+    this.#branch = props[`iceberg.table.${name}.commit-branch`] ?? config['iceberg.tables.default-commit-branch']
+    this.#property = positionsProperty(context.name, this.#branch)
+  }
+
+  /** False if the table does not exist, and may not be created. */
+  async isUsable(): Promise<boolean> {
+    if (this.#table === null) await this.#load()
+    return this.#table !== null || this.#context.config['iceberg.tables.auto-create-enabled']
+  }
+
+  /** After a RetriableError, it may get the same records again. */
+  async add(records: readonly SinkRecord[]): Promise<void> {
+    const failures = await this.#prepare(records.filter((record) => this.#isNew(record)))
+    for (const record of records) {
+      if (!this.#isNew(record)) continue
+      const source = partitionKey(record)
+      try {
+        if (failures.has(record)) throw failures.get(record)!
+        if (this.#layout === null) throw new DataError(`no field of the value tells a column for ${this.#name}`)
+        this.#addRow(this.#layout, source, record)
+      } catch (error) {
+        if (!(error instanceof DataError)) throw error
+        await this.#context.reject(record, error)
+      }
+      const position = { offset: record.offset + 1, timestamp: record.timestamp }
+      this.#waiting.set(source, furthest(this.#waiting.get(source), position))
+    }
+  }
+
+  /** Forgets the rows of these partitions. */
+  drop(sources: ReadonlySet<string>): void {
+    for (const source of sources) this.#waiting.delete(source)
+    this.#keep(({ source }) => !sources.has(source))
+  }
+
+  /** When it resolves, the table has all rows. */
+  async commit(): Promise<void> {
+    const { catalog } = this.#context
+    let written: string[] = []
+    for (let attempt = 0; this.#groups.size > 0; attempt++) {
+      if (attempt === MAX_ATTEMPTS) throw new RetriableError(`other writers change ${this.#name} all the time`)
+      const { bytes } = this
+      await this.#load()
+      // A proxy may have sent the commit twice. Only rows that still wait show that it has failed.
+      if (this.bytes === bytes) await inParallel(written, (path) => this.#storage.delete(path))
+      if (this.#groups.size === 0) break
+      // The files take long, so the table is loaded again after them.
+      if (await this.#writeFiles()) await this.#load()
+      await this.#writeFiles()
+      if (this.#groups.size === 0) break
+      const positions = new Map(this.#stored)
+      for (const [source, position] of this.#waiting) positions.set(source, furthest(positions.get(source), position))
+      const properties = { [this.#property]: JSON.stringify(Object.fromEntries(positions)) }
+      written = []
+      const change = { branch: this.#branch, files: this.#files(), properties, nowMs: Date.now(), written }
+      if (await append(catalog, this.#storage, this.#table!, change)) {
+        this.#stored = positions
+        this.#keep(() => false)
+        await this.#expire()
+      } else if (attempt > 0) await delay(backoffMs(attempt, 20, 1000) * Math.random())
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#storage.close()
+  }
+
+  #isNew(record: SinkRecord): boolean {
+    const source = partitionKey(record)
+    const [waiting, stored] = [this.#waiting.get(source), this.#stored.get(source)]
+    const position = waiting === undefined ? stored : furthest(stored, waiting)
+    if (position === undefined || record.offset >= position.offset) return true
+    if (record.timestamp <= position.timestamp) return false
+    throw new ConfigError(
+      `${this.#name} has the records of ${source} before offset ${position.offset}, but not the one at ${record.offset}. If the topic was created again, give the connector a new name, or remove the property ${this.#property} of the table`,
+    )
+  }
+
+  #addRow(layout: Layout, source: string, { value, offset }: SinkRecord): void {
+    const { fields, size } = layout.read(value)
+    const partition = layout.format.partitioners.map(({ of }) => of(fields))
+    const key = layout.key + JSON.stringify(partition.map(keyOf))
+    const group = this.#groups.get(key) ?? { layout, partition, rows: [], file: null }
+    this.#groups.set(key, group)
+    group.rows.push({ source, offset, fields, size })
+    group.file = null
+    this.bytes += size
+  }
+
+  #keep(isKept: (row: Row) => boolean): void {
+    this.bytes = 0
+    for (const [key, group] of this.#groups) {
+      const rows = group.rows.filter(isKept)
+      if (rows.length < group.rows.length) Object.assign(group, { rows, file: null })
+      if (rows.length === 0) this.#groups.delete(key)
+      for (const { size } of rows) this.bytes += size
+    }
+  }
+
+  /** Creates the table or changes its schema, as far as that is allowed. Returns the records that cannot have a row. */
+  async #prepare(records: readonly SinkRecord[]): Promise<ReadonlyMap<SinkRecord, DataError>> {
+    const { config, catalog } = this.#context
+    const options = {
+      forcesOptional: config['iceberg.tables.schema-force-optional'],
+      ignoresCase: config['iceberg.tables.schema-case-insensitive'],
+    }
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const table = this.#table
+      const failures = new Map<SinkRecord, DataError>()
+      if (table !== null && !config['iceberg.tables.evolve-schema-enabled']) return failures
+      const draft = new SchemaDraft(options, table?.schema, table?.['last-column-id'])
+      const before = draft.schema
+      for (const record of records) {
+        try {
+          draft.add(record)
+        } catch (error) {
+          if (!(error instanceof DataError)) throw error
+          failures.set(record, error)
+        }
+      }
+      if (draft.schema === before) return failures
+      if (table === null) {
+        await this.#create(draft.schema)
+        continue
+      }
+      const id = table.schemas.reduce((max, one) => Math.max(max, one['schema-id']), 0) + 1
+      await catalog.commit(
+        table,
+        [
+          { type: 'assert-current-schema-id', 'current-schema-id': table['current-schema-id'] },
+          { type: 'assert-last-assigned-field-id', 'last-assigned-field-id': table['last-column-id'] },
+        ],
+        [
+          { action: 'add-schema', schema: { ...draft.schema, 'schema-id': id }, 'last-column-id': draft.lastId },
+          { action: 'set-current-schema', 'schema-id': -1 },
+        ],
+      )
+      await this.#load()
+    }
+    throw new RetriableError(`other writers change the schema of ${this.#name} all the time`)
+  }
+
+  async #create(draft: TableSchema): Promise<void> {
+    const { config, props, catalog } = this.#context
+    const partitionBy =
+      props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
+    const [schema, fields] = partitioned(draft, partitionBy)
+    const properties = withPrefix(props, 'iceberg.tables.auto-create-props.')
+    await this.#use(
+      await catalog.create(this.#name, { schema, 'partition-spec': { 'spec-id': 0, fields }, properties }),
+    )
+  }
+
+  async #load(): Promise<void> {
+    const table = await this.#context.catalog.load(this.#name)
+    if (this.#table !== null && table?.['table-uuid'] !== this.#table['table-uuid']) {
+      throw new ConfigError(`the table ${this.#name} was dropped. Restart the connector to go on with a new one`)
+    }
+    if (table !== null) await this.#use(table)
+  }
+
+  async #use(table: Table): Promise<void> {
+    await this.#storage.use(table)
+    const key = `${table['current-schema-id']} ${table['default-spec-id']}`
+    if (this.#layout?.key !== key) {
+      const ignoresCase = this.#context.config['iceberg.tables.schema-case-insensitive']
+      const read = rowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnOfField(field) })
+      this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
+    }
+    this.#table = table
+    this.#stored = positionsOf(table, this.#property)
+    this.#keep(({ source, offset }) => offset >= (this.#stored.get(source)?.offset ?? 0))
+  }
+
+  #warnOfField(field: string): void {
+    const { config, logger, name } = this.#context
+    // With evolution, it is an empty array or object, whose type is not known yet.
+    if (config['iceberg.tables.evolve-schema-enabled']) return
+    if (this.#unknownFields.has(field) || this.#unknownFields.size >= MAX_WARNINGS) return
+    this.#unknownFields.add(field)
+    const message = 'a field has no column, and is left out. See iceberg.tables.evolve-schema-enabled'
+    logger.log('warn', message, { connector: name, table: this.#name, field: field.slice(0, 200) })
+  }
+
+  /** Returns whether it had to write one. */
+  async #writeFiles(): Promise<boolean> {
+    const codec = this.#context.config['iceberg.tables.write-props.write.parquet.compression-codec']
+    const groups = [...this.#groups.values()].filter(({ file }) => file === null)
+    await inParallel(groups, async (group) => {
+      const rows = group.rows.map(({ fields }) => fields)
+      group.file = await writeDataFile(this.#storage, this.#table!, group.layout.schema, rows, codec)
+    })
+    return groups.length > 0
+  }
+
+  #files(): Map<ManifestFormat, PartitionFile[]> {
+    const byFormat = Map.groupBy(this.#groups.values(), ({ layout }) => layout.format)
+    const filesOf = (groups: Group[]): PartitionFile[] =>
+      groups.map(({ file, partition }) => ({ file: file!, partition }))
+    return new Map([...byFormat].map(([format, groups]) => [format, filesOf(groups)]))
+  }
+
+  async #expire(): Promise<void> {
+    const { config, catalog, logger, name } = this.#context
+    if (!config['ottla.expire.snapshots']) return
+    if (Date.now() - this.#expiredAt < maxSnapshotAgeMs(this.#table!) / EXPIRIES_PER_AGE) return
+    this.#expiredAt = Date.now()
+    try {
+      await this.#load()
+      await expire(catalog, this.#storage, this.#table!, Date.now())
+    } catch (error) {
+      const details = { connector: name, table: this.#name, error: (error as Error).message }
+      logger.log('warn', 'the expiry of snapshots has failed, and runs again later', details)
+    }
+  }
+}
+
+function keyOf(value: Value | null): string | null {
+  if (value === null) return null
+  if (typeof value === 'object') return Buffer.from(value).toString('hex')
+  return Object.is(value, -0) ? '-0' : String(value)
+}

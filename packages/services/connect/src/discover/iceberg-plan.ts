@@ -1,0 +1,41 @@
+/** Topics as Iceberg tables: a connector for each topic. */
+import { ConfigError } from '../errors.ts'
+import { hasSchemas, PLAIN_JSON, type Plan, safeName, TEXT, type Wishes } from './plan.ts'
+
+/** `address` is that of a REST catalog. Its query has settings of the catalog, such as `warehouse`. */
+export function planForIceberg(address: string, { topics, tables, formats, changes }: Wishes): readonly Plan[] {
+  if (topics.length === 0 || changes) throw new ConfigError('Iceberg tables can only be written. Add --topics orders')
+  if (tables.length > 0 && tables.length !== topics.length) {
+    throw new ConfigError('name one table for each topic, as in --topics orders --tables shop.orders')
+  }
+  const url = URL.parse(address)
+  if (url === null || url.username !== '' || url.password !== '') {
+    throw new ConfigError(
+      'write the address as iceberg+https://HOST/PATH, and a login as iceberg.catalog.credential=ID:SECRET',
+    )
+  }
+  const catalog = [...url.searchParams].map(([name, value]) => [`iceberg.catalog.${name}`, value] as const)
+  return topics.map((topic, at) => {
+    const table = tables[at] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
+    const format = formats?.get(topic)
+    const row = format?.hasChanges === true ? 'change event' : 'record'
+    return {
+      name: `${safeName(topic)}-to-iceberg`,
+      topics: [],
+      says: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
+      config: {
+        'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
+        topics: topic,
+        'iceberg.tables': table,
+        'iceberg.tables.auto-create-enabled': 'true',
+        'iceberg.tables.evolve-schema-enabled': 'true',
+        'iceberg.control.commit.interval-ms': '60000',
+        'iceberg.catalog.type': 'rest',
+        'iceberg.catalog.uri': url.origin + url.pathname.replace(/\/$/, ''),
+        ...Object.fromEntries(catalog),
+        'key.converter': TEXT,
+        ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
+      },
+    }
+  })
+}
