@@ -11,7 +11,7 @@ const ALL = [
 const LONG = [
   'packages/app/simulator/src/{sim,campaign,shrink}.test.ts',
   // These are short, but need their own process: a simulation replaces gzip and zstd.
-  'packages/app/simulator/src/{cut-off-leader,fixed-codecs}.test.ts',
+  'packages/app/simulator/src/{cut-off-leader,fixed-codecs,tiering}.test.ts',
   'packages/*/*/src/**/{crash,damage,fuzz,hostile-*}.test.ts',
   'packages/cluster/log/src/log-move.test.ts',
   'packages/app/cli/src/runbook.test.ts',

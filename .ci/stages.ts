@@ -36,6 +36,7 @@ export const stages: readonly Stage[] = [
   { name: 'test', cost: 280, when: 'always', isAlone: true, command: 'npm test' },
   { name: 'long-tests', cost: 190, when: 'always', isAlone: true, command: 'npm run test:long' },
   { name: 'simulation', cost: 250, when: 'always', command: `${SIMULATE} 1..40` },
+  { name: 'tiered-simulation', cost: 60, when: BROKER, command: `${SIMULATE} 1..10 --tiered --ops 400` },
   // A rare seed finds an old bug. That is work for the night, and no reason to refuse an unrelated commit.
   { name: 'new-seeds', cost: 130, when: 'all', command: `${SIMULATE} "$SIMULATION_SEEDS"` },
   { name: 'workflows', cost: 10, when: ['.github/', '.ci/'], command: 'node .ci/lint-workflows.ts' },
@@ -121,6 +122,7 @@ export const stages: readonly Stage[] = [
   interop('storage/disk-faults', 240, BROKER),
   interop('storage/file-descriptors', 20, BROKER),
   interop('storage/kill', 110, BROKER),
+  interop('storage/tiered', 120, [...BROKER, 'packages/core/object-store/']),
   interop('streams/dsl', 20, STREAMS),
   interop('streams/examples', 10, [...STREAMS, 'examples/']),
   interop('streams/java-exactly-once', 180, BROKER),

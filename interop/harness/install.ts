@@ -140,6 +140,7 @@ function book(): void {
 const INSTALLERS = {
   kafka: (): void => maven('server-4.4.0', 'Logins', 'Tools'),
   'kafka-4.3.1': (): void => maven('server-4.3.1'),
+  'aiven-tiering': (): void => maven('aiven-tiering-1.0.0'),
   'kafka-3.9.2': (): void => maven('server-3.9.2'),
   'kafka-2.1.1': (): void => maven('server-2.1.1'),
   'kafka-streams': (): void => maven('streams-4.4.0', 'WordCount', 'Topologies'),

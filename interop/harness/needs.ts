@@ -68,6 +68,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'storage/disk-faults': ['kafka', 'strace'],
   'storage/file-descriptors': [],
   'storage/kill': ['kafka'],
+  'storage/tiered': ['kafka-4.3.1', 'aiven-tiering', 'minio', 'kcat'],
   'streams/dsl': ['kafka-streams'],
   'streams/examples': [],
   'streams/java-exactly-once': ['kafka', 'kafka-streams', 'java-client', 'book'],

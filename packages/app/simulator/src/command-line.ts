@@ -21,6 +21,7 @@ what a seed does
   --clients N         clients, as drawn unless told
   --faults A,B        faults that may be, as drawn unless told: ${FAULTS.join(' ')}
   --plant NAME        a world that is broken on purpose: ${Object.keys(PLANTS).join(' ')}
+  --tiered            the topics are in an object store that is slow and fails
   --once              each seed once, and not twice for its trace
   --no-shrink         no search for a smaller run of a seed that failed
 
@@ -39,6 +40,7 @@ export interface RunChoice {
   readonly faults: readonly Fault[] | null
   /** A name in PLANTS. */
   readonly plant: string | null
+  readonly tiered?: boolean
 }
 
 export interface CommandLine extends RunChoice {
@@ -88,6 +90,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     clients: values.clients === undefined ? null : numberOf('clients', values.clients, 1),
     faults: faults as Fault[] | null,
     plant: values.plant ?? null,
+    tiered: values.tiered ?? false,
     once: values.once ?? false,
     shrink: values['no-shrink'] !== true,
     report: values.report ?? null,
@@ -98,21 +101,25 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 /** The run options for these choices. */
 export function runOptionsOf(seed: number, choice: RunChoice): RunOptions {
-  const { operations, cluster, clients, faults, plant } = choice
+  const { operations, cluster, clients, faults, plant, tiered = false } = choice
   const swarm: Partial<Swarm> = {
     ...(cluster === null ? {} : { shape: cluster }),
     ...(clients === null ? {} : { clients }),
     ...(faults === null ? {} : { faults: new Set(faults) }),
   }
-  return { seed, operations, swarm, plant: plantOf(plant) }
+  return { seed, operations, swarm, tiered, plant: plantOf(plant) }
 }
 
-export function repeatCommand(seed: number, { operations, cluster, clients, faults, plant }: RunChoice): string {
+export function repeatCommand(
+  seed: number,
+  { operations, cluster, clients, faults, plant, tiered }: RunChoice,
+): string {
   const parts = ['node_modules/.bin/node packages/app/simulator/src/main.ts', `--seed ${seed}`, `--ops ${operations}`]
   if (cluster !== null) parts.push(`--cluster ${cluster}`)
   if (clients !== null) parts.push(`--clients ${clients}`)
   if (faults !== null) parts.push(`--faults ${faults.join(',') || ','}`)
   if (plant !== null) parts.push(`--plant ${plant}`)
+  if (tiered === true) parts.push('--tiered')
   return parts.join(' ')
 }
 
@@ -131,6 +138,7 @@ interface Values {
   readonly clients?: string
   readonly faults?: string
   readonly plant?: string
+  readonly tiered?: boolean
   readonly once?: boolean
   readonly 'no-shrink'?: boolean
   readonly report?: string
@@ -153,6 +161,7 @@ function valuesOf(args: readonly string[]): Values {
         clients: { type: 'string' },
         faults: { type: 'string' },
         plant: { type: 'string' },
+        tiered: { type: 'boolean' },
         once: { type: 'boolean' },
         'no-shrink': { type: 'boolean' },
         report: { type: 'string' },

@@ -187,6 +187,7 @@ export class NodeProcess {
         network: this.#network,
         logger,
         summarizer: new SimSummarizer(clock, random),
+        objectStore: () => this.#world.tiering!.bucket.connect(clock),
       },
       metrics: new MetricRegistry(),
       ...(watch === undefined ? {} : { quorumWatcher: watch(this) }),

@@ -1,4 +1,5 @@
 /** Runs one seed from the first start to the result. */
+import { loadOptionalParts } from '@ottla/server'
 import { NoService } from './canary.ts'
 import { type Violation, violationsIn } from './checkers/index.ts'
 import { Cluster } from './cluster.ts'
@@ -14,12 +15,13 @@ import { hostsOf } from './shapes.ts'
 import { type Swarm, swarmOf } from './swarm.ts'
 import { configFor, type ExtraLoad, extraLoad } from './workloads/extra-load.ts'
 import { ProduceFetch } from './workloads/produce-fetch.ts'
-import { makeWorld } from './world.ts'
+import { makeWorld, type World } from './world.ts'
 
 export interface RunOptions {
   readonly seed: number
   readonly operations?: number
   readonly plant?: Plant
+  readonly tiered?: boolean
   /** Replaces drawn values and the values of the plant. */
   readonly swarm?: Partial<Swarm>
   /** The number of trace lines to keep as text. */
@@ -50,14 +52,15 @@ const ALONE: Readonly<Record<string, string>> = { 'broker.session.timeout.ms': '
 const RUN_LIMIT_MS = 900_000
 
 export async function runSeed(options: RunOptions): Promise<SeedResult> {
-  const { seed, operations = DEFAULT_OPERATIONS, plant = {}, keepLines = 0, onLine } = options
+  const { seed, operations = DEFAULT_OPERATIONS, plant = {}, keepLines = 0, tiered = false, onLine } = options
   const swarm: Swarm = { ...swarmOf(seed), ...plant.swarm, ...options.swarm }
   const { shape, networkMs, diskMs } = swarm
   // A planted bug or the command line may have changed the shape, so there may be fewer brokers than replicas.
   const copies = Math.min(swarm.copies, hostsOf(shape, 'broker').length)
   // With two replicas, one broker must be enough, because the other one may be down for long.
   const minIsr = copies > 2 ? swarm.minIsr : 1
-  const world = makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines })
+  const world = makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines, tiered })
+  if (tiered) await loadOptionalParts()
   const history = new History(() => world.clock.monotonic(), world.trace, {
     brokers: hostsOf(shape, 'broker').length,
     copies,
@@ -67,6 +70,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     watch: (node) => quorum.watch(node),
     config: {
       ...swarm.nodeConfig,
+      ...world.tiering?.nodeConfig,
       ...configFor(swarm.extraLoad),
       ...(shape === '1' ? ALONE : {}),
       ...plant.nodeConfig,
@@ -93,7 +97,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
       for (const { disk } of cluster.nodes) disk.lying = plant.lyingDisk ?? false
     }
     const healed = (): Promise<void> => replicas.healed(world)
-    const work = runAll({ cluster, workload, extra, nemesis, swarm, prepared, healed }).finally(() => {
+    const work = runAll({ world, cluster, workload, extra, nemesis, swarm, prepared, healed }).finally(() => {
       quorum.finish()
       replicas.finish()
     })
@@ -124,6 +128,7 @@ function violationOf(error: Error): Violation {
 }
 
 interface Parts {
+  readonly world: World
   readonly cluster: Cluster
   readonly workload: ProduceFetch
   readonly extra: ExtraLoad | null
@@ -135,7 +140,7 @@ interface Parts {
   readonly healed: () => Promise<void>
 }
 
-async function runAll({ cluster, workload, extra, nemesis, swarm, prepared, healed }: Parts): Promise<void> {
+async function runAll({ world, cluster, workload, extra, nemesis, swarm, prepared, healed }: Parts): Promise<void> {
   await cluster.format()
   await cluster.start()
   await workload.prepare()
@@ -149,6 +154,7 @@ async function runAll({ cluster, workload, extra, nemesis, swarm, prepared, heal
   // The run ends with the worst restart that the seed allows.
   const last = (['power-cut', 'crash', 'clean-restart'] as const).find((fault) => swarm.faults.has(fault))
   await nemesis.inflict(last ?? 'clean-restart', cluster.nodes)
+  world.tiering?.bucket.heal()
   await workload.readAll()
   await extra?.readAll()
   await healed()

@@ -5,6 +5,7 @@
 import { SimClock, SimDisk, SimNetwork, SimRandom, Trace } from '@ottla/io-sim'
 import { fixCodecs } from './fixed-codecs.ts'
 import type { Shape } from './shapes.ts'
+import { drawTiering, type Tiering } from './tiering.ts'
 
 export interface World {
   readonly shape: Shape
@@ -16,6 +17,8 @@ export interface World {
   readonly clock: SimClock
   readonly trace: Trace
   readonly network: SimNetwork
+  /** null if the cluster has no tiered storage. */
+  readonly tiering: Tiering | null
   /** An empty disk for a machine. */
   readonly newDisk: (machine: string) => SimDisk
 }
@@ -31,9 +34,11 @@ export interface WorldOptions {
   readonly diskMs: number
   /** The number of trace lines to keep as text. */
   readonly keepLines?: number
+  readonly tiered?: boolean
 }
 
-export function makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines = 0 }: WorldOptions): World {
+export function makeWorld(options: WorldOptions): World {
+  const { seed, shape, copies, minIsr, networkMs, diskMs, keepLines = 0, tiered = false } = options
   fixCodecs()
   const random = new SimRandom(seed)
   // A whole node has long chains of awaits, so the clock waits until no microtasks are left.
@@ -48,7 +53,8 @@ export function makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keep
   })
   const newDisk = (machine: string): SimDisk =>
     new SimDisk({ clock, random: random.fork(`disk ${machine}`), trace, latency: () => delays.float() * diskMs })
-  return { shape, copies, minIsr, random, clock, trace, network, newDisk }
+  const tiering = tiered ? drawTiering(random.fork('tiering')) : null
+  return { shape, copies, minIsr, random, clock, trace, network, tiering, newDisk }
 }
 
 let barriers = 0

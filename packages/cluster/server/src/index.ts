@@ -23,6 +23,7 @@ export {
   PROMETHEUS_CONTENT_TYPE,
   prometheusText,
 } from './observability/prometheus.ts'
+export { loadOptionalParts } from './roles/on-demand.ts'
 export { authorizerSettings } from './security/authorizer.ts'
 export { knowsItsClients } from './security/listener-security.ts'
 export { nodeSecurity, type RealSecurity } from './security/node-security.ts'

@@ -51,13 +51,15 @@ export class Admin {
     configs: Readonly<Record<string, string>> = {},
   ): Promise<Op<CreateTopicOp>> {
     const op = this.#history.begin(this.#client.name, { kind: 'create-topic', topic, partitions, topicId: '' })
+    const { copies, minIsr, tiering } = this.#client.world
+    const tiered = 'cleanup.policy' in configs ? {} : tiering?.topicConfig
     const request = createCreateTopicsRequest({
       topics: [
         createCreateTopicsRequestCreatableTopic({
           name: topic,
           numPartitions: partitions,
-          replicationFactor: this.#client.world.copies,
-          configs: Object.entries({ 'min.insync.replicas': String(this.#client.world.minIsr), ...configs }).map(
+          replicationFactor: copies,
+          configs: Object.entries({ 'min.insync.replicas': String(minIsr), ...tiered, ...configs }).map(
             ([name, value]) => createCreateTopicsRequestCreatableTopicConfig({ name, value }),
           ),
         }),

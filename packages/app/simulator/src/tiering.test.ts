@@ -1,0 +1,22 @@
+import { SimBucket } from '@ottla/io-sim'
+import { afterEach, expect, it, vi } from 'vitest'
+import { runSeed } from './run-seed.ts'
+
+const RUN = { seed: 12, operations: 300, tiered: true }
+
+afterEach(() => vi.restoreAllMocks())
+
+it('a run with tiered topics uploads, downloads and deletes objects', async () => {
+  const connect = vi.spyOn(SimBucket.prototype, 'connect')
+  expect((await runSeed(RUN)).violations).toEqual([])
+  const { put, get, delete: deleted } = (connect.mock.contexts[0] as SimBucket).calls
+  expect(Math.min(put, get, deleted)).toBeGreaterThan(10)
+})
+
+it('finds a store that confirms objects which it has not stored', async () => {
+  const connect = Reflect.get(SimBucket.prototype, 'connect')
+  vi.spyOn(SimBucket.prototype, 'connect').mockImplementation(function (this: SimBucket, clock) {
+    return Object.assign(connect.call(this, clock), { put: () => Promise.resolve() })
+  })
+  expect((await runSeed(RUN)).violations).not.toEqual([])
+})
