@@ -31,6 +31,7 @@ export { beginReverse, planReverse, type ReversePlan } from './admin/mirrors/rev
 export { agrees } from './admin/mirrors/same-batch.ts'
 export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
 export { wholeBatches } from './admin/mirrors/whole-batches.ts'
+export { type RemotePartition, RemoteUsage } from './admin/remote-usage.ts'
 export { setShareOffsets } from './admin/share-groups.ts'
 export { kafkaOptionsOf } from './client-properties.ts'
 export { deserialize } from './consumer/deserialize.ts'

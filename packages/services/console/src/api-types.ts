@@ -51,6 +51,7 @@ export interface Problem {
     | 'behind'
     | 'stopped'
     | 'failed-records'
+    | 'uploads'
     | 'mirror-failed'
     | 'mirror-waiting'
     | 'mirror-lag'
@@ -188,7 +189,14 @@ export interface PartitionRow {
   /** The first offset, and the offset of the next record. null if the leader does not respond. */
   readonly start: Int64 | null
   readonly end: Int64 | null
+  /** On the disk of a broker. */
   readonly bytes: Int64 | null
+  /**
+   * The bytes in the object store, and the records that are not there yet. null without tiered storage, or without READ
+   * on `__remote_log_metadata`.
+   */
+  readonly remoteBytes: Int64 | null
+  readonly uploadLag: Int64 | null
 }
 
 export interface Settings {

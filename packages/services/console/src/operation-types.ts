@@ -74,6 +74,7 @@ export type AlertKind =
   | 'behind'
   | 'stopped'
   | 'failed-records'
+  | 'uploads'
   | 'mirror-failed'
   | 'mirror-waiting'
   | 'mirror-lag'

@@ -1,3 +1,4 @@
+import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
@@ -12,6 +13,19 @@ describe('ottla topic and ottla config', () => {
     await server.stop()
   })
   beforeEach(() => vi.stubEnv('OTTLA_BROKERS', server.bootstrapServers))
+
+  it('shows the local and the remote bytes of a tiered topic, and its upload lag', async () => {
+    await using tiered = await startKafka()
+    vi.stubEnv('OTTLA_BROKERS', tiered.bootstrapServers)
+    await output('topic', 'create', 'history', '-c', 'remote.storage.enable=true', '-c', 'local.retention.ms=1h')
+    await using kafka = new Kafka({ brokers: tiered.brokers })
+    await kafka.producer().send('history', { value: 'x'.repeat(50_000) })
+    await tiered.clock.advance('2h')
+    await kafka.producer().send('history', { value: 'x'.repeat(2000) })
+    expect(await output('topic', 'describe', 'history')).toMatch(
+      /LOCAL MB +REMOTE MB +UPLOAD LAG.*\n.* 0.002 +0.05 +1 /,
+    )
+  })
 
   it('creates, shows, grows and deletes topics', async () => {
     expect(await run('topic', 'ls')).toMatchObject({ err: expect.stringContaining('There is no topic yet') as string })

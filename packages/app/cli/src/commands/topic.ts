@@ -9,6 +9,7 @@ import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, positionOf } from '../client/offset-position.ts'
 import { counted, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
 import { suggestingTopics } from '../client/suggest.ts'
+import { readTiers, TIER_COLUMNS, type Tiers } from '../client/tiers.ts'
 import { keyValues, withoutUnits } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
 
@@ -140,7 +141,7 @@ function addDescribe(command: Command): void {
 interface DescribedTopic {
   readonly name: string
   readonly id: string
-  readonly partitions: readonly {
+  readonly partitions: readonly (Partial<Tiers> & {
     readonly partition: number
     readonly leader: number
     readonly replicas: readonly number[]
@@ -148,7 +149,7 @@ interface DescribedTopic {
     /** null while the partition has no leader. */
     readonly start: number | null
     readonly end: number | null
-  }[]
+  })[]
   readonly configs: Readonly<Record<string, string | null>>
 }
 
@@ -163,7 +164,7 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
     partial(offsets.list(selection, 'start')),
     partial(offsets.list(selection, 'end')),
   ])
-  return infos.map(({ name, id, partitions }) => {
+  const found = infos.map(({ name, id, partitions }) => {
     const at = (list: typeof starts, index: number): number | null =>
       list.succeeded.find((one) => one.topic === name && one.partition === index)?.offset ?? null
     const own = described.find((one) => one.name === name)!.entries.filter(({ source }) => source === 'topic')
@@ -181,6 +182,16 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
       configs: Object.fromEntries(own.map((entry) => [entry.name, entry.value])),
     }
   })
+  const leaders = found.filter(isTiered).flatMap(({ partitions }) => partitions.map(({ leader }) => leader))
+  if (leaders.length === 0) return found
+  const tiersOf = await readTiers(kafka, leaders)
+  return found.map((one) =>
+    isTiered(one) ? { ...one, partitions: one.partitions.map((row) => ({ ...row, ...tiersOf(one, row) })) } : one,
+  )
+}
+
+function isTiered({ configs }: Pick<DescribedTopic, 'configs'>): boolean {
+  return configs['remote.storage.enable'] === 'true'
 }
 
 function describedText({ name, id, partitions, configs }: DescribedTopic): string {
@@ -193,6 +204,7 @@ function describedText({ name, id, partitions, configs }: DescribedTopic): strin
     START: (row) => row.start,
     END: (row) => row.end,
     RECORDS: (row) => (row.start === null || row.end === null ? null : row.end - row.start),
+    ...(isTiered({ configs }) && TIER_COLUMNS),
   })
   return `${name}  ${id}\n${own.length === 0 ? '' : `${own.join(' ')}\n`}\n${rows}`
 }

@@ -1,4 +1,4 @@
-import { fetchBatches } from '@ottla/client/internal'
+import { fetchBatches, RemoteUsage } from '@ottla/client/internal'
 import { expect, it } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'
 
@@ -72,6 +72,14 @@ it('serves producers and new records while the store hangs, and keeps what it co
   expect(t.metric('RemoteCopyLagSegments')).toBeGreaterThan(9)
   expect(t.metric('RemoteCopyErrorsPerSec')).toBeGreaterThan(0)
 
+  const usage = new RemoteUsage(t.kafka)
+  const used = async () => {
+    await t.run(usage.refresh())
+    return usage.of(t.cluster.node(1).metadataImage.topics.topic(AT.topic)!.id, 0, 0, 42)
+  }
+  expect(await used()).toMatchObject({ remoteBytes: t.metric('RemoteLogSizeBytes'), uploadLag: 36 })
+  expect((await used()).uploadingSinceMs).toBeLessThan(t.cluster.clock.now() - 10_000)
+
   // One fetch asks for both topics.
   const seen: string[] = []
   const consumer = t.kafka.consumer({ groupId: 'g', topics: [AT.topic, 'fresh'], autoOffsetReset: 'earliest' })
@@ -88,6 +96,7 @@ it('serves producers and new records while the store hangs, and keeps what it co
   await t.cluster.until(() => seen.length === 1 + written.length + later.length)
   expect(t.metric('RemoteCopyLagSegments')).toBe(0)
   expect(t.metric('RemoteLogMetadataCount')).toBe(14)
+  expect(await used()).toEqual({ remoteBytes: t.metric('RemoteLogSizeBytes'), uploadLag: 0, uploadingSinceMs: null })
 })
 
 it('does not take a slow store for the end of the partition', async () => {

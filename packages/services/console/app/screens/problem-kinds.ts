@@ -15,6 +15,7 @@ export const KINDS: Readonly<
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],
   'failed-records': ['Failed records', 'Review records', '/topics/'],
+  uploads: ['Uploads fail', 'Open topic', '/topics/'],
   'mirror-failed': ['Mirror failed', 'Open mirror', '/mirrors#'],
   'mirror-waiting': ['Mirror waits', 'Open mirror', '/mirrors#'],
   'mirror-lag': ['Mirror lag', 'Open mirror', '/mirrors#'],

@@ -29,6 +29,15 @@ it('counts the new records of each partition, and what groups read of this topic
   expect([orders.written, payments.written, payments.read].map(isBusy)).toEqual([true, false, false])
 })
 
+it('shows the remote bytes and the upload lag of a tiered topic', async () => {
+  const configs = { 'remote.storage.enable': 'true', 'local.retention.ms': '1' }
+  const { url, kafka } = await openConsole([])
+  await kafka.admin().topics.create({ name: 'history', partitions: 1, configs })
+  await kafka.producer().send('history', { value: 'old' })
+  const parts = async () => ((await (await fetch(`${url}/api/topics/history`)).json()) as TopicPage).parts
+  await expect.poll(parts, { timeout: 50_000 }).toMatchObject([{ remoteBytes: '71', uploadLag: '0' }])
+})
+
 it('has the new retention in the first response after a change', async () => {
   const { url } = await openConsole(['orders'])
   const path = `${url}/api/topics/orders`

@@ -153,7 +153,7 @@ async function topicPage(call: Call): Promise<TopicPage> {
   return {
     time: round.time,
     topic: topicRow(topic, round, watcher),
-    parts: partitionRows(topic, round),
+    parts: partitionRows(topic, round, watcher),
     readers,
     load: loadOf(topic, round, watcher),
   }
@@ -174,9 +174,10 @@ export function find(round: Round, name: string): TopicState {
   return topic
 }
 
-function partitionRows({ info, starts, ends }: TopicState, { slow }: Round): PartitionRow[] {
+function partitionRows(state: TopicState, round: Round, { tiers }: Watcher): PartitionRow[] {
+  const { info, starts, ends } = state
   const sizes = new Map<number, number>()
-  for (const { topic, partition, bytes } of slow.directories.flatMap(({ replicas }) => replicas)) {
+  for (const { topic, partition, bytes } of round.slow.directories.flatMap(({ replicas }) => replicas)) {
     if (topic === info.name) sizes.set(partition, Math.max(sizes.get(partition) ?? 0, bytes))
   }
   return info.partitions.map(({ index, leader, replicas, isr }) => ({
@@ -187,6 +188,8 @@ function partitionRows({ info, starts, ends }: TopicState, { slow }: Round): Par
     start: text(starts.get(index)),
     end: text(ends.get(index)),
     bytes: text(sizes.get(index)),
+    remoteBytes: text(tiers.of(state, index, round)?.remoteBytes),
+    uploadLag: text(tiers.of(state, index, round)?.uploadLag),
   }))
 }
 

@@ -162,6 +162,9 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "failed-records"
           },
           {
+            "const": "uploads"
+          },
+          {
             "const": "mirror-failed"
           },
           {
@@ -753,6 +756,28 @@ export const schemas: Readonly<Record<string, object>> = {
           {
             "type": "null"
           }
+        ],
+        "description": "On the disk of a broker."
+      },
+      "remoteBytes": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The bytes in the object store, and the records that are not there yet. null without tiered storage, or without READ on `__remote_log_metadata`."
+      },
+      "uploadLag": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
         ]
       }
     },
@@ -763,7 +788,9 @@ export const schemas: Readonly<Record<string, object>> = {
       "inSync",
       "start",
       "end",
-      "bytes"
+      "bytes",
+      "remoteBytes",
+      "uploadLag"
     ]
   },
   "Settings": {
@@ -3762,6 +3789,9 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "failed-records"
+      },
+      {
+        "const": "uploads"
       },
       {
         "const": "mirror-failed"

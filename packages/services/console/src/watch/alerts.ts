@@ -30,6 +30,7 @@ const NOUNS: Readonly<Record<ClusterProblem['kind'], string>> = {
   offline: 'Topic ',
   replicas: 'Topic ',
   'failed-records': 'Topic ',
+  uploads: 'Topic ',
   behind: 'Group ',
   stopped: 'Group ',
   'mirror-failed': 'Mirror ',

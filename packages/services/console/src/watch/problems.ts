@@ -4,6 +4,7 @@ import type { Problem } from '../api-types.ts'
 import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
 import { MIRROR_CONTACT_MS, MIRROR_LAG_MS } from './mirror-watch.ts'
 import type { GroupState, Round, TopicState } from './round.ts'
+import { UPLOAD_MS } from './tier-watch.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
 /** A problem that the brokers show. Only a worker of Connect knows the others. */
@@ -24,6 +25,7 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect get more time`,
   stopped: 'A group has lost its last member and has unread records',
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
+  uploads: `The upload of a segment to the object store has not succeeded for ${UPLOAD_MS / 60_000} minutes`,
   'mirror-failed': 'A partition of a mirror has failed',
   'mirror-waiting': 'A partition of a mirror waits, or the mirror cannot copy something that it should',
   'mirror-lag': `The lag of a mirror has grown to ${MIRROR_LAG_MS / 1000} s`,
@@ -40,6 +42,7 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
     ...Array.from(round.topics.values(), (topic) => topicProblem(topic, round)).filter((one) => one !== null),
     ...Array.from(round.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(round.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
+    ...[...round.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, round) ?? []),
     ...watcher.mirrors.problems,
   ]
   const full = fullestDisk(round)

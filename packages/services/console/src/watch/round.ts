@@ -70,6 +70,7 @@ export interface TopicConfigs {
   readonly cleanup: string | null
   readonly retentionMs: string | null
   readonly retentionBytes: string | null
+  readonly isTiered: boolean
 }
 
 export const CALL = { totalTimeoutMs: 10_000 } as const
@@ -204,15 +205,15 @@ async function slowFacts(
 
 async function configsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<Map<string, TopicConfigs>> {
   const found = new Map<string, TopicConfigs>()
-  const keys = ['cleanup.policy', 'retention.ms', 'retention.bytes']
+  const keys = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'remote.storage.enable']
   for (let at = 0; at < infos.length; at += TOPICS_IN_REQUEST) {
     const resources = infos.slice(at, at + TOPICS_IN_REQUEST).map(({ name }) => ({ type: 'topic' as const, name }))
     const { succeeded } = await partial(admin.configs.describe(resources, { keys, ...CALL }))
     for (const { name, entries } of succeeded) {
-      const [cleanup, retentionMs, retentionBytes] = keys.map(
+      const [cleanup, retentionMs, retentionBytes, remote] = keys.map(
         (key) => entries.find((entry) => entry.name === key)?.value ?? null,
-      ) as [string | null, string | null, string | null]
-      found.set(name, { cleanup, retentionMs, retentionBytes })
+      ) as [string | null, string | null, string | null, string | null]
+      found.set(name, { cleanup, retentionMs, retentionBytes, isTiered: remote === 'true' })
     }
   }
   return found

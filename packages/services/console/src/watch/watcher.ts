@@ -14,6 +14,7 @@ import { PartitionWrites } from './partition-writes.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RebalanceLog } from './rebalances.ts'
 import { lacksGroupNumbers, lookAround, type Round } from './round.ts'
+import { TierWatch } from './tier-watch.ts'
 
 const INTERVAL_MS = 2000
 /** Without a reader, the history needs fewer points. */
@@ -41,6 +42,7 @@ export class Watcher {
   readonly quorum: QuorumWatch = new QuorumWatch()
   readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
   readonly mirrors: MirrorWatch
+  readonly tiers: TierWatch
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -64,6 +66,7 @@ export class Watcher {
     this.#looked = looked
     this.#kafka = kafka
     this.mirrors = new MirrorWatch(kafka)
+    this.tiers = new TierWatch(kafka)
     this.pulse = new Pulse(kafka.engine, clock)
     this.#clock = clock
   }
@@ -133,6 +136,7 @@ export class Watcher {
         this.deadLetters.ask(this.#kafka, round),
         this.earlierWrites.ask(this.#kafka, round),
         this.mirrors.ask(round),
+        this.tiers.ask(round),
       ])
       await settledWithin(this.#clock, EXTRAS_MS, extras)
     } catch (error) {

@@ -1,7 +1,7 @@
 /** A topic at a glance: how fast it is written and read, which partitions do the work, and who uses it. */
 import type { VNode } from 'preact'
 import type { TopicPage } from '../../../src/api-types.ts'
-import { bytes, UNKNOWN } from '../../format.ts'
+import { bytes, plural, UNKNOWN } from '../../format.ts'
 import { Ago } from '../../parts/duration.tsx'
 import { RecentCharts } from '../../parts/recent-charts.tsx'
 import { VolumeChart } from '../records/volume.tsx'
@@ -45,7 +45,13 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
 
 /** The head of the page has the other facts. */
 function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): VNode {
-  const size = topic.bytes === null || Number(topic.records) === 0 ? null : Number(topic.bytes) / Number(topic.records)
+  const sum = (name: 'remoteBytes' | 'uploadLag'): number => parts.reduce((all, part) => all + Number(part[name]), 0)
+  const isTiered = parts.some(({ remoteBytes }) => remoteBytes !== null)
+  const [stored, records] =
+    sum('remoteBytes') > 0
+      ? [sum('remoteBytes'), Number(topic.records) - sum('uploadLag')]
+      : [topic.bytes, Number(topic.records)]
+  const size = stored === null || records <= 0 ? null : Number(stored) / records
   const leaders = [...new Set(parts.flatMap(({ leader }) => leader ?? []))].sort((a, b) => a - b)
   // The sizes are some seconds older than the offsets, so a new topic has records without a size.
   const about = (value: number | null): string =>
@@ -64,6 +70,18 @@ function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): 
         <dt>One day at this throughput</dt>
         <dd>{about(size === null || topic.written === null ? null : size * topic.written * DAY_S)}</dd>
       </div>
+      {isTiered && (
+        <>
+          <div>
+            <dt>Local, remote</dt>
+            <dd>{`${bytes(topic.bytes)}, ${bytes(sum('remoteBytes'))}`}</dd>
+          </div>
+          <div>
+            <dt>Upload lag</dt>
+            <dd>{plural(sum('uploadLag'), 'record')}</dd>
+          </div>
+        </>
+      )}
       <div>
         <dt>Leaders</dt>
         <dd>

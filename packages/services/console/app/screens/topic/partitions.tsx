@@ -35,6 +35,24 @@ const columns: readonly Column<PartitionRow>[] = [
   },
 ]
 
+const tieredColumns: readonly Column<PartitionRow>[] = [
+  ...columns.map((column) => (column.id === 'size' ? { ...column, head: 'Local' } : column)),
+  {
+    id: 'remote',
+    head: 'Remote',
+    kind: 'n wide',
+    by: ({ remoteBytes }) => Number(remoteBytes),
+    cell: ({ remoteBytes }) => <Size of={remoteBytes} />,
+  },
+  {
+    id: 'upload',
+    head: 'Upload lag',
+    kind: 'n wide',
+    by: ({ uploadLag }) => Number(uploadLag),
+    cell: ({ uploadLag }) => <Count of={uploadLag} />,
+  },
+]
+
 function Replicas({ part: { replicas, inSync } }: { readonly part: PartitionRow }): VNode {
   const missing = replicas.filter((id) => !inSync.includes(id))
   const present = replicas.filter((id) => inSync.includes(id))
@@ -53,7 +71,7 @@ export function TopicPartitions({ name }: { readonly name: string }): VNode {
           <Table
             label="Partitions"
             kind="partitions"
-            columns={columns}
+            columns={data?.parts.some(({ remoteBytes }) => remoteBytes !== null) === true ? tieredColumns : columns}
             rows={data?.parts ?? null}
             keyOf={({ partition }) => String(partition)}
           />

@@ -1,0 +1,53 @@
+/** Where the records of a tiered topic are, for `ottla topic describe`. */
+import type { Kafka } from '@ottla/client'
+import { RemoteUsage } from '@ottla/client/internal'
+import { type Columns, duration, note } from './print.ts'
+
+/** A value is null if the user may not see it. */
+export interface Tiers {
+  /** On the leader. */
+  readonly localBytes: number | null
+  readonly remoteBytes: number | null
+  /** Records that are not in the store. */
+  readonly uploadLag: number | null
+  readonly uploadingSinceMs: number | null
+}
+
+interface Place {
+  readonly partition: number
+  readonly leader: number
+  readonly start: number | null
+  readonly end: number | null
+}
+
+/** Resolves to a function that knows the tiers of each partition of these leaders. */
+export async function readTiers(
+  kafka: Kafka,
+  leaders: readonly number[],
+): Promise<(topic: { readonly name: string; readonly id: string }, place: Place) => Tiers> {
+  const usage = new RemoteUsage(kafka)
+  const brokers = [...new Set(leaders)].filter((id) => id >= 0)
+  const [isAllowed, directories] = await Promise.all([
+    usage.refresh(),
+    kafka
+      .admin()
+      .cluster.logDirectories(brokers)
+      .catch((error: Error) => void note(`The local bytes are unknown: ${error.message}`)),
+  ])
+  if (!isAllowed) note('The remote bytes and the upload lag need READ on the topic __remote_log_metadata.')
+  return ({ name, id }, { partition, leader, start, end }) => {
+    const replicas = directories?.filter(({ brokerId }) => brokerId === leader).flatMap((one) => one.replicas)
+    const localBytes = replicas?.find((one) => one.topic === name && one.partition === partition)?.bytes ?? null
+    if (isAllowed && start !== null && end !== null) return { localBytes, ...usage.of(id, partition, start, end) }
+    return { localBytes, remoteBytes: null, uploadLag: null, uploadingSinceMs: null }
+  }
+}
+
+const megabytes = (bytes: number | null): number | null => (bytes === null ? null : Number((bytes / 1e6).toFixed(3)))
+
+export const TIER_COLUMNS: Columns<Partial<Tiers>> = {
+  'LOCAL MB': (row) => megabytes(row.localBytes ?? null),
+  'REMOTE MB': (row) => megabytes(row.remoteBytes ?? null),
+  'UPLOAD LAG': (row) => row.uploadLag ?? null,
+  'UPLOADING FOR': ({ uploadingSinceMs: ms }) => duration(ms == null ? null : Math.max(0, Date.now() - ms)),
+}

@@ -1,0 +1,98 @@
+/** What tiered topics have in their object store. No request tells that, so it reads `__remote_log_metadata`. */
+import type { Uuid } from '@ottla/base'
+import { decodeRemoteLogRecord, type RemoteLogRecord } from '@ottla/protocol'
+import { readRanges } from '../consumer/read-ranges.ts'
+import { KafkaError } from '../errors.ts'
+import type { Kafka } from '../kafka.ts'
+import type { AdminCallOptions } from './partial.ts'
+
+const TOPIC = '__remote_log_metadata'
+const [STARTED, FINISHED] = [0, 1]
+
+export interface RemotePartition {
+  readonly remoteBytes: number
+  /** How many offsets are not in the store. This includes the active segment, which is uploaded when it is closed. */
+  readonly uploadLag: number
+  /** Since when the leader tries to upload the next segment, in ms since 1970. null if it does not. */
+  readonly uploadingSinceMs: number | null
+}
+
+interface Segment {
+  readonly size: number
+  readonly nextOffset: number
+  isFinished: boolean
+}
+
+interface Uploads {
+  readonly segments: Map<Uuid, Segment>
+  /** The first attempt after the last one that has succeeded. */
+  attempt: { readonly atMs: number; readonly nextOffset: number } | null
+}
+
+export class RemoteUsage {
+  readonly #kafka: Kafka
+  readonly #positions = new Map<number, number>()
+  readonly #partitions = new Map<string, Uploads>()
+
+  constructor(kafka: Kafka) {
+    this.#kafka = kafka
+  }
+
+  /** Reads what is new. Resolves to false if the user may not read the topic. Throws KafkaError. */
+  async refresh(options: AdminCallOptions = {}): Promise<boolean> {
+    try {
+      const ends = await this.#kafka.admin().offsets.list(TOPIC, 'end', options)
+      const ranges = ends.map(({ partition, offset: to }) => {
+        return { topic: TOPIC, partition, from: this.#positions.get(partition) ?? 0, to }
+      })
+      await readRanges(this.#kafka, ranges, async (records) => {
+        for (const { partition, offset, value } of records) {
+          this.#positions.set(partition, offset + 1)
+          this.#replay(value)
+        }
+        return null
+      })
+      return true
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === 'TOPIC_AUTHORIZATION_FAILED') return false
+      if (error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') return true
+      throw error
+    }
+  }
+
+  /** `start` and `end` are the offsets of the partition. */
+  of(topicId: Uuid, partition: number, start: number, end: number): RemotePartition {
+    const { segments, attempt } = this.#partitions.get(`${topicId}/${partition}`) ?? {}
+    let [remoteBytes, uploaded] = [0, start]
+    for (const { size, nextOffset, isFinished } of segments?.values() ?? []) {
+      if (isFinished) [remoteBytes, uploaded] = [remoteBytes + size, Math.max(uploaded, nextOffset)]
+    }
+    const uploadingSinceMs = attempt != null && attempt.nextOffset > uploaded ? attempt.atMs : null
+    return { remoteBytes, uploadLag: Math.max(0, end - uploaded), uploadingSinceMs }
+  }
+
+  #replay(value: Buffer | null): void {
+    let decoded: RemoteLogRecord
+    try {
+      decoded = decodeRemoteLogRecord(value!)
+    } catch {
+      // The brokers skip it too, and log it.
+      return
+    }
+    const { type, record } = decoded
+    if (type !== 'RemoteLogSegmentMetadataRecord' && type !== 'RemoteLogSegmentMetadataUpdateRecord') return
+    const { id, topicIdPartition } = record.remoteLogSegmentId
+    const key = `${topicIdPartition.id}/${topicIdPartition.partition}`
+    const uploads = this.#partitions.get(key) ?? { segments: new Map<Uuid, Segment>(), attempt: null }
+    this.#partitions.set(key, uploads)
+    if (type === 'RemoteLogSegmentMetadataRecord' && record.remoteLogSegmentState === STARTED) {
+      const nextOffset = Number(record.endOffset) + 1
+      if (!uploads.segments.has(id))
+        uploads.segments.set(id, { size: record.segmentSizeInBytes, nextOffset, isFinished: false })
+      uploads.attempt = { atMs: uploads.attempt?.atMs ?? Number(record.eventTimestampMs), nextOffset }
+    } else if (record.remoteLogSegmentState === FINISHED && uploads.segments.has(id)) {
+      uploads.segments.get(id)!.isFinished = true
+      uploads.attempt = null
+    } else uploads.segments.delete(id)
+  }
+}
