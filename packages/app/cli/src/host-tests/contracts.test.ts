@@ -212,7 +212,7 @@ it('a source encrypts, and its failed transformation shows no value', async () =
     false,
     { email: '12345678' },
   ])
-  await vi.waitFor(() => expect(dev.err).toMatch(/connector=lines.*The details are hidden/), 60_000)
+  await vi.waitFor(() => expect(dev.err).toMatch(/connector="lines".*The details are hidden/), 60_000)
   expect(dev.err).not.toContain(SECRET)
 })
 
