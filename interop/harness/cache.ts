@@ -28,6 +28,8 @@ export const pythonSchemaModules: string = join(cacheDir, 'python-schemas')
 export const pythonRuleModules: string = join(cacheDir, 'python-rules')
 /** Libraries that read files of Avro and Parquet. */
 export const pythonFileModules: string = join(cacheDir, 'python-files')
+/** PyIceberg. */
+export const pythonIcebergModules: string = join(cacheDir, 'python-iceberg')
 /** OpenTelemetry's own definitions of its messages. */
 export const pythonOtlpModules: string = join(cacheDir, 'python-otlp')
 /** The official test suite of JSON Schema. */

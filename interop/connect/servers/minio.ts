@@ -1,15 +1,10 @@
-// A server with the interface of S3 on a free port, and a reader for its files.
+// MinIO, with a reader for its files.
 
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../../../tools/free-port.mjs'
-import { condaFolder, interopDir, pythonFileModules } from '../../harness/cache.ts'
-import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
-
-export const KEY = 'interop'
-export const SECRET = 'interop-secret'
-export const BUCKET = 'records'
+import { interopDir, pythonFileModules } from '../../harness/cache.ts'
+import { BUCKET, KEY, SECRET, startMinioServer } from '../../harness/minio.ts'
+import { runCommand } from '../../harness/process.ts'
 
 /** A file with its rows, read by libraries of others. */
 export interface ReadFile {
@@ -27,31 +22,7 @@ export interface Minio {
 }
 
 export async function startMinio(): Promise<Minio> {
-  const dir = mkdtempSync(join(tmpdir(), 'interop-minio-'))
-  // A folder of the data directory is a bucket.
-  mkdirSync(join(dir, BUCKET))
-  const address = `127.0.0.1:${await freePort()}`
-  const url = `http://${address}`
-  const keys = { MINIO_ROOT_USER: KEY, MINIO_ROOT_PASSWORD: SECRET }
-  const child = startChild(
-    join(condaFolder('minio-server'), 'bin', 'minio'),
-    ['server', dir, '--address', address, '--console-address', `127.0.0.1:${await freePort()}`],
-    keys,
-  )
-  await outsideStart(
-    until(
-      'MinIO serves',
-      60_000,
-      async () => {
-        if (child.ended()) throw new Error(`MinIO has ended: ${child.output()}`)
-        return await fetch(`${url}/minio/health/ready`).then(
-          ({ ok }) => (ok ? true : undefined),
-          () => undefined,
-        )
-      },
-      () => child.output(),
-    ),
-  )
+  const { url, dir, stop } = await startMinioServer()
   return {
     url,
     // Each file is a folder with this file.
@@ -62,14 +33,11 @@ export async function startMinio(): Promise<Minio> {
     },
     read: async (folder) => {
       const script = join(interopDir, 'connect', 'servers', 'files.py')
-      const args = [script, pythonFileModules, address, KEY, SECRET, `${BUCKET}/${folder}`]
+      const args = [script, pythonFileModules, new URL(url).host, KEY, SECRET, `${BUCKET}/${folder}`]
       const { code, stdout, stderr } = await runCommand('python3', args)
       if (code !== 0) throw new Error(`the files cannot be read: ${stderr.trim().split('\n').at(-1)}`)
       return JSON.parse(stdout) as ReadFile[]
     },
-    stop: async () => {
-      await stopChild(child)
-      rmSync(dir, { recursive: true, force: true })
-    },
+    stop,
   }
 }

@@ -86,11 +86,13 @@ it.each([1, 2, 3])('has each record once with three tasks and random faults, see
   const work = async (task: IcebergTask): Promise<void> => {
     for (let at = 0; at < 60; ) {
       const end = Math.min(60, at + 1 + random.below(9))
-      await task.write(recordsOf(at, end))
-      await task.commit().catch((error: unknown) => {
+      try {
+        await task.write(recordsOf(at, end))
+        at = end
+        await task.commit()
+      } catch (error) {
         if (!(error instanceof RetriableError)) throw error
-      })
-      at = end
+      }
     }
   }
   await Promise.all(tasks.map(work))
@@ -99,6 +101,31 @@ it.each([1, 2, 3])('has each record once with three tasks and random faults, see
   await tasks[0]!.commit()
   for (const apply of late) apply()
   expect(await lake.numbers()).toEqual(numbers(0, 60))
+})
+
+it('takes no records while it cannot commit', async () => {
+  const lake = await Lake.start()
+  const task = await lake.task()
+  lake.bucket.fault = () => 'fail'
+  await expect(store(task, 0, 1)).rejects.toThrow(RetriableError)
+  await expect(task.write(recordsOf(1, 2))).rejects.toThrow(RetriableError)
+  lake.bucket.heal()
+  await store(task, 1, 2)
+  expect(await lake.numbers()).toEqual([0, 1])
+})
+
+it('follows a new partition spec after its next commit', async () => {
+  const lake = await Lake.start()
+  const task = await lake.task()
+  await task.write(recordsOf(0, 2))
+  const spec = { 'spec-id': 1, fields: [{ 'source-id': 1, 'field-id': 1000, name: 'n', transform: 'identity' }] }
+  Object.assign(lake.orders, { 'default-spec-id': 1, 'partition-specs': [...lake.orders['partition-specs'], spec] })
+  await task.commit()
+  await store(task, 2, 4)
+  expect(await lake.manifests()).toMatchObject([
+    { partition_spec_id: 1, added_files_count: 2 },
+    { partition_spec_id: 0, added_files_count: 1 },
+  ])
 })
 
 it('drops the rows of a revoked partition, and takes them again', async () => {

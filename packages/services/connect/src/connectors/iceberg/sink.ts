@@ -46,6 +46,8 @@ export class IcebergTask implements SinkTask {
   readonly #closed = new AbortController()
   /** Of a commit in the background. The next call from the worker gets it. */
   #failure: Error | null = null
+  /** After a failed commit, the task takes no records, and its status shows why. */
+  #isOverdue = false
   /** The task does one thing at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
@@ -78,7 +80,7 @@ export class IcebergTask implements SinkTask {
   write(records: readonly SinkRecord[]): Promise<void> {
     return this.#alone(async () => {
       const bytes = [...this.#writers.values()].reduce((sum, writer) => sum + writer.bytes, 0)
-      if (bytes >= this.#context.config['ottla.buffer.bytes']) await this.#commit()
+      if (this.#isOverdue || bytes >= this.#context.config['ottla.buffer.bytes']) await this.#commit()
       const byWriter = new Map<TableWriter, SinkRecord[]>()
       for (const record of records) {
         try {
@@ -129,7 +131,9 @@ export class IcebergTask implements SinkTask {
   }
 
   async #commit(): Promise<void> {
+    this.#isOverdue = true
     for (const writer of this.#writers.values()) await writer.commit()
+    this.#isOverdue = false
     this.#committed = new Map(this.#received)
   }
 
