@@ -254,7 +254,9 @@ function checkWriter(known: Transaction | undefined, { producerId, producerEpoch
   if (isPrepared(known) && known.nextProducerId === producerId) return ErrorCode.CONCURRENT_TRANSACTIONS
   if (known.producerId !== producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
   if (known.producerEpoch !== producerEpoch) return ErrorCode.PRODUCER_FENCED
-  return isPrepared(known) ? ErrorCode.CONCURRENT_TRANSACTIONS : ErrorCode.NONE
+  if (isPrepared(known)) return ErrorCode.CONCURRENT_TRANSACTIONS
+  // No epoch would be left to end its transaction.
+  return producerEpoch === MAX_EPOCH ? ErrorCode.PRODUCER_FENCED : ErrorCode.NONE
 }
 
 /**
@@ -286,5 +288,6 @@ function resultAfterEnd(
   const isSameDecision = known.status === (committed ? 'CompleteCommit' : 'CompleteAbort')
   if (known.status === (committed ? 'PrepareCommit' : 'PrepareAbort')) return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
   if (!isSameDecision || (hasNewEpoch && !isRepeated)) return failure(ErrorCode.INVALID_TXN_STATE)
-  return hasNewEpoch ? success(known) : failure(ErrorCode.NONE)
+  if (!hasNewEpoch) return failure(ErrorCode.NONE)
+  return known.producerEpoch === MAX_EPOCH ? failure(ErrorCode.PRODUCER_FENCED) : success(known)
 }
