@@ -2,6 +2,9 @@
 import { type Logger, LoopBudget, type Timer, type Uuid } from '@ottla/base'
 import { type Broker, type BrokerPeers, storedRecords } from '@ottla/broker'
 import {
+  batchBaseOffset,
+  batchError,
+  batchNextOffset,
   createFetchRequest,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
@@ -14,6 +17,7 @@ import {
   type FetchResponsePartitionData,
   inOnePiece,
   ListOffsetsRequestType,
+  nextBatch,
 } from '@ottla/protocol'
 
 const FETCH_BY_ID = 13
@@ -139,21 +143,27 @@ export class TopicFollower {
     const topics = [createFetchRequestFetchTopic({ topicId: this.#topicId, partitions })]
     const request = createFetchRequest({ maxWaitMs: MAX_WAIT_MS, minBytes: 1, maxBytes: 8 * MAX_BYTES, topics })
     const response = await this.#peers.request(leader, FetchRequestType, request, FETCH_BY_ID)
-    let { errorCode } = response
+    let problem = response.errorCode === ErrorCode.NONE ? null : errorInfo(response.errorCode).name
     for (const data of response.responses[0]?.partitions ?? []) {
       const position = this.#positions.get(data.partitionIndex)!
-      if (data.errorCode === ErrorCode.NONE) await this.#take(topic, position, data)
-      else errorCode = data.errorCode
+      if (data.errorCode !== ErrorCode.NONE) problem = errorInfo(data.errorCode).name
+      else await this.#take(topic, position, data).catch((error: Error) => (problem = error.message))
       if (data.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) continue
       // Retention has removed records, or an unclean election has. A record that is replayed twice changes nothing.
       position.next = (await this.#offsets(leader, topic, [position], EARLIEST)).get(position.index) ?? position.next
     }
-    if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
+    if (problem !== null) throw new Error(problem)
   }
 
   async #take(topic: string, position: Position, data: FetchResponsePartitionData): Promise<void> {
     const bytes = inOnePiece(data.records ?? [])
     if (bytes.length === 0) return
+    // A leader serves a damaged batch if it has no other copy at that moment. To skip it would lose segments.
+    for (let at = 0, expected = position.next; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
+      const fault = batchError(bytes, at) ?? (batchBaseOffset(bytes, at) > expected ? 'offsets are missing' : null)
+      if (fault !== null) throw new Error(`partition ${position.index} is damaged at offset ${expected}: ${fault}`)
+      expected = batchNextOffset(bytes, at)
+    }
     const budget = LoopBudget.of(this.#broker.clock)
     const { records, next, error } = await storedRecords(bytes, position.next, Infinity, budget)
     const skip = (offset: number, problem: string): void => {
