@@ -22,13 +22,20 @@ export const requestTimeout: Scenario = {
     } finally {
       target.resume()
     }
-    await driver.call('produce', { topic, partition: 0, records: [{ key: null, value: 'after' }] })
-    // A server that was paused for longer than its session is fenced for a moment.
+    // A server that was paused for longer than its session is fenced for a moment. Some clients give up before it is
+    // back, and their record may be written anyway.
+    await settles(
+      driver,
+      'produce',
+      { topic, partition: 0, records: [{ key: null, value: 'after' }] },
+      () => true,
+      60_000,
+    )
     const { offset } = await settles(driver, 'offsetAt', { topic, partition: 0, at: 'latest' }, () => true)
     const read = await driver.call('consume', { topic, partition: 0, from: { at: 'start' }, count: offset })
     // The server may have received the request that timed out, because it was sent before the server stopped reading.
     assert.deepEqual(
-      values(read.records).filter((value) => value !== 'lost'),
+      [...new Set(values(read.records))].filter((value) => value !== 'lost'),
       ['before', 'after'],
     )
     return null
