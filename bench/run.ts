@@ -28,6 +28,7 @@ import { type RunningServer, startServer, touchMemory } from './servers.ts'
 import { severalBrokers } from './several-brokers.ts'
 import { writeSummary } from './summary.ts'
 import { throughput } from './throughput.ts'
+import { tiering } from './tiering.ts'
 import { produceOverTls } from './tls.ts'
 
 const { values: options } = parseArgs({
@@ -138,6 +139,7 @@ async function main(): Promise<void> {
   if (wanted('compressed')) await compressed(work, PAIRS, options.out)
   if (wanted('transactions')) await transactions(work, PAIRS, options.out)
   if (wanted('mirror')) await mirror(work, PAIRS, options.out)
+  if (wanted('tiering')) await tiering(work, PAIRS, drive, driver, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
   writeSummary(options.out)
   rmSync(work, { recursive: true, force: true })

@@ -43,10 +43,10 @@ export const JVM: readonly string[] = [
 ]
 
 /** The same commands that users run. */
-export function programOf(kind: ServerKind): Program {
-  if (kind === 'kafka') {
-    install(['kafka'])
-    const classPath = jars('server-4.4.0')
+export function programOf(kind: ServerKind | 'kafka-4.3.1'): Program {
+  if (kind !== 'ottla') {
+    install([kind])
+    const classPath = jars(kind === 'kafka' ? 'server-4.4.0' : 'server-4.3.1')
     const format = ['-cp', classPath, 'kafka.tools.StorageTool', 'format']
     return { name: 'Apache Kafka', command: 'java', format, start: [...JVM, '-cp', classPath, 'kafka.Kafka'] }
   }
@@ -62,14 +62,15 @@ const FLUSH_EACH_BATCH: Readonly<Record<ServerKind, readonly [no: string, yes: s
 
 /** A single node that is broker and controller. `more` are lines of server.properties, which replace the others. */
 export async function startServer(
-  kind: ServerKind,
+  kind: ServerKind | 'kafka-4.3.1',
   dir: string,
   flushEachBatch: boolean,
   more: readonly string[] = [],
   clusterId: string = CLUSTER_ID,
 ): Promise<RunningServer> {
   const { command, format, start } = programOf(kind)
-  const { file, port } = await writeProperties(dir, [FLUSH_EACH_BATCH[kind][flushEachBatch ? 1 : 0], ...more])
+  const flush = FLUSH_EACH_BATCH[kind === 'ottla' ? kind : 'kafka'][flushEachBatch ? 1 : 0]
+  const { file, port } = await writeProperties(dir, [flush, ...more])
   const began = performance.now()
   const formatted = spawnSync(command, [...format, '-t', clusterId, '-c', file, '--standalone'], { encoding: 'utf8' })
   if (formatted.status !== 0) throw new Error(`format: ${formatted.stdout}${formatted.stderr}`)
