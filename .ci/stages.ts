@@ -88,7 +88,7 @@ export const stages: readonly Stage[] = [
   interop('cluster/rolling-migration', 130, BROKER),
   interop('connect/databases', 70, CONNECT),
   interop('connect/debezium', 270, 'all'),
-  interop('connect/iceberg', 90, CONNECT),
+  interop('connect/iceberg', 130, CONNECT),
   interop('connect/iceberg-spark', 70, 'all'),
   interop('connect/mirror-maker', 100, CONNECT),
   interop('connect/mongodb', 90, 'all'),
