@@ -1,4 +1,4 @@
-// Tiered storage with real stores: in one cluster with Apache Kafka and Aiven's plug-in, and in MinIO. librdkafka reads.
+// Tiered storage with real stores: in a cluster with Apache Kafka and Aiven's plug-in, and in MinIO. librdkafka reads.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
