@@ -76,6 +76,7 @@ export const stages: readonly Stage[] = [
   interop('clients/kafkajs-suite', 5, 'all'),
   interop('clients/kafkajs-types', 10, CLIENT),
   interop('clients/share-groups', 50, BROKER),
+  interop('cluster/backup', 60, [...CLUSTER, 'packages/clients/backup/']),
   interop('cluster/controller-failover', 80, BROKER),
   interop('cluster/dead-broker', 70, BROKER),
   interop('cluster/failover', 80, CLUSTER),

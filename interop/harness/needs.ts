@@ -22,6 +22,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/controller-failover': ['kafka', 'kafka-4.3.1'],
   'cluster/dead-broker': ['network-tools'],
   'cluster/failover': LOAD,
+  'cluster/backup': ['kafka', 'java-client', 'minio'],
   'cluster/mirror': ['kafka', 'kafka-2.1.1', 'java-client'],
   'cluster/mixed-quorum': ['kafka', 'kafka-4.3.1'],
   'cluster/network-faults': [...LOAD, 'network-tools'],

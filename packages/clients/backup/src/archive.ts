@@ -126,7 +126,8 @@ export class Archive {
 
   /** Resolves to false if another attempt has this number. */
   async commit(run: Run): Promise<boolean> {
-    const isNew = await this.putIfAbsent(runKey(run.number), sealed(run))
+    // A run that cannot be read would end the whole backup.
+    const isNew = await this.putIfAbsent(runKey(run.number), sealed(v.parse(runSchema, run)))
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
     await this.put(HEAD, sealed({ run: run.number }))
     return true

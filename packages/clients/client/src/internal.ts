@@ -3,7 +3,7 @@
  */
 export { parseJaas } from '@ottla/net'
 export { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
-export { BACKUPS_TOPIC, type BackupReport, lastBackups, reportBackup } from './admin/backups.ts'
+export { BACKUPS_TOPIC, type BackupReport, readBackups, reportBackup } from './admin/backups.ts'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'
 export {
   checkHealth,

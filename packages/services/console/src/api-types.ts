@@ -167,6 +167,14 @@ export interface TopicPage {
   /** How far each group is behind in this topic. */
   readonly readers: readonly GroupRow[]
   readonly load: TopicLoad
+  /** The newest backup that has this topic. null if none has left a note that the user may read. */
+  readonly backup: LastBackup | null
+}
+
+export interface LastBackup {
+  readonly url: string
+  /** The time of its state, in ms since 1970. */
+  readonly atMs: number
 }
 
 /** How much a topic is written and read. */

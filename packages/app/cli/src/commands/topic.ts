@@ -2,12 +2,23 @@
 
 import { didYouMean } from '@ottla/base/similar'
 import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
+import { type BackupReport, readBackups } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, positionOf } from '../client/offset-position.ts'
-import { counted, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
+import {
+  counted,
+  duration,
+  escaped,
+  note,
+  type OutputOptions,
+  print,
+  printRows,
+  table,
+  withOutput,
+} from '../client/print.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 import { readTiers, TIER_COLUMNS, type Tiers } from '../client/tiers.ts'
 import { keyValues, withoutUnits } from '../input/key-values.ts'
@@ -151,6 +162,8 @@ interface DescribedTopic {
     readonly end: number | null
   })[]
   readonly configs: Readonly<Record<string, string | null>>
+  /** The backups that have this topic, newest first. */
+  readonly backups: readonly BackupReport[]
 }
 
 async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<DescribedTopic[]> {
@@ -164,6 +177,7 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
     partial(offsets.list(selection, 'start')),
     partial(offsets.list(selection, 'end')),
   ])
+  const backupsOf = await readBackups(kafka)
   const found = infos.map(({ name, id, partitions }) => {
     const at = (list: typeof starts, index: number): number | null =>
       list.succeeded.find((one) => one.topic === name && one.partition === index)?.offset ?? null
@@ -180,6 +194,7 @@ async function describeTopics(kafka: Kafka, names: readonly string[]): Promise<D
         end: at(ends, index),
       })),
       configs: Object.fromEntries(own.map((entry) => [entry.name, entry.value])),
+      backups: backupsOf({ name, id }),
     }
   })
   const leaders = found.filter(isTiered).flatMap(({ partitions }) => partitions.map(({ leader }) => leader))
@@ -194,7 +209,7 @@ function isTiered({ configs }: Pick<DescribedTopic, 'configs'>): boolean {
   return configs['remote.storage.enable'] === 'true'
 }
 
-function describedText({ name, id, partitions, configs }: DescribedTopic): string {
+function describedText({ name, id, partitions, configs, backups }: DescribedTopic): string {
   const own = Object.entries(configs).map(([key, value]) => `${key}=${value ?? ''}`)
   const rows = table(partitions, {
     PARTITION: (row) => row.partition,
@@ -206,7 +221,10 @@ function describedText({ name, id, partitions, configs }: DescribedTopic): strin
     RECORDS: (row) => (row.start === null || row.end === null ? null : row.end - row.start),
     ...(isTiered({ configs }) && TIER_COLUMNS),
   })
-  return `${name}  ${id}\n${own.length === 0 ? '' : `${own.join(' ')}\n`}\n${rows}`
+  const ages = backups.map(
+    ({ url, atMs }) => `last backup ${duration(Math.max(0, Date.now() - atMs))!} ago, to ${escaped(url)}\n`,
+  )
+  return `${name}  ${id}\n${own.length === 0 ? '' : `${own.join(' ')}\n`}${ages.join('')}\n${rows}`
 }
 
 function addDelete(command: Command): void {

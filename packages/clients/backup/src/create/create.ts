@@ -131,7 +131,8 @@ async function groupsOf(kafka: Kafka, hasOffsetsLog: boolean, warn: (text: strin
     const offsets = await (isShared
       ? kafka.admin().groups.committed(groupId)
       : committedOffsets(kafka.engine, groupId, {}))
-    if (offsets.length > 0) groups.push({ groupId, isShared, offsets })
+    const saved = offsets.map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }))
+    if (saved.length > 0) groups.push({ groupId, isShared, offsets: saved })
   })
   if (groups.some(({ isShared }) => !isShared)) {
     warn(

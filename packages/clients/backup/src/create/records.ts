@@ -3,7 +3,7 @@
  * must be short: first the bulk is copied, then the cut is taken, and then the rest is copied.
  */
 import { sleep } from '@ottla/base'
-import { BackupError, OFFSETS_TOPIC, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
+import { BackupError, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
 import { isCompacted, offsetsOf, type SourceTopic, sourceTopics } from '../source.ts'
 import { eachOf, nameOf, type Observer, stepOf, sum } from '../work.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
@@ -13,6 +13,12 @@ const BULK_OFFSETS = 10_000
 const CUT_TRIES = 5
 /** The time in which a coordinator usually writes all markers of a transaction. */
 const MARKERS_MS = 200
+
+/**
+ * The order in which the cut is taken. The offsets of groups and connectors come first, so that the cut has all that
+ * was written before they were committed. Schemas come last, so that each record has its schema.
+ */
+const turnOf = (topic: string): number => (topic.includes('offsets') ? 0 : topic === '_schemas' ? 2 : 1)
 
 export class RecordsBackup {
   readonly #attempt: Attempt
@@ -44,21 +50,13 @@ export class RecordsBackup {
       const topics = await this.#topics()
       const all = topics.flatMap(({ partitions }) => partitions)
       const starts = await offsetsOf(kafka, all, 'start')
-      // The offsets of groups come first. So the cut has all that a consumer has written before its commit.
       const groups = await readGroups()
       const atMs = Math.max(Math.floor(clock.now()), (this.#previous?.atMs ?? 0) + 1)
-      const cuts = new Map([
-        ...(await offsetsOf(
-          kafka,
-          all.filter(({ topic }) => topic === OFFSETS_TOPIC),
-          'end',
-        )),
-        ...(await offsetsOf(
-          kafka,
-          all.filter(({ topic }) => topic !== OFFSETS_TOPIC),
-          'end',
-        )),
-      ])
+      const cuts = new Map<string, number>()
+      for (const turn of [0, 1, 2]) {
+        const due = all.filter(({ topic }) => turnOf(topic) === turn)
+        for (const [name, end] of await offsetsOf(kafka, due, 'end')) cuts.set(name, end)
+      }
       await sleep(clock, MARKERS_MS)
       await this.#copy('newest records', topics, 1)
       const cutOff = this.#copiesOf(topics).find(({ at, start }) => start > starts.get(nameOf(at))!)

@@ -10,7 +10,7 @@ import { batchesOf, eachOf, nameOf, type Observer, stepOf, sum } from '../work.t
 import { restoreMarks, writeMarks } from './marks.ts'
 import { chunksBelow, PartitionRestore } from './partition-restore.ts'
 import { expiredTopics, type Plan, type Point, planOf, pointOf } from './plan.ts'
-import { checkNoMembers, createTopics, fitted, listed, usedTopics } from './target.ts'
+import { checkIdle, createTopics, fitted, listed, usedTopics } from './target.ts'
 
 export interface RestoreOptions extends Observer {
   /** The point in time, in ms since 1970. Default: that of the last run. */
@@ -55,7 +55,7 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
   }
   const used = await usedTopics(kafka, isOwn)
   if (used.length > 0) throw notEmpty(used)
-  await checkNoMembers(kafka)
+  await checkIdle(kafka)
   const warned = new Set<string>()
   const warn = (text: string): void => {
     if (!warned.has(text)) options.onWarning?.(text)

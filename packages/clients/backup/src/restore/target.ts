@@ -26,7 +26,9 @@ export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolea
 }
 
 /** A consumer or a worker of Connect would begin before its offsets are back. A schema registry only reads along. */
-export async function checkNoMembers(kafka: Kafka): Promise<void> {
+export async function checkIdle(kafka: Kafka): Promise<void> {
+  const [mirror] = (await kafka.admin().mirrors.stored()).links.keys()
+  if (mirror !== undefined) throw new BackupError(`this cluster has a mirror. Run: ottla mirror delete ${mirror}`)
   const active = (await kafka.admin().groups.list()).filter(
     ({ protocolType, state }) => protocolType !== 'sr' && !/^(Empty|Dead)$/.test(state),
   )

@@ -2,11 +2,12 @@
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { readRanges } from '../consumer/read-ranges.ts'
 import { prepareCompacted } from '../consumer/topic-log.ts'
+import { KafkaError } from '../errors.ts'
 import type { Kafka } from '../kafka.ts'
-import { partial } from './partial.ts'
 
 /** Compacted. The key is the URL of a backup. */
 export const BACKUPS_TOPIC = '_ottla_backups'
+const NO_NOTES: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED'])
 
 export interface BackupReport {
   /** It has no credentials. */
@@ -30,32 +31,29 @@ export async function reportBackup(kafka: Kafka, { url, atMs }: BackupReport, to
   await producer.send(BACKUPS_TOPIC, { key: url, value, partition: 0 })
 }
 
-/** The backups that have this topic, newest first. null if the user may not read the notes. */
-export async function lastBackups(kafka: Kafka, topic: Named): Promise<BackupReport[] | null> {
-  const [error] = (await partial(kafka.admin().topics.describe(BACKUPS_TOPIC))).failed.values()
-  if (error !== undefined) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? [] : null
-  const at = { topic: BACKUPS_TOPIC, partition: 0 }
-  const notes = new Map<string, string>()
+/** The result gives the backups that have a topic, newest first. It has none if the user may not read the notes. */
+export async function readBackups(kafka: Kafka): Promise<(topic: Named) => BackupReport[]> {
+  const texts = new Map<string, string>()
   try {
-    const [[start], [end]] = await Promise.all([
-      kafka.admin().offsets.list(at, 'start'),
-      kafka.admin().offsets.list(at, 'end'),
-    ])
+    await kafka.admin().topics.describe(BACKUPS_TOPIC)
+    const at = { topic: BACKUPS_TOPIC, partition: 0 }
+    const [start] = await kafka.admin().offsets.list(at, 'start')
+    const [end] = await kafka.admin().offsets.list(at, 'end')
     await readRanges(kafka, [{ ...at, from: start!.offset, to: end!.offset }], async (records) => {
-      for (const { key, value } of records) notes.set(String(key), String(value))
+      for (const { key, value } of records) texts.set(String(key), String(value))
       return null
     })
-  } catch (failure) {
-    if ((failure as { code?: string }).code === 'TOPIC_AUTHORIZATION_FAILED') return null
-    throw failure
+  } catch (error) {
+    if (!(error instanceof KafkaError) || !NO_NOTES.has(error.code)) throw error
   }
-  return [...notes].flatMap(([url, text]) => reportOf(url, text, identityOf(topic))).sort((a, b) => b.atMs - a.atMs)
+  const notes = [...texts].flatMap(([url, text]) => noteOf(url, text)).sort((a, b) => b.atMs - a.atMs)
+  return (topic) => notes.filter(({ topics }) => topics.has(identityOf(topic))).map(({ url, atMs }) => ({ url, atMs }))
 }
 
-function reportOf(url: string, text: string, topic: string): BackupReport[] {
+function noteOf(url: string, text: string): (BackupReport & { readonly topics: ReadonlySet<string> })[] {
   try {
     const { atMs, topics } = JSON.parse(text) as { atMs: number; topics: string[] }
-    return Number.isSafeInteger(atMs) && topics.includes(topic) ? [{ url, atMs }] : []
+    return Number.isSafeInteger(atMs) ? [{ url, atMs, topics: new Set(topics) }] : []
   } catch {
     // A tombstone, or a record of another program. It must not hide the other notes.
     return []

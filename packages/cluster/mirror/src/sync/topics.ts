@@ -2,6 +2,7 @@
 import { ZERO_UUID } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
+import { BACKUPS_TOPIC } from '@ottla/client/internal'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   CreatePartitionsRequestType,
@@ -18,6 +19,8 @@ import { isCopied, KEEP_ALL, sourceConfigs } from './topic-configs.ts'
 
 /** The topics of the registry. Without its keys, nobody could read the encrypted fields of the copied records. */
 const REGISTRY_TOPICS: readonly string[] = ['_schemas', '_dek_registry_keys', '_ottla_person_keys']
+/** They describe the cluster that has them. */
+const OWN_TOPICS: ReadonlySet<string> = new Set([MIRROR_STATUS_TOPIC, BACKUPS_TOPIC])
 const TOPICS_AT_ONCE = 50
 
 export async function syncTopics(round: Round, source: Kafka): Promise<void> {
@@ -32,7 +35,7 @@ export async function syncTopics(round: Round, source: Kafka): Promise<void> {
   const isWanted = (name: string): boolean =>
     REGISTRY_TOPICS.includes(name)
       ? round.link.schemas
-      : pattern.matches(name) && !excluded.matches(name) && !name.startsWith('__') && name !== MIRROR_STATUS_TOPIC
+      : pattern.matches(name) && !excluded.matches(name) && !name.startsWith('__') && !OWN_TOPICS.has(name)
   const listed = (await source.admin().topics.list(round.call)).filter(
     ({ name }) => mirrored.has(name) || isWanted(name),
   )

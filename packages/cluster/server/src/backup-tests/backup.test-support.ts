@@ -1,7 +1,7 @@
 /** A source cluster, a bucket, and new clusters to restore into, all in one simulated world. */
 import { createBackup, restoreBackup } from '@ottla/backup'
 import type { ObjectStore } from '@ottla/base'
-import type { Kafka } from '@ottla/client'
+import type { Acl, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { SimBucket } from '@ottla/io-sim'
 import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
@@ -11,6 +11,13 @@ type Properties = Readonly<Record<string, string>>
 export const WITH_ACLS: Properties = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'super.users': 'User:ANONYMOUS',
+}
+
+/** Everything is allowed until `Site.deny`. */
+export const OPEN_ACLS: Properties = {
+  ...WITH_ACLS,
+  'super.users': 'User:root',
+  'allow.everyone.if.no.acl.found': 'true',
 }
 
 async function startCluster(
@@ -129,6 +136,17 @@ export class Site {
       (await this.run(kafka.admin().offsets.list({ topic, partition }, position, { isolation: 'committed' })))[0]!
         .offset
     return [await offsetOf('start'), await offsetOf('end')]
+  }
+
+  async deny(kafka: Kafka, what: Pick<Acl, 'resource' | 'name' | 'operation'>): Promise<void> {
+    const acl = { ...what, principal: 'User:*' }
+    await this.run(
+      kafka.admin().acls.create([
+        { ...acl, operation: 'all' },
+        { ...acl, permission: 'deny' },
+      ]),
+    )
+    await this.pass(100)
   }
 
   keys(prefix: string): string[] {

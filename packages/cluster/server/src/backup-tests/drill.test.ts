@@ -124,3 +124,22 @@ it('each point in time has whole transactions, with their offsets', async () => 
     await site.destroy(target)
   }
 })
+
+it('a transaction of the old protocol is whole if its markers are close, and the restore warns', async () => {
+  const site = await Site.start(3)
+  await site.run(site.kafka.admin().cluster.updateFeatures({ 'transaction.version': 1 }, { downgrade: 'safe' }))
+  await site.run(site.kafka.admin().topics.create({ name: 'accounts', assignments: [[10], [11], [12]] }))
+  await site.pass(1000)
+  const transaction = await site.run(site.source.cluster.client().producer({ transactionalId: 't' }).beginTransaction())
+  for (const partition of PARTITIONS) await site.run(transaction.send('accounts', { partition, key: 't', value: '1' }))
+  site.source.cluster.network.latency = (_, to) => (to === 'node10' || to === 'node11' ? 10 : 0.5)
+  await site.run(transaction.commit())
+  await site.pass(1000)
+  const producers = await site.run(site.kafka.admin().transactions.producers('accounts'))
+  const times = producers.map(({ lastTimestamp }) => lastTimestamp)
+  expect(Math.min(...times)).toBeLessThan(Math.max(...times))
+  await site.backUp()
+  expect(await recordsOf(site, await site.restored({ atMs: Math.min(...times) - 1 }), 'accounts')).toHaveLength(0)
+  expect(await recordsOf(site, await site.restored({ atMs: Math.min(...times) }), 'accounts')).toHaveLength(3)
+  expect(site.warnings).toContainEqual(expect.stringContaining('the protocol from before Kafka 4.0'))
+})

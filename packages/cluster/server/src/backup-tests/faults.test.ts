@@ -5,7 +5,7 @@ import { leaderOf } from '@ottla/client/internal'
 import { SimRandom } from '@ottla/io-sim'
 import { BatchBuilder, ErrorCode, ProduceRequestType, RESTORE_TAG, writeInt64 } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
-import { Site } from './backup.test-support.ts'
+import { OPEN_ACLS, Site } from './backup.test-support.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
 const SMALL = { chunkBytes: 100 }
@@ -161,7 +161,7 @@ it('each damaged or missing object is an error', async () => {
 
 it('a broker appends batches at their offsets only for the restore of the topic, and without a gap', async () => {
   const site = await filled()
-  const { kafka } = await site.newCluster()
+  const { kafka } = await site.newCluster(1, OPEN_ACLS)
   site.bucket.fault = (_, key) => (key.startsWith('records/') ? 'fail' : undefined)
   await site.restore(kafka).catch(() => {})
   const { linkId } = (await site.run(kafka.admin().mirrors.stored())).marks.get('orders')!
@@ -191,5 +191,7 @@ it('a broker appends batches at their offsets only for the restore of the topic,
   expect(await send(kafka, linkId, 5, at(50))).toBe(ErrorCode.OFFSET_OUT_OF_RANGE)
   expect(await send(kafka, linkId, 0, at(2 ** 52))).toBe(ErrorCode.INVALID_RECORD)
   expect(await send(kafka, linkId, 0, at(50).subarray(0, -1))).toBe(ErrorCode.INVALID_RECORD)
+  await site.deny(kafka, { resource: 'cluster', name: 'kafka-cluster', operation: 'alter' })
+  expect(await send(kafka, linkId, 0, at(50))).toBe(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
   expect(await site.range(kafka, 'orders')).toEqual([0, 0])
 })

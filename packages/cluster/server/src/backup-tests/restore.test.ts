@@ -1,7 +1,9 @@
 import { cancelRestore, createBackup, listBackup, refreshKeyTopics } from '@ottla/backup'
-import { lastBackups } from '@ottla/client/internal'
+import type { Kafka } from '@ottla/client'
+import { readBackups, setShareOffsets } from '@ottla/client/internal'
 import { describe, expect, it } from 'vitest'
-import { Site, WITH_ACLS } from './backup.test-support.ts'
+import { loadOptionalParts } from '../roles/on-demand.ts'
+import { OPEN_ACLS, Site, WITH_ACLS } from './backup.test-support.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
 const COMPACT = { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.cleanable.dirty.ratio': '0.01' }
@@ -151,6 +153,47 @@ describe('a restore', () => {
     expect(await site.read(kafka, 'orders')).toEqual(['0:x'])
   })
 
+  it('brings back share groups, and other groups also if their log cannot be read', async () => {
+    const site = await Site.start(1, OPEN_ACLS)
+    await site.write('orders', ['a', 'b'])
+    await site.run(site.kafka.admin().groups.commit('g', { ...ORDERS, offset: 2 }))
+    await site.run(setShareOffsets(site.kafka.engine, 'workers', [{ ...ORDERS, offset: 1 }], {}))
+    await site.deny(site.kafka, { resource: 'topic', name: '__consumer_offsets', operation: 'read' })
+    expect((await site.backUp()).warnings).toEqual([expect.stringContaining('without READ on the topic')])
+    const admin = (await site.restored({ acls: false })).admin()
+    expect(await site.run(admin.groups.committed('g'))).toMatchObject([{ offset: 2 }])
+    expect(await site.run(admin.groups.committed('workers'))).toMatchObject([{ offset: 1 }])
+    expect(await site.run(admin.groups.list())).toMatchObject([{ groupId: 'g' }, { type: 'share' }])
+  })
+
+  it('has the tiered records of a topic, and tiers them again if the cluster can', async () => {
+    await loadOptionalParts()
+    const tiering = {
+      'remote.log.storage.system.enable': 'true',
+      'remote.log.manager.task.interval.ms': '500',
+      'log.retention.check.interval.ms': '1000',
+    }
+    const site = await Site.start(3, tiering)
+    const configs = { 'remote.storage.enable': 'true', 'segment.ms': '1000', 'local.retention.ms': '2000' }
+    await site.run(site.kafka.admin().topics.create({ name: 'orders', configs }))
+    await site.write('orders', ['a', 'b', 'c'])
+    await site.run(site.kafka.admin().topics.deleteRecords({ ...ORDERS, offset: 1 }))
+    const stateOf = async (kafka: Kafka) => {
+      await site.pass(45_000)
+      const [local] = await site.run(kafka.admin().offsets.list(ORDERS, 'local-start'))
+      return [local!.offset, ...(await site.read(kafka, 'orders'))]
+    }
+    expect(await stateOf(site.kafka)).toEqual([3, '1:b', '2:c'])
+    expect(await site.backUp()).toMatchObject({ topics: 1 })
+    await site.destroy(site.source)
+    const tiered = await site.newCluster(3, tiering)
+    await site.restore(tiered.kafka)
+    expect([await stateOf(tiered.kafka), site.warnings]).toEqual([[3, '1:b', '2:c'], []])
+    await site.destroy(tiered)
+    expect(await stateOf(await site.restored())).toEqual([1, '1:b', '2:c'])
+    expect(site.warnings[0]).toContain('this cluster has no tiered storage')
+  })
+
   it('warns about records that the retention will delete, and can keep them', async () => {
     const site = await Site.start()
     await site.run(site.kafka.admin().topics.create({ name: 'orders', configs: { 'retention.ms': '5000' } }))
@@ -176,14 +219,12 @@ describe('a later run', () => {
     expect(runs.map(({ bytes }) => bytes)).toEqual([first.bytes, 0, first.bytes / 2])
     expect(await site.read(await site.restored(), 'orders')).toEqual(['0:a', '1:b', '2:c'])
     await site.write('newer', ['a'])
-    const [orders, newer] = await site.run(
-      site.kafka
-        .admin()
-        .topics.describe('orders')
-        .then(async (one) => [...one, ...(await site.kafka.admin().topics.describe('newer'))]),
-    )
-    expect(await site.run(lastBackups(site.kafka, orders!))).toEqual([{ url: site.store.url, atMs }])
-    expect(await site.run(lastBackups(site.kafka, newer!))).toEqual([])
+    const backupsOf = await site.run(readBackups(site.kafka))
+    const topics = await site.run(site.kafka.admin().topics.describe(['newer', 'orders']))
+    expect(Object.fromEntries(topics.map((one) => [one.name, backupsOf(one)]))).toEqual({
+      newer: [],
+      orders: [{ url: site.store.url, atMs }],
+    })
   })
 
   it('reports records that were deleted before it, and notices a topic that was created again', async () => {
@@ -200,6 +241,27 @@ describe('a later run', () => {
     ])
     const kafka = await site.restored()
     expect([await site.read(kafka, 'orders'), await site.read(kafka, 'again')]).toEqual([['2:c'], ['0:new', '1:newer']])
+  })
+
+  it('notices an unclean election, also if the log is as long as before', async () => {
+    const site = await Site.start(3)
+    const { cluster } = site.source
+    await site.run(
+      site.kafka.admin().topics.create({
+        name: 'orders',
+        assignments: [[10, 11]],
+        configs: { 'unclean.leader.election.enable': 'true' },
+      }),
+    )
+    await site.write('orders', ['a'])
+    cluster.kill(11)
+    await site.write('orders', ['lost'])
+    await site.backUp()
+    cluster.kill(10)
+    await site.run(cluster.start(11))
+    await site.write('orders', ['b', 'c'])
+    expect((await site.backUp()).warnings).toEqual([expect.stringContaining('orders-0 has lost records')])
+    expect(await site.read(await site.restored(), 'orders')).toEqual(['0:a', '1:b', '2:c'])
   })
 
   it('refuses another cluster', async () => {

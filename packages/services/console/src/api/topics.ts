@@ -156,6 +156,7 @@ async function topicPage(call: Call): Promise<TopicPage> {
     parts: partitionRows(topic, round, watcher),
     readers,
     load: loadOf(topic, round, watcher),
+    backup: watcher.backups.lastOf(topic.info),
   }
 }
 

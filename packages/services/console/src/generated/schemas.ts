@@ -651,6 +651,17 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "load": {
         "$ref": "#/components/schemas/TopicLoad"
+      },
+      "backup": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/LastBackup"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The newest backup that has this topic. null if none has left a note that the user may read."
       }
     },
     "required": [
@@ -658,7 +669,24 @@ export const schemas: Readonly<Record<string, object>> = {
       "topic",
       "parts",
       "readers",
-      "load"
+      "load",
+      "backup"
+    ]
+  },
+  "LastBackup": {
+    "type": "object",
+    "properties": {
+      "url": {
+        "type": "string"
+      },
+      "atMs": {
+        "type": "number",
+        "description": "The time of its state, in ms since 1970."
+      }
+    },
+    "required": [
+      "url",
+      "atMs"
     ]
   },
   "TopicLoad": {

@@ -85,11 +85,11 @@ const SHARE_CALL = { ...CALL, lane: 'console-share-groups' } as const
 const GROUPS_MS = 1000
 const SLOW_MS = 10_000
 /**
- * The schema registry, Kafka Connect, mirrors and the console keep their state in these topics. For Kafka, they are
- * like all others.
+ * The schema registry, Kafka Connect, mirrors, backups and the console keep their state in these topics. For Kafka,
+ * they are like all others.
  */
 const SERVICE_TOPIC =
-  /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_mirrors|connect-(configs|offsets|status))$/
+  /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_(mirrors|backups)|connect-(configs|offsets|status))$/
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500

@@ -3,6 +3,7 @@ import { type Clock, settledWithin, type Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { Pulse } from '../brokers/pulse.ts'
+import { BackupWatch } from './backup-watch.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
 import { EarlierWrites } from './earlier-writes.ts'
 import { eventsBetween } from './events.ts'
@@ -43,6 +44,7 @@ export class Watcher {
   readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
   readonly mirrors: MirrorWatch
   readonly tiers: TierWatch
+  readonly backups: BackupWatch
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -67,6 +69,7 @@ export class Watcher {
     this.#kafka = kafka
     this.mirrors = new MirrorWatch(kafka)
     this.tiers = new TierWatch(kafka)
+    this.backups = new BackupWatch(kafka)
     this.pulse = new Pulse(kafka.engine, clock)
     this.#clock = clock
   }
@@ -137,6 +140,7 @@ export class Watcher {
         this.earlierWrites.ask(this.#kafka, round),
         this.mirrors.ask(round),
         this.tiers.ask(round),
+        this.backups.ask(round),
       ])
       await settledWithin(this.#clock, EXTRAS_MS, extras)
     } catch (error) {

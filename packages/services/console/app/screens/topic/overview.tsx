@@ -44,7 +44,7 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
 }
 
 /** The head of the page has the other facts. */
-function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): VNode {
+function Facts({ page: { topic, parts, time, backup } }: { readonly page: TopicPage }): VNode {
   const sum = (name: 'remoteBytes' | 'uploadLag'): number => parts.reduce((all, part) => all + Number(part[name]), 0)
   const isTiered = parts.some(({ remoteBytes }) => remoteBytes !== null)
   const [stored, records] =
@@ -61,6 +61,10 @@ function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): 
       <div>
         <dt>Last write</dt>
         <dd>{topic.lastWrite === null ? UNKNOWN : <Ago time={topic.lastWrite} now={time} />}</dd>
+      </div>
+      <div>
+        <dt>Last backup</dt>
+        <dd title={backup?.url}>{backup === null ? 'none known' : <Ago time={backup.atMs} now={time} />}</dd>
       </div>
       <div>
         <dt>One record on disk</dt>

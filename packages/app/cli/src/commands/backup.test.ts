@@ -1,0 +1,71 @@
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { startKafka } from '@ottla/testing'
+import { afterAll, expect, it } from 'vitest'
+import { removeScratch, scratchDir } from '../child.test-support.ts'
+import { output, run } from '../commands.test-support.ts'
+import { startWorker } from '../host-tests/connect.test-support.ts'
+
+const PATIENT = { timeout: 60_000 }
+afterAll(removeScratch)
+
+it('restores records, schemas and connectors, and a connector goes on where it was', async () => {
+  const dir = scratchDir()
+  const [url, file, schema] = [join(dir, 'backup'), join(dir, 'in.txt'), join(dir, 'order.avsc')]
+  writeFileSync(file, 'a\nb\n')
+  writeFileSync(schema, '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}')
+  {
+    await using source = await startKafka({ registry: true, connect: true, topics: ['lines'] })
+    const at = ['-b', source.bootstrapServers]
+    await output('schema', 'register', 'orders-value', schema, '-r', source.registryUrl)
+    const settings = [
+      'connector.class=FileStreamSource',
+      `file=${file}`,
+      'topic=lines',
+      'value.converter=org.apache.kafka.connect.storage.StringConverter',
+    ]
+    await output('connect', 'create', 'read', ...settings, '-u', source.connectUrl)
+    await expect.poll(() => output('consume', 'lines', '-o', 'beginning', '-e', ...at), PATIENT).toBe('a\nb\n')
+    await output('connect', 'stop', 'read', '-u', source.connectUrl)
+    await expect
+      .poll(() => output('consume', 'connect-offsets', '-o', 'beginning', '-e', ...at), PATIENT)
+      .toContain('4')
+    expect(await run('backup', 'create', url, ...at)).toMatchObject({
+      code: 0,
+      err: expect.stringMatching(/^Run 1 has /) as unknown,
+    })
+    expect(await output('topic', 'describe', 'lines', ...at)).toMatch(/\nlast backup \S+ ago, to \S+backup\n/)
+  }
+  expect(JSON.parse(await output('backup', 'list', url, '-o', 'json'))).toMatchObject([{ run: 1, warnings: [] }])
+  expect((await run('backup', 'verify', url)).err).toContain('The backup is whole: 1 run')
+
+  await using target = await startKafka({ registry: true })
+  const at = ['-b', target.bootstrapServers]
+  expect(await run('backup', 'restore', url, ...at)).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/^Restored /) as unknown,
+  })
+  await expect.poll(() => output('schema', 'ls', '-r', target.registryUrl), PATIENT).toContain('orders-value')
+  writeFileSync(file, `${readFileSync(file, 'utf8')}c\n`)
+  const worker = await startWorker({ brokers: target.brokers, logger: 'error' }, {})
+  try {
+    await output('connect', 'resume', 'read', '-u', worker.url)
+    await expect.poll(() => output('consume', 'lines', '-o', 'beginning', '-e', ...at), PATIENT).toBe('a\nb\nc\n')
+  } finally {
+    await worker.close()
+  }
+
+  const [attempt] = readdirSync(join(url, 'records'))
+  rmSync(join(url, 'records', attempt!, 'lines'), { recursive: true })
+  expect(await run('backup', 'verify', url)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('is missing') as unknown,
+  })
+})
+
+it('reports a wrong URL before it needs a cluster', async () => {
+  expect((await run('backup', 'create', 's3://key:secret@bucket/x', '-b', '127.0.0.1:1')).err).toContain(
+    'Set AWS_ACCESS_KEY_ID',
+  )
+  expect((await run('backup', 'verify', scratchDir())).err).toContain('has no backup. Check the bucket and the prefix')
+})
