@@ -2,9 +2,9 @@
 import { rmSync } from 'node:fs'
 import { Kafka } from '@ottla/client'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { BUCKET, KEY, SECRET, startMinio } from '../connect/servers/minio.ts'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
+import { BUCKET, KEY, SECRET, startMinioServer } from '../harness/minio.ts'
 import { until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
@@ -27,7 +27,7 @@ function javaAt(bootstrap: string): Driver {
 }
 
 test('Apache Kafka 4.4.0 is restored into Ottla, and a group of Java goes on', async () => {
-  const minio = await startMinio()
+  const minio = await startMinioServer()
   onTestFinished(() => minio.stop())
   onTestFinished(() => void vi.unstubAllEnvs())
   vi.stubEnv('AWS_ACCESS_KEY_ID', KEY)

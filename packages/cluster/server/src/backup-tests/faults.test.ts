@@ -3,7 +3,14 @@ import { ZERO_UUID } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { leaderOf } from '@ottla/client/internal'
 import { SimRandom } from '@ottla/io-sim'
-import { BatchBuilder, ErrorCode, ProduceRequestType, RESTORE_TAG, writeInt64 } from '@ottla/protocol'
+import {
+  BatchBuilder,
+  ErrorCode,
+  type FetchResponse,
+  ProduceRequestType,
+  RESTORE_TAG,
+  writeInt64,
+} from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { OPEN_ACLS, Site } from './backup.test-support.ts'
 
@@ -129,6 +136,21 @@ it.for([0, 40, 400])('of two backups at once, one counts (%i ms apart)', async (
     expect.stringContaining('another program has written run 2'),
   ])
   await expectNoWaste(site)
+  await expectRestored(site, await site.restored())
+})
+
+it('an empty response, as above the quota for tiered storage, is not the end of a partition', async () => {
+  const site = await filled()
+  const attempt = site.kafka.engine.attempt.bind(site.kafka.engine)
+  let fetches = 0
+  vi.spyOn(site.kafka.engine, 'attempt').mockImplementation(async (type, ...rest) => {
+    const response = await attempt(type, ...rest)
+    const [first] = type.name === 'FetchRequest' ? (response as FetchResponse).responses : []
+    if (first?.topic === 'orders' && ++fetches % 3 > 0) first.partitions[0]!.records = null
+    return response
+  })
+  await site.backUp(SMALL)
+  expect(fetches).toBeGreaterThan(3)
   await expectRestored(site, await site.restored())
 })
 
