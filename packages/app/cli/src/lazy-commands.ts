@@ -65,6 +65,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/quota.ts')).quota,
   },
   {
+    name: 'audit',
+    description: 'who has produced and consumed what',
+    define: async () => (await import('./commands/audit.ts')).audit,
+  },
+  {
     name: 'acl',
     description: 'what users may do: ls, add, delete',
     define: async () => (await import('./commands/acl.ts')).acl,

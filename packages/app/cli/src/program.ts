@@ -85,6 +85,7 @@ function addDev(root: Command): void {
         .choices(['fsync', 'interval', 'os'])
         .default('fsync'),
     )
+    .option('--audit', 'records who produces and consumes, for `ottla audit`')
     .option('--json', 'print the banner as one line of JSON, and nothing else')
     .addHelpText(
       'after',
@@ -117,7 +118,7 @@ Keys that only Ottla has, in the same file:
   ottla.allow.remote.plaintext=true     other machines may connect, without authentication
   ottla.disk.timeout.ms=20000           a node whose disk takes longer for one call gives up its roles meanwhile
   ottla.scrub.bytes.per.second=2000000  how fast a broker reads its logs to find damage; 0 switches it off
-  ottla.audit.topic=audit               a topic that gets all changes, refused requests and failed logins (default: only the log)
+  ottla.audit.topic=audit               a topic that gets all changes, refusals and logins, and who produces and consumes
   ottla.http.trusted.proxies=10.0.0.0/8 proxies whose X-Forwarded-For names the client (default: none)
   ottla.http.address=127.0.0.1:8080     the console, /metrics, /healthz and /readyz (default: none)
   ottla.console.search.bytes.per.second=50000000

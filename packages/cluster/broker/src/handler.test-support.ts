@@ -264,6 +264,7 @@ export class TestNode {
       frame: { allowNext: () => {}, buffer: null } as never,
       onSent: () => {},
       createdTopic: () => {},
+      transferred: () => {},
       refuse: (detail) => {
         throw new Error(`refused: ${detail}`)
       },

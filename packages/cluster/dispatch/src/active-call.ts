@@ -3,7 +3,8 @@ import type { RequestFrame } from '@ottla/net'
 import type { ApiVersionsResponseApiVersion } from '@ottla/protocol'
 import type { AuditLog } from './audit/audit-log.ts'
 import type { Denial } from './audit/requests.ts'
-import type { AllowedNames, Authorizer, Operation, ResourceKind } from './authorization.ts'
+import type { Transfer } from './audit/transfers.ts'
+import { type AllowedNames, type Authorizer, CLUSTER_NAME, type Operation, type ResourceKind } from './authorization.ts'
 import type { ClientEvents, NotServed } from './client-events.ts'
 import { type ConnectionContext, clientOf } from './connection-context.ts'
 import type { BaseCall } from './handler.ts'
@@ -98,6 +99,15 @@ export class ActiveCall implements BaseCall {
 
   createdTopic(name: string): void {
     this.#surroundings.audit?.createdAutomatically(name, this.principal, this.clientHost)
+  }
+
+  transferred(transfer: Transfer): void {
+    const { audit, authorizer } = this.#surroundings
+    if (audit?.transfers == null) return
+    // Otherwise each event that a broker writes would cause the next one.
+    const isEvent = transfer.api === 'Produce' && transfer.topic === audit.topic
+    if (isEvent && authorizer.authorize(this, 'CLUSTER_ACTION', 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)) return
+    audit.transfers.add(this, transfer)
   }
 
   onSent(release: () => void): void {

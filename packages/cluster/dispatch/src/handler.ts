@@ -5,6 +5,7 @@
 import type { Clock } from '@ottla/base'
 import type { RequestFrame } from '@ottla/net'
 import type { ApiVersionsResponseApiVersion, MessageType } from '@ottla/protocol'
+import type { Transfer } from './audit/transfers.ts'
 import type { Access, Requester } from './authorization.ts'
 import type { NotServed } from './client-events.ts'
 import type { ConnectionContext } from './connection-context.ts'
@@ -41,6 +42,8 @@ export interface BaseCall extends RequestContext {
    * response.
    */
   createdTopic(name: string): void
+  /** Tells the audit log that the client has written records, or gets them. */
+  transferred(transfer: Transfer): void
   /** Closes the connection without a response. This is the only way to report an error to a producer with acks=0. */
   refuse(detail: string): void
 }

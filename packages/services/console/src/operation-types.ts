@@ -151,3 +151,30 @@ export interface AuditEntry {
   /** The request or the missing permissions as JSON, or the reason of a failed login. A long text ends with `…`. */
   readonly details: string
 }
+
+export interface TopicUsage {
+  /** The newest first. null if the brokers have no audit topic. */
+  readonly uses: readonly UsageRow[] | null
+  /** Reasons why uses may be missing. */
+  readonly warnings: readonly string[]
+}
+
+/** What one client has done with a topic. */
+export interface UsageRow {
+  readonly topic: string
+  readonly action: 'produced' | 'consumed'
+  readonly principal: string
+  readonly clientId: string
+  readonly hosts: readonly string[]
+  readonly bytes: number
+  readonly partitions: readonly UsedOffsets[]
+  readonly firstTime: number
+  readonly lastTime: number
+}
+
+export interface UsedOffsets {
+  readonly partition: number
+  /** The lowest offset, and the one after the highest. */
+  readonly from: number
+  readonly to: number
+}

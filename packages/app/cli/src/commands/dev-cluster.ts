@@ -5,7 +5,15 @@ import { CONNECTORS_TOPIC, runConnectors, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
 import { lineLogger, NodeClock } from '@ottla/server'
 import { type Style, styleFor } from '../dev/banner.ts'
-import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
+import {
+  configOf,
+  DEFAULT_DIR,
+  type DevOptions,
+  ignoreByGit,
+  otherPort,
+  shortest,
+  topicOf,
+} from '../dev/dev-options.ts'
 import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
 import { prepareLocalCluster } from '../dev/local-cluster.ts'
 import { devProject } from '../project/dev-project.ts'
@@ -14,7 +22,7 @@ import { devProject } from '../project/dev-project.ts'
 const NEWS_MS = 20
 
 export async function devCluster(options: DevOptions): Promise<void> {
-  const { brokers: count, kafkaPort, httpPort, durability } = options
+  const { brokers: count, kafkaPort, httpPort } = options
   if (options.memory === true)
     throw new CliError('--memory works with one broker only. Leave out --memory or --brokers')
   const topics = options.topic.length === 0 ? [{ name: 'hello' }] : options.topic.map(topicOf)
@@ -27,7 +35,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
     brokers: count,
     kafkaPort,
     httpPort,
-    durability,
+    config: configOf(options),
     dir,
     otherCommand: `${devCommand()} --brokers ${count} --kafka-port ${otherPort(kafkaPort)} --data ${DEFAULT_DIR}/${otherPort(kafkaPort)}`,
   })

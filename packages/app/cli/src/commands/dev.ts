@@ -18,7 +18,15 @@ import {
 } from '@ottla/server'
 import { activityLines } from '../dev/activity.ts'
 import { banner, bannerJson, type Started, styleFor } from '../dev/banner.ts'
-import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
+import {
+  configOf,
+  DEFAULT_DIR,
+  type DevOptions,
+  ignoreByGit,
+  otherPort,
+  shortest,
+  topicOf,
+} from '../dev/dev-options.ts'
 import { devProject } from '../project/dev-project.ts'
 
 const HOST = '127.0.0.1'
@@ -37,8 +45,7 @@ export async function dev(options: DevOptions): Promise<void> {
         kafkaPort: options.kafkaPort,
         config: {
           ...DEV_TIERING,
-          'ottla.durability': options.durability,
-          'ottla.console.search.bytes.per.second': 'unlimited',
+          ...configOf(options),
         },
       }),
     ),

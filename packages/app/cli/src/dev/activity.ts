@@ -14,6 +14,8 @@ export function activityLines(write: (line: string) => void, now: () => number):
   const print = (text: string): void => write(`  ${timeOfDay(now())} ${escapeControls(text)}\n`)
   return {
     clientConnected: ({ id, software, version, host }) => {
+      // The broker reads its own topics over the network, for example for tiered storage.
+      if (software === 'ottla' && /^broker-\d+$/.test(id)) return
       const name = `client ${quoted(id)}${software === 'unknown' ? '' : ` (${software} ${version})`} connected`
       const key = `${host} ${name}`
       const last = seen.get(key)

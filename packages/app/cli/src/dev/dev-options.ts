@@ -20,7 +20,17 @@ export interface DevOptions {
   readonly memory?: boolean
   readonly topic: readonly string[]
   readonly durability: string
+  readonly audit?: boolean
   readonly json?: boolean
+}
+
+/** The keys of server.properties that follow from the options. */
+export function configOf({ durability, audit }: DevOptions): Record<string, string> {
+  return {
+    'ottla.durability': durability,
+    'ottla.console.search.bytes.per.second': 'unlimited',
+    ...(audit === true && { 'ottla.audit.topic': '_ottla_audit', 'ottla.audit.interval.ms': '2000' }),
+  }
 }
 
 export const DEFAULT_DIR = '.ottla'

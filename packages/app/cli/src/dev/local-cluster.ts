@@ -20,7 +20,8 @@ export interface LocalClusterOptions {
   /** The port of the first broker. The others have the next ones. 0: any free ports. */
   readonly kafkaPort: number
   readonly httpPort: number
-  readonly durability: string
+  /** More keys of server.properties. */
+  readonly config: Readonly<Record<string, string>>
   readonly dir: string
   /** A command that works where these ports are busy. */
   readonly otherCommand: string
@@ -83,7 +84,7 @@ function propertiesOf(
   logDir: string,
   { kafkaPorts, controllerPorts, httpPorts }: Ports,
   voters: readonly string[],
-  { brokers, durability, dir }: LocalClusterOptions,
+  { brokers, config, dir }: LocalClusterOptions,
 ): Map<string, string> {
   const isController = id <= voters.length
   const kafka = `PLAINTEXT://${HOST}:${kafkaPorts[id - 1]!}`
@@ -98,8 +99,7 @@ function propertiesOf(
       'controller.quorum.voters': voters.join(','),
       ...DEV_TIERING,
       'ottla.remote.storage': join(dir, 'remote'),
-      'ottla.durability': durability,
-      'ottla.console.search.bytes.per.second': 'unlimited',
+      ...config,
       'ottla.http.address': `${HOST}:${httpPorts[id - 1]!}`,
     },
   })

@@ -80,7 +80,11 @@ export class LazyConsole {
         this.#clients.add(client)
         events.clientConnected?.(client)
       },
-      audited: (event) => this.#audit.add(event, senderOf(event)),
+      audited: ({ event, ...rest }) => {
+        // The console reads the sums from the audit topic.
+        if (event !== 'produced' && event !== 'consumed')
+          this.#audit.add({ event, ...rest }, senderOf({ event, ...rest }))
+      },
       clientDisconnected: (client) => {
         this.#clients.delete(client)
         events.clientDisconnected?.(client)

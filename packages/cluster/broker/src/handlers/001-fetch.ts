@@ -312,9 +312,11 @@ class FetchAnswering implements FetchWork<FetchResponse> {
       topic.partitions.push(data)
       if (target.topic !== null) this.#count(target.topic, outcome)
       const { partition, records } = outcome
-      if (partition !== null && records !== null && this.#replicaId >= 0) {
-        this.#call.broker.replicationQuota.copied(partition, this.#replicaId, records.sizeInBytes)
-      }
+      if (partition === null || records === null) continue
+      const { baseOffset: from, nextOffset: to, sizeInBytes: bytes } = records
+      if (this.#replicaId >= 0) broker.replicationQuota.copied(partition, this.#replicaId, bytes)
+      else if (bytes > 0)
+        this.#call.transferred({ api: 'Fetch', topic: partition.topic, partition: partition.index, from, to, bytes })
     }
     response.nodeEndpoints = [...nodes].map(([nodeId, node]) => createFetchResponseNodeEndpoint({ nodeId, ...node }))
     this.#call.onSent(() => look.release())

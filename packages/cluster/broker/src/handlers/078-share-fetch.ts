@@ -136,6 +136,11 @@ function responseOf(
     data.acquiredRecords = acquired.map(({ first, last, deliveryCount }) =>
       createShareFetchResponseAcquiredRecords({ firstOffset: first, lastOffset: last, deliveryCount }),
     )
+    const topic = call.broker.metadata.image.topics.topicById(topicId)?.name ?? topicId
+    const size = bytes.reduce((sum, { length }) => sum + length, 0)
+    for (const [at, { first, last }] of acquired.entries()) {
+      call.transferred({ api: 'ShareFetch', topic, partition, from: first, to: last + 1, bytes: at === 0 ? size : 0 })
+    }
   }
   for (const { topicId, partition, errorCode } of acknowledged) {
     const data = dataOf(topicId, partition)

@@ -158,6 +158,14 @@ class Appends {
       writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
       topicMetrics.mark(topic.name, 'BytesInPerSec', records!.length)
       topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
+      const offsets = { from: result.baseOffset, to: result.lastOffset + 1 }
+      this.#work.call.transferred({
+        api: 'Produce',
+        topic: topic.name,
+        partition: index,
+        ...offsets,
+        bytes: records!.length,
+      })
     }
     this.acknowledgements.add(response, partition, result.lastOffset)
     return response

@@ -1,5 +1,6 @@
 /** Writes the events of the audit log to a topic, as JSON. */
 
+import { settledWithin } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
 import type { AuditEvent } from '@ottla/dispatch'
 import {
@@ -22,19 +23,25 @@ export interface AuditTopicOptions extends TopicWriter {
 }
 
 export class AuditTopic {
+  readonly name: string
   readonly #options: AuditTopicOptions
-  readonly #topic: string
   readonly #queue = new AuditQueue()
   #isWriting = false
+  #written: Promise<void> = Promise.resolve()
 
   constructor(options: AuditTopicOptions, topic: string) {
     this.#options = options
-    this.#topic = topic
+    this.name = topic
   }
 
   add(event: AuditEvent): void {
     this.#queue.add(event)
-    if (!this.#isWriting) void this.#write()
+    if (!this.#isWriting) this.#written = this.#write()
+  }
+
+  /** For a broker that stops. Resolves when the queue is empty, or after `timeoutMs`. */
+  async whenWritten(timeoutMs: number): Promise<void> {
+    if (this.#isWriting) await settledWithin(this.#options.clock, timeoutMs, this.#written)
   }
 
   async #write(): Promise<void> {
@@ -45,9 +52,9 @@ export class AuditTopic {
         await this.#createTopic()
         const builder = new BatchBuilder()
         for (const { time, value } of events) builder.append(time, null, value)
-        await writeToTopic(this.#options, this.#topic, this.#options.id, builder.build())
+        await writeToTopic(this.#options, this.name, this.#options.id, builder.build())
       } catch (error) {
-        const fields = { topic: this.#topic, events: events.length, error }
+        const fields = { topic: this.name, events: events.length, error }
         this.#options.logger.log('error', 'events are missing in the audit topic', fields)
       }
     }
@@ -56,9 +63,9 @@ export class AuditTopic {
 
   async #createTopic(): Promise<void> {
     const { metadata, controller } = this.#options
-    if (metadata.image.topics.topic(this.#topic) !== undefined) return
+    if (metadata.image.topics.topic(this.name) !== undefined) return
     const wanted = createCreateTopicsRequestCreatableTopic({
-      name: this.#topic,
+      name: this.name,
       numPartitions: -1,
       replicationFactor: -1,
     })

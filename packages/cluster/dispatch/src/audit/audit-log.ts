@@ -8,6 +8,7 @@ import { ANONYMOUS } from '../authentication.ts'
 import { isCommit, type TopicName } from './changes.ts'
 import { type AuditEvent, type AuditFacts, hasChanged, senderOf } from './event.ts'
 import { type AuditedRequest, changeOutcomes, refusalOutcomes, withoutSecrets } from './requests.ts'
+import { Transfers } from './transfers.ts'
 
 /** At the end of this time in ms, repeats and dropped events are reported, and all shares are new. */
 const WINDOW_MS = 60_000
@@ -25,6 +26,8 @@ const MESSAGES: Readonly<Record<AuditEvent['event'], readonly ['info' | 'warn', 
   login: ['info', 'a client has logged in'],
   'login failed': ['warn', 'a login failed'],
   access: ['info', 'a user has used a topic for the first time'],
+  produced: ['info', 'a client has produced records'],
+  consumed: ['info', 'a client has consumed records'],
   export: ['info', 'a user has exported records'],
   dropped: ['warn', 'events were dropped, because their sender has caused too many'],
 }
@@ -37,6 +40,10 @@ export interface AuditOptions {
   readonly topicName?: TopicName
   /** Returns whether a topic exists. With it, the first read and write of each user to each topic is an event. */
   readonly watchedTopic?: ((name: string) => boolean) | undefined
+  /** How often in ms the sums of reads and writes become events. 0 or missing: never. */
+  readonly intervalMs?: number
+  /** The topic that `publish` writes to. It gets those sums instead of the logger. */
+  readonly topic?: string | undefined
 }
 
 interface Share {
@@ -52,6 +59,9 @@ interface Repeats {
 }
 
 export class AuditLog {
+  /** null if reads and writes are not audited. */
+  readonly transfers: Transfers | null
+  readonly topic: string | undefined
   readonly #options: AuditOptions
   readonly #shares = new Map<string, Share>()
   readonly #repeats = new Map<string, Repeats>()
@@ -61,6 +71,10 @@ export class AuditLog {
 
   constructor(options: AuditOptions) {
     this.#options = options
+    const { clock, intervalMs = 0, topic, publish } = options
+    const emit = (event: AuditEvent): void => void (topic === undefined ? this.#emit(event) : publish!(event))
+    this.transfers = intervalMs === 0 ? null : new Transfers(clock, intervalMs, emit)
+    this.topic = topic
   }
 
   /** For a request for which `isChange` is true. */

@@ -5,10 +5,19 @@ export interface AuditEvent {
   /** Milliseconds since 1970. */
   readonly time: number
   /**
-   * `change` with errors has failed. `access` is the first read or write of a user to a topic. `dropped` says how many
-   * events of this principal are missing.
+   * `change` with errors has failed. `access` is the first read or write of a user to a topic. `produced` and
+   * `consumed` are the sums of an interval. `dropped` says how many events of this principal are missing.
    */
-  readonly event: 'change' | 'refused' | 'login' | 'login failed' | 'access' | 'export' | 'dropped'
+  readonly event:
+    | 'change'
+    | 'refused'
+    | 'login'
+    | 'login failed'
+    | 'access'
+    | 'produced'
+    | 'consumed'
+    | 'export'
+    | 'dropped'
   /**
    * For example `User:alice`. For `login failed`: the user whose password was wrong, or empty if there is no such user.
    */
@@ -23,7 +32,8 @@ export interface AuditEvent {
   readonly errors: readonly string[]
   /**
    * For `change`: the part of the request for this resource, without secrets and values. For `refused`: the missing
-   * permissions if the node knows them, or else that part. For `login failed`: the reason.
+   * permissions if the node knows them, or else that part. For `login failed`: the reason. For `produced` and
+   * `consumed`: `clientId`, `firstTime`, `bytes`, and `partitions` with the offsets `from` and `to` (exclusive).
    */
   readonly details: unknown
   /** The number of events that this one stands for. More than 1 for repeats, and then this is the last of them. */

@@ -24,6 +24,8 @@ export interface NodeSettings {
   readonly allowPlaintextPasswords: boolean
   /** `ottla.audit.first.access`: the first read and write of each user to each topic is an event. */
   readonly auditsFirstAccess: boolean
+  /** `ottla.audit.interval.ms`: how often the sums of reads and writes become events. 0 means never. */
+  readonly auditIntervalMs: number
   /** `ottla.disk.timeout.ms`: a disk hangs if one call takes longer. */
   readonly diskTimeoutMs: number
   /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
@@ -37,6 +39,7 @@ export interface NodeSettings {
 const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
 const PROXIES = 'ottla.http.trusted.proxies'
 const DISK_TIMEOUT = 'ottla.disk.timeout.ms'
+const AUDIT_INTERVAL = 'ottla.audit.interval.ms'
 const SCRUB_LIMIT = 'ottla.scrub.bytes.per.second'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
 const OWN_KEYS: ReadonlySet<string> = new Set([
@@ -46,6 +49,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.http.allow.plaintext.passwords',
   'ottla.audit.first.access',
   'ottla.audit.topic',
+  AUDIT_INTERVAL,
   PROXIES,
   DISK_TIMEOUT,
   SCRUB_LIMIT,
@@ -74,6 +78,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     allowRemotePlaintext: flagOf(config, 'ottla.allow.remote.plaintext'),
     allowPlaintextPasswords: flagOf(config, 'ottla.http.allow.plaintext.passwords'),
     auditsFirstAccess: flagOf(config, 'ottla.audit.first.access'),
+    auditIntervalMs: auditIntervalOf(config),
     searchBytesPerSecond,
     trustedProxies: networksOf(PROXIES, config.properties.get(PROXIES)),
     diskTimeoutMs: diskTimeoutOf(config),
@@ -95,6 +100,12 @@ function scrubLimitOf({ properties }: BrokerConfig): number {
   const value = properties.get(SCRUB_LIMIT)?.trim() ?? '2000000'
   if (/^(?:0|[1-9]\d{4,14})$/.test(value)) return Number(value)
   throw ConfigError.invalid(SCRUB_LIMIT, value, 'write a number of bytes from 10000 on, or 0 for no scrub')
+}
+
+function auditIntervalOf({ properties }: BrokerConfig): number {
+  const value = properties.get(AUDIT_INTERVAL)?.trim() ?? (properties.get('ottla.audit.topic') ? '60000' : '0')
+  if (/^(?:0|[1-9]\d{2,7})$/.test(value)) return Number(value)
+  throw ConfigError.invalid(AUDIT_INTERVAL, value, 'write a number of milliseconds from 100 to 99999999, or 0')
 }
 
 function flagOf({ properties }: BrokerConfig, key: string): boolean {

@@ -71,6 +71,7 @@ export class NodeListeners {
   readonly addresses: ReadonlyMap<string, Address>
   /** The audit log of each kind of listener that is served and has one. */
   readonly audits: Map<ListenerKind, AuditLog> = new Map()
+  #auditTopic: AuditTopic | null = null
   readonly #bound: readonly Bound[]
   readonly #metadata: CurrentMetadata
   readonly #pool = new BufferPool()
@@ -113,7 +114,10 @@ export class NodeListeners {
     const configs = serving.broker?.metadata.configs ?? staticConfigs(config)
     const clientListeners = this.#bound.filter((one) => one.kind === 'broker').length
     const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
-    const audit = auditOf(kind, serving)
+    const topic = config.properties.get('ottla.audit.topic') ?? ''
+    const auditTopic = topic === '' || serving.broker === null ? null : new AuditTopic(serving.broker, topic)
+    if (auditTopic !== null) this.#auditTopic = auditTopic
+    const audit = auditOf(kind, serving, auditTopic)
     if (audit !== null) this.audits.set(kind, audit)
     for (const one of this.#bound) {
       if (one.kind !== kind) continue
@@ -204,21 +208,27 @@ export class NodeListeners {
         else await listener.drain(timeoutMs)
       }),
     )
+    this.audits.get(kind)?.transfers?.flush()
     this.audits.get(kind)?.flush()
+    if (kind === 'broker') await this.#auditTopic?.whenWritten(timeoutMs)
   }
 }
 
-function auditOf(listenerKind: ListenerKind, { config, events, broker, world, image }: Serving): AuditLog | null {
-  const topic = config.properties.get('ottla.audit.topic') ?? ''
-  const auditTopic = topic === '' || broker === null ? null : new AuditTopic(broker, topic)
+function auditOf(
+  listenerKind: ListenerKind,
+  { config, events, world, image }: Serving,
+  auditTopic: AuditTopic | null,
+): AuditLog | null {
   const publish = (event: AuditEvent): void => {
     auditTopic?.add(event)
     // A controller sees a forwarded request once more.
     if (listenerKind === 'broker') events.audited?.(event)
   }
   // Without users, a line in the log could not say who it was.
-  const auditLogger = knowsItsClients(config) ? world.logger.child('audit') : silentLogger
-  const isAudited = knowsItsClients(config) || auditTopic !== null || events.audited !== undefined
+  const { auditsFirstAccess, auditIntervalMs: intervalMs } = nodeSettingsOf(config)
+  const auditLogger =
+    knowsItsClients(config) || (intervalMs > 0 && auditTopic === null) ? world.logger.child('audit') : silentLogger
+  const isAudited = auditLogger !== silentLogger || auditTopic !== null || events.audited !== undefined
   if (!isAudited) return null
   const isTopic = (name: string): boolean => image().topics.topic(name) !== undefined
   return new AuditLog({
@@ -226,7 +236,9 @@ function auditOf(listenerKind: ListenerKind, { config, events, broker, world, im
     logger: auditLogger,
     publish,
     topicName: (id) => image().topics.topicById(id as Uuid)?.name,
-    watchedTopic: nodeSettingsOf(config).auditsFirstAccess ? isTopic : undefined,
+    watchedTopic: auditsFirstAccess ? isTopic : undefined,
+    intervalMs,
+    topic: auditTopic?.name,
   })
 }
 

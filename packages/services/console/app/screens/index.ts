@@ -96,6 +96,11 @@ export const screens: readonly Screen[] = [
   { path: '/topics/{name}/schema', title: 'Schema of a topic', show: schemaPage('TopicSchemas') },
   { path: '/topics/{name}/settings', title: 'Settings of a topic', show: TopicSettings },
   {
+    path: '/topics/{name}/usage',
+    title: 'Usage of a topic',
+    show: lazy(async () => (await import('./topic/usage.tsx')).TopicUsage),
+  },
+  {
     path: '/topics/{name}/access',
     title: 'Access to a topic',
     show: lazy(async () => (await import('./topic/access.tsx')).TopicAccess),

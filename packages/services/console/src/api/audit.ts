@@ -1,10 +1,13 @@
+import { auditTopicOf, readUses } from '@ottla/client/internal'
 import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { AuditEntry, AuditList, OwnAudit } from '../operation-types.ts'
+import type { AuditEntry, AuditList, OwnAudit, TopicUsage } from '../operation-types.ts'
 import { ownBroker } from './clients.ts'
 
 const OWN_PATH = '/api/broker/audit'
 const MAX_ENTRIES = 5000
+/** After this time in ms, the response has what was read so far, and a warning. */
+const USAGE_MS = 25_000
 
 export const auditRoutes: readonly Route[] = [
   {
@@ -25,6 +28,23 @@ export const auditRoutes: readonly Route[] = [
       )
       const entries = newestOfEach(known.flatMap((one) => one.entries))
       return { time: clock.now(), entries, topic: brokers.self.auditTopic, silent }
+    },
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/usage',
+    summary: 'Who has produced and consumed the records of a topic. It needs READ for the audit topic',
+    query: { days: 'How far it looks back. Default: 7' },
+    answer: 'TopicUsage',
+    run: async ({ kafka, brokers, clock, path, query, signal }): Promise<TopicUsage> => {
+      const days = Number(query.get('days') ?? 7)
+      if (!(days > 0 && days <= 3660))
+        throw new ApiError(400, 'INVALID_REQUEST', 'days must be above 0, and at most 3660')
+      const auditTopic = brokers === null ? await auditTopicOf(kafka) : brokers.self.auditTopic
+      if (auditTopic === null) return { uses: null, warnings: [] }
+      const sinceMs = Math.floor(clock.now() - days * 86_400_000)
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(USAGE_MS)])
+      return await readUses(kafka, { auditTopic, topic: path['topic'], sinceMs, signal: limit })
     },
   },
   {

@@ -1,6 +1,9 @@
+import { Kafka } from '@ottla/client'
+import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import type { TopicLoad, TopicPage } from '../api-types.ts'
-import { openConsole } from '../console.test-support.ts'
+import { openConsole, serveConsole } from '../console.test-support.ts'
+import type { TopicUsage } from '../operation-types.ts'
 
 it('also empties a partition that another application has just added', async () => {
   const { url, kafka } = await openConsole(['orders'])
@@ -36,6 +39,18 @@ it('shows the remote bytes and the upload lag of a tiered topic', async () => {
   await kafka.producer().send('history', { value: 'old' })
   const parts = async () => ((await (await fetch(`${url}/api/topics/history`)).json()) as TopicPage).parts
   await expect.poll(parts, { timeout: 50_000 }).toMatchObject([{ remoteBytes: '71', uploadLag: '0' }])
+})
+
+it('tells who has used a topic, or that the brokers do not record it', async () => {
+  await using server = await startKafka({ config: { 'ottla.audit.topic': 'audit', 'ottla.audit.interval.ms': '200' } })
+  await using kafka = new Kafka({ brokers: server.brokers, clientId: 'shop' })
+  await kafka.producer().send('orders', { value: 'a' })
+  const usage = async (url: string) => (await (await fetch(`${url}/api/topics/orders/usage`)).json()) as TopicUsage
+  const url = await serveConsole(server.bootstrapServers)
+  await expect
+    .poll(() => usage(url), { timeout: 50_000 })
+    .toMatchObject({ uses: [{ action: 'produced', clientId: 'shop' }] })
+  expect(await usage((await openConsole(['orders'])).url)).toEqual({ uses: null, warnings: [] })
 })
 
 it('has the new retention in the first response after a change', async () => {

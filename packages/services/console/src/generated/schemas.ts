@@ -4065,6 +4065,113 @@ export const schemas: Readonly<Record<string, object>> = {
       "details"
     ]
   },
+  "TopicUsage": {
+    "type": "object",
+    "properties": {
+      "uses": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/UsageRow"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The newest first. null if the brokers have no audit topic."
+      },
+      "warnings": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "Reasons why uses may be missing."
+      }
+    },
+    "required": [
+      "uses",
+      "warnings"
+    ]
+  },
+  "UsageRow": {
+    "type": "object",
+    "properties": {
+      "topic": {
+        "type": "string"
+      },
+      "action": {
+        "anyOf": [
+          {
+            "const": "produced"
+          },
+          {
+            "const": "consumed"
+          }
+        ]
+      },
+      "principal": {
+        "type": "string"
+      },
+      "clientId": {
+        "type": "string"
+      },
+      "hosts": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "bytes": {
+        "type": "number"
+      },
+      "partitions": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/UsedOffsets"
+        }
+      },
+      "firstTime": {
+        "type": "number"
+      },
+      "lastTime": {
+        "type": "number"
+      }
+    },
+    "required": [
+      "topic",
+      "action",
+      "principal",
+      "clientId",
+      "hosts",
+      "bytes",
+      "partitions",
+      "firstTime",
+      "lastTime"
+    ],
+    "description": "What one client has done with a topic."
+  },
+  "UsedOffsets": {
+    "type": "object",
+    "properties": {
+      "partition": {
+        "type": "number"
+      },
+      "from": {
+        "type": "number",
+        "description": "The lowest offset, and the one after the highest."
+      },
+      "to": {
+        "type": "number"
+      }
+    },
+    "required": [
+      "partition",
+      "from",
+      "to"
+    ]
+  },
   "SchemaType": {
     "anyOf": [
       {

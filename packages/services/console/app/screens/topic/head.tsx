@@ -42,6 +42,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
           { title: 'Schema', href: `${path}/schema` },
           { title: 'Settings', href: `${path}/settings` },
           { title: 'Access', href: `${path}/access` },
+          { title: 'Usage', href: `${path}/usage` },
         ]}
       />
       {live.error !== null && (

@@ -1,0 +1,85 @@
+/** `ottla audit`: who has produced and consumed what. */
+import { parseDuration } from '@ottla/base'
+import type { Kafka } from '@ottla/client'
+import { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { timeOf } from '../client/offset-position.ts'
+import { note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { suggestingTopics } from '../client/suggest.ts'
+
+const SHOWN_PARTITIONS = 3
+
+interface Options extends ClusterOptions, OutputOptions {
+  readonly topic?: string
+  readonly user?: string
+  readonly since: string
+  readonly until?: string
+  readonly events?: boolean
+  readonly auditTopic?: string
+}
+
+export function audit(command: Command): void {
+  withOutput(withCluster(command.description('shows who has produced and consumed what')))
+    .option('-t, --topic <name>', 'only this topic')
+    .option('--user <name>', 'only this user')
+    .option('--since <time>', 'a duration such as 7d, or a time such as 2026-02-14T08:00:00Z', '1d')
+    .option('--until <time>', 'the same for the end (default: now)')
+    .option('--events', 'prints each event as JSON, also changes, logins and refusals')
+    .option('--audit-topic <name>', 'default: ottla.audit.topic of the brokers')
+    .addHelpText(
+      'after',
+      `
+The brokers need ottla.audit.topic. They write the sums once a minute, so the last minute is missing.
+
+Examples:
+  ottla audit --topic payments --since 7d
+  ottla audit --user alice --events`,
+    )
+    .action(async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options)))
+}
+
+async function run(kafka: Kafka, options: Options): Promise<void> {
+  const { topic, user, since, until } = options
+  const times = { sinceMs: msOf(since), untilMs: until === undefined ? undefined : msOf(until) }
+  const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka))
+  if (auditTopic === null) {
+    throw new CliError('the brokers keep no audit log in a topic. Set ottla.audit.topic, or run `ottla dev --audit`')
+  }
+  const principal = user === undefined || /^\w+:/.test(user) ? user : `User:${user}`
+  const query: AuditQuery = { auditTopic, topic, principal, ...times }
+  const warnings = await suggestingTopics(kafka, async () => {
+    if (options.events === true) return await readAudit(kafka, query, (event) => print(`${JSON.stringify(event)}\n`))
+    const report = await readUses(kafka, query)
+    printRows(report.uses, options.output, {
+      TOPIC: (row) => row.topic,
+      ACTION: (row) => row.action,
+      USER: (row) => row.principal.replace(/^User:/, ''),
+      CLIENT: (row) => row.clientId,
+      HOSTS: (row) => row.hosts,
+      BYTES: (row) => row.bytes,
+      OFFSETS: (row) => offsetsText(row.partitions, options.output === 'table' ? SHOWN_PARTITIONS : Infinity),
+      FIRST: (row) => timeText(row.firstTime),
+      LAST: (row) => timeText(row.lastTime),
+    })
+    if (report.uses.length === 0) note('The audit log has no reads or writes in this time.')
+    return report.warnings
+  })
+  for (const warning of warnings) note(warning)
+}
+
+function msOf(text: string): number {
+  try {
+    return Date.now() - parseDuration(/^\d+$/.test(text) ? '' : text)
+  } catch {
+    return timeOf(text, Date.now()).getTime()
+  }
+}
+
+function offsetsText(ranges: readonly OffsetRange[], most: number): string {
+  const shown = ranges.slice(0, most).map(({ partition, from, to }) => `${partition}:${from}-${to - 1}`)
+  return shown.join(' ') + (ranges.length > most ? ` and ${ranges.length - most} more` : '')
+}
+
+const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`

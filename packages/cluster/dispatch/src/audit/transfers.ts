@@ -1,0 +1,106 @@
+/** Who has produced and consumed what: one event for each principal, client, topic and interval. */
+import { abridgedString, type Clock, type Timer } from '@ottla/base'
+import { type AuditEvent, senderOf } from './event.ts'
+
+/** A sender chooses its client ids. If it has more sums in an interval, the others get the client id `*`. */
+const SENDER_SUMS = 1000
+/** With so many ranges, the interval ends early. Nothing is dropped. */
+const MAX_RANGES = 200_000
+const MAX_NAME = 200
+
+/** Records that a client has written or got. `to` is the offset after the last one. */
+export interface Transfer {
+  readonly api: 'Produce' | 'Fetch' | 'ShareFetch'
+  readonly topic: string
+  readonly partition: number
+  readonly from: number
+  readonly to: number
+  readonly bytes: number
+}
+
+interface Client {
+  readonly principal: string
+  readonly clientHost: string
+  readonly clientId: string
+}
+
+interface Sum {
+  readonly first: Client & Pick<Transfer, 'api' | 'topic'>
+  readonly firstTime: number
+  readonly ranges: Map<number, { readonly partition: number; from: number; to: number }>
+  lastTime: number
+  bytes: number
+}
+
+export class Transfers {
+  readonly #clock: Clock
+  readonly #intervalMs: number
+  readonly #emit: (event: AuditEvent) => void
+  readonly #sums = new Map<string, Sum>()
+  readonly #bySender = new Map<string, number>()
+  #ranges = 0
+  #timer: Timer | null = null
+
+  constructor(clock: Clock, intervalMs: number, emit: (event: AuditEvent) => void) {
+    this.#clock = clock
+    this.#intervalMs = intervalMs
+    this.#emit = emit
+  }
+
+  add(client: Client, transfer: Transfer): void {
+    const { partition, from, to, bytes } = transfer
+    const sum = this.#sumOf(client, transfer, abridgedString(client.clientId, MAX_NAME))
+    sum.lastTime = this.#clock.now()
+    sum.bytes += bytes
+    const range = sum.ranges.get(partition)
+    if (range === undefined) {
+      sum.ranges.set(partition, { partition, from, to })
+      if (++this.#ranges >= MAX_RANGES) this.flush()
+      return
+    }
+    range.from = Math.min(range.from, from)
+    range.to = Math.max(range.to, to)
+  }
+
+  flush(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    for (const { first, firstTime, lastTime: time, bytes, ranges } of this.#sums.values()) {
+      const { api, topic: name, principal, clientHost: host, clientId } = first
+      const details = { clientId, firstTime, bytes, partitions: [...ranges.values()] }
+      const event = api === 'Produce' ? 'produced' : 'consumed'
+      this.#emit({
+        time,
+        event,
+        principal,
+        host,
+        api,
+        resource: { type: 'TOPIC', name },
+        errors: [],
+        details,
+        count: 1,
+      })
+    }
+    this.#sums.clear()
+    this.#bySender.clear()
+    this.#ranges = 0
+  }
+
+  #sumOf(client: Client, transfer: Transfer, clientId: string): Sum {
+    const { principal, clientHost } = client
+    const { api, topic } = transfer
+    const key = `${api} ${topic} ${clientHost} ${principal.length} ${principal}${clientId}`
+    const known = this.#sums.get(key)
+    if (known !== undefined) return known
+    const sender = senderOf({ event: 'consumed', principal, host: clientHost })
+    const count = this.#bySender.get(sender) ?? 0
+    if (count >= SENDER_SUMS && clientId !== '*') return this.#sumOf(client, transfer, '*')
+    this.#bySender.set(sender, count + 1)
+    this.#timer ??= this.#clock.schedule(this.#intervalMs, () => this.flush())
+    const firstTime = this.#clock.now()
+    const first = { api, topic, principal, clientHost, clientId }
+    const sum: Sum = { first, firstTime, lastTime: firstTime, bytes: 0, ranges: new Map() }
+    this.#sums.set(key, sum)
+    return sum
+  }
+}

@@ -1,0 +1,97 @@
+/** Who has produced and consumed the records of a topic, from the audit topic. */
+import { useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type { TopicUsage as Usage, UsageRow } from '../../../src/operation-types.ts'
+import { moment, UNKNOWN } from '../../format.ts'
+import { Size } from '../../parts/amount.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { call } from '../../state/api.ts'
+import type { Live } from '../../state/live.ts'
+import { TopicFrame } from './head.tsx'
+
+const DAYS = [1, 7, 30, 365]
+const SHOWN_PARTITIONS = 3
+
+function offsets({ partitions }: UsageRow): VNode {
+  const texts = partitions.map(({ partition, from, to }) => `${partition}: ${from}–${to - 1}`)
+  const more = texts.length > SHOWN_PARTITIONS ? ', …' : ''
+  return <span title={texts.join('\n')}>{texts.slice(0, SHOWN_PARTITIONS).join(', ') + more}</span>
+}
+
+const columns: readonly Column<UsageRow>[] = [
+  { id: 'user', head: 'User', by: (row) => row.principal, cell: (row) => row.principal.replace(/^User:/, '') },
+  { id: 'action', head: 'Action', by: (row) => row.action, cell: (row) => row.action },
+  { id: 'client', head: 'Client', by: (row) => row.clientId, cell: (row) => row.clientId || UNKNOWN },
+  { id: 'hosts', head: 'From', kind: 'data wide', cell: (row) => row.hosts.join(', ') },
+  { id: 'offsets', head: 'Partition: offsets', kind: 'data wide', cell: offsets },
+  { id: 'bytes', head: 'Size', kind: 'n', by: (row) => row.bytes, cell: (row) => <Size of={row.bytes} /> },
+  { id: 'first', head: 'First', kind: 'wide', by: (row) => row.firstTime, cell: (row) => moment(row.firstTime) },
+  { id: 'last', head: 'Last', by: (row) => row.lastTime, cell: (row) => moment(row.lastTime) },
+]
+
+export function TopicUsage({ name }: { readonly name: string }): VNode {
+  return <TopicFrame name={name}>{() => <Uses topic={name} />}</TopicFrame>
+}
+
+function Uses({ topic }: { readonly topic: string }): VNode {
+  const days = useSignal(7)
+  const loaded = useSignal<Live<Usage>>({ data: null, error: null })
+  const path = `/api/topics/${encodeURIComponent(topic)}/usage?days=${days.value}`
+  // It reads days of events, so it is not loaded again and again.
+  useEffect(() => {
+    const end = new AbortController()
+    loaded.value = { data: null, error: null }
+    call<Usage>(path, { signal: end.signal }).then(
+      (data) => (loaded.value = { data, error: null }),
+      (error: Error) => end.signal.aborted || (loaded.value = { data: null, error: error.message }),
+    )
+    return () => end.abort()
+  }, [path])
+  const { data, error } = loaded.value
+  if (data?.uses === null) {
+    return (
+      <section class="empty">
+        <h2>The brokers do not record reads and writes</h2>
+        <p>
+          Set <code>ottla.audit.topic</code> on all brokers, or start <code>ottla dev --audit</code>.
+        </p>
+      </section>
+    )
+  }
+  return (
+    <section>
+      <div class="bar">
+        <h2>Who produced and consumed</h2>
+        <span class="soft">From the audit log, without the last minute.</span>
+        <select
+          class="end"
+          aria-label="Time"
+          value={days.value}
+          onChange={({ currentTarget }) => (days.value = Number(currentTarget.value))}
+        >
+          {DAYS.map((one) => (
+            <option key={one} value={one}>
+              {one === 1 ? 'Last day' : `Last ${one} days`}
+            </option>
+          ))}
+        </select>
+      </div>
+      {error !== null ? (
+        <Failure text={error} />
+      ) : (
+        <Table
+          label="Usage"
+          kind="usage"
+          columns={columns}
+          rows={data?.uses ?? null}
+          keyOf={(row) => `${row.action} ${row.principal} ${row.clientId}`}
+        />
+      )}
+      <p class="more">
+        {[...(data?.uses?.length === 0 ? ['Nobody in this time.'] : []), ...(data?.warnings ?? [])].join(' ')}
+      </p>
+    </section>
+  )
+}
