@@ -38,7 +38,12 @@ export const layers: Readonly<Record<string, Layer>> = {
   base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar', '/units'] },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
-  schema: { level: 2, pure: true, imports: below('base', 'object-store'), entryPoints: ['/avro', '/serdes'] },
+  schema: {
+    level: 2,
+    pure: true,
+    imports: below('base', 'object-store'),
+    entryPoints: ['/avro', '/serdes', '/stored-check'],
+  },
   http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/light'] },
   'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },

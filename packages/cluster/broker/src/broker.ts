@@ -24,6 +24,7 @@ import { AppendOrder } from './produce/append-order.ts'
 import { BatchSummaries } from './produce/batch-summaries.ts'
 import { ClientQuotas } from './quotas/client-quotas.ts'
 import { ReplicationQuota } from './quotas/replication-quota.ts'
+import type { CheckedTopics } from './record-rules/checked-topics.ts'
 import { RecordChecks } from './record-rules/record-checks.ts'
 import type { RecordRulesSource } from './record-rules/rules.ts'
 import { IsrChanges } from './replication/isr-changes.ts'
@@ -64,6 +65,8 @@ export interface BrokerOptions {
   readonly checkSecurityConfigs?: ((dynamic: ReadonlyMap<string, string>) => void) | undefined
   /** Missing: topics accept all records. */
   readonly recordRules?: RecordRulesSource | undefined
+  /** Missing: all topics refuse records while the rules are not known. */
+  readonly checkedTopics?: CheckedTopics
   /**
    * Reads the records of compressed batches in other threads. Missing or null if this broker reads all batches itself.
    */
@@ -164,7 +167,7 @@ export class Broker implements MetadataPublisher {
     this.fetchWaiters = new Waiters(clock, metrics, 'Fetch')
     this.deleteWaiters = new Waiters(clock, metrics, 'DeleteRecords')
     this.topicMetrics = new TopicMetrics(metrics)
-    this.recordChecks = new RecordChecks(parts, options.recordRules ?? null)
+    this.recordChecks = new RecordChecks(parts, options.recordRules ?? null, options.checkedTopics ?? null)
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
     this.clientQuotas = new ClientQuotas({ config, clock, image: () => metadata.newest.clientQuotas })
     this.telemetry = new ClientTelemetry({ clock, metrics, metadata, maxBytes: config.number('telemetry.max.bytes') })

@@ -9,7 +9,7 @@ export const MAX_KEY_LENGTH = 4096
 /** The subjects of the records with which a registry says that it has checked the user of a request. */
 export const TICKETS = 'ottla.ticket.'
 
-type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'hasRule'>
+type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'checkedTopics' | 'hasRule'>
 
 /** Joins of Streams write several schemas into one internal topic. The further subjects have these suffixes. */
 const OF_A_JOIN = /^(.*subscription.*-(?:topic|changelog))-(?:pk|fk|vh)$|^(.*-store-changelog)-right$/i

@@ -5,6 +5,7 @@
 import { isJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { incompatibilities } from './compatibility.ts'
+import { hasWriteRules } from './contract-checks/subject.ts'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
 import { invalidSchema, noSubject, notPermitted, noVersion, RegistryError } from './errors.ts'
 import { guidOf } from './guid.ts'
@@ -62,8 +63,10 @@ export class Registry {
       if (existing !== null && (request.id === null || request.id === existing.id)) return existing
       // An import can replace any version.
       if (isImport) this.#checkNotEnforced(subject, may)
-      const before = isImport ? null : levelOf(this.catalog.versions(subject).at(-1))
-      if (levelOf(content) !== before) checkEnforcing(may, subject, content)
+      const latest = isImport ? undefined : this.catalog.versions(subject).at(-1)
+      // Also a version with the same rules can end them: it may leave out a tag.
+      const hasContract = levelOf(latest) === 'value' && [latest, content].some(hasWriteRules)
+      if (hasContract || levelOf(content) !== levelOf(latest)) checkEnforcing(may, subject, content)
       if (!isImport) this.#checkCompatible(subject, content)
       const version = this.#nextVersion(subject, request, isImport)
       const { context } = parseSubject(subject)

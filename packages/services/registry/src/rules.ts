@@ -2,13 +2,15 @@
  * Checks records by the schemas of their topic. A schema asks for it with the property `ottla.enforce` in its metadata:
  *
  * - `id`: each record names a schema that is registered for its topic.
- * - `value`: its data must fit that schema, too.
+ * - `value`: its data must fit that schema too, and obey the rules of its contract.
  * - `off`: no check.
  *
  * The newest version of a subject decides. A record without a value or a key is accepted, because there is nothing that
  * a schema could describe.
  */
-import { framed, headerName, mismatch, namedSchema } from '@ottla/schema'
+import { enabledRules, framed, hasSecrets, headerName, mismatch, namedSchema } from '@ottla/schema'
+import { ContractBatch } from './contract-checks/batch.ts'
+import { contractsOf, hasWriteRules } from './contract-checks/subject.ts'
 import { topicOf } from './enforcement.ts'
 import type { Metadata, Version } from './entities.ts'
 import { RegistryError } from './errors.ts'
@@ -53,12 +55,27 @@ interface CheckedRecord {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
 }
 
-type Check = (record: CheckedRecord) => string | null
+type Check = (record: CheckedRecord, batchIndex: number) => string | null
+
+/** Checks one batch. */
+interface BatchCheck {
+  readonly check: Check
+  /** Call it after the last record, if `check` has refused none. null: `check` has done all. */
+  readonly rest: ContractBatch['errors'] | null
+}
+
+interface PartCheck {
+  readonly hasContract: boolean
+  readonly check: (record: CheckedRecord, batchIndex: number, batch: ContractBatch) => string | null
+}
+
+const PARTS = ['key', 'value'] as const
 
 export class SchemaRules {
   readonly #state = new RuleState()
   readonly #schemas = new Schemas(this.#state)
-  readonly #checks = new Map<string, Check | null>()
+  readonly #checks = new Map<string, readonly PartCheck[]>()
+  readonly #enforced = new Set<string>()
   /** Why a schema cannot be parsed, so that not each record tries it again. */
   #broken = new WeakMap<Version, string>()
 
@@ -67,40 +84,63 @@ export class SchemaRules {
     if (subject === null) return
     this.#checks.delete(topicOf(subject) ?? '')
     this.#broken = new WeakMap()
-    if (value?.includes(ENFORCE) === true) checkEnforcement((JSON.parse(value) as Version).metadata)
+    if (value?.includes(ENFORCE) !== true) return
+    this.#enforced.add(subject)
+    checkEnforcement((JSON.parse(value) as Version).metadata)
   }
 
   /** True also if only an older version has a rule, because it applies again if the newer ones are deleted. */
   hasRule(topic: string): boolean {
-    return (['key', 'value'] as const).some((part) => this.#versionsOf(`${topic}-${part}`).some(ruleOf))
+    return PARTS.some((part) => this.#versionsOf(`${topic}-${part}`).some(ruleOf))
+  }
+
+  /** The topics that have a check. */
+  checkedTopics(): string[] {
+    for (const subject of this.#enforced) if (!this.#state.subjects.has(subject)) this.#enforced.delete(subject)
+    const topics = new Set([...this.#enforced].flatMap((subject) => topicOf(subject) ?? []))
+    return [...topics].filter((topic) => this.#checksOf(topic).length > 0)
   }
 
   #versionsOf(subject: string): KeptVersion[] {
     return [...(this.#state.subjects.get(subject)?.values() ?? [])].filter(({ deleted }) => !deleted)
   }
 
-  checkOf(topic: string): Check | null {
-    let check = this.#checks.get(topic)
-    if (check === undefined) {
-      const checks = (['key', 'value'] as const).flatMap((part) => this.#checkOfPart(topic, part) ?? [])
-      check = checks.length === 0 ? null : (record) => firstOf(checks, record)
-      this.#checks.set(topic, check)
+  checkOf(topic: string): BatchCheck | null {
+    const checks = this.#checksOf(topic)
+    if (checks.length === 0) return null
+    const batch = new ContractBatch()
+    return {
+      check: (record, batchIndex) =>
+        checks.reduce<string | null>((reason, { check }) => reason ?? check(record, batchIndex, batch), null),
+      rest: checks.some(({ hasContract }) => hasContract) ? () => batch.errors() : null,
     }
-    return check
   }
 
-  #checkOfPart(topic: string, part: 'key' | 'value'): Check | null {
+  #checksOf(topic: string): readonly PartCheck[] {
+    const checks = this.#checks.get(topic) ?? PARTS.flatMap((part) => this.#checkOfPart(topic, part) ?? [])
+    this.#checks.set(topic, checks)
+    return checks
+  }
+
+  #checkOfPart(topic: string, part: 'key' | 'value'): PartCheck | null {
     const subject = `${topic}-${part}`
     const versions = this.#versionsOf(subject).sort((a, b) => b.version - a.version)
     const level = ruleOf(versions[0])
     if (level === null) return null
-    const byName = new Map(versions.flatMap((one) => [one.id, one.guid].map((name) => [name, one] as const)))
-    const header = headerName(part)
-    return (record) => {
+    // Of two versions with one id, the later counts.
+    const byName = new Map(
+      versions.toReversed().flatMap((one) => [one.id, one.guid].map((name) => [name, one] as const)),
+    )
+    const refused = `the topic ${topic} refuses the ${part}`
+    const hasContract = level === 'value' && versions.some(hasWriteRules)
+    const contracts = hasContract ? contractsOf(versions, this.#schemas, refused) : null
+    const isSecret = versions.some(({ ruleSet }) => hasSecrets(ruleSet ?? undefined))
+    const headerKey = headerName(part)
+    const check: PartCheck['check'] = (record, batchIndex, batch) => {
       const bytes = record[part]
       if (bytes === null) return null
-      const named = namedSchema(bytes, record.headers.findLast(({ key }) => key === header)?.value)
-      const refused = `the topic ${topic} refuses the ${part}`
+      const header = record.headers.findLast(({ key }) => key === headerKey)?.value ?? null
+      const named = namedSchema(bytes, header)
       if (named === null) return `${refused}, because it does not begin with the id of a schema of ${subject}`
       const name = named.frame.schema
       const version = byName.get('id' in name ? name.id : name.guid)
@@ -108,11 +148,15 @@ export class SchemaRules {
         const shown = 'id' in name ? `id ${name.id}` : `GUID ${name.guid}`
         return `${refused}, because its schema with the ${shown} is not registered for ${subject}`
       }
-      const wrong = level === 'id' ? null : this.#mismatch(named, version)
-      return wrong === null
-        ? null
-        : `${refused}, because it does not fit version ${version.version} of ${subject}: ${wrong}`
+      const wrong = level === 'id' || isOpaque(version) ? null : this.#mismatch(named, version)
+      if (wrong !== null) {
+        const why = isSecret ? '. The details are hidden, because the schema has encrypted data' : `: ${wrong}`
+        return `${refused}, because it does not fit version ${version.version} of ${subject}${why}`
+      }
+      if (contracts !== null) batch.add(contracts.get(version)!, batchIndex, bytes, header)
+      return null
     }
+    return { hasContract, check }
   }
 
   #mismatch(named: NonNullable<ReturnType<typeof namedSchema>>, version: Version): string | null {
@@ -132,10 +176,7 @@ function ruleOf(version: KeptVersion | undefined): string | null {
   return version?.isMarked === true ? levelOf(version) : null
 }
 
-function firstOf(checks: readonly Check[], record: CheckedRecord): string | null {
-  for (const check of checks) {
-    const reason = check(record)
-    if (reason !== null) return reason
-  }
-  return null
+/** True if writers encrypt the whole value. */
+function isOpaque({ ruleSet }: Version): boolean {
+  return ruleSet !== null && enabledRules(ruleSet, 'encodingRules').some(({ mode }) => mode !== 'READ')
 }

@@ -24,14 +24,20 @@ export class Schemas {
     if (format === undefined) {
       throw invalidSchema(`the type "${schemaType}" is not one of ${Object.keys(formats).join(', ')}`)
     }
-    const needed = new Map<string, NamedSchema>()
-    this.#collect(references, subject, needed, new Set())
+    const needed = this.needed(references, subject)
     try {
-      return format.parse(schema, [...needed.values()], isStored)
+      return format.parse(schema, needed, isStored)
     } catch (error) {
       if (error instanceof SchemaError) throw invalidSchema(error.message)
       throw error
     }
+  }
+
+  /** The schemas of the references, and those that they need. Throws RegistryError. */
+  needed(references: readonly Reference[], subject: string): NamedSchema[] {
+    const needed = new Map<string, NamedSchema>()
+    this.#collect(references, subject, needed, new Set())
+    return [...needed.values()]
   }
 
   /**

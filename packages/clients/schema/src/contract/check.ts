@@ -58,20 +58,32 @@ export function evasionOf(own: KnownSchema, latest: KnownSchema): string | null 
   const textOf = ({ type, kind, expr }: Rule): string => JSON.stringify([type, kind, expr])
   const missing = demanded.find((rule) => !ownRules.some((one) => textOf(one) === textOf(rule)))
   if (missing !== undefined) return `lacks the rule "${missing.name}"`
-  const secret = demanded.filter(encryptsFields)
-  const [fields, ownFields] = secret.length === 0 ? [[], []] : [allFields(latest), allFields(own)]
-  for (const rule of secret) {
-    for (const { name, fullName } of fields.filter((field) => appliesTo(rule, field))) {
-      // A record may have got another name.
-      const isKept = ownFields.some((one) => one.fullName === fullName)
-      const plain = ownFields
-        .filter((one) => (isKept ? one.fullName === fullName : one.name === name))
-        .find((field) => !ownRules.some((one) => one.type === rule.type && appliesTo(one, field)))
-      if (plain !== undefined)
-        return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
-    }
+  for (const rule of demanded.filter(encryptsFields)) {
+    const plain = fieldWithout(rule, latest, own, ownRules)
+    if (plain !== undefined)
+      return `lacks the tag ${rule.tags.join(' or ')} on ${plain.fullName}, which "${rule.name}" encrypts`
   }
   return null
+}
+
+/** A field of `own` to which `rule` applies in `latest`, but no equal one of `ownRules`. */
+export function fieldWithout(
+  rule: Rule,
+  latest: KnownSchema,
+  own: KnownSchema,
+  ownRules: readonly Rule[],
+): Field | undefined {
+  const ownFields = allFields(own)
+  const equal = ownRules.filter(({ type, expr }) => type === rule.type && expr === rule.expr)
+  for (const { name, fullName } of allFields(latest).filter((field) => appliesTo(rule, field))) {
+    // A record may have got another name.
+    const isKept = ownFields.some((one) => one.fullName === fullName)
+    const found = ownFields
+      .filter((one) => (isKept ? one.fullName === fullName : one.name === name))
+      .find((field) => !equal.some((one) => appliesTo(one, field)))
+    if (found !== undefined) return found
+  }
+  return undefined
 }
 
 /** Checks all rules of a schema as far as that needs no record and no key. Rejects with SchemaError. */

@@ -61,5 +61,8 @@ it.each([
   [condition('[message].all(one, one.age > 0)'), ['r']],
   [condition('value != ""', { type: 'CEL_FIELD', tags: ['PII'] }), ['r']],
 ])('skips a condition only if it may read a field that is encrypted later: %j', (rule, skipped) => {
-  expect(compileConditions(knownOf(rule, HIDE))).toMatchObject({ skipped, checked: skipped.length === 0 ? ['r'] : [] })
+  expect(compileConditions(knownOf(rule, HIDE))).toMatchObject({
+    skipped,
+    checked: skipped.length === 0 ? [{ name: 'r' }] : [],
+  })
 })

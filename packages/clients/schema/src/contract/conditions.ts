@@ -1,21 +1,22 @@
 /** Checks the conditions of a contract on a record as it is stored. It needs no key and no registry, and loads CEL. */
+import { SchemaError } from '../format.ts'
 import { decoded, type Framed } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { budgetForData, withBudget } from '../work.ts'
 import { ruleErrorOf } from './actions.ts'
 import { compileCel } from './cel.ts'
 import { allFields } from './check.ts'
-import { appliesTo, RULE_WORK, type Rule, type RuleError, rulesFor } from './rule-set.ts'
+import { appliesTo, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { withoutValues } from './secrets.ts'
 
 export interface Conditions {
-  /** The names of the conditions that `check` executes. */
-  readonly checked: readonly string[]
+  /** The conditions that `check` executes. */
+  readonly checked: readonly Rule[]
   /** The names of those that it cannot, because a later rule may change or encrypt what they read. */
   readonly skipped: readonly string[]
   /**
    * Returns the first condition that the record breaks, or null. An expression that fails or uses up its budget (about
-   * 50 ms) is broken. Throws as `decoded` does if the data does not fit the schema. No error shows an encrypted value.
+   * 50 ms) is broken. Throws as `decoded` does if the data does not fit the schema. No RuleError shows a value.
    */
   check(stored: Framed): RuleError | null
 }
@@ -32,7 +33,7 @@ export function compileConditions(known: KnownSchema): Conditions {
   )
   const steps = all.filter((rule) => !skipped.includes(rule)).map((rule) => ({ rule, run: compileCel(rule) }))
   return {
-    checked: steps.map(({ rule }) => rule.name),
+    checked: steps.map(({ rule }) => rule),
     skipped: skipped.map(({ name }) => name),
     check(stored) {
       const value = steps.length === 0 ? null : valueOf(stored)
@@ -40,7 +41,8 @@ export function compileConditions(known: KnownSchema): Conditions {
         try {
           withBudget('it', () => run(stored, value), RULE_WORK + budgetForData(stored.data.length))
         } catch (error) {
-          return ruleErrorOf(rule, error as Error, known)
+          if (error instanceof SchemaError) return ruleErrorOf(rule, error, known)
+          return new RuleError(rule.name, 'has failed. The details are hidden, because they may show a value')
         }
       }
       return null

@@ -14,6 +14,9 @@ const EMPTY = new Uint8Array()
 
 const gcmOf = (key: Buffer): 'aes-128-gcm' | 'aes-256-gcm' => (key.length === 16 ? 'aes-128-gcm' : 'aes-256-gcm')
 
+/** The bytes that `encrypt` adds. */
+export const overheadOf = (algorithm: Algorithm): number => (algorithm === 'AES256_SIV' ? TAG : NONCE + TAG)
+
 /** The length of the key chooses the algorithm. */
 export function encrypt(key: Buffer, plain: Uint8Array): Buffer {
   // One empty piece of associated data is not the same as none.

@@ -4,7 +4,7 @@ import { checkEncryptable } from '../contract/check.ts'
 import { type Described, mapFields, type Visited, type VisitedField } from '../contract/fields.ts'
 import { appliesTo, type Rule, RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
-import { decrypt, encrypt } from './cipher.ts'
+import { decrypt, encrypt, overheadOf } from './cipher.ts'
 import type { Keys } from './keys.ts'
 import { personOf } from './person.ts'
 import { type Settings, settingsOf } from './settings.ts'
@@ -102,6 +102,15 @@ function sealed(plain: Buffer, { settings, keys, subject }: Use, person: string 
   const head = Buffer.alloc(VERSION_END, WITH_VERSION)
   head.writeInt32BE(version, 1)
   return Buffer.concat([head, encrypt(key, plain)])
+}
+
+/** False if no writer with these settings gives this value. Without the key, nobody can know more. */
+export function mayBeCiphertext(value: unknown, { algorithm, expiryDays, personField }: Settings): boolean {
+  const bytes = typeof value === 'string' ? Buffer.from(value, 'base64') : value
+  if (!Buffer.isBuffer(bytes) || (typeof value === 'string' && bytes.toString('base64') !== value)) return false
+  const length = bytes.length - overheadOf(algorithm)
+  if (personField !== undefined) return length >= KEY_ID_END && bytes[0] === WITH_KEY_ID
+  return expiryDays === 0 ? length >= 0 : length >= VERSION_END && bytes[0] === WITH_VERSION
 }
 
 /** null if the key of the person is erased. */

@@ -18,7 +18,7 @@ function batchesOf(work: ProduceWork): WrittenBatch[] {
     const known = work.knownTopic(data)
     if (typeof known === 'number') return []
     return data.partitionData.flatMap(({ records }) =>
-      records === null ? [] : { topic: known.name, records, mayConfigure },
+      records === null ? [] : { topic: known.name, records, principal: work.call.principal, mayConfigure },
     )
   })
 }

@@ -2,7 +2,7 @@ import { abridgedString, type LoopBudget } from '@ottla/base'
 import type { RecordError } from '@ottla/log'
 import { batchError, ErrorCode, produceLimits, RecordCursor, readHeaders } from '@ottla/protocol'
 import { recordsError } from '../produce/checks.ts'
-import type { RecordCheck } from './rules.ts'
+import type { BatchCheck } from './rules.ts'
 
 /** More bad records of a batch get no message. */
 const MAX_ERRORS = 100
@@ -32,7 +32,7 @@ const TOO_SLOW: Refusal = {
  */
 export function* checkBatch(
   batch: Buffer,
-  check: RecordCheck,
+  { check }: BatchCheck,
   maxRecordBytes: number,
   budget: LoopBudget,
 ): Generator<void, Refusal | null> {
@@ -46,13 +46,22 @@ export function* checkBatch(
   while (errors.length < MAX_ERRORS && cursor.next()) {
     if (budget.isSpent && ++turns > MAX_TURNS) return TOO_SLOW
     while (budget.isSpent) yield
-    const message = budget.timed(() => check({ key: cursor.key, value: cursor.value, headers: readHeaders(cursor) }))
-    if (message !== null)
-      errors.push({ batchIndex: cursor.recordsRead - 1, message: abridgedString(message, MAX_MESSAGE) })
+    const batchIndex = cursor.recordsRead - 1
+    const message = budget.timed(() =>
+      check({ key: cursor.key, value: cursor.value, headers: readHeaders(cursor) }, batchIndex),
+    )
+    if (message !== null) errors.push({ batchIndex, message })
     budget.spend(RECORD_WORK_BYTES * (1 + cursor.headerCount) + CHECK_COST * (cursor.recordEnd - cursor.recordStart))
   }
   // The limit of the topic may grow before the log sees the batch, and then it would store unchecked records.
   if (cursor.tooLarge) return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, errorMessage: cursor.error!, recordErrors: [] }
-  if (errors.length === 0 || cursor.error !== null) return null
-  return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: errors[0]!.message!, recordErrors: errors }
+  return cursor.error === null ? refusalOf(errors) : null
+}
+
+/** `errors` is null if the check has taken too long. */
+export function refusalOf(errors: readonly RecordError[] | null): Refusal | null {
+  if (errors === null) return TOO_SLOW
+  if (errors.length === 0) return null
+  const recordErrors = errors.map((one) => ({ ...one, message: abridgedString(one.message!, MAX_MESSAGE) }))
+  return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: recordErrors[0]!.message, recordErrors }
 }

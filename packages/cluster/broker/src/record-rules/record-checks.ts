@@ -5,16 +5,18 @@
  * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end
  *   before it refuses anything.
  * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not
- *   stop all others.
+ *   stop all others. Then only the topics that had a check before refuse their records, until the rules are known.
  */
 import { backoffMs, type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
 import type { TopicImage } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import { checkBatch, type Refusal } from './batch-check.ts'
-import type { RecordCheck, RecordRules, RecordRulesSource } from './rules.ts'
+import { checkBatch, type Refusal, refusalOf } from './batch-check.ts'
+import type { CheckedTopics } from './checked-topics.ts'
+import type { BatchCheck, RecordRules, RecordRulesSource } from './rules.ts'
 import { EARLIEST, LATEST, offsetOf, type ReadResult, readFrom } from './topic-reader.ts'
+import { Turns } from './turns.ts'
 
 /** The maximum time in ms that records wait after the start of a broker. */
 const FIRST_READ_MS = 5_000
@@ -29,6 +31,7 @@ const MAX_RETRY_MS = 1_000
 export interface WrittenBatch {
   readonly topic: string
   readonly records: Buffer
+  readonly principal: string
   /** True if the client has the permission ALTER_CONFIGS for this topic. */
   readonly mayConfigure: (topic: string) => boolean
 }
@@ -42,6 +45,11 @@ const TRY_AGAIN: Refusal = {
   recordErrors: [],
 }
 
+const CHECK_FAILED: Refusal = {
+  ...TRY_AGAIN,
+  errorMessage: 'This broker has failed to check the records against their contract. Its log says why. Try again',
+}
+
 export interface RecordChecksOptions {
   readonly clock: Clock
   readonly logger: Logger
@@ -53,7 +61,8 @@ export class RecordChecks {
   readonly #options: RecordChecksOptions
   readonly #source: RecordRulesSource | null
   readonly #budget: LoopBudget
-  #lastCheck: Promise<void> = Promise.resolve()
+  readonly #checked: CheckedTopics | null
+  readonly #turns = new Turns()
   /** null: no topic has a rule. */
   #rules: RecordRules | null = null
   /** The rules that get the records. They replace `#rules` when they have read the whole topic. */
@@ -63,12 +72,15 @@ export class RecordChecks {
   #next: number | null = null
   #isRunning = false
   #isClosed = false
-  /** null: the rules are known, or there are none. */
+  /** False from the start until the topic has been read to its end. */
+  #isKnown = true
+  /** null: records no longer wait for the rules. */
   #firstRead: Promise<void> | null = null
   #firstReadDone: () => void = () => {}
   #progress: (() => void)[] = []
 
-  constructor(options: RecordChecksOptions, source: RecordRulesSource | null) {
+  constructor(options: RecordChecksOptions, source: RecordRulesSource | null, checked: CheckedTopics | null) {
+    this.#checked = checked
     this.#options = options
     this.#source = source
     this.#budget = LoopBudget.of(options.clock)
@@ -76,8 +88,13 @@ export class RecordChecks {
 
   /** Call this when clients can see a new image. */
   onMetadataUpdate(): void {
-    if (this.#source === null || this.#isRunning || this.#isClosed || this.#topic() === undefined) return
+    if (this.#source === null || this.#isRunning || this.#isClosed) return
+    if (this.#topic() === undefined) {
+      this.#checked?.clear()
+      return
+    }
     this.#isRunning = true
+    this.#isKnown = false
     const { clock, logger } = this.#options
     const read = new Promise<void>((resolve) => {
       this.#firstReadDone = resolve
@@ -86,7 +103,11 @@ export class RecordChecks {
       if (this.#firstRead === null || this.#isClosed) return
       this.#firstRead = null
       const fields = { topic: this.#source!.topic }
-      logger.log('warn', 'the topic of the schemas cannot be read, so records are accepted without a check', fields)
+      logger.log(
+        'warn',
+        'the topic of the schemas cannot be read, so topics that may have a check refuse records',
+        fields,
+      )
     })
     void this.#follow()
   }
@@ -95,16 +116,21 @@ export class RecordChecks {
   isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
     if (!this.#isRunning) return false
     if (this.#firstRead !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
-    // A check that pauses has no result yet, so its value is not null either.
-    return batches().some((batch) => this.#checkOf(batch) !== null && this.#check(batch).next().value !== null)
+    return batches().some((batch) => {
+      if (this.#mustWait(batch)) return true
+      const check = this.#checkOf(batch)
+      // A check that pauses has no result yet, so its value is not null either.
+      return check !== null && (check.rest !== null || this.#check(batch, check).next().value !== null)
+    })
   }
 
   /** Resolves to the batches that their topics must not get. */
   async refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     if (this.#firstRead !== null) await this.#firstRead
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))
+    const [readUntil, wasKnown] = [this.#next, this.#isKnown]
     const refused = await this.#refusals(batches)
-    if (refused.size === 0) return refused
+    if (refused.size === 0 || !this.#isKnown) return refused
     const { clock, logger } = this.#options
     let isCurrent = false
     const catchUp = this.#catchUp().then(
@@ -114,9 +140,8 @@ export class RecordChecks {
       (error: unknown) => logger.log('debug', 'the newest schemas cannot be read', { error }),
     )
     await settledWithin(clock, CATCH_UP_MS, catchUp)
-    return isCurrent
-      ? await this.#refusals(batches)
-      : new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
+    if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
+    return wasKnown && this.#next === readUntil ? refused : await this.#refusals(batches)
   }
 
   close(): void {
@@ -125,25 +150,42 @@ export class RecordChecks {
     this.#moved()
   }
 
-  /** Checks one batch at a time for all connections, so that only one decompressed batch waits in memory. */
+  /**
+   * Checks one batch at a time for all connections, so that few decompressed batches wait in memory. Batches that need
+   * the thread have their own queue.
+   */
   async #refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()
     for (const batch of batches) {
-      if (this.#checkOf(batch) === null) continue
-      const checked = this.#lastCheck.then(async () => {
-        const steps = this.#check(batch)
-        let step = steps.next()
-        for (; step.done !== true; step = steps.next()) await this.#budget.refilled()
-        if (step.value !== null) refusals.set(batch.records, step.value)
-      })
-      this.#lastCheck = checked.catch(() => {})
-      await checked
+      if (this.#mustWait(batch)) refusals.set(batch.records, TRY_AGAIN)
+      const check = this.#checkOf(batch)
+      if (check === null) continue
+      const path = [check.rest === null ? 'loop' : 'thread', batch.principal, batch.topic]
+      const refusal = await this.#turns.run(path, () => this.#refusalOf(batch, check))
+      if (refusal !== null) refusals.set(batch.records, refusal)
     }
     return refusals
   }
 
+  async #refusalOf(batch: WrittenBatch, check: BatchCheck): Promise<Refusal | null> {
+    const steps = this.#check(batch, check)
+    let step = steps.next()
+    for (; step.done !== true; step = steps.next()) await this.#budget.refilled()
+    if (step.value !== null || check.rest === null) return step.value
+    try {
+      return refusalOf(await check.rest())
+    } catch (error) {
+      this.#options.logger.log('error', 'records cannot be checked against a contract', { topic: batch.topic, error })
+      return CHECK_FAILED
+    }
+  }
+
+  #mustWait({ topic }: WrittenBatch): boolean {
+    return !this.#isKnown && topic !== this.#source?.topic && this.#checked?.mayHave(topic) !== false
+  }
+
   /** A rule can stop all producers of a topic, so WRITE for the topic of the registry is not enough to change one. */
-  #checkOf({ topic, mayConfigure }: WrittenBatch): RecordCheck | null {
+  #checkOf({ topic, mayConfigure }: WrittenBatch): BatchCheck | null {
     if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
     const { configuredBy } = this.#source
     const known = new Map<string, boolean>()
@@ -151,19 +193,17 @@ export class RecordChecks {
       if (!known.has(name)) known.set(name, this.#rules?.hasRule(name) === true)
       return known.get(name)!
     }
-    return ({ key, value }) => {
+    const check: BatchCheck['check'] = ({ key, value }) => {
       const configured = key === null ? null : configuredBy(key, value, hasRule)
       if (configured === null || mayConfigure(configured)) return null
       return `this record of ${topic} needs the permission ALTER_CONFIGS for the topic ${configured}`
     }
+    return { check, rest: null }
   }
 
-  *#check(batch: WrittenBatch): Generator<void, Refusal | null> {
-    const { topic, records } = batch
-    const check = this.#checkOf(batch)
-    if (check === null) return null
+  #check({ topic, records }: WrittenBatch, check: BatchCheck): Generator<void, Refusal | null> {
     const { maxRecordBytes } = this.#options.metadata.topicConfig(topic).log
-    return yield* checkBatch(records, check, maxRecordBytes, this.#budget)
+    return checkBatch(records, check, maxRecordBytes, this.#budget)
   }
 
   #topic(): TopicImage | undefined {
@@ -200,6 +240,7 @@ export class RecordChecks {
         await sleep(clock, backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
       }
     }
+    if (this.#isClosed) return
     this.#isRunning = false
     this.#topicId = null
     this.#known(null)
@@ -260,6 +301,8 @@ export class RecordChecks {
 
   #known(rules: RecordRules | null): void {
     this.#rules = rules
+    this.#isKnown = true
+    if (!this.#isClosed) this.#checked?.set(rules?.checkedTopics() ?? [])
     this.#firstRead = null
     this.#firstReadDone()
   }

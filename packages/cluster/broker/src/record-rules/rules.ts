@@ -1,14 +1,25 @@
+import type { RecordError } from '@ottla/log'
 import type { BatchRecord } from '@ottla/protocol'
 
-/** Returns the reason why a topic refuses the record, or null. */
-export type RecordCheck = (record: Pick<BatchRecord, 'key' | 'value' | 'headers'>) => string | null
+/** Checks one batch. */
+export interface BatchCheck {
+  /** Returns the reason why the topic refuses the record, or null. */
+  readonly check: (record: Pick<BatchRecord, 'key' | 'value' | 'headers'>, batchIndex: number) => string | null
+  /**
+   * The work that another thread does after `check` has accepted all records, or null. Resolves to some of the bad
+   * records, or to null if it takes too long. Rejects if the thread fails.
+   */
+  readonly rest: (() => Promise<readonly RecordError[] | null>) | null
+}
 
 /** The rules that a schema registry has in its topic. */
 export interface RecordRules {
   /** Gets each record of the topic, in order. Throws an error if the record is damaged. */
   apply(key: string, value: string | null, timestamp: number): void
   /** null: the topic accepts every record. */
-  checkOf(topic: string): RecordCheck | null
+  checkOf(topic: string): BatchCheck | null
+  /** The topics that have a check. */
+  checkedTopics(): readonly string[]
   /** True if a change of the schemas of this topic can change its check. */
   hasRule(topic: string): boolean
 }

@@ -2,6 +2,7 @@
 import {
   Broker,
   BrokerLifecycle,
+  CheckedTopics,
   cleanerSettingsOf,
   DirectoryAssignments,
   isCordoned,
@@ -70,6 +71,7 @@ export class NodeBroker {
       clock: world.clock,
       committedMetadataOffset: () => cluster.committedOffset(),
     })
+    const checkedTopics = await CheckedTopics.open(world.disk, config.metadataLogDir, world.logger)
     // Changes before the registration are reported with it.
     let assignments: DirectoryAssignments | null = null
     const logs = await openLogs(context, storage, view, loader.image, (partition) => assignments?.changed(partition))
@@ -89,6 +91,7 @@ export class NodeBroker {
       tokenHmac: tokenHmacOf(config, world),
       checkSecurityConfigs: world.security?.checkConfigs,
       recordRules: context.options.recordRules,
+      checkedTopics,
       summarizer: world.summarizer ?? null,
     })
     closeDirectories(() => closeLogs(logs, storage, broker))
@@ -107,6 +110,7 @@ export class NodeBroker {
       for (const report of reports) report.close()
       broker.close()
       await broker.whenIdle()
+      await checkedTopics.whenIdle()
     })
     return new NodeBroker(context, storage, cluster, broker, assignments)
   }

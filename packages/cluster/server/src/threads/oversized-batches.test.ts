@@ -38,7 +38,9 @@ async function start(config: Record<string, string> = {}, partitions = 1) {
   const checkedAt: number[] = []
   const rules = {
     apply: (_key: string, value: string | null) => void applied.push(value!),
-    checkOf: (topic: string) => (topic === 'orders' ? () => (checkedAt.push(clock.monotonic()), null) : null),
+    checkOf: (topic: string) =>
+      topic === 'orders' ? { check: () => (checkedAt.push(clock.monotonic()), null), rest: null } : null,
+    checkedTopics: () => ['orders'],
   }
   const recordRules = {
     topic: 'rules',

@@ -1,0 +1,64 @@
+/** What a broker can check of a contract. It sees a record as it is stored, and has no key. This file loads CEL. */
+import { mayBeCiphertext } from '../encryption/encrypt.ts'
+import { settingsOf } from '../encryption/settings.ts'
+import { SchemaError } from '../format.ts'
+import { decoded, type Framed } from '../serde/decode.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { withBudget } from '../work.ts'
+import { checkEncryptedFields, evasionOf, fieldWithout } from './check.ts'
+import { compileConditions } from './conditions.ts'
+import { mapFields } from './fields.ts'
+import { appliesTo, isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
+
+export interface Versions {
+  /** The version that the record names. */
+  readonly own: KnownSchema
+  /** The last version before the next migration. Its conditions are for records of the same shape. */
+  readonly lastAlike: KnownSchema
+  readonly latest: KnownSchema
+}
+
+/**
+ * The result returns the first rule that a record breaks, or null, within about half a second. Its data must fit the
+ * schema. No RuleError shows a value. Throws SchemaError if no record of this version can be accepted.
+ */
+export function compileStoredCheck({ own, lastAlike, latest }: Versions): (stored: Framed) => RuleError | null {
+  const conditions = compileConditions(own)
+  const evasion = evasionOf(own, latest) ?? lackedCondition(own, conditions.checked, lastAlike)
+  if (evasion !== null) throw new SchemaError(`it ${evasion}. Write with the latest version`)
+  checkEncryptedFields(own)
+  const plainIn = compilePlainCheck(own)
+  return (stored) => withBudget('it', () => plainIn(stored) ?? conditions.check(stored))
+}
+
+function lackedCondition(own: KnownSchema, checked: readonly Rule[], newer: KnownSchema): string | null {
+  for (const rule of own === newer ? [] : compileConditions(newer).checked) {
+    if (!checked.some(({ type, expr }) => type === rule.type && expr === rule.expr))
+      return `lacks the rule "${rule.name}"`
+    const field = rule.type === 'CEL_FIELD' ? fieldWithout(rule, newer, own, checked) : undefined
+    if (field !== undefined) return `lacks the tag on ${field.fullName} that the rule "${rule.name}" needs`
+  }
+  return null
+}
+
+/** Only the last transform of a value says how it looks. */
+function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | null {
+  const transforms = rulesFor(known.ruleSet, 'WRITE').filter(({ kind }) => kind === 'TRANSFORM')
+  const settings = new Map(transforms.filter(isEncryption).map((rule) => [rule, settingsOf(rule)]))
+  if (settings.size === 0) return () => null
+  const errorOf = (rule: Rule | undefined, value: unknown, place: string): RuleError | null =>
+    rule === undefined || !settings.has(rule) || value === null || mayBeCiphertext(value, settings.get(rule)!)
+      ? null
+      : new RuleError(rule.name, `is broken: ${place} is not encrypted`)
+  const last = transforms.at(-1)!
+  if (last.type === 'ENCRYPT_PAYLOAD') return ({ data }) => errorOf(last, data, 'the value')
+  return (stored) => {
+    let error: RuleError | null = null
+    mapFields(stored, decoded(stored), (value, field) => {
+      const rule = transforms.findLast((one) => one.type === 'CEL' || appliesTo(one, field))
+      error ??= errorOf(rule, value, field.fullName)
+      return value
+    })
+    return error
+  }
+}

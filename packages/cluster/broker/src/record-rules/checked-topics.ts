@@ -1,0 +1,63 @@
+/**
+ * The names of the topics that have a check, in a file. A broker that cannot read the rules after its start knows from
+ * it which topics must wait.
+ */
+import { type Disk, type Logger, readWhole, replaceWhole } from '@ottla/base'
+
+const FILE = 'checked-topics.json'
+
+export class CheckedTopics {
+  readonly #disk: Disk
+  readonly #path: string
+  readonly #logger: Logger
+  #names: ReadonlySet<string> | null = null
+  #stored: string | null = null
+  #writing: Promise<void> = Promise.resolve()
+
+  private constructor(disk: Disk, path: string, logger: Logger) {
+    this.#disk = disk
+    this.#path = path
+    this.#logger = logger
+  }
+
+  /** Throws DiskError. */
+  static async open(disk: Disk, dir: string, logger: Logger): Promise<CheckedTopics> {
+    const topics = new CheckedTopics(disk, `${dir}/${FILE}`, logger)
+    topics.#stored = (await readWhole(disk, topics.#path))?.toString() ?? null
+    try {
+      if (topics.#stored !== null) topics.#names = new Set(JSON.parse(topics.#stored) as string[])
+    } catch {
+      logger.log('warn', 'damaged checkpoint ignored', { dir, name: FILE })
+    }
+    return topics
+  }
+
+  /** True also if this broker has never read the rules. */
+  mayHave(topic: string): boolean {
+    return this.#names?.has(topic) ?? true
+  }
+
+  /** The topic of the rules does not exist. Most clusters never have one, so they get no file. */
+  clear(): void {
+    if (this.#stored !== null) this.set([])
+    this.#names = new Set()
+  }
+
+  set(names: readonly string[]): void {
+    this.#names = new Set(names)
+    const text = JSON.stringify(names.toSorted())
+    if (text === this.#stored) return
+    this.#stored = text
+    this.#writing = this.#writing
+      .then(() => (text === this.#stored ? replaceWhole(this.#disk, this.#path, Buffer.from(text)) : undefined))
+      .catch((error: unknown) => {
+        // The next `set` tries again.
+        this.#stored = ''
+        this.#logger.log('warn', 'the list of the topics with a check cannot be written', { path: this.#path, error })
+      })
+  }
+
+  whenIdle(): Promise<void> {
+    return this.#writing
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Checks the records of one batch against their contracts. A condition can take long and cannot pause, so it runs in a
+ * thread. The thread starts with the first batch, and ends with the process.
+ */
+import { Worker } from 'node:worker_threads'
+import type { Job, Verdict } from './thread.ts'
+
+/** In the package, the build puts the code of the thread beside this file. */
+const CODE = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './contract-thread.js', import.meta.url)
+const MAX_HEAP_MB = 512
+/** Other batches wait for the thread. */
+const MAX_BATCH_MS = 2000
+const MAX_VALUES = 200_000
+
+/** The records with one version of a subject. */
+export interface Contract {
+  /** Throws an error if a reference is missing. */
+  readonly versions: () => Job['versions']
+  readonly refusal: (reason: string) => string
+}
+
+export interface ContractError {
+  readonly batchIndex: number
+  readonly message: string
+}
+
+const NO_HEADER = Buffer.alloc(0)
+
+export class ContractBatch {
+  readonly #groups = new Map<Contract, { readonly indexes: number[]; readonly parts: Buffer[] }>()
+  #values = 0
+
+  add(contract: Contract, batchIndex: number, bytes: Buffer, header: Buffer | null): void {
+    if (++this.#values > MAX_VALUES) return
+    const group = this.#groups.get(contract) ?? { indexes: [], parts: [] }
+    this.#groups.set(contract, group)
+    group.indexes.push(batchIndex)
+    group.parts.push(header === null ? NO_HEADER : Buffer.from(header), Buffer.from(bytes))
+  }
+
+  /** Resolves to some of the bad records, or to null if the check takes too long. Rejects if the thread fails. */
+  async errors(): Promise<ContractError[] | null> {
+    if (this.#values > MAX_VALUES) return null
+    let maxMs = MAX_BATCH_MS
+    for (const [{ versions, refusal }, { indexes, parts }] of this.#groups) {
+      if (maxMs <= 0) return null
+      const lengths = parts.map(({ length }) => length)
+      const { errors, isComplete, spentMs } = await run({
+        versions: versions(),
+        bytes: Buffer.concat(parts),
+        lengths,
+        maxMs,
+      })
+      if (errors.length > 0) return errors.map(([at, why]) => ({ batchIndex: indexes[at]!, message: refusal(why) }))
+      if (!isComplete) return null
+      maxMs -= spentMs
+    }
+    return []
+  }
+}
+
+interface Thread {
+  readonly worker: Worker
+  /** In the order of the jobs. */
+  readonly waiting: { readonly resolve: (verdict: Verdict) => void; readonly reject: (error: unknown) => void }[]
+}
+
+let thread: Thread | null = null
+
+function run(job: Job): Promise<Verdict> {
+  thread ??= started()
+  const { worker, waiting } = thread
+  worker.postMessage(job)
+  worker.ref()
+  return new Promise((resolve, reject) => waiting.push({ resolve, reject }))
+}
+
+function started(): Thread {
+  const resourceLimits = { maxOldGenerationSizeMb: MAX_HEAP_MB }
+  const worker = new Worker(CODE, { name: 'contracts', execArgv: [], resourceLimits })
+  const waiting: Thread['waiting'] = []
+  let failure: unknown = new Error('the thread has ended')
+  worker.on('message', (verdict: Verdict) => {
+    waiting.shift()!.resolve(verdict)
+    // A thread without work must not keep the process alive.
+    if (waiting.length === 0) worker.unref()
+  })
+  worker.on('error', (error) => (failure = error))
+  worker.on('exit', () => {
+    thread = null
+    for (const { reject } of waiting) reject(failure)
+  })
+  return { worker, waiting }
+}

@@ -1,0 +1,43 @@
+/** Says which rules a record must obey, for each version of a subject. */
+import { enabledRules, sortedJson } from '@ottla/schema'
+import type { Content, Version } from '../entities.ts'
+import type { Schemas } from '../schemas.ts'
+import type { Contract } from './batch.ts'
+import type { Definition } from './thread.ts'
+
+export const hasWriteRules = (content: Pick<Content, 'ruleSet'> | undefined): boolean =>
+  enabledRules(content?.ruleSet ?? undefined, 'domainRules', 'encodingRules').length > 0
+
+const tokens = new WeakMap<Version, number>()
+let lastToken = 0
+
+function definitionOf(version: Version, schemas: Schemas): Definition {
+  if (!tokens.has(version)) tokens.set(version, ++lastToken)
+  const { schemaType, schema: text, references, subject, metadata, ruleSet } = version
+  const needed = schemas.needed(references, subject)
+  const token = tokens.get(version)!
+  return { token, schemaType, text, needed, metadata: metadata ?? undefined, ruleSet: ruleSet ?? undefined }
+}
+
+/** `versions` has the latest first. `refused` begins each message. */
+export function contractsOf(versions: readonly Version[], schemas: Schemas, refused: string): Map<Version, Contract> {
+  const contracts = new Map<Version, Contract>()
+  const migrationOf = (one: Version): string => sortedJson(enabledRules(one.ruleSet ?? undefined, 'migrationRules'))
+  const latest = versions[0]!
+  let alike = latest
+  for (const [at, own] of versions.entries()) {
+    // Later versions inherit migration rules, so only new ones begin another shape.
+    const after = at === 0 ? '[]' : migrationOf(versions[at - 1]!)
+    if (after !== '[]' && after !== migrationOf(own)) alike = own
+    const lastAlike = alike
+    contracts.set(own, {
+      versions: () => ({
+        own: definitionOf(own, schemas),
+        lastAlike: definitionOf(lastAlike, schemas),
+        latest: definitionOf(latest, schemas),
+      }),
+      refusal: (reason) => `${refused} with version ${own.version} of ${own.subject}: ${reason}`,
+    })
+  }
+  return contracts
+}

@@ -1,0 +1,88 @@
+/** The thread in which a broker checks records against their contract. */
+import { parentPort } from 'node:worker_threads'
+import { formats, framed, type KnownSchema, type NamedSchema, namedSchema, SchemaError } from '@ottla/schema'
+import { compileStoredCheck, type Versions } from '@ottla/schema/stored-check'
+
+export interface Definition extends Pick<KnownSchema, 'schemaType' | 'metadata' | 'ruleSet'> {
+  /** Equal for equal definitions. */
+  readonly token: number
+  readonly text: string
+  readonly needed: readonly NamedSchema[]
+}
+
+/** Records of one version. */
+export interface Job {
+  readonly versions: Readonly<Record<keyof Versions, Definition>>
+  /** For each record the header that names its schema, which may be empty, and then its key or value. */
+  readonly bytes: Uint8Array
+  readonly lengths: readonly number[]
+  /** No further record is begun after this time. */
+  readonly maxMs: number
+}
+
+export interface Verdict {
+  /** By the position in the job. */
+  readonly errors: readonly (readonly [at: number, reason: string])[]
+  readonly isComplete: boolean
+  readonly spentMs: number
+}
+
+type Check = (bytes: Buffer, header: Buffer) => string | null
+
+const MAX_ERRORS = 100
+/** The characters of all schemas whose checks are kept. Each check counts as `CHECK_LENGTH` more. */
+const MAX_CACHED_LENGTH = 4_000_000
+const CHECK_LENGTH = 4000
+
+const checks = new Map<string, Check>()
+let cachedLength = 0
+
+function checkOf(versions: Job['versions']): Check {
+  const name = [versions.own.token, versions.lastAlike.token, versions.latest.token].join()
+  if (checks.has(name)) return checks.get(name)!
+  if (cachedLength > MAX_CACHED_LENGTH) {
+    checks.clear()
+    cachedLength = 0
+  }
+  cachedLength += CHECK_LENGTH + JSON.stringify(versions.own).length
+  checks.set(name, compiled(versions))
+  return checks.get(name)!
+}
+
+function compiled(versions: Job['versions']): Check {
+  const parsed = new Map<number, KnownSchema>()
+  const knownOf = ({ token, text, needed, ...known }: Definition): KnownSchema => {
+    if (!parsed.has(token))
+      parsed.set(token, { ...known, schema: formats[known.schemaType]!.parse(text, needed, true) })
+    return parsed.get(token)!
+  }
+  try {
+    const own = knownOf(versions.own)
+    const check = compileStoredCheck({ own, lastAlike: knownOf(versions.lastAlike), latest: knownOf(versions.latest) })
+    return (bytes, header) => {
+      try {
+        return check(framed(namedSchema(bytes, header)!, own))?.message ?? null
+      } catch (error) {
+        // Other errors may quote the record.
+        return error instanceof SchemaError ? error.message : 'it cannot be decoded'
+      }
+    }
+  } catch (error) {
+    return () => (error as Error).message
+  }
+}
+
+parentPort!.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
+  const began = performance.now()
+  const check = checkOf(versions)
+  const errors: [number, string][] = []
+  let [at, position] = [0, bytes.byteOffset]
+  const next = (length: number): Buffer => Buffer.from(bytes.buffer, (position += length) - length, length)
+  do {
+    const header = next(lengths[2 * at]!)
+    const reason = check(next(lengths[2 * at + 1]!), header)
+    if (reason !== null) errors.push([at, reason])
+  } while (2 * ++at < lengths.length && errors.length < MAX_ERRORS && performance.now() - began < maxMs)
+  const verdict: Verdict = { errors, isComplete: 2 * at === lengths.length, spentMs: performance.now() - began }
+  parentPort!.postMessage(verdict)
+})
