@@ -59,7 +59,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'registry/apicurio': ['apicurio'],
   'registry/confluent-node': ['npm-schemas'],
   'registry/confluent-python': ['kafka', 'python-schemas'],
-  'registry/contracts': ['npm-schemas', 'python-rules', 'vault'],
+  'registry/contracts': ['npm-schemas', 'python-rules', 'vault', 'kcat'],
   'registry/karapace': [],
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],

@@ -7,7 +7,7 @@ import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { afterAll, describe, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { condaFolder, pythonRuleModules } from '../harness/cache.ts'
-import { killAllChildren, outsideStart, startChild, until } from '../harness/process.ts'
+import { killAllChildren, outsideStart, runCommand, startChild, until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { type Format, nodeClient, ottlaClient, type Place, pythonClient } from './contract-clients.ts'
 
@@ -24,7 +24,7 @@ Object.assign(process.env, {
 
 const target = await freshDev()
 const banner = await until('the banner', 60_000, () => /^\{.*\}$/m.exec(target.output())?.[0])
-const { registry } = JSON.parse(banner) as { registry: string }
+const { kafka, registry } = JSON.parse(banner) as { kafka: string; registry: string }
 const admin = new RegistryClient(registry)
 const CLIENTS = [ottlaClient(registry), pythonClient(registry), nodeClient(registry)]
 afterAll(async () => {
@@ -169,6 +169,30 @@ test("Confluent's clients refuse to write with the keys of persons", async () =>
   const place = await declare('Avro', { domainRules: [rule] }, serde)
   expect((await CLIENTS[0]!.write(place, ADA)).includes('secret')).toBe(false)
   for (const { name, write } of CLIENTS.slice(1)) await expect(write(place, ADA), name).rejects.toThrow(/executor/i)
+})
+
+test('the broker refuses the records of kcat that break a rule, and accepts what each client encrypts', async () => {
+  const adult = { name: 'adult', kind: 'CONDITION', mode: 'WRITE', type: 'CEL', expr: 'message.age >= 18' }
+  const place = await declare('Json', { domainRules: [adult, encryption({})] })
+  const { schemaType, text: schema } = place.serde.definition
+  const metadata = { properties: { 'ottla.enforce': 'value' } }
+  await admin.call('POST', `/subjects/${place.topic}-value/versions`, { schemaType, schema, metadata })
+  const isAccepted = async (record: string): Promise<boolean> => {
+    const args = ['-b', kafka, '-P', '-t', place.topic, '-D', '|']
+    const { code, stderr } = await runCommand('kcat', args, { stdin: record, timeoutMs: 60_000 })
+    if (code !== 0) expect(stderr).toContain('Broker failed to validate record')
+    return code === 0
+  }
+  await until('the check', 60_000, async () => ((await isAccepted('no schema')) ? undefined : true))
+  for (const { name, write } of CLIENTS) {
+    const good = String(await write(place, ADA))
+    const [young, plain] = [good.replace(/("age": ?)36/, '$13'), good.slice(0, 5) + JSON.stringify(ADA)]
+    expect([await isAccepted(good), await isAccepted(young), await isAccepted(plain)], name).toEqual([
+      true,
+      false,
+      false,
+    ])
+  }
 })
 
 async function post(url: string, headers: Record<string, string>, body: object): Promise<string> {

@@ -22,7 +22,7 @@ import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
 /** The effect of each value of the property that brokers read. */
 const ENFORCEMENT: Readonly<Record<string, string>> = {
   id: 'records that do not name one of its schemas are refused',
-  value: 'records that do not fit one of its schemas are refused',
+  value: 'records that do not fit one of its schemas, or that break one of its rules, are refused',
   off: 'all records are accepted',
 }
 
@@ -128,7 +128,10 @@ function addWriting(command: Command): void {
     command.command('enforce').description('lets brokers refuse records without a valid schema').argument('<subject>'),
   )
     .addArgument(
-      new Argument('[check]', 'id: each record must name a schema of the subject. value: it must also fit that schema')
+      new Argument(
+        '[check]',
+        'id: each record must name a schema of the subject. value: it must also fit that schema and its rules',
+      )
         .choices(Object.keys(ENFORCEMENT))
         .default('id'),
     )

@@ -119,6 +119,8 @@ it('S63: enforcement needs ALTER_CONFIGS for the topic, at each registry and at 
 
   for (const level of ['id', 'value']) expect(await send(ADMIN, register, enforced(level))).toBe(200)
   expect(await atBoth(ALICE, register, enforced('off'))).toEqual([403, 403])
+  const ruleSet = { domainRules: [{ name: 'never', kind: 'CONDITION', mode: 'WRITE', type: 'CEL', expr: 'false' }] }
+  expect(await atBoth(ALICE, register, { ...enforced('value'), ruleSet })).toEqual([403, 403])
   expect(await atBoth(ALICE, register, { schema: '["string","null"]', metadata: {} })).toEqual([403, 403])
   for (const path of ['', '/versions/1']) expect(await send(ALICE, `DELETE /subjects/payments-value${path}`)).toBe(403)
   const unknown = { ...version, version: 99 }

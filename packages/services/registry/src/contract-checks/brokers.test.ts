@@ -10,7 +10,7 @@ const WAIT = { timeout: 60_000, interval: 20 }
 const server = await startKafka({ brokers: 3, topics: [{ name: 'people', partitions: 3 }] })
 const served = await serveRegistry(server.brokers)
 const registry = new RegistryClient(served.url)
-const kafka = new Kafka({ brokers: server.brokers, logger: 'silent', registry: { url: served.url, kms: KMS } })
+const kafka = new Kafka({ brokers: server.brokers, logger: 'error', registry: { url: served.url, kms: KMS } })
 const producer = kafka.producer()
 afterAll(async () => {
   await kafka.close()
@@ -101,10 +101,10 @@ it.each([
 
 it('without the rules, a broker refuses only the records of topics that had a check, until it has them', async () => {
   await using cluster = await startKafka({ brokers: 3 })
-  await using client = new Kafka({ brokers: cluster.brokers, logger: 'silent' })
+  await using client = new Kafka({ brokers: cluster.brokers, logger: 'error' })
   await client
     .admin()
-    .createTopics([
+    .topics.create([
       { name: '_schemas', assignments: [[3]], configs: { 'cleanup.policy': 'compact' } },
       ...['people', 'free'].map((name) => ({ name, assignments: [[1]] })),
     ])
