@@ -6,12 +6,8 @@ export { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './admin/audit.ts'
 export {
   BACKUPS_TOPIC,
-  BACKUPS_TOPIC,
   type BackupReport,
-  type BackupReport,
-  lastBackups,
   readBackups,
-  reportBackup,
   reportBackup,
 } from './admin/backups.ts'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'
