@@ -64,14 +64,15 @@ export class PartitionFiles {
     const folder = partitioner.folderOf(record)
     const time = partitioner.timeOf(record)
     if (this.#isFull() || this.#isOver(folder, time) || this.#isOtherSchema(record)) await this.store()
-    let file = this.#files.get(folder)
+    const place = `${record.topic}/${folder}`
+    let file = this.#files.get(place)
     if (file === undefined) {
       file = {
-        name: this.#nameOf(folder, record.offset),
+        name: this.#nameOf(folder, record),
         content: this.#settings.format.create(record.valueSchema, this.#settings.config),
       }
       file.content.add(record)
-      this.#files.set(folder, file)
+      this.#files.set(place, file)
     } else {
       file.content.add(record)
     }
@@ -148,12 +149,13 @@ export class PartitionFiles {
     return time + interval - (localTime(config.timezone)(time) % interval)
   }
 
-  #nameOf(folder: string, offset: number): string {
+  /** A router chooses the folder. The file keeps the original topic, because two topics can have the same offsets. */
+  #nameOf(folder: string, { topic, offset }: SinkRecord): string {
     const { config, format } = this.#settings
     const digits = String(offset).padStart(config['filename.offset.zero.pad.width'], '0')
     const name = [this.#topic, this.#partition, digits].join(config['file.delim'])
     const file = `${name}${format.extension}${this.#isCompressed ? '.gz' : ''}`
-    return [config['topics.dir'], this.#topic, folder, file]
+    return [config['topics.dir'], topic, folder, file]
       .filter((part) => part !== '')
       .join(config['directory.delim'])
   }

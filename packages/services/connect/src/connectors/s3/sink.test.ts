@@ -188,3 +188,19 @@ it('names the setting that is wrong', async () => {
     'partition.field.name': 'FieldPartitioner needs at least one field',
   })
 })
+
+it('commits under the original topics if a router has merged or split them, and overwrites no file', async () => {
+  const store = await startStore()
+  const task = await openSink(store, { 'flush.size': '2' })
+  const routed = (originalTopic: string, topic: string, offset: number): SinkRecord =>
+    record(offset, `${originalTopic} ${offset}`, { originalTopic, topic })
+  await task.write([routed('eu', 'all', 0), routed('us', 'all', 0), routed('eu', 'all', 1), routed('us', 'late', 1)])
+  expect(await task.flush?.()).toEqual(['eu', 'us'].map((topic) => ({ topic, partition: 3, offset: 2 })))
+  expect(linesOf(store)).toEqual({
+    'all/partition=3/eu+3+0000000000.json': ['"eu 0"', '"eu 1"'],
+    'all/partition=3/us+3+0000000000.json': ['"us 0"'],
+    'late/partition=3/us+3+0000000001.json': ['"us 1"'],
+  })
+  task.onPartitionsRevoked?.([{ topic: 'eu', partition: 3 }])
+  expect(await task.flush?.()).toEqual([{ topic: 'us', partition: 3, offset: 2 }])
+})

@@ -30,7 +30,8 @@ export const s3Sink: Connector = sinkConnector({
       now: () => Date.now(),
     }
     const partitions = new Map<string, PartitionFiles>()
-    const filesOf = ({ topic, partition }: SinkRecord): PartitionFiles => {
+    const filesOf = (record: SinkRecord): PartitionFiles => {
+      const { originalTopic: topic = record.topic, partition } = record
       const key = `${topic}-${partition}`
       const files = partitions.get(key) ?? new PartitionFiles(topic, partition, settings)
       partitions.set(key, files)
