@@ -11,6 +11,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { audit } from './audit.ts'
 import { compactedPerSecond } from './compaction.ts'
 import { compressed } from './compressed.ts'
 import { connect as measureConnect } from './connect.ts'
@@ -140,6 +141,7 @@ async function main(): Promise<void> {
   if (wanted('transactions')) await transactions(work, PAIRS, options.out)
   if (wanted('mirror')) await mirror(work, PAIRS, options.out)
   if (wanted('tiering')) await tiering(work, PAIRS, drive, driver, options.out)
+  if (wanted('audit')) await audit(work, PAIRS, drive, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
   writeSummary(options.out)
   rmSync(work, { recursive: true, force: true })

@@ -2,9 +2,12 @@
 import { type Random, randomUuid, type Uuid, ZERO_UUID } from '@ottla/base'
 import {
   type ConfigEntry,
+  ConfigResourceType,
+  isFlagSet,
   LEADER_RECOVERED,
   type PartitionRegistration,
   partitionRecordOf,
+  REMOTE_LOG_METADATA_TOPIC,
   versionedRecord,
 } from '@ottla/metadata'
 import {
@@ -86,6 +89,7 @@ export class TopicControl {
     if (!this.#state.topics.has(topicId)) {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.')
     }
+    if (topicId === this.#state.topicIds.get(REMOTE_LOG_METADATA_TOPIC)) this.#keepRemoteMetadata()
     return versionedRecord('RemoveTopicRecord', createRemoveTopicRecord({ topicId }), this.#state.metadataVersion)
   }
 
@@ -95,6 +99,7 @@ export class TopicControl {
     if (topic === undefined) {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.')
     }
+    if (request.name === REMOTE_LOG_METADATA_TOPIC) this.#keepRemoteMetadata()
     const count = topic.partitions.size
     this.#checkCount(request, topic)
     const additional = request.count - count
@@ -104,6 +109,15 @@ export class TopicControl {
         ? this.#placed(additional, replicationFactor, ErrorCode.INVALID_REPLICATION_FACTOR)
         : request.assignments.map(({ brokerIds }, at) => this.#assigned(brokerIds, replicationFactor, count + at))
     return placements.map((placement, at) => this.#partitionRecord(topic.id, count + at, placement))
+  }
+
+  /** Apache Kafka allows both changes. Its brokers then cannot find the remote segments. */
+  #keepRemoteMetadata(): void {
+    for (const name of this.#state.topicIds.keys()) {
+      if (!isFlagSet(this.#state.configs(ConfigResourceType.TOPIC, name), 'remote.storage.enable')) continue
+      const message = `${REMOTE_LOG_METADATA_TOPIC} cannot be deleted or get partitions while a topic has tiered storage.`
+      throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
+    }
   }
 
   /** Like Kafka, compares the name only with existing topics, not with other topics of the request. */
