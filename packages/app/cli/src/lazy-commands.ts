@@ -110,6 +110,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/schema.ts')).schema,
   },
   {
+    name: 'erase',
+    description: 'erases the data of a person, and says where copies remain',
+    define: async () => (await import('./commands/erase.ts')).erase,
+  },
+  {
     name: 'registry',
     description: 'runs a schema registry for a cluster',
     define: async () => (await import('./commands/registry.ts')).registry,

@@ -7,7 +7,7 @@ export { enabledRules, hasSecrets, type Metadata, RuleError, type RuleSet, rules
 export { withoutValues } from './contract/secrets.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'
 export { lineDiff, readableSchema } from './diff.ts'
-export { personOf } from './encryption/person.ts'
+export { PERSON_KEY_MS, personOf } from './encryption/person.ts'
 export { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFormat } from './format.ts'
 export { formats } from './formats.ts'
 export type { JsonDocument } from './json/document.ts'

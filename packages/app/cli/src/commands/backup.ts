@@ -90,7 +90,7 @@ Examples:
 }
 
 /** Checks the store before any other work, and shows progress and warnings. */
-async function withStore<T>(
+export async function withStore<T>(
   url: string,
   write: boolean,
   work: (store: ObjectStore, observer: Observer) => Promise<T>,

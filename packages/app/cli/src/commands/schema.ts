@@ -128,10 +128,7 @@ function addWriting(command: Command): void {
     command.command('enforce').description('lets brokers refuse records without a valid schema').argument('<subject>'),
   )
     .addArgument(
-      new Argument(
-        '[check]',
-        'id: each record must name a schema of the subject. value: it must also fit that schema and its rules',
-      )
+      new Argument('[check]', 'id: each record must name a schema of the subject. value: it must also obey it')
         .choices(Object.keys(ENFORCEMENT))
         .default('id'),
     )

@@ -31,8 +31,8 @@ export async function reportBackup(kafka: Kafka, { url, atMs }: BackupReport, to
   await producer.send(BACKUPS_TOPIC, { key: url, value, partition: 0 })
 }
 
-/** The result gives the backups that have a topic, newest first. It has none if the user may not read the notes. */
-export async function readBackups(kafka: Kafka): Promise<(topic: Named) => BackupReport[]> {
+/** The result gives all backups, or those of a topic, newest first. It has none if the user may not read the notes. */
+export async function readBackups(kafka: Kafka): Promise<(topic?: Named) => BackupReport[]> {
   const texts = new Map<string, string>()
   try {
     await kafka.admin().topics.describe(BACKUPS_TOPIC)
@@ -47,7 +47,10 @@ export async function readBackups(kafka: Kafka): Promise<(topic: Named) => Backu
     if (!(error instanceof KafkaError) || !NO_NOTES.has(error.code)) throw error
   }
   const notes = [...texts].flatMap(([url, text]) => noteOf(url, text)).sort((a, b) => b.atMs - a.atMs)
-  return (topic) => notes.filter(({ topics }) => topics.has(identityOf(topic))).map(({ url, atMs }) => ({ url, atMs }))
+  return (topic) =>
+    notes
+      .filter(({ topics }) => topic === undefined || topics.has(identityOf(topic)))
+      .map(({ url, atMs }) => ({ url, atMs }))
 }
 
 function noteOf(url: string, text: string): (BackupReport & { readonly topics: ReadonlySet<string> })[] {

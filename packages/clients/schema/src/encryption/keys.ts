@@ -10,12 +10,11 @@ import type { RegistryClient } from '../serde/registry-client.ts'
 import { decrypt, encrypt, keyIn, newKeyMaterial } from './cipher.ts'
 import { KeyCache } from './key-cache.ts'
 import { type Kms, kmsOf } from './kms.ts'
+import { PERSON_KEY_MS } from './person.ts'
 import type { Settings } from './settings.ts'
 import { type Environment, environment, type KeyClock, machineClock, randomBytes } from './surroundings.ts'
 
 const DAY_MS = 86_400_000
-/** After an erasure, a client uses the key of the person at most so long. */
-const PERSON_KEY_MS = 60_000
 /** If the clocks of client and registry differ, a new key can look expired. It is still used so long. */
 const MIN_DEK_MS = 3_600_000
 

@@ -1,5 +1,8 @@
 import { createHash } from './surroundings.ts'
 
+/** After an erasure, a client uses the key of the person at most so long. */
+export const PERSON_KEY_MS = 60_000
+
 /**
  * The name of a person in the registry and its topic: 64 hexadecimal digits. `id` is the value of the id field, a
  * number in decimal digits. It is a plain hash, so whoever guesses an id can confirm it.

@@ -147,6 +147,7 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
         throw invalid('it belongs to another subject. Read the record with the subject that wrote it')
       },
     },
+    { method: 'GET', path: `${PERSONS}/persons/:person`, run: (call) => ({ keys: keys.list(personOf(call)) }) },
     {
       method: 'DELETE',
       path: `${PERSONS}/persons/:person`,

@@ -18,6 +18,8 @@ export interface PersonKey extends PersonKeyName {
   readonly encryptedKeyMaterial: string
 }
 
+type KeyUse = Pick<PersonKey, 'kekName' | 'subject' | 'keyId'>
+
 const keyOf = ({ person, kekName, subject }: PersonKeyName): string => JSON.stringify({ person, kekName, subject })
 
 export class PersonKeys {
@@ -46,12 +48,17 @@ export class PersonKeys {
     })
   }
 
+  /** What the keys of a person are for. */
+  list(person: string): KeyUse[] {
+    return (this.#byPerson.get(person) ?? []).map(({ kekName, subject, keyId }) => ({ kekName, subject, keyId }))
+  }
+
   /** Destroys all keys of a person, and returns what they were for. */
-  async destroy(person: string): Promise<Omit<PersonKey, 'person' | 'encryptedKeyMaterial'>[]> {
+  async destroy(person: string): Promise<KeyUse[]> {
     return await this.topic.change(async (append) => {
-      const keys = this.#byPerson.get(person) ?? []
-      await append(keys.map((one) => [keyOf(one), null]))
-      return keys.map(({ kekName, subject, keyId }) => ({ kekName, subject, keyId }))
+      const keys = this.list(person)
+      await append(keys.map((one) => [keyOf({ ...one, person }), null]))
+      return keys
     })
   }
 

@@ -1,0 +1,100 @@
+/** `ottla erase`: erases the data of a person, and says where copies remain and until when. */
+import { CliError } from '@ottla/host/process'
+import { type Command, Option } from 'commander'
+import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { type Columns, counted, note, type OutputOptions, printRows, table, withOutput } from '../client/print.ts'
+import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { planErasure, type Step } from '../erase/plan.ts'
+
+interface Options extends ClusterOptions, RegistryOption, OutputOptions, ConfirmOptions {
+  readonly topics: string
+  readonly keysOnly?: boolean
+  readonly backup: readonly string[]
+}
+
+interface Row extends Pick<Step, 'kind' | 'place' | 'remains'> {
+  readonly action: string | null
+  /** null: there is no action. */
+  readonly state: 'planned' | 'done' | 'failed' | null
+  /** ISO 8601. null: there is no bound. */
+  readonly until: string | null
+}
+
+const COLUMNS: Columns<Row> = {
+  PLACE: (row) => row.place,
+  ACTION: (row) => row.action,
+  STATE: (row) => row.state,
+  UNTIL: (row) => row.until ?? 'no bound',
+  'WHAT REMAINS': (row) => row.remains,
+}
+
+export function erase(command: Command): void {
+  withOutput(withRegistry(withCluster(command)))
+    .description('erases the data of a person, and says where copies remain')
+    .argument('<id>', 'the id of the person, as in the field of ENCRYPT_PERSON and in the keys of records')
+    .option('--topics <regex>', 'searches only the topics whose whole name matches', '.*')
+    .addOption(new Option('--keys-only', 'searches no topic, and writes no tombstone').conflicts('topics'))
+    .option('--backup <url>', 'also destroys the keys in this backup; may be repeated', collect, [])
+    .option('--dry-run', 'only show what would happen')
+    .option('-y, --yes', 'do not ask')
+    .addHelpText(
+      'after',
+      `
+It destroys the keys of the person, and writes a tombstone into each compacted topic that has the id as a key.
+If the id means something else in a topic, leave that out with --topics.
+
+Examples:
+  ottla erase ada --dry-run
+  ottla erase ada --topics 'customers|orders' --backup s3://backups/prod`,
+    )
+    .action(run)
+}
+
+async function run(id: string, options: Options): Promise<void> {
+  if (id === '') throw new CliError('the id is empty', { exitCode: 2 })
+  const erasure = { id, topics: options.keysOnly === true ? null : patternOf(options.topics), backups: options.backup }
+  await withKafka(options, async (kafka) => {
+    const { clock } = kafka.engine.world
+    const steps = await planErasure(kafka, registryOf(options), erasure)
+    const planned = steps.map((step) => rowOf(step, 'planned', clock.now()))
+    if (options.dryRun === true) printRows(planned, options.output, COLUMNS)
+    else if (options.yes !== true) note(table(planned, COLUMNS))
+    if (!(await confirmChange('An erasure cannot be undone', options))) return
+    const rows: Row[] = []
+    for (const step of steps) {
+      try {
+        await step.run?.()
+        rows.push(rowOf(step, 'done', clock.now()))
+      } catch (error) {
+        // The later steps would report keys as destroyed that still exist.
+        if (step.kind === 'keys') throw error
+        rows.push({ ...rowOf(step, 'failed', 0), until: null, remains: `all: ${(error as Error).message}` })
+      }
+    }
+    printRows(rows, options.output, COLUMNS)
+    const failed = rows.filter(({ state }) => state === 'failed').length
+    if (failed > 0) throw new CliError(`${counted(failed, 'step')} failed. Remove the cause, and run it again`)
+    note('Plain values in records with other keys, and copies outside Kafka, were not searched.')
+  })
+}
+
+function rowOf({ kind, place, action, remains, until }: Step, state: Row['state'], nowMs: number): Row {
+  const untilMs = until?.(nowMs) ?? null
+  return {
+    kind,
+    place,
+    action: action ?? null,
+    state: action === undefined ? null : state,
+    remains,
+    until: untilMs === null ? null : new Date(untilMs).toISOString(),
+  }
+}
+
+function patternOf(text: string): RegExp {
+  try {
+    return new RegExp(`^(?:${text})$`)
+  } catch (error) {
+    throw new CliError(`--topics: ${(error as Error).message}`, { exitCode: 2 })
+  }
+}

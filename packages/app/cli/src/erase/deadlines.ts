@@ -1,0 +1,41 @@
+/** When records have left the disks, by the configs of their topic. All times are in ms. null: there is no bound. */
+
+export type Configs = ReadonlyMap<string, string | null>
+
+/** Kafka writes "no limit" as the largest 64-bit number. A date cannot be so far away. */
+const NO_LIMIT = 1e15
+
+/** A config that is missing gives no bound. */
+function msOf(configs: Configs, key: string): number {
+  const value = Number(configs.get(key) ?? -1)
+  return value >= 0 && value < NO_LIMIT ? value : Number.POSITIVE_INFINITY
+}
+
+const bounded = (ms: number): number | null => (Number.isFinite(ms) ? ms : null)
+
+export const hasPolicy = (topic: Configs, policy: 'compact' | 'delete'): boolean =>
+  topic.get('cleanup.policy')?.includes(policy) === true
+
+export const isTiered = (topic: Configs): boolean => topic.get('remote.storage.enable') === 'true'
+
+/** Brokers look at their logs only from time to time, and keep the files of a removed segment for a moment. */
+function delayOf(topic: Configs, brokers: readonly Configs[], ...tasks: string[]): number {
+  const pauses = ['log.retention.check.interval.ms', ...tasks]
+  const slowest = Math.max(...brokers.map((one) => pauses.reduce((sum, key) => sum + msOf(one, key), 0)))
+  return slowest + msOf(topic, 'file.delete.delay.ms')
+}
+
+/** For the records before a tombstone. Without `max.compaction.lag.ms`, the cleaner waits for enough new records. */
+export function compactedBy(topic: Configs, brokers: readonly Configs[], tombstoneMs: number): number | null {
+  if (!hasPolicy(topic, 'compact') || brokers.some((one) => one.get('log.cleaner.enable') === 'false')) return null
+  const lag = msOf(topic, 'max.compaction.lag.ms') + msOf(topic, 'min.compaction.lag.ms')
+  return bounded(tombstoneMs + lag + delayOf(topic, brokers, 'log.cleaner.backoff.ms'))
+}
+
+/** Retention removes a segment when its newest record is too old, which can be `segment.ms` after this one. */
+export function expiredBy(topic: Configs, brokers: readonly Configs[], recordMs: number): number | null {
+  // The cleaner joins segments, so that an old record can be in one with new records.
+  if (!hasPolicy(topic, 'delete') || hasPolicy(topic, 'compact')) return null
+  const delay = delayOf(topic, brokers, ...(isTiered(topic) ? ['remote.log.manager.task.interval.ms'] : []))
+  return bounded(recordMs + msOf(topic, 'segment.ms') + msOf(topic, 'retention.ms') + delay)
+}

@@ -1,0 +1,152 @@
+/** The steps of an erasure, with what remains after each. Making the plan changes nothing. */
+import { refreshKeyTopics } from '@ottla/backup'
+import type { Kafka } from '@ottla/client'
+import { BACKUPS_TOPIC, readBackups, rightsOfTopics } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
+import { counted } from '../client/print.ts'
+import { withStore } from '../commands/backup.ts'
+import { type Configs, compactedBy, expiredBy, hasPolicy, isTiered } from './deadlines.ts'
+import { type Found, search } from './search.ts'
+
+export interface Step {
+  readonly kind: 'keys' | 'clients' | 'topic' | 'mirrors' | 'backup'
+  readonly place: string
+  /** What `run` does. */
+  readonly action?: string
+  readonly run?: () => Promise<unknown>
+  readonly remains: string
+  /** The time at which it is gone, if the step ends at `nowMs`. null or missing: there is no bound. */
+  readonly until?: (nowMs: number) => number | null
+}
+
+export interface Erasure {
+  readonly id: string
+  /** null: no topic is searched. */
+  readonly topics: RegExp | null
+  readonly backups: readonly string[]
+}
+
+interface Cluster {
+  readonly kafka: Kafka
+  readonly brokers: readonly Configs[]
+  /** The address of the source, for each topic that is a read-only mirror. */
+  readonly sources: ReadonlyMap<string, string>
+}
+
+const KEY_TOPIC = '_ottla_person_keys'
+
+/** The first step destroys the keys. Rejects if the registry, the cluster or a backup cannot be used. */
+export async function planErasure(kafka: Kafka, registry: RegistryClient, erasure: Erasure): Promise<Step[]> {
+  const cluster = await clusterOf(kafka, registry)
+  const [keys, backups] = [await keySteps(cluster, registry, erasure.id), await backupSteps(kafka, erasure.backups)]
+  const mirrors: Step = {
+    kind: 'mirrors',
+    place: 'mirrors of this cluster',
+    remains: 'the same as here, later by their lag. After a switch, erase there too',
+  }
+  return [...keys, ...(await topicSteps(cluster, erasure)), mirrors, ...backups]
+}
+
+async function configsOf(kafka: Kafka, type: 'topic' | 'broker', name: string): Promise<Configs> {
+  const [described] = await kafka.admin().configs.describe({ type, name })
+  return new Map(described!.entries.map((one) => [one.name, one.value]))
+}
+
+async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluster> {
+  const { clusterId, brokers } = await kafka.admin().cluster.describe()
+  const { scope } = await registry.call<{ scope: { clusters: Record<string, string> } }>('GET', '/v1/metadata/id')
+  if (scope.clusters['kafka-cluster'] !== clusterId)
+    throw new CliError('the registry belongs to another cluster. Name both, with --brokers and --registry')
+  const { marks } = await kafka.admin().mirrors.stored()
+  const mirrored = [...marks].filter(([, mark]) => mark.writableTopicId === undefined)
+  const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
+  if (sources.has(KEY_TOPIC))
+    throw new CliError(`the keys of this cluster are a mirror. Erase in the source, ${sources.get(KEY_TOPIC)}`)
+  const configs = await Promise.all(brokers.map(({ id }) => configsOf(kafka, 'broker', String(id))))
+  return { kafka, brokers: configs, sources }
+}
+
+async function keySteps({ kafka, brokers }: Cluster, registry: RegistryClient, id: string): Promise<Step[]> {
+  const path = `/person-keys/v1/persons/${personOf(id)}`
+  const { keys } = await registry.call<{ keys: { subject: string }[] }>('GET', path)
+  // A registry with another topic for its schemas has a suffix.
+  const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => name.startsWith(KEY_TOPIC))
+  const topics = await Promise.all(names.map((name) => configsOf(kafka, 'topic', name)))
+  const subjects = keys.map(({ subject }) => subject).join(', ')
+  return [
+    {
+      kind: 'keys',
+      place: KEY_TOPIC,
+      action: keys.length === 0 ? 'no key to destroy' : `destroy ${counted(keys.length, 'key')}: ${subjects}`,
+      run: () => registry.call('DELETE', path),
+      remains: 'destroyed keys, in old segments',
+      until(nowMs) {
+        const times = topics.map((topic) => compactedBy(topic, brokers, nowMs))
+        return times.length === 0 || times.includes(null) ? null : Math.max(...(times as number[]))
+      },
+    },
+    { kind: 'clients', place: 'running clients', remains: 'cached keys', until: (nowMs) => nowMs + PERSON_KEY_MS },
+  ]
+}
+
+async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<Step[]> {
+  const { kafka } = cluster
+  const names = (await kafka.admin().topics.list()).map(({ name }) => name).sort()
+  const chosen = names.filter((name) => !name.startsWith('_') && topics?.test(name) === true)
+  const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka.engine, chosen)
+  const readable = chosen.filter((_, at) => rights[at]!.mayRead)
+  const found = await search(kafka, readable, id)
+  const steps: Step[] = []
+  for (const [at, place] of chosen.entries()) {
+    if (!rights[at]!.mayRead) steps.push({ kind: 'topic', place, remains: 'unknown, because you may not read it' })
+    else if (found.has(place))
+      steps.push(...stepsOfTopic(cluster, place, await configsOf(kafka, 'topic', place), found.get(place)!, id))
+  }
+  return steps
+}
+
+function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Found, id: string): Step[] {
+  const { kafka, brokers, sources } = cluster
+  const step = { kind: 'topic', place } as const
+  const records = `${counted(found.records, 'record')} with this key`
+  if (!hasPolicy(topic, 'compact')) {
+    const remains = `${found.records === 0 ? 'the id, in a tombstone' : records}${isTiered(topic) ? ', also in tiered storage' : ''}`
+    return [{ ...step, remains, until: () => expiredBy(topic, brokers, found.newestMs) }]
+  }
+  const tombstone = { ...step, remains: 'the id in its tombstone, until a compaction after delete.retention.ms' }
+  if (found.records === 0) return [tombstone]
+  if (sources.has(place)) return [{ ...step, remains: `${records}. Erase in the source, ${sources.get(place)}` }]
+  // The application would keep the entry in its store, and write it again.
+  if (place.endsWith('-changelog'))
+    return [{ ...step, remains: `${records}. Its Streams application must delete them` }]
+  const run = async (): Promise<void> => {
+    await using producer = kafka.producer()
+    for (const partition of found.partitions) await producer.send(place, { key: id, value: null, partition })
+  }
+  const hint = compactedBy(topic, brokers, 0) === null ? '. For a bound, set max.compaction.lag.ms' : ''
+  const action = `write ${counted(found.partitions.size, 'tombstone')}`
+  return [
+    { ...step, action, run, remains: `${records}${hint}`, until: (nowMs) => compactedBy(topic, brokers, nowMs) },
+    tombstone,
+  ]
+}
+
+async function backupSteps(kafka: Kafka, urls: readonly string[]): Promise<Step[]> {
+  const PLAIN = 'all that is not encrypted, until you delete the backup'
+  const steps: Step[] = []
+  for (const url of urls) {
+    const place = await withStore(url, false, (store) => Promise.resolve(store.url))
+    const run = (): Promise<unknown> => withStore(url, true, (store) => refreshKeyTopics(kafka, store))
+    steps.push({ kind: 'backup', place, action: 'replace its keys', run, remains: PLAIN })
+  }
+  const [notes] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])
+  if (!notes!.mayRead && !notes!.isMissing)
+    return [
+      ...steps,
+      { kind: 'backup', place: 'backups', remains: `unknown, because you may not read ${BACKUPS_TOPIC}` },
+    ]
+  const others = (await readBackups(kafka))().filter(({ url }) => !steps.some(({ place }) => place === url))
+  const remains = `the keys, until its next run or --backup. And ${PLAIN}`
+  return [...steps, ...others.map(({ url }): Step => ({ kind: 'backup', place: url, remains }))]
+}

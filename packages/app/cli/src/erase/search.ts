@@ -1,0 +1,45 @@
+/** Finds the records whose key is the id of a person. */
+import type { Kafka } from '@ottla/client'
+import { type PartitionRange, readRanges } from '@ottla/client/internal'
+import { Progress } from '../client/progress.ts'
+
+export interface Found {
+  /** Without tombstones. */
+  records: number
+  /** The partitions of these records. */
+  readonly partitions: Set<number>
+  /** The largest timestamp, also of a tombstone. */
+  newestMs: number
+}
+
+/** Reads all partitions, because producers choose them in different ways. Aborted records are on the disk too. */
+export async function search(kafka: Kafka, topics: readonly string[], id: string): Promise<Map<string, Found>> {
+  const { offsets } = kafka.admin()
+  const ranges: PartitionRange[] = []
+  for (const topic of topics) {
+    const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
+    const startOf = new Map(starts.map(({ partition, offset }) => [partition, offset]))
+    for (const { partition, offset: to } of ends) ranges.push({ topic, partition, from: startOf.get(partition)!, to })
+  }
+  const wanted = Buffer.from(id)
+  const found = new Map<string, Found>()
+  const progress = new Progress(
+    'searching',
+    ranges.reduce((sum, { from, to }) => sum + to! - from, 0),
+  )
+  const take: Parameters<typeof readRanges>[2] = (records) => {
+    progress.done += records.length
+    for (const { topic, partition, key, value, timestamp } of records) {
+      if (key === null || !wanted.equals(key)) continue
+      const entry = found.get(topic) ?? { records: 0, partitions: new Set(), newestMs: 0 }
+      found.set(topic, entry)
+      entry.newestMs = Math.max(entry.newestMs, timestamp < 0 ? kafka.engine.world.clock.now() : timestamp)
+      if (value === null) continue
+      entry.records++
+      entry.partitions.add(partition)
+    }
+    return Promise.resolve(null)
+  }
+  await readRanges(kafka, ranges, take, { isolationLevel: 'read_uncommitted' }).finally(() => progress.end())
+  return found
+}
