@@ -405,6 +405,7 @@ export class LogManager {
     try {
       for (const log of this.logs()) {
         log.expireProducers()
+        log.rollForCompaction()
         // The log has already handled its disk error. Other logs may still free space.
         await log.deleteOldSegments().catch((error: Error) => {
           if (!(error instanceof DiskError)) throw error

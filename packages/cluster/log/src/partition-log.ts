@@ -16,7 +16,7 @@ import type { EpochEnd } from './leader-epochs.ts'
 import { emptyLog, type LoadedLog, loadLog } from './loader.ts'
 import { type LocalSegment, localSegments } from './local-segments.ts'
 import { LogAppender } from './log-appender.ts'
-import { durabilityOf, LogCore } from './log-core.ts'
+import { durabilityOf, LogCore, UNSET } from './log-core.ts'
 import { LogMove, type LogMoveOptions } from './log-move.ts'
 import { LogRetention } from './log-retention.ts'
 import { LogTruncator } from './log-truncator.ts'
@@ -515,6 +515,13 @@ export class PartitionLog {
    */
   deleteSegmentsBelow(offset: number): Promise<number> {
     return this.#retention.deleteSegmentsBelow(offset)
+  }
+
+  /** The cleaner leaves out the active segment. Without this, `max.compaction.lag.ms` would need a new record. */
+  rollForCompaction(): void {
+    const { cleanupCompact, maxCompactionLagMs } = this.config
+    if (this.state === 'online' && cleanupCompact && maxCompactionLagMs < UNSET && this.#appender.isRollDue())
+      this.roll()
   }
 
   /** Starts a new segment if the next append would. Resolves when all old ones can be compacted or uploaded. */

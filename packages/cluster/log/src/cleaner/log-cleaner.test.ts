@@ -104,6 +104,17 @@ describe('the log cleaner', () => {
     expect(await readValues(log)).toHaveLength(10)
   })
 
+  it('closes the active segment after max.compaction.lag.ms, also if nothing more is written', async () => {
+    const here = await stage({ maxCompactionLagMs: 100_000 })
+    const log = await filled(here, 'a', 0)
+    for (const value of ['old', 'new']) write(here.world, log, 'key', value)
+    await here.world.clock.drive(log.flush())
+    log.updateHighWatermark(log.endOffset)
+    here.manager.start()
+    await here.world.clock.runFor(100_000 + 300_000 + 15_000)
+    expect(await readValues(log)).toEqual(['new'])
+  })
+
   it('does not compact records that are younger than min.compaction.lag.ms', async () => {
     const here = await stage({ minCompactionLagMs: 100_000 })
     const log = await filled(here, 'a')
