@@ -79,7 +79,8 @@ it('after the time in the report, no file has the key or the values', { timeout:
     registry: true,
     topics: [
       { name: 'orders', configs: { ...TIERED, 'retention.ms': -1 } },
-      { name: 'visits', configs: { ...TIERED, 'retention.ms': 600_000 } },
+      // The clock of a test does not shorten the delay.
+      { name: 'visits', configs: { ...TIERED, 'retention.ms': 600_000, 'file.delete.delay.ms': 0 } },
       { name: 'profiles', partitions: 3, configs: { ...COMPACT, 'max.compaction.lag.ms': 300_000 } },
     ],
   })
