@@ -51,8 +51,26 @@ connectors:
     value.converter.auto.register.schemas: false
     value.converter.use.latest.version: true
 
+schemas:
+  addresses-value:
+    tags:
+      Address.street: PII
+    rules:
+      domainRules:
+        - { name: country-code, kind: CONDITION, mode: WRITE, type: CEL, expr: size(message.country) == 2 }
+        - name: personal
+          kind: TRANSFORM
+          mode: WRITEREAD
+          type: ENCRYPT_PERSON
+          tags: [PII]
+          params:
+            encrypt.person.field: customer
+            encrypt.kek.name: shop
+            encrypt.kms.type: local-kms # in production: hcvault or aws-kms
+            encrypt.kms.key.id: demo
+
 acls:
-  - { user: shop, allow: [read, write], topic: [orders, payments, reservations, sales] }
+  - { user: shop, allow: [read, write], topic: [orders, payments, reservations, sales, addresses] }
   - { user: shop, allow: [read], topic: products, group: [payment, inventory, notification, analytics] }
   - { user: shop, allow: [write], transactionalId: inventory }
   # The retry topics and the dead letter topic, and what a redrive needs.

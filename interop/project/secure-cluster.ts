@@ -42,6 +42,7 @@ export async function startSecureCluster(project: string, database: Env): Promis
     ...common,
     OTTLA_BROKERS: brokers,
     OTTLA_REGISTRY: `https://shop:shop-secret@localhost:${registryPort}`,
+    LOCAL_SECRET: 'demo',
     KAFKA_USER: 'shop',
     KAFKA_PASSWORD: 'shop-secret',
   }

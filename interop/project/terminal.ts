@@ -20,7 +20,7 @@ export class Terminal {
   constructor(command: string, cwd: string, env: Env) {
     // The variables of this machine must not choose another cluster or database, and npm's not another project.
     const inherited = Object.entries(process.env).filter(
-      ([name]) => !/^(PG|OTTLA_|KAFKA_|npm_config_(local_)?prefix)/.test(name),
+      ([name]) => !/^(PG|OTTLA_|KAFKA_|LOCAL_SECRET|npm_config_(local_)?prefix)/.test(name),
     )
     const PATH = `${dirname(nodeBinary)}:${process.env['PATH']}`
     const child = spawn('sh', ['-c', command], {

@@ -12,7 +12,7 @@ process.on('exit', () => ottla.kill())
 
 const [banner] = await once(createInterface(ottla.stdout), 'line')
 const { kafka, registry, http } = JSON.parse(banner)
-Object.assign(process.env, { OTTLA_BROKERS: kafka, OTTLA_REGISTRY: registry })
+Object.assign(process.env, { OTTLA_BROKERS: kafka, OTTLA_REGISTRY: registry, LOCAL_SECRET: 'demo' })
 console.log(`
 The shop runs at ${kafka}. Open the console at ${http}, and look at:
   Overview   Cleo's order waits in payment.dead. Redrive it, and watch this terminal.

@@ -50,3 +50,17 @@ export const Sold = z.object({ quantity: z.int(), cents: z.int() })
 
 /** The sum of all paid orders of a product. The key is the id of the product. */
 export const sales = topic('sales', { key: string(), value: json(Sold.extend({ name: z.string() })) })
+
+/** Where the goods go. The key is the customer. */
+export const addresses = topic('addresses', {
+  key: string(),
+  value: avro({
+    type: 'record',
+    name: 'Address',
+    fields: [
+      { name: 'customer', type: 'string' },
+      { name: 'country', type: 'string' },
+      { name: 'street', type: ['null', 'string'] },
+    ],
+  }),
+})

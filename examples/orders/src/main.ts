@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { analytics } from './analytics.ts'
 import { demoBank } from './bank.ts'
 import { sql } from './database.ts'
-import { sales } from './events.ts'
+import { addresses, sales } from './events.ts'
 import { inventory } from './inventory.ts'
 import { connect } from './kafka.ts'
 import { notification } from './notification.ts'
@@ -35,6 +35,8 @@ void kafka.consumer({ topics: [sales], autoOffsetReset: 'earliest', isolationLev
 })
 
 const producer = kafka.producer()
+const address = { customer: 'anna@example.com', country: 'NL', street: 'Main Street 1' }
+await producer.send(addresses, { key: address.customer, value: address })
 await placeOrder(producer, { customer: 'anna@example.com', product: 'lamp', quantity: 2, cents: 5000 })
 await placeOrder(producer, { customer: 'cleo@example.com', product: 'lamp', cents: 2500 })
 const drawTrace = await traced("Ben's order", () =>
