@@ -1,4 +1,5 @@
 /** `ottla erase`: erases the data of a person, and says where copies remain and until when. */
+import { Pattern } from '@ottla/base/pattern'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
@@ -91,9 +92,9 @@ function rowOf({ kind, place, action, remains, until }: Step, state: Row['state'
   }
 }
 
-function patternOf(text: string): RegExp {
+function patternOf(text: string): Pattern {
   try {
-    return new RegExp(`^(?:${text})$`)
+    return new Pattern(text)
   } catch (error) {
     throw new CliError(`--topics: ${(error as Error).message}`, { exitCode: 2 })
   }

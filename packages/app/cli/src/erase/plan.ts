@@ -1,5 +1,6 @@
 /** The steps of an erasure, with what remains after each. Making the plan changes nothing. */
 import { refreshKeyTopics } from '@ottla/backup'
+import type { Pattern } from '@ottla/base/pattern'
 import type { Kafka } from '@ottla/client'
 import { BACKUPS_TOPIC, readBackups, rightsOfTopics } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
@@ -23,7 +24,7 @@ export interface Step {
 export interface Erasure {
   readonly id: string
   /** null: no topic is searched. */
-  readonly topics: RegExp | null
+  readonly topics: Pattern | null
   readonly backups: readonly string[]
 }
 
@@ -93,7 +94,7 @@ async function keySteps({ kafka, brokers }: Cluster, registry: RegistryClient, i
 async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<Step[]> {
   const { kafka } = cluster
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).sort()
-  const chosen = names.filter((name) => !name.startsWith('_') && topics?.test(name) === true)
+  const chosen = names.filter((name) => !name.startsWith('_') && topics?.matches(name) === true)
   const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka.engine, chosen)
   const readable = chosen.filter((_, at) => rights[at]!.mayRead)
   const found = await search(kafka, readable, id)

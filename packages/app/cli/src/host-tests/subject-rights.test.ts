@@ -67,6 +67,8 @@ it('the permissions of a topic apply to its keys, but an erasure needs those for
   ] as const)
     for (const path of keysOf(topic))
       expect([await send(ALICE, `POST ${path}`, key), await send(ALICE, `GET ${path}`)]).toEqual([status, status])
+  const list = `GET /person-keys/v1/${person}`
+  expect([await send(ALICE, list), await send(ADMIN, list)]).toEqual([403, 200])
   for (const [path, status] of [
     [keysOf('orders')[0], 204],
     [`/person-keys/v1/${person}`, 200],
