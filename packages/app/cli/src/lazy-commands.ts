@@ -25,8 +25,13 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/apply.ts')).apply,
   },
   {
+    name: 'asyncapi',
+    description: 'prints the topics and their contracts as AsyncAPI 3',
+    define: async () => (await import('./commands/asyncapi.ts')).asyncapi,
+  },
+  {
     name: 'topic',
-    description: 'topics: ls, create, describe, delete, config, add-partitions, trim',
+    description: 'topics: ls, create, describe, catalog, delete, config, add-partitions, trim',
     define: async () => (await import('./commands/topic.ts')).topic,
   },
   {

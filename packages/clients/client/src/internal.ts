@@ -10,6 +10,15 @@ export {
   readBackups,
   reportBackup,
 } from './admin/backups.ts'
+export {
+  CATALOG_PREFIX,
+  CATALOG_TOPIC,
+  type CatalogEntry,
+  checkedEntry,
+  NO_ENTRY,
+  readCatalog,
+  writeCatalog,
+} from './admin/catalog.ts'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'
 export {
   checkHealth,

@@ -45,6 +45,7 @@ it('applies the file of init with all its examples, and a second time changes no
   expect(planned).toMatchObject([
     { kind: 'topic' },
     { kind: 'schema' },
+    { kind: 'catalog' },
     { action: 'create', name: 'greetings-to-file' },
   ])
   expect(await output('topic', 'ls')).not.toContain('greetings')
@@ -52,7 +53,7 @@ it('applies the file of init with all its examples, and a second time changes no
   expect(first.out).toContain(
     '+ create topic greetings\n    partitions: 3\n    replicationFactor: 1\n    retention.ms: 604800000\n',
   )
-  expect(first.err).toMatch(/gets fewer replicas.*the ACLs are skipped.*Applied 3 changes/s)
+  expect(first.err).toMatch(/gets fewer replicas.*the ACLs are skipped.*Applied 4 changes/s)
   expect(await run('apply', '-f', file)).toMatchObject({ code: 0, out: '' })
 })
 

@@ -14,6 +14,10 @@ const TEMPLATE = `# What this project needs from Kafka.
 topics:
   greetings:
     partitions: 3
+    ## The console shows and searches these three.
+    # owner: team-hello
+    # description: One record for each greeting
+    # tags: [example]
     ## Without a replication factor, the default of the cluster counts. A single broker always gets one replica.
     # replicationFactor: 3
     configs:

@@ -1,6 +1,4 @@
 /** `ottla schema`: the schemas in a registry, of Ottla or of Confluent. */
-import { readFile } from 'node:fs/promises'
-import { extname } from 'node:path'
 import { CliError } from '@ottla/host/process'
 import {
   checkContract,
@@ -17,6 +15,8 @@ import { Argument, type Command } from 'commander'
 import { confirm } from '../client/confirm.ts'
 import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { FILE_HELP, schemaIn } from '../client/schema-file.ts'
+import { addCheck } from './schema-check.ts'
 import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
 
 /** The effect of each value of the property that brokers read. */
@@ -26,14 +26,7 @@ const ENFORCEMENT: Readonly<Record<string, string>> = {
   off: 'all records are accepted',
 }
 
-/** The type of a schema by the end of its file's name. */
-const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
-  '.avsc': 'AVRO',
-  '.json': 'JSON',
-  '.proto': 'PROTOBUF',
-}
 const SIGNS = { same: ' ', removed: '-', added: '+' }
-const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema) or .proto'
 
 export function schema(command: Command): void {
   command.description('schemas in a registry').addHelpText(
@@ -49,6 +42,7 @@ Examples:
   )
   addReading(command)
   addWriting(command)
+  addCheck(command)
   addContract(command)
 }
 
@@ -110,20 +104,6 @@ function addWriting(command: Command): void {
       const { version } = await versionOf(registry, subject, undefined)
       print(`${subject} has version ${version} with the id ${id}\n`)
     })
-  withRegistry(command.command('check').description('says whether a schema could be registered').argument('<subject>'))
-    .argument('<file>', FILE_HELP)
-    .action(async (subject: string, file: string, options: RegistryOption) => {
-      const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions?verbose=true`
-      const response = await registryOf(options).call<{ is_compatible: boolean; messages?: string[] }>(
-        'POST',
-        path,
-        await schemaIn(file),
-      )
-      if (!response.is_compatible) {
-        throw new CliError(`${file} is not compatible with ${subject}: ${(response.messages ?? []).join('; ')}`)
-      }
-      print(`${file} is compatible with ${subject}\n`)
-    })
   withRegistry(
     command.command('enforce').description('lets brokers refuse records without a valid schema').argument('<subject>'),
   )
@@ -172,17 +152,6 @@ async function versionBefore(registry: RegistryClient, { subject, version }: Sto
   const before = all.filter((one) => one < version).at(-1)
   if (before === undefined) throw new CliError(`${subject} has only version ${version}`)
   return String(before)
-}
-
-async function schemaIn(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
-  const schemaType = TYPES[extname(file)]
-  if (schemaType === undefined) throw new CliError(`${file}: write ${FILE_HELP}`, { exitCode: 2 })
-  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new CliError(`${file}: ${error.code === 'ENOENT' ? 'there is no such file' : error.message}`, {
-      cause: error,
-    })
-  })
-  return { schema: text, schemaType }
 }
 
 function typeOf({ schemaType = 'AVRO' }: StoredVersion): string {

@@ -23,12 +23,14 @@ import { suggestingTopics } from '../client/suggest.ts'
 import { readTiers, TIER_COLUMNS, type Tiers } from '../client/tiers.ts'
 import { keyValues, withoutUnits } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
+import { addCatalog } from './topic-catalog.ts'
 
 export function topic(command: Command): void {
   command.description('lists, creates, changes and deletes topics').addHelpText('after', EXAMPLES)
   addLs(command)
   addCreate(command)
   addDescribe(command)
+  addCatalog(command)
   addDelete(command)
   addConfig(command.command('config'), 'topic')
   addAddPartitions(command)

@@ -1,6 +1,7 @@
 import { messageOf, ProjectError } from '../error.ts'
 import type { Project } from '../read/project.ts'
 import { planAcls } from './acls.ts'
+import { planCatalog } from './catalog.ts'
 import { planConnectors } from './connectors.ts'
 import { planSchemas } from './schemas.ts'
 import { planTopics } from './topics.ts'
@@ -15,6 +16,7 @@ export async function planProject(project: Project, target: Target, options: Pla
   const keptTopics = await planTopics(project, draft)
   await planSchemas(project, draft, keptTopics)
   await planAcls(project, draft)
+  await planCatalog(project.topics, draft)
   await planConnectors(project, draft)
   const { changes, notes, problems } = draft
   if (problems.length > 0) throw new ProjectError(problems)

@@ -36,7 +36,7 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   const { subject, place, compatibility, schemaType, contract } = declared
   const config = `/config/${encodeURIComponent(subject)}`
   const versions = await subjects.versions(subject)
-  const ownLevel = (await orNull(registry.call<Config>('GET', config)))?.compatibilityLevel
+  const ownLevel = await subjects.ownLevel(subject)
   const isNewLevel = compatibility !== undefined && compatibility !== ownLevel
   const found = await subjects.versionOf(declared)
   const latest = versions.at(-1)
@@ -44,12 +44,8 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
     draft.notes.push(`the schema of ${subject} is its version ${found}, but the latest version is ${latest}`)
   }
   if (found === null && latest !== undefined) {
-    const level = compatibility ?? ownLevel ?? (await registry.call<Config>('GET', '/config')).compatibilityLevel!
-    const reasons = await subjects.problems(declared, versions, level, isNewLevel)
-    if (reasons !== null)
-      draft.problems.push(
-        `${place}: the schema of ${subject} is not compatible (${level}): ${reasons}${adviceFor(reasons)}`,
-      )
+    const refusal = await subjects.refusal(declared, versions, ownLevel)
+    if (refusal !== null) draft.problems.push(`${place}: the schema of ${subject} is not compatible ${refusal}`)
   }
   const changed = contract === undefined ? [] : contractChanges(contract, await registry.latestVersion(subject))
   const details = [
@@ -77,7 +73,7 @@ function adviceFor(reasons: string): string {
   )
 }
 
-class Subjects {
+export class Subjects {
   readonly registry: RegistryClient
 
   constructor(registry: RegistryClient) {
@@ -86,6 +82,20 @@ class Subjects {
 
   async versions(subject: string): Promise<number[]> {
     return (await orNull(this.registry.call<number[]>('GET', `${pathOf(subject)}/versions`))) ?? []
+  }
+
+  async ownLevel(subject: string): Promise<Level | undefined> {
+    const config = await orNull(this.registry.call<Config>('GET', `/config/${encodeURIComponent(subject)}`))
+    return config?.compatibilityLevel
+  }
+
+  /** `(LEVEL): reasons` if the schema cannot follow these versions. Otherwise null. */
+  async refusal(declared: DeclaredSchema, versions: number[], ownLevel: Level | undefined): Promise<string | null> {
+    const { compatibility } = declared
+    const level = compatibility ?? ownLevel ?? (await this.registry.call<Config>('GET', '/config')).compatibilityLevel!
+    const isNewLevel = compatibility !== undefined && compatibility !== ownLevel
+    const reasons = await this.#problems(declared, versions, level, isNewLevel)
+    return reasons === null ? null : `(${level}): ${reasons}${adviceFor(reasons)}`
   }
 
   /** The request that registers a schema. null if one of its references is not registered yet. */
@@ -108,7 +118,7 @@ class Subjects {
   }
 
   /** The registry cannot judge by a level or a reference that it does not have yet. Then Ottla's own rules do. */
-  async problems(
+  async #problems(
     declared: DeclaredSchema,
     versions: number[],
     level: Level,

@@ -20,7 +20,7 @@ export interface PlanOptions {
 
 export interface Change {
   readonly action: 'create' | 'update' | 'delete'
-  readonly kind: 'topic' | 'config' | 'schema' | 'acl' | 'connector'
+  readonly kind: 'topic' | 'config' | 'catalog' | 'schema' | 'acl' | 'connector'
   readonly name: string
   /** Never a secret. */
   readonly details: readonly string[]

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { configValueOf, hidePasswords, isSecretName } from '@ottla/base'
+import { type CatalogEntry, checkedEntry } from '@ottla/client/internal'
 import { messageOf, ProjectError } from '../error.ts'
 import { aclsOf, type DeclaredAcl } from './acls.ts'
 import { Entry, type Environment } from './entry.ts'
@@ -20,6 +21,7 @@ export interface DeclaredTopic {
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
   readonly configs: ReadonlyMap<string, Setting>
+  readonly catalog?: Partial<CatalogEntry>
 }
 
 export interface DeclaredConnector {
@@ -50,12 +52,7 @@ const SECTIONS = ['topics', 'schemas', 'acls', 'connectors'] as const
 /** Imports the modules that the file names. Rejects with ProjectError. */
 export async function readProject(file: string | URL, env: Environment): Promise<Project> {
   const path = typeof file === 'string' ? file : fileURLToPath(file)
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    const why =
-      error.code === 'ENOENT' ? 'does not exist. `ottla init` writes one' : `cannot be read: ${messageOf(error)}`
-    throw new ProjectError([`the project file ${path} ${why}`])
-  })
-  const root = Entry.parse(path, text, env).fields([...SECTIONS, 'topicsFrom'])
+  const root = await sectionsOf(path, env)
   const listed = (root.topics?.entries() ?? []).map(topicOf)
   const acls = (root.acls?.items() ?? []).flatMap(aclsOf)
   const connectors = (root.connectors?.entries() ?? []).map(connectorOf)
@@ -73,8 +70,25 @@ export async function readProject(file: string | URL, env: Environment): Promise
   }
 }
 
+/** Reads only the schemas. So it does not need the secrets of connectors. Rejects with ProjectError. */
+export async function readSchemas(path: string, env: Environment): Promise<DeclaredSchema[]> {
+  const root = await sectionsOf(path, env)
+  const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
+  return await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
+}
+
+async function sectionsOf(path: string, env: Environment): Promise<Partial<Record<Section | 'topicsFrom', Entry>>> {
+  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    const why =
+      error.code === 'ENOENT' ? 'does not exist. `ottla init` writes one' : `cannot be read: ${messageOf(error)}`
+    throw new ProjectError([`the project file ${path} ${why}`])
+  })
+  return Entry.parse(path, text, env).fields([...SECTIONS, 'topicsFrom'])
+}
+
 function topicOf(entry: Entry): DeclaredTopic {
-  const { partitions, replicationFactor, configs } = entry.fields(['partitions', 'replicationFactor', 'configs'])
+  const keys = ['partitions', 'replicationFactor', 'configs', 'owner', 'description', 'tags'] as const
+  const { partitions, replicationFactor, configs, owner, description, tags } = entry.fields(keys)
   const settings = (configs?.entries() ?? []).map((one): [string, Setting] => [
     one.key,
     { place: one.place, value: one.attempt(() => configValueOf(one.key, one.setting())) },
@@ -85,6 +99,13 @@ function topicOf(entry: Entry): DeclaredTopic {
     partitions: partitions?.count(),
     replicationFactor: replicationFactor?.count(),
     configs: new Map(settings),
+    catalog: {
+      ...(owner && { owner: owner.attempt(() => checkedEntry({ owner: owner.string() }).owner) }),
+      ...(description && {
+        description: description.attempt(() => checkedEntry({ description: description.string() }).description),
+      }),
+      ...(tags && { tags: tags.attempt(() => checkedEntry({ tags: tags.items().map((one) => one.string()) }).tags) }),
+    },
   }
 }
 

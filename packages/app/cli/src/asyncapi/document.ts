@@ -1,0 +1,78 @@
+/** Describes topics as AsyncAPI 3.0, with version 0.5.0 of Kafka's bindings. */
+import type { TopicInfo } from '@ottla/client'
+import type { CatalogEntry } from '@ottla/client/internal'
+import type { Reader } from '../client/topic-readers.ts'
+import { BINDING, type Contract, messageOf, schemaOf } from './message.ts'
+
+export interface Channel {
+  readonly info: TopicInfo
+  readonly entry: CatalogEntry
+  readonly configs: ReadonlyMap<string, string | null>
+  readonly readers: readonly Reader[]
+  readonly key: Contract | null
+  readonly value: Contract | null
+}
+
+export interface Described {
+  readonly title: string
+  readonly version: string
+  /** `host:port` */
+  readonly broker: string
+  readonly hasTls: boolean
+  /** Without credentials. null if the export has no schemas. */
+  readonly registryUrl: string | null
+  readonly channels: readonly Channel[]
+}
+
+const NUMBERS = ['retention.ms', 'retention.bytes', 'delete.retention.ms', 'max.message.bytes']
+
+export function asyncApiOf({ title, version, broker, hasTls, registryUrl, channels }: Described): object {
+  const contracts = channels.flatMap(({ key, value }) => [key, value]).filter((one) => one !== null)
+  const kafka = { ...(registryUrl !== null && { schemaRegistryUrl: registryUrl }), ...BINDING }
+  return {
+    asyncapi: '3.0.0',
+    info: { title, version },
+    servers: { kafka: { host: broker, protocol: hasTls ? 'kafka-secure' : 'kafka', bindings: { kafka } } },
+    channels: Object.fromEntries(channels.map((one) => [one.info.name, channelOf(one)])),
+    operations: Object.fromEntries(channels.flatMap(operationsOf)),
+    components: { schemas: Object.fromEntries(contracts.map((one) => [one.subject, schemaOf(one)])) },
+  }
+}
+
+function channelOf({ info: { name, partitions }, entry, configs, key, value }: Channel): object {
+  const { owner, description, tags } = entry
+  const policy = configs
+    .get('cleanup.policy')
+    ?.split(',')
+    .map((one) => one.trim())
+    .filter(Boolean)
+  // A larger number would be rounded.
+  const numbers = NUMBERS.map((one) => [one, Number(configs.get(one) ?? Number.NaN)] as const).filter(([, number]) =>
+    Number.isSafeInteger(number),
+  )
+  const topicConfiguration = { ...(policy && { 'cleanup.policy': policy }), ...Object.fromEntries(numbers) }
+  const size = { partitions: partitions.length, replicas: partitions[0]?.replicas.length }
+  return {
+    address: name,
+    ...(description !== '' && { description }),
+    ...(tags.length > 0 && { tags: tags.map((tag) => ({ name: tag })) }),
+    ...(owner !== '' && { 'x-owner': owner }),
+    messages: { record: messageOf(key, value) },
+    bindings: { kafka: { topic: name, ...size, topicConfiguration, ...BINDING } },
+  }
+}
+
+function operationsOf({ info: { name }, readers }: Channel): [string, object][] {
+  return readers.map(({ group, clientIds }) => {
+    const clientId = clientIds.length > 0 && { clientId: { type: 'string', enum: clientIds } }
+    const operation = {
+      action: 'receive',
+      channel: { $ref: `#/channels/${name}` },
+      messages: [{ $ref: `#/channels/${name}/messages/record` }],
+      bindings: { kafka: { groupId: { type: 'string', enum: [group] }, ...clientId, ...BINDING } },
+    }
+    // Tools use the id in paths, where many characters have a meaning. Two operations never get the same id.
+    const id = group.replace(/[^\w.-]/gu, (character) => `+${character.codePointAt(0)!.toString(16)}+`)
+    return [`${id} reads ${name}`, operation]
+  })
+}

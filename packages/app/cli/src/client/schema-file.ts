@@ -1,0 +1,24 @@
+/** Reads the file of a schema. */
+import { readFile } from 'node:fs/promises'
+import { extname } from 'node:path'
+import { CliError } from '@ottla/host/process'
+import type { StoredVersion } from '@ottla/schema'
+
+/** The type of a schema by the end of its file's name. */
+const TYPES: Readonly<Record<string, StoredVersion['schemaType']>> = {
+  '.avsc': 'AVRO',
+  '.json': 'JSON',
+  '.proto': 'PROTOBUF',
+}
+export const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema) or .proto'
+
+export async function schemaIn(file: string): Promise<Required<Pick<StoredVersion, 'schema' | 'schemaType'>>> {
+  const schemaType = TYPES[extname(file)]
+  if (schemaType === undefined) throw new CliError(`${file}: write ${FILE_HELP}`, { exitCode: 2 })
+  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    throw new CliError(`${file}: ${error.code === 'ENOENT' ? 'there is no such file' : error.message}`, {
+      cause: error,
+    })
+  })
+  return { schema: text, schemaType }
+}

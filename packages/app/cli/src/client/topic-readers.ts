@@ -1,0 +1,41 @@
+/** Which groups read which topics. */
+import { type Kafka, KafkaError, partial } from '@ottla/client'
+
+export interface Reader {
+  readonly group: string
+  /** Of the members that have partitions of the topic. Empty if the group only has committed offsets. */
+  readonly clientIds: readonly string[]
+}
+
+const GROUPS_AT_ONCE = 20
+/** Registries and workers of Kafka Connect have groups with other protocols. */
+const CONSUMERS: ReadonlySet<string> = new Set(['', 'consumer', 'streams', 'share'])
+
+/** By topic. It has the groups that the user may describe, sorted by id. Rejects with a KafkaError. */
+export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[]>> {
+  const { groups } = kafka.admin()
+  const usesOf = async (group: string): Promise<(Reader & { topic: string })[]> => {
+    const { succeeded, failed } = await partial(groups.describe(group))
+    for (const error of failed.values()) if (!isHidden(error)) throw error
+    if (succeeded.length === 0) return []
+    const { state, members } = succeeded[0]!
+    const assigned = members.flatMap(({ clientId, assignment }) => assignment.map(({ topic }) => ({ topic, clientId })))
+    // A group keeps the offsets of topics that it does not read any more.
+    const isCurrent = state.toLowerCase() === 'stable' && assigned.length > 0
+    const all = isCurrent ? assigned : [...assigned, ...(await groups.committed(group))]
+    return Array.from(new Set(all.map(({ topic }) => topic)), (topic) => {
+      const clientIds = assigned.filter((one) => one.topic === topic).map(({ clientId }) => clientId)
+      return { topic, group, clientIds: [...new Set(clientIds)].sort() }
+    })
+  }
+  const ids = (await groups.list()).filter(({ protocolType }) => CONSUMERS.has(protocolType)).map((one) => one.groupId)
+  const uses = []
+  for (let at = 0; at < ids.length; at += GROUPS_AT_ONCE)
+    uses.push(...(await Promise.all(ids.slice(at, at + GROUPS_AT_ONCE).map(usesOf))).flat())
+  return Map.groupBy(uses, ({ topic }) => topic)
+}
+
+/** A user with DESCRIBE for the cluster can list groups without the permission to describe them. */
+function isHidden(error: unknown): boolean {
+  return error instanceof KafkaError && ['GROUP_ID_NOT_FOUND', 'GROUP_AUTHORIZATION_FAILED'].includes(error.code)
+}

@@ -1,0 +1,82 @@
+/** `ottla asyncapi`: the topics of a cluster with their contracts, as a document of AsyncAPI. */
+import type { Kafka } from '@ottla/client'
+import { NO_ENTRY, readCatalog } from '@ottla/client/internal'
+import { defaultRegistry } from '@ottla/host/addresses'
+import { isInternalTopic } from '@ottla/project'
+import { RegistryClient } from '@ottla/schema'
+import type { Command } from 'commander'
+import { asyncApiOf, type Channel } from '../asyncapi/document.ts'
+import type { Contract } from '../asyncapi/message.ts'
+import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
+import { writeOut } from '../client/read-range.ts'
+import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
+import { suggestingTopics } from '../client/suggest.ts'
+import { readersOfTopics } from '../client/topic-readers.ts'
+
+interface ExportOptions extends ClusterOptions, RegistryOption {
+  readonly title: string
+  readonly apiVersion: string
+  readonly schemas: boolean
+}
+
+export function asyncapi(command: Command): void {
+  withRegistry(withCluster(command))
+    .description('prints topics with their schemas, owners and consumer groups as AsyncAPI 3, in JSON')
+    .argument('[topic...]', 'default: all but the internal topics')
+    .option('--title <text>', 'the title of the document', 'Kafka topics')
+    .option('--api-version <text>', 'the version of the document', '1.0.0')
+    .option('--no-schemas', 'for a cluster without a schema registry')
+    .addHelpText('after', '\nExample:\n  ottla asyncapi --title Shop > asyncapi.json')
+    .action(async (names: string[], options: ExportOptions) => {
+      const url = options.schemas ? (options.registry ?? defaultRegistry()) : null
+      const registry = url === null ? null : new RegistryClient(url)
+      const { brokers, tls } = (await clusterOf(options)).options
+      const document = asyncApiOf({
+        title: options.title,
+        version: options.apiVersion,
+        broker: (brokers as readonly string[])[0]!,
+        hasTls: Boolean(tls),
+        registryUrl: url === null ? null : withoutLogin(url),
+        channels: await withKafka(options, (kafka) => channelsOf(kafka, registry, names)),
+      })
+      await writeOut(Buffer.from(`${JSON.stringify(document, null, 2)}\n`))
+    })
+}
+
+function withoutLogin(urls: string): string {
+  const { origin, pathname } = new URL(urls.split(',')[0]!)
+  return `${origin}${pathname}`.replace(/\/$/, '')
+}
+
+async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: readonly string[]): Promise<Channel[]> {
+  const { topics, configs } = kafka.admin()
+  const infos =
+    names.length === 0
+      ? (await topics.list()).filter(({ name }) => !isInternalTopic(name) && !name.endsWith('-topology-reports'))
+      : await suggestingTopics(kafka, () => topics.describe(names))
+  if (infos.length === 0) return []
+  const [entries, readers, described] = await Promise.all([
+    readCatalog(kafka),
+    readersOfTopics(kafka),
+    configs.describe(infos.map(({ name }) => ({ type: 'topic', name }))),
+  ])
+  const configsOf = new Map(described.map(({ name, entries: all }) => [name, all]))
+  const channels: Channel[] = []
+  for (const info of infos) {
+    const { name } = info
+    channels.push({
+      info,
+      entry: entries.get(name) ?? NO_ENTRY,
+      configs: new Map(configsOf.get(name)!.map((one) => [one.name, one.value])),
+      readers: readers.get(name) ?? [],
+      key: registry && (await contractOf(registry, `${name}-key`)),
+      value: registry && (await contractOf(registry, `${name}-value`)),
+    })
+  }
+  return channels
+}
+
+async function contractOf(registry: RegistryClient, subject: string): Promise<Contract | null> {
+  const latest = await registry.latestVersion(subject)
+  return latest && { ...latest, known: await registry.byVersion(subject, latest.version) }
+}

@@ -1,0 +1,88 @@
+/** `ottla schema check`: fails a build on a breaking change, and names the consumers that it would break. */
+import { CliError, errorText } from '@ottla/host/process'
+import { checkSchemas, type DeclaredSchema, readSchemas, type SchemaCheck } from '@ottla/project'
+import { formats } from '@ottla/schema'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { counted, escaped, print } from '../client/print.ts'
+import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { FILE_HELP, schemaIn } from '../client/schema-file.ts'
+import { type Reader, readersOfTopics } from '../client/topic-readers.ts'
+import { PROJECT_FILE } from '../project/project-file.ts'
+
+interface CheckOptions extends ClusterOptions, RegistryOption {
+  readonly file?: string
+  readonly strict?: boolean
+}
+
+/** A string says why the groups are unknown. */
+type Readers = ReadonlyMap<string, readonly Reader[]> | string
+
+export function addCheck(command: Command): void {
+  withCluster(withRegistry(command.command('check')))
+    .description('fails if a schema cannot be registered, and names the consumers that it would break')
+    .argument('[subject]', 'default: all schemas of the project file')
+    .argument('[file]', FILE_HELP)
+    .option('-f, --file <path>', `the project file (default: ${PROJECT_FILE})`)
+    .option('--strict', 'also fail if the compatibility level allows a change that can break a consumer')
+    .addHelpText('after', '\nExamples:\n  ottla schema check --strict\n  ottla schema check orders-value order.avsc')
+    .action(async (subject: string | undefined, file: string | undefined, options: CheckOptions) => {
+      const checks = await checkSchemas(await schemasOf(subject, file, options), registryOf(options))
+      const readers = checks.some(canBreak) ? await withKafka(options, readersOfTopics).catch(errorText) : new Map()
+      const fails = (one: SchemaCheck): boolean => (options.strict === true ? canBreak(one) : one.refusal !== null)
+      for (const line of checks.flatMap((one) => linesOf(one, readers))) print(`${escaped(line)}\n`)
+      const failed = checks.filter(fails).map(({ declared }) => declared.subject)
+      if (failed.length > 0) throw new CliError(`${counted(failed.length, 'breaking change')}: ${failed.join(', ')}`)
+    })
+}
+
+async function schemasOf(
+  subject: string | undefined,
+  file: string | undefined,
+  { file: project }: CheckOptions,
+): Promise<readonly DeclaredSchema[]> {
+  if (subject === undefined) {
+    const schemas = await readSchemas(project ?? PROJECT_FILE, process.env)
+    if (schemas.length > 0) return schemas
+    throw new CliError(`${project ?? PROJECT_FILE} has no schema to check`, { exitCode: 2 })
+  }
+  if (file === undefined || project !== undefined)
+    throw new CliError('write a subject and the file of its schema, or only -f with a project file', { exitCode: 2 })
+  const { schemaType, schema } = await schemaIn(file)
+  return [{ place: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
+}
+
+function canBreak({ refusal, oldReaders, newReaders }: SchemaCheck): boolean {
+  return refusal !== null || oldReaders.length + newReaders.length > 0
+}
+
+function linesOf(check: SchemaCheck, readers: Readers): string[] {
+  const { declared, latest, sameAs, refusal, oldReaders, newReaders } = check
+  const { place, subject } = declared
+  if (latest === null) return [`${place} would be the first version of ${subject}`]
+  if (sameAs !== null) return [`${place} is version ${sameAs} of ${subject}`]
+  if (!canBreak(check)) return [`${place} is compatible with ${subject}`]
+  const effect = (words: string, reasons: readonly string[]): string[] =>
+    reasons.length === 0
+      ? []
+      : [`  ${words}`, ...reasons.filter((one) => !refusal?.includes(one)).map((one) => `    ${one}`)]
+  return [
+    refusal === null
+      ? `${place} is compatible with ${subject} by its level, but can break consumers`
+      : `${place} is not compatible with ${subject} ${refusal}`,
+    ...effect(`Consumers with version ${latest} break at the first new record. Update them first.`, oldReaders),
+    ...effect(`Consumers with the new schema break at records of version ${latest}.`, newReaders),
+    ...consumersOf(subject, readers).map((line) => `  ${line}`),
+  ]
+}
+
+function consumersOf(subject: string, readers: Readers): string[] {
+  const topic = /^(.+)-(?:key|value)$/.exec(subject)?.[1]
+  if (topic === undefined) return ['The consumers are unknown, because the subject is not named after a topic.']
+  if (typeof readers === 'string') return [`The consumers are unknown: ${readers}`]
+  const groups = readers.get(topic) ?? []
+  if (groups.length === 0) return [`No group that you may describe reads ${topic}.`]
+  const stateOf = ({ clientIds }: Reader): string =>
+    clientIds.length === 0 ? 'stopped' : `clients: ${clientIds.join(', ')}`
+  return [`These groups read ${topic}:`, ...groups.map((one) => `  ${one.group} (${stateOf(one)})`)]
+}

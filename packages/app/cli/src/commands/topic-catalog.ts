@@ -1,0 +1,52 @@
+/** `ottla topic catalog`: the owners, descriptions and tags of topics. */
+import { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { suggestingTopics } from '../client/suggest.ts'
+
+interface CatalogOptions extends ClusterOptions, OutputOptions {
+  readonly owner?: string
+  readonly description?: string
+  readonly tag: readonly string[]
+  readonly removeTag: readonly string[]
+}
+
+export function addCatalog(command: Command): void {
+  withOutput(withCluster(command.command('catalog')))
+    .description('shows or sets the owner, the description and the tags of topics')
+    .argument('[topic...]', 'default: shows all topics')
+    .option('--owner <name>', "a team or a person; '' removes it")
+    .option('--description <text>', "what the records mean; '' removes it")
+    .option('--tag <tag>', 'adds a tag; may be repeated', collect, [])
+    .option('--remove-tag <tag>', 'removes a tag; may be repeated', collect, [])
+    .addHelpText(
+      'after',
+      '\nExamples:\n  ottla topic catalog\n  ottla topic catalog orders --owner checkout --tag finance',
+    )
+    .action(run)
+}
+
+async function run(names: readonly string[], options: CatalogOptions): Promise<void> {
+  const { owner, description, tag, removeTag } = options
+  const isChange = owner !== undefined || description !== undefined || tag.length + removeTag.length > 0
+  if (isChange && names.length === 0) throw new CliError('write the topics that you want to change', { exitCode: 2 })
+  const changed = (old: CatalogEntry): CatalogEntry => {
+    const tags = [...new Set([...old.tags, ...tag])].filter((one) => !removeTag.includes(one))
+    return checkedEntry({ owner: owner ?? old.owner, description: description ?? old.description, tags })
+  }
+  await withKafka(options, async (kafka) => {
+    const { topics } = kafka.admin()
+    const infos = await (names.length === 0 ? topics.list() : suggestingTopics(kafka, () => topics.describe(names)))
+    const entries = await readCatalog(kafka)
+    const rows = infos.map(({ name }) => ({ topic: name, ...changed(entries.get(name) ?? NO_ENTRY) }))
+    if (isChange) for (const { topic, ...entry } of rows) await writeCatalog(kafka, topic, entry)
+    printRows(rows, options.output, {
+      TOPIC: (row) => row.topic,
+      OWNER: (row) => row.owner,
+      TAGS: (row) => row.tags.join(','),
+      DESCRIPTION: (row) => row.description,
+    })
+  })
+}

@@ -1,0 +1,28 @@
+import { KafkaError } from '@ottla/client'
+import { type CatalogEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/client/internal'
+import type { DeclaredTopic } from '../read/project.ts'
+import type { Draft } from './types.ts'
+
+/** A part that the file does not have stays as it is, because people can also set it in the console. */
+export async function planCatalog(topics: readonly DeclaredTopic[], draft: Draft): Promise<void> {
+  const described = topics.filter(({ catalog = {} }) => Object.keys(catalog).length > 0)
+  if (described.length === 0) return
+  let entries: ReadonlyMap<string, CatalogEntry>
+  try {
+    entries = await readCatalog(draft.kafka)
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.retriable) throw error
+    return void draft.problems.push(`${described[0]!.place}: ${error.message}`)
+  }
+  for (const { name, catalog } of described) {
+    const old = entries.get(name)
+    const entry = { ...(old ?? NO_ENTRY), ...catalog }
+    const details = (['owner', 'description', 'tags'] as const).flatMap((part) => {
+      const [before, after] = [old ?? NO_ENTRY, entry].map((one) => JSON.stringify(one[part]))
+      return before === after ? [] : `${part}: ${old === undefined ? '' : `${before} -> `}${after}`
+    })
+    const apply = (): Promise<void> => writeCatalog(draft.kafka, name, entry)
+    const action = old === undefined ? 'create' : 'update'
+    if (details.length > 0) draft.changes.push({ action, kind: 'catalog', name, details, apply })
+  }
+}
