@@ -11,6 +11,7 @@ const FILES = [
   'operation-types.ts',
   'schema-types.ts',
   'team-types.ts',
+  'flow-types.ts',
   'mirror-types.ts',
 ]
 

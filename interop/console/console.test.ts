@@ -7,6 +7,7 @@ import { nodeBinary } from '../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { accessProblems, type Browser, launchBrowser, type Page } from './browser.ts'
+import { useCatalog } from './checks/catalog.ts'
 import { switchClusters } from './checks/clusters.ts'
 import { finishProblems } from './checks/finish.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './checks/groups.ts'
@@ -102,6 +103,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/groups/demo-billing/move', 'Stop the consumers first'],
   ['/groups/demo-analytics/move', 'Effect'],
   ['/flow', 'demo-analytics'],
+  ['/flow?of=tags', 'Not shown:'],
   ['/schemas', 'demo-reviews-value'],
   ['/create-schema', 'The schema needs a subject'],
   ['/connectors', 'No connectors yet'],
@@ -329,6 +331,10 @@ test('Ottla: groups show their members, rebalances and settings', () => watchMem
 test('Apache Kafka: groups show their members, rebalances and settings', () =>
   watchMembers(shown['Apache Kafka'].page, kafka.bootstrap, false))
 test('a streams application shows its steps', () => readTopology(shown.Ottla.page, bootstrap))
+test('catalog: a topic is described and found, and Flow follows its tagged field', () =>
+  useCatalog(shown.Ottla.page, command, bootstrap, registry))
+test('catalog: the same with Apache Kafka', () =>
+  useCatalog(shown['Apache Kafka'].page, command, kafka.bootstrap, registry))
 test('users see only what they may, after a login', async () =>
   await logInAndOut((await open(browser, secured.address)).page))
 test('a topic shows who may use it, and through which rule', async () =>

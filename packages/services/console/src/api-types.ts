@@ -605,6 +605,8 @@ export interface FlowTopic {
 
 export interface FlowGroup {
   readonly id: string
+  /** `sink` is a connector, and `sql` a `create` of `ottla sql`. */
+  readonly kind: 'consumer' | 'sink' | 'streams' | 'sql'
   readonly status: GroupStatus
   readonly lagMs: number | null
   readonly reads: readonly string[]

@@ -8,6 +8,7 @@ import { FailedConnectors } from './connect/failed.ts'
 import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
 import { DeclaredTopics } from './flow/declared.ts'
+import { TaggedTopics } from './flow/tagged-topics.ts'
 import { type ConsoleApp, consoleApp } from './http/app.ts'
 import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
@@ -15,6 +16,7 @@ import { Leaders } from './records/leaders.ts'
 import type { SearchLimit } from './records/search-limit.ts'
 import { Volumes } from './records/volume.ts'
 import { SearchThread } from './search/thread.ts'
+import { CatalogCache } from './team/catalog.ts'
 import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
 
@@ -56,6 +58,8 @@ export class Console {
     | 'leaders'
     | 'volumes'
     | 'declared'
+    | 'tagged'
+    | 'catalog'
     | 'demo'
     | 'mover'
     | 'brokers'
@@ -81,6 +85,8 @@ export class Console {
       leaders,
       volumes: new Volumes(leaders),
       declared: new DeclaredTopics(),
+      tagged: new TaggedTopics(),
+      catalog: new CatalogCache(),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
       mover: new Mover(kafka.admin(), clock, logger),

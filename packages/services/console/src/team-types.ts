@@ -1,6 +1,6 @@
 /**
- * The responses of the API about shared filters. This file must not import anything except other types of
- * the API.
+ * The responses of the API about shared filters and the catalog. This file must not import anything except
+ * other types of the API.
  */
 
 export interface NamedFilter {
@@ -12,5 +12,20 @@ export interface SharedFilters {
   /** Sorted by name. */
   readonly filters: readonly NamedFilter[]
   /** Why the filters cannot be read. Then the list is empty. */
+  readonly problem: string | null
+}
+
+/** An empty value means that it is not set. */
+export interface TopicEntry {
+  readonly topic: string
+  readonly owner: string
+  readonly description: string
+  readonly tags: readonly string[]
+}
+
+export interface Catalog {
+  /** Sorted by topic. */
+  readonly entries: readonly TopicEntry[]
+  /** Why the catalog cannot be read. Then the list is empty. */
   readonly problem: string | null
 }

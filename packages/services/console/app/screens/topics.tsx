@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
+import type { Catalog, TopicEntry } from '../../src/team-types.ts'
 import { plural, rate, UNKNOWN } from '../format.ts'
 import { Count, Size } from '../parts/amount.tsx'
 import { Choice } from '../parts/choice.tsx'
@@ -15,9 +16,34 @@ import { useLive } from '../state/live.ts'
 import { query, withQuery } from '../state/route.ts'
 import { keptFor } from './kept-for.ts'
 
-const columnsAt = (now: number): readonly Column<TopicRow>[] => [
+type Entries = ReadonlyMap<string, TopicEntry>
+
+/** The texts of an entry that the filter searches. */
+const textsOf = (entry: TopicEntry | undefined): string[] =>
+  entry === undefined ? [] : [entry.owner, ...entry.tags, entry.description]
+
+const ownerColumn = (entries: Entries): Column<TopicRow> => ({
+  id: 'owner',
+  head: 'Owner, tags',
+  kind: 'wide soft owner',
+  by: ({ name }) => entries.get(name)?.owner || null,
+  cell: ({ name }) => {
+    const texts = textsOf(entries.get(name))
+    return <span title={texts.filter(Boolean).join('\n')}>{texts.slice(0, -1).filter(Boolean).join(', ')}</span>
+  },
+})
+
+const DISTANCE: Column<TopicRow> = {
+  id: 'distance',
+  head: <Axis marks={[60_000]} />,
+  kind: 'dist',
+  cell: ({ lagMs }) => <LagBar ms={lagMs} />,
+}
+
+const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] => [
   { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <Star name={name} /> },
   { id: 'name', head: 'Name', by: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
+  ...(entries.size === 0 ? [] : [ownerColumn(entries)]),
   {
     id: 'written',
     head: 'Written',
@@ -84,7 +110,8 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
     by: ({ lagMs }) => lagMs,
     cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
-  { id: 'distance', head: <Axis marks={[60_000]} />, kind: 'dist', cell: ({ lagMs }) => <LagBar ms={lagMs} /> },
+  // With both this column and the owners, the names would have no room.
+  ...(entries.size === 0 ? [DISTANCE] : []),
 ]
 
 const LONG_NAME = 24
@@ -126,6 +153,8 @@ const choices: readonly Kind[] = [
 
 export function Topics(): VNode {
   const { data, error } = useLive<TopicList>('/api/topics').value
+  const catalog = useLive<Catalog>('/api/catalog').value.data
+  const entries = useMemo(() => new Map(catalog?.entries.map((entry) => [entry.topic, entry])), [catalog])
   const isInternalShown = query('internal') !== ''
   // Each key in the filter draws the page again. These parts stay the same meanwhile.
   const topics = useMemo(
@@ -136,7 +165,8 @@ export function Topics(): VNode {
   const kinds = useMemo(() => <Kinds topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
   const isWanted = filterOfPage()
-  const shown = topics?.filter((topic) => choice.fits(topic) && isWanted(topic.name)) ?? null
+  const shown =
+    topics?.filter((topic) => choice.fits(topic) && isWanted(topic.name, ...textsOf(entries.get(topic.name)))) ?? null
   return (
     <>
       <div class="head">
@@ -148,16 +178,19 @@ export function Topics(): VNode {
       {facts}
       {error !== null && <Failure text={error} />}
       <div class="bar tools">
-        <Filter placeholder="Filter by name" />
+        <Filter placeholder="Filter by name, owner, tag or text" />
         {kinds}
         <a class="check end wide" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
           {isInternalShown ? 'Hide internal topics' : 'Show internal topics'}
         </a>
       </div>
+      {catalog?.problem != null && query('filter') !== '' && (
+        <p class="soft">The filter searches only names. {catalog.problem}</p>
+      )}
       <Table
         label="Topics"
         kind="topics"
-        columns={columnsAt(data?.time ?? 0)}
+        columns={columnsAt(data?.time ?? 0, entries)}
         rows={shown}
         keyOf={({ name }) => name}
         reusesRows

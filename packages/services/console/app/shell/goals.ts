@@ -1,5 +1,6 @@
 /** Where the palette can go, and which of these goals fit a string. */
 import { hrefOf } from '../../src/http/group-path.ts'
+import type { TopicEntry } from '../../src/team-types.ts'
 
 export interface Goal {
   readonly name: string
@@ -21,7 +22,7 @@ const PAGE_WORDS: Readonly<Record<string, string>> = {
   '/': ' home dashboard start health',
   '/topics': ' messages records',
   '/groups': ' groups lag offsets',
-  '/flow': ' graph lineage',
+  '/flow': ' graph lineage tags pii',
   '/schemas': ' registry subjects avro protobuf',
   '/connectors': ' connectors sinks sources',
   '/clients': ' connections producers',
@@ -64,15 +65,24 @@ interface TopicFacts {
   readonly name: string
   readonly isInternal: boolean
   readonly isDeadLetter?: boolean
+  readonly entry?: TopicEntry | undefined
 }
 
-export function topicGoals({ name, isInternal, isDeadLetter = false }: TopicFacts): Goal[] {
+export function topicGoals({ name, isInternal, isDeadLetter = false, entry }: TopicFacts): Goal[] {
   const topic = namedGoal('topic', '/topics', name)
   const writing = isInternal ? [] : [action(topic, 'Write to', 'write', ' produce send publish record message')]
   const failures = isDeadLetter
     ? [action(topic, 'Failed records in', 'failures', ' send back redrive dead letters')]
     : []
-  return [topic, ...writing, ...failures, action(topic, 'Settings of', 'settings', SETTINGS)]
+  const text = entry === undefined ? '' : [entry.owner, ...entry.tags, entry.description].join(' ').toLowerCase()
+  // `team-checkout` is also found by `checkout`.
+  const words = text === '' ? '' : ` ${text} ${text.replace(/[^\p{L}\p{N}]+/gu, ' ')}`
+  return [
+    { ...topic, words: topic.words + words },
+    ...writing,
+    ...failures,
+    action(topic, 'Settings of', 'settings', SETTINGS),
+  ]
 }
 
 export function groupGoals({ id }: { readonly id: string }): Goal[] {

@@ -4,6 +4,7 @@ import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import type { ClusterPage, ConnectorList, GroupList, TopicList } from '../../src/api-types.ts'
 import type { SubjectList } from '../../src/schema-types.ts'
+import type { Catalog } from '../../src/team-types.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { call } from '../state/api.ts'
 import { address, go } from '../state/route.ts'
@@ -24,11 +25,23 @@ import { timeGoals } from './time-goals.ts'
 
 const KEYS: Goal = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
 
+/** If the catalog needs longer, the palette finds topics only by their names. */
+const CATALOG_MS = 5000
+
 type Topics = Promise<TopicList['topics']>
+
+async function withEntries(topics: Topics): Promise<readonly Goal[]> {
+  const slow = AbortSignal.timeout(CATALOG_MS)
+  const [all, catalog] = await Promise.all([topics, call<Catalog>('/api/catalog', { signal: slow }).catch(() => null)])
+  const entries = new Map(catalog?.entries.map((entry) => [entry.topic, entry]))
+  return all
+    .toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal))
+    .flatMap((topic) => topicGoals({ ...topic, entry: entries.get(topic.name) }))
+}
 
 /** Each source is loaded on its own, so that a slow one does not hold up the others. */
 const SOURCES: readonly ((topics: Topics) => Promise<readonly Goal[]>)[] = [
-  async (topics) => (await topics).toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal)).flatMap(topicGoals),
+  withEntries,
   async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupGoals),
   async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerGoal),
   ifUsed('_schemas', async () =>

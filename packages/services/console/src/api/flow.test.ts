@@ -61,9 +61,9 @@ it('has the arrows of connectors, topologies, retry topics and dead letters', as
   await expect.poll(flow, { timeout: 50_000 }).toMatchObject({
     producers: [{ id: 'pg', kind: 'connector', writes: ['products'] }],
     groups: [
-      { id: 'app', reads: ['orders'], writes: ['sums'] },
-      { id: 'connect-file', connector: 'file', reads: ['orders'], writes: ['file.dlq'] },
-      { id: 'pay', reads: ['orders', 'pay.retry.60000'], writes: ['pay.dead', 'pay.retry.60000'] },
+      { id: 'app', kind: 'streams', reads: ['orders'], writes: ['sums'] },
+      { id: 'connect-file', kind: 'sink', connector: 'file', reads: ['orders'], writes: ['file.dlq'] },
+      { id: 'pay', kind: 'consumer', reads: ['orders', 'pay.retry.60000'], writes: ['pay.dead', 'pay.retry.60000'] },
     ],
     gaps: [],
   })

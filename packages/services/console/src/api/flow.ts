@@ -1,10 +1,15 @@
 /** Where records go. */
-import type { Flow } from '../api-types.ts'
+import type { Flow, FlowGroup } from '../api-types.ts'
 import { sinkGroup } from '../connect/rows.ts'
 import type { Expanded } from '../connect/worker.ts'
 import { type Writer, writersOf } from '../flow/arrows.ts'
 import type { Use } from '../flow/declared.ts'
-import type { Call, Route } from '../http/route.ts'
+import { tagPaths } from '../flow/tags.ts'
+import type { TagFlow } from '../flow-types.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
+import { NO_REGISTRY } from '../schemas/no-registry.ts'
+import { asApiError } from '../schemas/subjects.ts'
+import { reportTopic } from '../streams/reports.ts'
 import { timeLagOf } from '../watch/group-status.ts'
 import type { GroupState, Round, TopicState } from '../watch/round.ts'
 import { topicsOf } from './connectors.ts'
@@ -13,6 +18,8 @@ import { groupRow } from './rows.ts'
 
 /** A streams application writes these topics for itself. They would hide the way of the records. */
 const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
+/** The group of a `create` of SQL has the name of its topic, and a checksum. */
+const OF_SQL = /^sql-(.+)-[0-9a-f]{8}$/
 /** The page shows the rest if a worker or a topic needs longer. */
 const WAIT_MS = 10_000
 
@@ -24,7 +31,27 @@ export const flowRoutes: readonly Route[] = [
     answer: 'Flow',
     run: flow,
   },
+  {
+    method: 'GET',
+    path: '/api/flow/tags',
+    summary: 'For each tag of a field: the topics and groups that get such fields, and those that possibly do',
+    answer: 'TagFlow',
+    run: tagFlow,
+  },
 ]
+
+async function tagFlow(call: Call): Promise<TagFlow> {
+  if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY)
+  const found = await flow(call)
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(WAIT_MS)])
+  const { fields, unread } = await call.tagged
+    .of(call.registry, new Set(found.topics.map(({ name }) => name)), signal)
+    .catch((error: unknown) => {
+      throw asApiError(error)
+    })
+  const gaps = unread.length === 0 ? [] : [`Tags may be missing. These schemas were not read: ${unread.join(', ')}.`]
+  return { flow: { ...found, gaps: [...found.gaps, ...gaps] }, paths: tagPaths(found, fields) }
+}
 
 async function flow(given: Call): Promise<Flow> {
   const { watcher, brokers, declared } = given
@@ -47,7 +74,7 @@ async function flow(given: Call): Promise<Flow> {
     id: group.groupId,
     clientIds: group.members.map(({ clientId }) => clientId),
     reads: [...readsOf(group), ...used('reads', group.groupId)],
-    declared: used('writes', group.groupId),
+    declared: [...used('writes', group.groupId), ...(OF_SQL.exec(group.groupId)?.slice(1) ?? [])],
   }))
   const { byGroup, producers } = writersOf(
     groups,
@@ -61,6 +88,7 @@ async function flow(given: Call): Promise<Flow> {
     topics: Array.from(names, (name) => ({ name, perSecond: watcher.history.speed(`written ${name}`, round.time) })),
     groups: groups.map(({ id, reads }) => ({
       id,
+      kind: connect.sinks.has(id) ? 'sink' : kindOf(round.groups.get(id)!, round),
       status: groupRow(round.groups.get(id)!, round, watcher).status,
       lagMs: timeLagOf(round.groups.get(id)!),
       reads: shown(reads),
@@ -83,6 +111,12 @@ async function flow(given: Call): Promise<Flow> {
         : [`Arrows may be missing. These topics cannot be read: ${found.unread.join(', ')}.`]),
     ],
   }
+}
+
+function kindOf({ groupId, type, members }: GroupState, { topics }: Round): FlowGroup['kind'] {
+  if (OF_SQL.test(groupId)) return 'sql'
+  const hasThreads = members.some(({ clientId }) => clientId.includes('-StreamThread-'))
+  return type === 'streams' || hasThreads || topics.has(reportTopic(groupId)) ? 'streams' : 'consumer'
 }
 
 /** Each consumer with a dead letter topic has a topic for redrives, which is usually empty. */

@@ -5,6 +5,7 @@ import { withoutTeamTopic } from '../team/guard.ts'
 import { accessRoutes } from './access.ts'
 import { alertRoutes } from './alerts.ts'
 import { auditRoutes } from './audit.ts'
+import { catalogRoutes } from './catalog.ts'
 import { chartRoutes } from './charts.ts'
 import { clientRoutes } from './clients.ts'
 import { clusterRoutes } from './cluster.ts'
@@ -69,5 +70,6 @@ export const routes: readonly Route[] = [
   ...recordRoutes.map(withoutTeamTopic),
   ...failureRoutes.map(withoutTeamTopic),
   ...sharedFilterRoutes,
+  ...catalogRoutes,
   ...writeRoutes,
 ]

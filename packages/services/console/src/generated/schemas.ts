@@ -2376,6 +2376,23 @@ export const schemas: Readonly<Record<string, object>> = {
       "id": {
         "type": "string"
       },
+      "kind": {
+        "anyOf": [
+          {
+            "const": "consumer"
+          },
+          {
+            "const": "sink"
+          },
+          {
+            "const": "streams"
+          },
+          {
+            "const": "sql"
+          }
+        ],
+        "description": "`sink` is a connector, and `sql` a `create` of `ottla sql`."
+      },
       "status": {
         "$ref": "#/components/schemas/GroupStatus"
       },
@@ -2416,6 +2433,7 @@ export const schemas: Readonly<Record<string, object>> = {
     },
     "required": [
       "id",
+      "kind",
       "status",
       "lagMs",
       "reads",
@@ -4541,7 +4559,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "name",
       "filter"
     ],
-    "description": "The responses of the API about shared filters. This file must not import anything except other types of the API."
+    "description": "The responses of the API about shared filters and the catalog. This file must not import anything except other types of the API."
   },
   "SharedFilters": {
     "type": "object",
@@ -4568,6 +4586,159 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "filters",
       "problem"
+    ]
+  },
+  "TopicEntry": {
+    "type": "object",
+    "properties": {
+      "topic": {
+        "type": "string"
+      },
+      "owner": {
+        "type": "string"
+      },
+      "description": {
+        "type": "string"
+      },
+      "tags": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      }
+    },
+    "required": [
+      "topic",
+      "owner",
+      "description",
+      "tags"
+    ],
+    "description": "An empty value means that it is not set."
+  },
+  "Catalog": {
+    "type": "object",
+    "properties": {
+      "entries": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/TopicEntry"
+        },
+        "description": "Sorted by topic."
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the catalog cannot be read. Then the list is empty."
+      }
+    },
+    "required": [
+      "entries",
+      "problem"
+    ]
+  },
+  "TagFlow": {
+    "type": "object",
+    "properties": {
+      "flow": {
+        "$ref": "#/components/schemas/Flow",
+        "description": "Its `gaps` also name the schemas that are missing."
+      },
+      "paths": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/TagPath"
+        },
+        "description": "Sorted by tag."
+      }
+    },
+    "required": [
+      "flow",
+      "paths"
+    ]
+  },
+  "TagPath": {
+    "type": "object",
+    "properties": {
+      "tag": {
+        "type": "string"
+      },
+      "stops": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/TagStop"
+        },
+        "description": "The known ones come first."
+      }
+    },
+    "required": [
+      "tag",
+      "stops"
+    ],
+    "description": "Where the fields with one tag go."
+  },
+  "TagStop": {
+    "type": "object",
+    "properties": {
+      "kind": {
+        "anyOf": [
+          {
+            "const": "topic"
+          },
+          {
+            "const": "group"
+          }
+        ]
+      },
+      "name": {
+        "type": "string"
+      },
+      "isKnown": {
+        "type": "boolean",
+        "description": "True for a topic whose latest schema has the tag, and for a group that reads such a topic. Else: possible."
+      },
+      "fields": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/TagField"
+        },
+        "description": "For a topic that is known to have them."
+      },
+      "from": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The topics from which a group gets the fields, or the groups that may write them to a topic."
+      }
+    },
+    "required": [
+      "kind",
+      "name",
+      "isKnown",
+      "fields",
+      "from"
+    ]
+  },
+  "TagField": {
+    "type": "object",
+    "properties": {
+      "field": {
+        "type": "string"
+      },
+      "isEncrypted": {
+        "type": "boolean",
+        "description": "True if a rule tells writers to encrypt it."
+      }
+    },
+    "required": [
+      "field",
+      "isEncrypted"
     ]
   },
   "MirrorList": {

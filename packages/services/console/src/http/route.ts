@@ -7,11 +7,13 @@ import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { DeclaredTopics } from '../flow/declared.ts'
+import type { TaggedTopics } from '../flow/tagged-topics.ts'
 import type { Mover } from '../moves/mover.ts'
 import type { Leaders } from '../records/leaders.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
 import type { Volumes } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
+import type { CatalogCache } from '../team/catalog.ts'
 import type { AlertLog } from '../watch/alert-log.ts'
 import type { Watcher } from '../watch/watcher.ts'
 
@@ -25,6 +27,8 @@ export interface Call {
   readonly leaders: Leaders
   readonly volumes: Volumes
   readonly declared: DeclaredTopics
+  readonly tagged: TaggedTopics
+  readonly catalog: CatalogCache
   readonly demo: Demo
   readonly mover: Mover
   /** null if this console does not manage connectors. */

@@ -89,7 +89,7 @@ const SLOW_MS = 10_000
  * they are like all others.
  */
 const SERVICE_TOPIC =
-  /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_(mirrors|backups)|connect-(configs|offsets|status))$/
+  /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_(mirrors|backups|catalog)|connect-(configs|offsets|status))$/
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500

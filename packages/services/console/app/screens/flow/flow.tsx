@@ -10,26 +10,40 @@ import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { overview } from '../../state/overview.ts'
 import { query, withQuery } from '../../state/route.ts'
-import { type Box, type Graph, graphOf, partOf } from './graph.ts'
+import { type Box, type Graph, graphOf, MAX_BOXES, partOf } from './graph.ts'
 import { FlowList } from './list.tsx'
 import { Picture } from './picture.tsx'
+import { TaggedFields } from './tags.tsx'
 
-/** With more boxes, people cannot follow the lines. */
-const MAX_BOXES = 36
 const PAGES = { producer: '/clients?filter=', connector: '/connectors/', topic: '/topics/', group: '/groups/' } as const
+const SUBJECTS = [
+  { id: '', label: 'Records' },
+  { id: 'tags', label: 'Tagged fields' },
+]
 const VIEWS = [
   { id: '', label: 'Picture' },
   { id: 'list', label: 'List' },
 ]
 
 export function Flow(): VNode {
-  const { data, error } = useLive<FlowData>('/api/flow').value
-  const isUser = (overview.value.data?.user ?? null) !== null
   return (
     <>
       <div class="head">
         <h1>Flow</h1>
+        <div class="end">
+          <Choice label="What flows" name="of" options={SUBJECTS} />
+        </div>
       </div>
+      {query('of') === 'tags' ? <TaggedFields /> : <Records />}
+    </>
+  )
+}
+
+function Records(): VNode {
+  const { data, error } = useLive<FlowData>('/api/flow').value
+  const isUser = (overview.value.data?.user ?? null) !== null
+  return (
+    <>
       <p class="facts">
         <span>
           {data?.hasClients === false

@@ -12,17 +12,24 @@ export interface Box {
   readonly isBad: boolean
   /** Records per second, for a topic. */
   readonly speed: number
+  /** True if it may get tagged fields, but that is not known. */
+  readonly isPossible?: boolean
 }
 
 export interface Edge {
   readonly from: string
   readonly to: string
+  readonly isPossible?: boolean
 }
 
 export interface Graph {
   readonly boxes: readonly Box[]
   readonly edges: readonly Edge[]
 }
+
+/** With more boxes, people cannot follow the lines. */
+export const MAX_BOXES = 36
+const NOTES = { consumer: '', sink: 'sink, ', streams: 'Streams, ', sql: 'SQL, ' } as const
 
 export function graphOf({ producers, topics, groups }: Flow): Graph {
   const box = (kind: Box['kind'], name: string, note: string, isBad = false, speed = 0): Box => ({
@@ -36,11 +43,11 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
   const boxes = [
     ...producers.map(({ id, kind }) => box(kindOf(kind), id, kind === 'client' ? 'client' : 'source')),
     ...topics.map(({ name, perSecond }) => box('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
-    ...groups.map(({ id, status, lagMs, connector }) =>
+    ...groups.map(({ id, status, lagMs, kind }) =>
       box(
         'group',
         id,
-        (connector === null ? '' : 'sink, ') + (status === 'behind' ? `${duration(lagMs)} behind` : status),
+        NOTES[kind] + (status === 'behind' ? `${duration(lagMs)} behind` : status),
         status === 'behind' || status === 'stopped',
       ),
     ),

@@ -5,7 +5,7 @@ import { graphOf, islandsOf, partOf } from './graph.ts'
 import { layoutOf } from './layout.ts'
 
 const group = (id: string, reads: readonly string[], writes: readonly string[] = []) =>
-  ({ id, reads, writes, status: 'keeps up', lagMs: 0, connector: null }) as const
+  ({ id, reads, writes, status: 'keeps up', lagMs: 0, connector: null, kind: 'consumer' }) as const
 
 function flowOf(names: readonly string[], groups: Flow['groups'], producers: Flow['producers'] = []): Flow {
   return {

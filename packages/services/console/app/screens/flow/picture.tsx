@@ -38,8 +38,9 @@ function Island({ graph }: { readonly graph: Graph }): VNode {
         {links.map(({ from, to, points }) => {
           const [source, target] = [boxes.get(from)!, boxes.get(to)!]
           const strokeWidth = `${thickness(source.speed + target.speed)}px`
+          const isDashed = graph.edges.some((edge) => edge.from === from && edge.to === to && edge.isPossible === true)
           return (
-            <g key={`${from} ${to}`} class={target.isBad ? 'late' : ''}>
+            <g key={`${from} ${to}`} class={target.isBad ? 'late' : isDashed ? 'possible' : ''}>
               <path d={curve(points)} style={{ strokeWidth }} />
               <path class="arrow" d={arrow(points)} />
             </g>
@@ -47,9 +48,14 @@ function Island({ graph }: { readonly graph: Graph }): VNode {
         })}
       </svg>
       <ul>
-        {places.map(({ box: { key, kind, name, note, isBad }, x, y, width: boxWidth }) => (
+        {places.map(({ box: { key, kind, name, note, isBad, isPossible }, x, y, width: boxWidth }) => (
           <li key={key} style={{ left: `${x}px`, top: `${y}px`, width: `${boxWidth}px` }}>
-            <a href={focusOn(key)} class={kind} title={name} aria-current={key === query('focus') ? 'true' : undefined}>
+            <a
+              href={focusOn(key)}
+              class={isPossible === true ? `${kind} possible` : kind}
+              title={name}
+              aria-current={key === query('focus') ? 'true' : undefined}
+            >
               <b>{name}</b> <span class={isBad ? 'warn-text' : ''}>{note}</span>
             </a>
           </li>
@@ -61,7 +67,7 @@ function Island({ graph }: { readonly graph: Graph }): VNode {
 
 /** The address of this page with only one box, and what is upstream and downstream of it. */
 export function focusOn(key: string): string {
-  return withQuery({ focus: key, filter: '' })
+  return withQuery({ focus: key, filter: '', of: '', tag: '' })
 }
 
 /** 1 record per second is 1.5 pixels, and each factor of ten adds 1. */

@@ -6,6 +6,7 @@ import { Failure } from '../../parts/notice.tsx'
 import { Tabs } from '../../parts/tabs.tsx'
 import { type Live, useLive } from '../../state/live.ts'
 import { keptFor } from '../kept-for.ts'
+import { About } from './about.tsx'
 import { TopicActions } from './actions.tsx'
 
 interface TopicFrameProps {
@@ -30,6 +31,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
         {live.data !== null && <TopicActions topic={live.data.topic} />}
       </div>
       <Facts topic={live.data?.topic ?? null} />
+      {live.data?.topic.isInternal !== true && <About name={name} />}
       <Tabs
         label="Topic"
         tabs={[

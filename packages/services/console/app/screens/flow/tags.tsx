@@ -1,0 +1,99 @@
+/** Where the fields with a tag go. */
+import type { VNode } from 'preact'
+import type { FlowGroup } from '../../../src/api-types.ts'
+import type { TagFlow, TagStop } from '../../../src/flow-types.ts'
+import { hrefOf } from '../../../src/http/group-path.ts'
+import { Choice } from '../../parts/choice.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { useLive } from '../../state/live.ts'
+import { query } from '../../state/route.ts'
+import { graphOf, MAX_BOXES } from './graph.ts'
+import { Picture } from './picture.tsx'
+
+const ROLES = { consumer: 'group', sink: 'sink connector', streams: 'Streams application', sql: 'SQL query' } as const
+
+export function TaggedFields(): VNode {
+  const { data, error } = useLive<TagFlow>('/api/flow/tags').value
+  return (
+    <>
+      <p class="facts">
+        <span>
+          <b>Known:</b> the latest schema of a topic has the tag, or a group reads such a topic.
+        </span>
+        <span>
+          <b>Possible:</b> it is downstream of that. Nobody tells the console which fields an application copies.
+        </span>
+        <span>
+          <b>Not shown:</b> readers without a group, and what a group writes through a client with another name.
+        </span>
+      </p>
+      {error !== null && <Failure text={error} />}
+      {data?.flow.gaps.map((gap) => (
+        <p key={gap} class="warn-text">
+          {gap}
+        </p>
+      ))}
+      {data?.paths.length === 0 && (
+        <section class="empty">
+          <h2>No tagged fields</h2>
+          <p>
+            Tag one with <code>ottla schema tag SUBJECT FIELD PII</code>
+          </p>
+        </section>
+      )}
+      {data !== null && data.paths.length > 0 && <Path {...data} />}
+    </>
+  )
+}
+
+function Path({ flow, paths }: TagFlow): VNode {
+  const { tag, stops } = paths.find((one) => one.tag === query('tag')) ?? paths[0]!
+  const byKey = new Map(stops.map((stop) => [`${stop.kind}:${stop.name}`, stop]))
+  const groups = new Map(flow.groups.map((group) => [group.id, group]))
+  const whole = graphOf(flow)
+  const boxes = whole.boxes.flatMap((box) => {
+    const stop = byKey.get(box.key)
+    if (stop === undefined) return []
+    const note = stop.isKnown ? `${stop.kind === 'topic' ? 'has' : 'gets'} ${tag}` : 'possible'
+    return [{ ...box, note, isBad: false, speed: 0, isPossible: !stop.isKnown }]
+  })
+  const edges = whole.edges
+    .filter(({ from, to }) => byKey.has(from) && byKey.has(to))
+    .map((edge) => ({ ...edge, isPossible: edge.from.startsWith('group:') || !byKey.get(edge.from)!.isKnown }))
+  return (
+    <>
+      <div class="bar tools tag-choice">
+        <Choice
+          label="Tag"
+          name="tag"
+          options={paths.map((one, at) => ({ id: at === 0 ? '' : one.tag, label: one.tag }))}
+        />
+      </div>
+      {boxes.length <= MAX_BOXES && <Picture graph={{ boxes, edges }} />}
+      <ul class="flow-list" aria-label={`Where ${tag} goes`}>
+        {stops.map((stop) => (
+          <li key={`${stop.kind}:${stop.name}`} class={stop.kind}>
+            <a class="name" href={hrefOf(`/${stop.kind}s/`, stop.name)}>
+              {stop.name}
+            </a>{' '}
+            <span class="soft">
+              {stop.isKnown ? 'Known' : 'Possible'}:{' '}
+              {stop.kind === 'topic' ? ofTopic(stop) : ofGroup(stop, groups.get(stop.name)!)}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </>
+  )
+}
+
+function ofTopic({ isKnown, fields, from }: TagStop): string {
+  if (!isKnown) return `no schema of this topic has the tag, but ${from.join(', ')} may copy the fields into it.`
+  const named = fields.map(({ field, isEncrypted }) => `${field} (${isEncrypted ? 'encrypted' : 'not encrypted'})`)
+  return `this topic has ${named.join(', ')}.`
+}
+
+function ofGroup({ from }: TagStop, { kind, connector }: FlowGroup): string {
+  const reads = `this ${ROLES[kind]} reads ${from.join(', ')}.`
+  return connector === null ? reads : `${reads} Through ${connector}, the fields may leave Kafka.`
+}

@@ -1,0 +1,57 @@
+/** The owner, the description and the tags of a topic. */
+import type { VNode } from 'preact'
+import type { Catalog } from '../../../src/team-types.ts'
+import { Action } from '../../parts/action.tsx'
+import { call } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+
+export function About({ name }: { readonly name: string }): VNode {
+  const { data, error } = useLive<Catalog>('/api/catalog').value
+  const problem = data?.problem ?? (data === null ? error : null)
+  if (problem !== null) return <p class="about dim">Owner and tags are unknown. {problem}</p>
+  if (data === null) return <p class="about" />
+  const { owner = '', description = '', tags = [] } = data.entries.find(({ topic }) => topic === name) ?? {}
+  const save = async (fields: FormData): Promise<void> => {
+    const body = { ...Object.fromEntries(fields), tags: (fields.get('tags') as string).split(/[\s,]+/).filter(Boolean) }
+    await call(`/api/topics/${encodeURIComponent(name)}/catalog`, { method: 'POST', body })
+  }
+  return (
+    <div class="about">
+      {description !== '' && <p>{description}</p>}
+      {owner === '' ? (
+        <span class="dim">No owner</span>
+      ) : (
+        <span>
+          Owner:{' '}
+          <a class="link" href={searchFor(owner)}>
+            {owner}
+          </a>
+        </span>
+      )}
+      {tags.map((tag) => (
+        <a key={tag} class="topic-tag" href={searchFor(tag)}>
+          {tag}
+        </a>
+      ))}
+      <Action label="Edit description" kind="small quiet" title={`About ${name}`} run={save}>
+        <label class="line">
+          Owner
+          <input class="field" name="owner" defaultValue={owner} />
+        </label>
+        <label class="line">
+          Description
+          <textarea class="field" name="description" rows={4} defaultValue={description} />
+        </label>
+        <label class="line">
+          Tags, with spaces between them
+          <input class="field" name="tags" spellcheck={false} defaultValue={tags.join(' ')} />
+        </label>
+        <p class="soft">If ottla.yaml has one of these, the next apply sets it back.</p>
+      </Action>
+    </div>
+  )
+}
+
+function searchFor(text: string): string {
+  return `/topics?filter=${encodeURIComponent(text)}`
+}

@@ -1,0 +1,50 @@
+/** The calls about the owners, descriptions and tags of topics. */
+import { KafkaError } from '@ottla/client'
+import { type CatalogEntry, checkedEntry, topicRights, writeCatalog } from '@ottla/client/internal'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
+import { ApiError, type Route } from '../http/route.ts'
+import type { Catalog, TopicEntry } from '../team-types.ts'
+
+const EntryBody = jsonObject({ owner: v.string(), description: v.string(), tags: v.array(v.string()) })
+
+export const catalogRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/api/catalog',
+    summary: 'The owners, descriptions and tags of the topics that the user may describe',
+    answer: 'Catalog',
+    run: async (call): Promise<Catalog> => {
+      const { topics } = await call.watcher.latest()
+      try {
+        const all = Array.from(await call.catalog.entries(call), ([topic, entry]) => ({ topic, ...entry }))
+        const entries = all.filter(({ topic }) => topics.has(topic)).sort((a, b) => (a.topic < b.topic ? -1 : 1))
+        return { entries, problem: null }
+      } catch (error) {
+        return { entries: [], problem: (error as Error).message }
+      }
+    },
+  },
+  {
+    method: 'POST',
+    path: '/api/topics/{topic}/catalog',
+    summary: 'Replaces the `owner`, the `description` and the `tags` of a topic',
+    answer: 'TopicEntry',
+    run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
+      const [topic, entry] = [path['topic']!, entryOf(body)]
+      if ((await topicRights(kafka.engine, topic)).isMissing)
+        throw new ApiError(404, 'NOT_FOUND', `There is no topic ${topic}.`)
+      await writeCatalog(kafka, topic, entry)
+      logger.log('info', 'console: catalog entry changed', { topic })
+      return { topic, ...entry }
+    },
+  },
+]
+
+function entryOf(body: unknown): CatalogEntry {
+  try {
+    return checkedEntry(checked(EntryBody, body))
+  } catch (error) {
+    throw error instanceof KafkaError ? new ApiError(400, 'INVALID_REQUEST', error.message) : error
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * The responses of the API about tagged fields. This file must not import anything except other types of the API.
+ */
+import type { Flow } from './api-types.ts'
+
+export interface TagFlow {
+  /** Its `gaps` also name the schemas that are missing. */
+  readonly flow: Flow
+  /** Sorted by tag. */
+  readonly paths: readonly TagPath[]
+}
+
+/** Where the fields with one tag go. */
+export interface TagPath {
+  readonly tag: string
+  /** The known ones come first. */
+  readonly stops: readonly TagStop[]
+}
+
+export interface TagStop {
+  readonly kind: 'topic' | 'group'
+  readonly name: string
+  /** True for a topic whose latest schema has the tag, and for a group that reads such a topic. Else: possible. */
+  readonly isKnown: boolean
+  /** For a topic that is known to have them. */
+  readonly fields: readonly TagField[]
+  /** The topics from which a group gets the fields, or the groups that may write them to a topic. */
+  readonly from: readonly string[]
+}
+
+export interface TagField {
+  readonly field: string
+  /** True if a rule tells writers to encrypt it. */
+  readonly isEncrypted: boolean
+}
