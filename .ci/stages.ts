@@ -110,6 +110,7 @@ export const stages: readonly Stage[] = [
   interop('operations/otlp', 10, [...BROKER, ...APP]),
   interop('operations/share-tools', 30, BROKER),
   interop('registry/apicurio', 20, 'all'),
+  interop('registry/asyncapi', 15, REGISTRY),
   interop('registry/confluent-node', 20, 'all'),
   interop('registry/confluent-python', 50, REGISTRY),
   interop('registry/contracts', 40, REGISTRY),

@@ -156,6 +156,7 @@ const INSTALLERS = {
   'spark-iceberg': (): void => maven('spark-iceberg', 'SparkSql'),
   apicurio: (): void => maven('apicurio', 'Apicurio'),
   npm: (): void => npm('npm'),
+  'npm-asyncapi': (): void => npm('npm-asyncapi'),
   'npm-frameworks': (): void => npm('npm-frameworks'),
   'npm-schemas': (): void => npm('npm-schemas'),
   python: (): void => pip('python', 'requirements.txt'),

@@ -57,6 +57,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'protocol/differential': ['kafka'],
   'protocol/scenarios': ['kafka', ...DRIVERS],
   'registry/apicurio': ['apicurio'],
+  'registry/asyncapi': ['npm-asyncapi'],
   'registry/confluent-node': ['npm-schemas'],
   'registry/confluent-python': ['kafka', 'python-schemas'],
   'registry/contracts': ['npm-schemas', 'python-rules', 'vault', 'kcat'],

@@ -68,6 +68,7 @@ export default {
         '/docs/share-groups': 'Share groups',
         '/docs/schema-registry': 'Schema Registry',
         '/docs/governance': 'Governance',
+        '/docs/catalog': 'Catalog',
         '/docs/streams': 'Streams',
         '/docs/sql': 'SQL',
         '/docs/connect': 'Connect and CDC',
