@@ -101,7 +101,7 @@ export const stages: readonly Stage[] = [
   interop('connect/runtime', 80, CONNECT),
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),
-  interop('console/console', 670, [...CLIENT, ...APP, 'packages/services/console/']),
+  interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
   interop('operations/admin-tools', 50, BROKER),
   interop('operations/chart', 10, ['deploy/']),
   interop('operations/image', 90, [...PACKAGING, 'deploy/']),

@@ -21,6 +21,8 @@ export async function useCatalog(page: Page, command: string, brokers: string, r
   const query = startChild(nodeBinary, [command, 'sql', ...services, 'create stream mails as select email from people'])
   try {
     await page.goto('/topics/people')
+    // axe cannot check a page whose rows are still arriving.
+    await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()
     await page.getByRole('button', { name: 'Edit description' }).click()
     await page.getByLabel('Owner').fill('team-crm')
     await page.getByRole('textbox', { name: 'Description' }).fill('Everybody who has an account.')
