@@ -1,5 +1,5 @@
 export type { RuleContext } from './contract/actions.ts'
-export { checkContract } from './contract/check.ts'
+export { allFields, checkContract } from './contract/check.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
 export { type Migration, migrationOf } from './contract/migration.ts'
 export { type Contract, contractChanges, registerContract } from './contract/register.ts'
@@ -15,6 +15,9 @@ export type { JsonDocument } from './json/document.ts'
 export { isJson, type JsonSchema } from './json/json.ts'
 export { isObject, type JsonObject, sortedJson } from './json-text.ts'
 export { valueMaker } from './made-up/made-up.ts'
+export { MASKED, type Mask } from './masking/mask.ts'
+export { isLikelySchema, type MaskSource, Masks } from './masking/masks.ts'
+export { type Finding, Scan } from './masking/scan.ts'
 export { encodeProto } from './protobuf/codec.ts'
 export { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
 export type { ParsedProto } from './protobuf/parse.ts'
@@ -25,6 +28,7 @@ export {
   framed,
   messageAt,
   mismatch,
+  type Named,
   namedSchema,
   readableText,
   unframe,

@@ -22,6 +22,8 @@ export interface RecordRow {
   readonly allHeaders?: readonly { readonly name: string; readonly value: string | null }[]
   /** Why the record cannot be read. */
   readonly problem: string | null
+  /** True if tagged fields of the key or the value are replaced by `<MASKED>`. */
+  readonly isMasked?: boolean
   /** Only if the record belongs to a transaction. */
   readonly transaction?: TransactionState
 }
@@ -56,6 +58,8 @@ export interface FoundRecords {
    * gives the reason for one of them.
    */
   readonly undecoded: string | null
+  /** True if the search has met records with masked fields. The filter sees only the masks. */
+  readonly isMasked?: boolean
   /** A search with `after` and this text continues here. '' if nothing is left. */
   readonly next: string
 }
@@ -82,6 +86,8 @@ export interface Payload {
   readonly problem: string | null
   /** The bytes in base64. Only the beginning if `size` is larger. */
   readonly base64: string
+  /** True if tagged fields are replaced by `<MASKED>`. Then `size` and `base64` are those of the masked text. */
+  readonly isMasked?: boolean
 }
 
 export interface WholeRecord {

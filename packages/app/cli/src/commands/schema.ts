@@ -1,4 +1,5 @@
 /** `ottla schema`: the schemas in a registry, of Ottla or of Confluent. */
+
 import { CliError } from '@ottla/host/process'
 import {
   checkContract,
@@ -18,6 +19,7 @@ import { type RegistryOption, registryOf, withRegistry } from '../client/registr
 import { FILE_HELP, schemaIn } from '../client/schema-file.ts'
 import { addCheck } from './schema-check.ts'
 import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
+import { addScan } from './schema-scan.ts'
 
 /** The effect of each value of the property that brokers read. */
 const ENFORCEMENT: Readonly<Record<string, string>> = {
@@ -36,6 +38,7 @@ Examples:
   ottla schema register orders-value order.avsc
   ottla schema check orders-value order.avsc       says what would break
   ottla schema enforce orders-value                refuses records without a schema
+  ottla schema scan orders                         proposes tags for personal data
   ottla schema tag orders-value '**.email' PII
   ottla schema rules orders-value rules.json       conditions, encryption, migrations
   ottla schema types orders-value > order.ts`,
@@ -44,6 +47,7 @@ Examples:
   addWriting(command)
   addCheck(command)
   addContract(command)
+  addScan(command)
 }
 
 function addReading(command: Command): void {

@@ -1,11 +1,13 @@
 /** `ottla sql`: prints the results of a query, and their changes. */
+
 import type { Kafka } from '@ottla/client'
 import { CliError, StopWish } from '@ottla/host/process'
+import type { Mask } from '@ottla/schema'
 import { parse, Query, runCreate, runDrop, type Statement, type View } from '@ottla/sql'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { note } from '../client/print.ts'
+import { escaped, note } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 import { LiveTable } from '../sql/live-table.ts'
@@ -13,6 +15,7 @@ import { changes, nothingFound, rowWriter } from '../sql/views.ts'
 
 interface SqlOptions extends ClusterOptions, RegistryOption {
   readonly exit?: boolean
+  readonly unmask?: boolean
   readonly yes?: boolean
   readonly output?: 'table' | 'jsonl'
 }
@@ -36,6 +39,7 @@ export function sql(command: Command): void {
     .addOption(
       new Option('-o, --output <format>', 'default: table in a terminal, otherwise jsonl').choices(['table', 'jsonl']),
     )
+    .option('--unmask', 'show tagged fields. It needs ALTER_CONFIGS for the topic name _unmask.TOPIC')
     .option('-y, --yes', 'do not ask before `drop`')
     .addHelpText('after', EXAMPLES)
     .action(run)
@@ -66,9 +70,14 @@ async function execute(
   signal: AbortSignal,
 ): Promise<void> {
   const registry = registryOf(options)
+  const unmask = options.unmask === true
   if (statement.type === 'select') {
     await show(
-      await Query.open(kafka, text, statement.select, registry, { exit: options.exit === true }),
+      await Query.open(kafka, text, statement.select, registry, {
+        exit: options.exit === true,
+        unmask,
+        onMask: maskNotes(),
+      }),
       options,
       signal,
     )
@@ -87,7 +96,18 @@ async function execute(
       note(
         `${name} gets new rows until Ctrl-C. Later, the same command goes on. To see them: \`ottla consume ${name}\``,
       )
-    await runCreate(kafka, text, statement, { registry, signal, onStart })
+    await runCreate(kafka, text, statement, { registry, signal, onStart, unmask })
+  }
+}
+
+/** One note for each topic. */
+function maskNotes(): (topic: string, mask: Mask) => void {
+  const noted = new Set<string>()
+  return (topic, { fields }) => {
+    if (noted.has(topic)) return
+    noted.add(topic)
+    const names = fields.length === 0 ? '' : ` (${escaped(fields.join(', '))})`
+    note(`The query sees only masks in the tagged fields of ${topic}${names}. For their values, add --unmask`)
   }
 }
 

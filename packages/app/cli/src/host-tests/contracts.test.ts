@@ -123,9 +123,10 @@ it('`ottla apply` registers a contract once, also an earlier one, and refuses a 
 
 it('SQL decrypts for a query, and a `create` keeps the ciphertext', async () => {
   await declare('queried', HIDE)
-  expect(await output('sql', 'select email from queried', '-e')).toContain(SECRET)
+  expect(await output('sql', 'select email from queried', '-e', '--unmask')).toContain(SECRET)
   const query = new Ottla([
     'sql',
+    '--unmask',
     '-b',
     at.kafka,
     '-r',
@@ -224,7 +225,7 @@ it('the console checks and encrypts what it writes, and never decrypts', async (
   expect(await write(CHILD)).toContain('adult')
   expect(await write(JSON.stringify(ADA))).toContain('"records":1')
   expect([(await stored('shown')).includes(SECRET), await consumed('shown')]).toEqual([false, ADA])
-  const shown = await send('GET', `${at.http}/api/topics/shown/export`)
+  const shown = await send('GET', `${at.http}/api/topics/shown/export?unmask=1`)
   expect([shown.includes('age'), shown.includes(SECRET)]).toEqual([true, false])
 })
 

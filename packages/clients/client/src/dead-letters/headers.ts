@@ -73,6 +73,19 @@ export function failureOf(headers: readonly Header[]): Failure {
   return { group, origin: null, reason: null }
 }
 
+/** The topic whose tags also apply to the record. A data contract names it in a header of its own. */
+export function originOf(headers: readonly Header[]): string | null {
+  const ofRule = headers.findLast(({ key }) => key === '__rule.topic')
+  const { origin } = failureOf(ofRule === undefined ? headers : [...headers, { ...ofRule, key: HEADER.topic }])
+  return origin !== null && /^[\w.-]{1,249}$/.test(origin) ? origin : null
+}
+
+/** True for a header with the text of an error, which may contain values of the record. */
+export function quotesRecord({ key }: Header): boolean {
+  if (key === '__rule.exception') return true
+  return /(?:message|stacktrace)$/.test(key) && FAMILIES.some(({ prefix }) => key.startsWith(prefix))
+}
+
 /** The first line of the reason without its numbers and ids. So equal failures of different records are one. */
 export function kindOf({ reason }: Failure): string | null {
   if (reason === null) return null

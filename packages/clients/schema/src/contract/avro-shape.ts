@@ -17,8 +17,9 @@ function shapeOf(type: Avro): Shape {
   if (type.kind === 'record') {
     let members: readonly Member[] | undefined
     const all = (): Member[] =>
-      type.fields.map(({ name, props, type: inner }) => ({
+      type.fields.map(({ name, aliases, props, type: inner }) => ({
         name,
+        aliases,
         fullName: `${type.name}.${name}`,
         tags: tagsIn(props[INLINE_TAGS]),
         shape: avroShape(inner),
@@ -36,6 +37,7 @@ function shapeOf(type: Avro): Shape {
   return {
     type: 'COMBINED',
     inner: () => [...shapes.values()],
+    wrappers: type.branches.flatMap((branch) => wrapperOf(type, branch) ?? []),
     choose(given) {
       const [branch, value] = branchOf(type, given)
       return { shape: shapes.get(branch)!, value, wrapper: wrapperOf(type, branch) }

@@ -52,7 +52,7 @@ export interface MapOptions {
   readonly hasPlainUnions?: boolean
 }
 
-function rootShape({ known: { schema }, message }: Described): Shape {
+export function rootShape({ known: { schema }, message }: Described): Shape {
   if (isAvro(schema)) return avroShape(schema.type)
   if (!isProtobuf(schema)) return jsonShape((schema as JsonSchema).document)
   const first = message ?? schema.parsed.file.messageType[0]
@@ -77,7 +77,7 @@ const NONE: readonly string[] = []
 const MAX_CACHED_NAMES = 10_000
 const byMetadata = new WeakMap<object, Map<string, readonly string[]>>()
 
-function tagsOf({ known: { metadata } }: Described, { fullName, tags }: Member): readonly string[] {
+export function tagsOf({ known: { metadata } }: Described, { fullName, tags }: Member): readonly string[] {
   const given = metadata?.tags
   if (given === undefined) return tags
   const cache = byMetadata.get(given) ?? new Map<string, readonly string[]>()

@@ -40,6 +40,10 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
       }
       return { shape, value, wrapper: null }
     },
+    possible() {
+      const all = expanded(document, schemas, (branches) => branches)
+      return [shapeOf(document, all, path, 'RECORD'), shapeOf(document, all, path, 'ARRAY')]
+    },
     inner() {
       const all = expanded(document, schemas, (branches) => branches)
       const named = new Set(all.flatMap(({ type }) => tagsIn(type)))

@@ -33,6 +33,7 @@ function messageShape(parsed: ParsedProto, fullName: string): Shape {
     message.field.map((field) => ({
       name: field.name,
       fullName: `${fullName}.${field.name}`,
+      aliases: [`#${field.number}`],
       tags: tagsOf(field),
       shape: fieldShape(parsed, message, field),
     }))

@@ -42,6 +42,10 @@ export interface Shape {
     readonly value: unknown
     readonly wrapper: string | null
   }
+  /** The properties with which a value of this union can name its branch. */
+  readonly wrappers?: readonly string[]
+  /** Only in JSON: the branches, and also the records and lists that a value can be although no type names them. */
+  readonly possible?: () => readonly Shape[]
   /** True if a list or map cannot hold null, so that such an item is removed. */
   readonly dropsNull?: boolean
 }
@@ -51,6 +55,8 @@ export interface Member {
   readonly fullName: string
   readonly tags: readonly string[]
   readonly shape: Shape
+  /** What finds the field in other versions: its aliases in Avro, and its number in Protobuf. */
+  readonly aliases?: readonly string[]
 }
 
 export const INLINE_TAGS = 'confluent:tags'

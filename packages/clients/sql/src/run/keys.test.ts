@@ -85,7 +85,7 @@ it('reads the existing records of joined topics first, also in `create stream`',
 it('does not take a short record with a schema for a long while the registry fails', async () => {
   const failing = new RegistryClient('http://127.0.0.1:1')
   vi.spyOn(failing, 'schema').mockRejectedValue(new SchemaError('the registry refuses', 500, true))
-  await expect(new RecordReader(failing, '').value('t', Buffer.from('0000000001046162', 'hex'), {})).rejects.toThrow(
-    'refuses',
-  )
+  await expect(
+    new RecordReader(failing, '', { masks: null }).value('t', Buffer.from('0000000001046162', 'hex'), {}),
+  ).rejects.toThrow('refuses')
 })

@@ -11,6 +11,7 @@ import { isTable, keepsKeys, planned } from '../plan/query.ts'
 import type { JsonObject, Row } from '../plan/row.ts'
 import type { Source } from '../plan/scope.ts'
 import { historyOf, inputsOf } from './inputs.ts'
+import { masksFor, refuseCopy } from './masking.ts'
 import { untilStored } from './partners-first.ts'
 import { RecordReader } from './records.ts'
 
@@ -31,6 +32,8 @@ interface CreateOptions {
   readonly registry: RegistryClient
   readonly signal: AbortSignal
   readonly onStart: () => void
+  /** Allows sources with tagged fields, if the user has the permission. */
+  readonly unmask?: boolean
 }
 
 /**
@@ -39,8 +42,9 @@ interface CreateOptions {
  */
 export async function runCreate(kafka: Kafka, text: string, create: Create, options: CreateOptions): Promise<void> {
   const { name, kind, select } = create
+  const masks = await masksFor(kafka, select, options.registry, options.unmask === true)
   // The results and the state are JSON without rules, so they must not get the plain values of encrypted fields.
-  const reader = new RecordReader(options.registry, text, { keepsCiphertext: true })
+  const reader = new RecordReader(options.registry, text, { keepsCiphertext: true, masks, onMask: refuseCopy })
   checkKind(create)
   const sources = await inputsOf(kafka, select, reader)
   // A topic cannot wait for itself.

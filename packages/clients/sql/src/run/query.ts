@@ -1,6 +1,6 @@
 import type { ConsumerRecord, Kafka } from '@ottla/client'
 import { type ReadOptions, readRanges } from '@ottla/client/internal'
-import type { RegistryClient } from '@ottla/schema'
+import type { Mask, RegistryClient } from '@ottla/schema'
 import { ProcessingError } from '@ottla/streams'
 import { SqlError, withPlace } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
@@ -8,6 +8,7 @@ import { isTable, type Planned, planned } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { historyOf, type Input, inputsOf } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
+import { masksFor } from './masking.ts'
 import { RecordReader } from './records.ts'
 import { ResultTable } from './result-table.ts'
 import { TimeOrder } from './time-order.ts'
@@ -38,6 +39,13 @@ export interface RunOptions {
   readonly signal: AbortSignal
 }
 
+interface OpenOptions extends Pick<RunOptions, 'exit'> {
+  /** Shows tagged fields, if the user has the permission. */
+  readonly unmask?: boolean
+  /** Called for each key or value that gets a mask. */
+  readonly onMask?: (topic: string, mask: Mask) => void
+}
+
 interface Parts {
   readonly kafka: Kafka
   readonly reader: RecordReader
@@ -66,9 +74,9 @@ export class Query {
     text: string,
     select: Select,
     registry: RegistryClient,
-    { exit }: Pick<RunOptions, 'exit'> = { exit: false },
+    { exit, unmask = false, onMask }: OpenOptions = { exit: false },
   ): Promise<Query> {
-    const reader = new RecordReader(registry, text)
+    const reader = new RecordReader(registry, text, { masks: await masksFor(kafka, select, registry, unmask), onMask })
     const inputs = await inputsOf(kafka, select, reader)
     const now = (): number => kafka.engine.world.clock.now()
     const plan = withPlace(text, () => planned(select, { sources: inputs, read: localRows, now, sortsRows: exit }))

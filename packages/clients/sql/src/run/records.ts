@@ -1,8 +1,12 @@
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
+import { originOf } from '@ottla/client/dead-letter-headers'
 import {
   decoded,
   framed,
   headerName,
+  MASKED,
+  type Mask,
+  type Masks,
   mismatch,
   namedSchema,
   type RegistryClient,
@@ -22,6 +26,21 @@ type Named = NonNullable<ReturnType<typeof namedSchema>>
 /** Java's serializer writes a long with so many bytes. A small one begins like the id of a schema. */
 const LONG_SIZE = 8
 const MAX_UNKNOWN = 10_000
+const DETAILS = 'It has tagged fields, so the details need --unmask'
+
+interface ReaderOptions {
+  readonly keepsCiphertext?: boolean
+  /** null shows tagged fields. */
+  readonly masks: Pick<Masks, 'of'> | null
+  /** Called for each key or value that gets a mask. */
+  readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
+}
+
+interface Source {
+  readonly topic: string
+  readonly part: Part
+  readonly headers: RecordHeaders
+}
 
 /** Reads keys and values: JSON, strings, bytes, and the formats of a schema registry. */
 export class RecordReader {
@@ -29,16 +48,12 @@ export class RecordReader {
   readonly #readsKeys: boolean
   /** The registry has not given these schemas, and the bytes may have none. */
   readonly #unknown = new Set<string>()
-  readonly #keepsCiphertext: boolean
+  readonly #options: ReaderOptions
   #hasRegistry = false
 
   /** Most queries do not look into keys, and then these need no registry. */
-  constructor(
-    registry: RegistryClient,
-    query: string,
-    { keepsCiphertext = false }: { keepsCiphertext?: boolean } = {},
-  ) {
-    this.#keepsCiphertext = keepsCiphertext
+  constructor(registry: RegistryClient, query: string, options: ReaderOptions) {
+    this.#options = options
     this.#registry = registry
     this.#readsKeys = query.includes('_key')
   }
@@ -59,37 +74,65 @@ export class RecordReader {
 
   async value(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
     const named = nameIn(bytes, 'value', headers)
-    const value = named === null ? undefined : await this.#decoded(topic, 'value', named, bytes.length === LONG_SIZE)
+    const source = { topic, part: 'value', headers } as const
+    const value = named === null ? undefined : await this.#decoded(source, named, bytes.length === LONG_SIZE)
     if (value !== undefined) return value
-    const text = stringOrBytes(bytes)
-    try {
-      return typeof text === 'string' ? valueOf(text) : text
-    } catch (error) {
-      if (error instanceof SyntaxError) return text
-      throw new SqlError((error as Error).message)
-    }
+    const mask = await this.#maskOf(source, null)
+    return mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)
   }
 
   async #key(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
     const named = nameIn(bytes, 'key', headers)
-    const value = named === null ? undefined : await this.#decoded(topic, 'key', named, true)
-    return value === undefined ? stringOrBytes(bytes) : value === null ? null : asText(value)
+    const source = { topic, part: 'key', headers } as const
+    const value = named === null ? undefined : await this.#decoded(source, named, true)
+    if (value !== undefined) return value === null ? null : asText(value)
+    const mask = await this.#maskOf(source, null)
+    return mask === null ? stringOrBytes(bytes) : asText(maskedPlain(bytes, mask) ?? MASKED)
+  }
+
+  /** null if no tag applies. */
+  async #maskOf({ topic, part, headers }: Source, named: Named | null): Promise<Mask | null> {
+    const { masks, onMask } = this.#options
+    if (masks === null) return null
+    const origin = originOf(
+      Object.entries(headers).map(([key, value]) => ({ key, value: [value].flat().at(-1) ?? null })),
+    )
+    const topics = origin === null ? [topic] : [topic, origin]
+    const mask = await masks.of({ topics, part, schema: named?.frame.schema ?? null })
+    if (!mask.isNeeded) return null
+    if (mask.problem !== null) throw new SqlError(`the tags of ${topic} are not known, because ${mask.problem}`)
+    onMask?.(topic, mask)
+    return mask
   }
 
   /** With `mayBeBinary`, it returns undefined if the bytes only look as if they had a schema. */
-  async #decoded(topic: string, part: Part, named: Named, mayBeBinary: boolean): Promise<Value | undefined> {
+  async #decoded(source: Source, named: Named, mayBeBinary: boolean): Promise<Value | undefined> {
+    const { topic, part } = source
+    const { keepsCiphertext = false } = this.#options
     const name = JSON.stringify(named.frame.schema)
     const isDoubtful = mayBeBinary && !named.isInHeader
     if (isDoubtful && this.#unknown.has(name)) return undefined
+    let mask: Mask | null = null
     try {
-      const whole = framed(named, await this.#registry.schema(named.frame.schema))
+      const known = await this.#registry.schema(named.frame.schema)
+      const mustFit = isDoubtful && known.schemaType === 'AVRO' && (known.ruleSet?.encodingRules?.length ?? 0) === 0
       this.#hasRegistry = true
       this.#unknown.delete(name)
-      const isOpaque = (whole.known.ruleSet?.encodingRules?.length ?? 0) > 0
-      if (isDoubtful && !isOpaque && whole.known.schemaType === 'AVRO' && mismatch(whole) !== null) return undefined
-      const plain = await this.#registry.contracts.read(whole, { topic, part, keepsCiphertext: this.#keepsCiphertext })
-      return decoded(plain, (kind, nanos) => new Time(kind, nanos)) as Value
+      mask = await this.#maskOf(source, named)
+      const whole = framed(named, known)
+      if (mustFit && mismatch(whole) !== null) return mask === null ? undefined : MASKED
+      const plain = await this.#registry.contracts.read(whole, { topic, part, keepsCiphertext })
+      const value = decoded(plain, (kind, nanos) => new Time(kind, nanos))
+      return (mask === null ? value : mask.apply(value, plain)) as Value
     } catch (error) {
+      if (error instanceof SqlError) throw error
+      // The errors of decoders and rules may quote the record.
+      if (mask !== null && error instanceof RuleError)
+        throw new SqlError(`the rule "${error.rule}" has failed. ${DETAILS}`)
+      if (mask !== null && !(error instanceof SchemaError)) {
+        if (isDoubtful) return MASKED
+        throw new SqlError(`the record does not fit its schema. ${DETAILS}`)
+      }
       if (error instanceof RuleError) throw new SqlError(error.message)
       if (!(error instanceof SchemaError)) {
         if (isDoubtful) return undefined
@@ -104,6 +147,24 @@ export class RecordReader {
       this.#unknown.add(name)
       return undefined
     }
+  }
+}
+
+function plainValue(bytes: Buffer): Value {
+  const text = stringOrBytes(bytes)
+  try {
+    return typeof text === 'string' ? valueOf(text) : text
+  } catch (error) {
+    if (error instanceof SyntaxError) return text
+    throw new SqlError((error as Error).message)
+  }
+}
+
+function maskedPlain(bytes: Buffer, mask: Mask): Value {
+  try {
+    return mask.apply(plainValue(bytes), null) as Value
+  } catch {
+    return MASKED
   }
 }
 

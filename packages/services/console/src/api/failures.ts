@@ -7,6 +7,7 @@ import { redrive } from '../failures/redrive.ts'
 import { flag, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { Failures, RedriveProgress, TopicReaders } from '../record-types.ts'
+import { UNMASK } from '../records/unmask.ts'
 
 const RedriveBody = jsonObject({
   only: v.nullish(jsonObject({ group: optionalString, origin: optionalString, reason: optionalString }), null),
@@ -20,9 +21,10 @@ export const failureRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/failures',
     summary: 'Why the records of a dead letter topic have failed, and how many of them wait',
+    query: UNMASK,
     answer: 'Failures',
     run: async (call): Promise<Failures> => {
-      const options = { source: letterSource(call, { isCopying: false }), signal: call.signal }
+      const options = { source: await letterSource(call, { isCopying: false }), signal: call.signal }
       return { reasons: await call.kafka.admin().deadLetters.summarize(call.path['topic']!, options) }
     },
   },
@@ -42,6 +44,7 @@ export const failureRoutes: readonly Route[] = [
       'Redrives each waiting record once, to the group that failed. `only` is an entry of the failures. ' +
       'With `toOriginal`, the records of that original topic are written to it instead, and all its groups get them again. ' +
       'With `delete`, the records are deleted afterwards. Ends when the caller leaves. Each line has the progress',
+    query: UNMASK,
     answer: 'RedriveProgress',
     run,
   },

@@ -1,4 +1,5 @@
 /** The calls about the records of a topic. */
+
 import { columnsOf } from '../filter/columns.ts'
 import { filterOf } from '../filter/filter.ts'
 import { FilterError } from '../filter/tokens.ts'
@@ -10,7 +11,9 @@ import { follow } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
 import { wholeRecord } from '../records/one.ts'
 import { numberOf, rangesOf } from '../records/starts.ts'
+import { maskingOf, UNMASK } from '../records/unmask.ts'
 import { PartitionWalk } from '../records/walk.ts'
+import type { SearchJob } from '../search/batches.ts'
 
 const DEFAULT_LIMIT = 500
 const MAX_LIMIT = 100_000
@@ -25,6 +28,7 @@ const SEARCH = {
     '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
   limit: `The search ends after so many records. Default ${DEFAULT_LIMIT}`,
   after: 'The field `next` of an earlier response: the search continues there',
+  ...UNMASK,
 }
 
 export const recordRoutes: readonly Route[] = [
@@ -49,13 +53,14 @@ export const recordRoutes: readonly Route[] = [
     },
     answer: 'RecordRow',
     isStream: true,
-    run: (call) => (call.query.get('format') === 'csv' ? csvLines(exported(call), columnNames(call)) : exported(call)),
+    run: (call) =>
+      call.query.get('format') === 'csv' ? csvLines(wholeRecords(call), columnNames(call)) : wholeRecords(call),
   },
   {
     method: 'GET',
     path: '/api/topics/{topic}/records/{partition}/{offset}',
     summary: 'One record, and which groups are past it',
-    query: { whole: '1 returns all bytes of large values' },
+    query: { whole: '1 returns all bytes of large values', ...UNMASK },
     answer: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {
       const { path, query } = call
@@ -77,10 +82,14 @@ export const recordRoutes: readonly Route[] = [
   },
 ]
 
-/** The whole records of a search. */
-export async function* exported(call: Call): AsyncGenerator<RecordRow> {
+/** The whole records of a search, without masks. They are for the console itself, and not for the user. */
+export function exported(call: Call): AsyncGenerator<RecordRow> {
+  return wholeRecords(call, true)
+}
+
+async function* wholeRecords(call: Call, isOwn = false): AsyncGenerator<RecordRow> {
   const accepted = (call.query.get('without') ?? '').split(',')
-  for await (const { records, leftOut } of search(call, true)) {
+  for await (const { records, leftOut } of search(call, true, isOwn)) {
     if (leftOut.some(({ partition }) => !accepted.includes(String(partition)))) {
       const numbers = leftOut.map(({ partition }) => partition).join(',')
       throw new Unreadable(leftOut, `An export with \`without=${numbers}\` has the other partitions.`)
@@ -89,11 +98,11 @@ export async function* exported(call: Call): AsyncGenerator<RecordRow> {
   }
 }
 
-function search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
-  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isWhole))
+function search(call: Call, isWhole: boolean, isOwn = false): AsyncGenerator<FoundRecords> {
+  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isWhole, isOwn))
 }
 
-async function* searchByName(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
+async function* searchByName(call: Call, isWhole: boolean, isOwn: boolean): AsyncGenerator<FoundRecords> {
   const { kafka, clock, watcher, leaders, thread, searchLimit, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
@@ -110,11 +119,12 @@ async function* searchByName(call: Call, isWhole: boolean): AsyncGenerator<Found
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
+  const masking = isOwn ? { isUnmasked: true } : await maskingOf(call)
   const admin = kafka.admin()
   const options = {
     engine: kafka.engine,
     leaders,
-    search: thread.run.bind(thread),
+    search: (job: SearchJob) => thread.run({ ...job, ...masking }),
     startOf: async (one: number) =>
       (await admin.offsets.list({ topic, partition: one }, 'start', { signal }))[0]!.offset,
     topic,

@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { flag, integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
+import { MASKED } from '../records/masked.ts'
 import { fillIn, placeholdersIn } from '../records/placeholders.ts'
 import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
 import { checkSchemaRight } from './schemas.ts'
@@ -80,6 +81,8 @@ async function topicForSchema(call: Call): Promise<string> {
 async function write(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
   const body = checked(WriteBody, call.body)
+  if ([body.key, body.value].some((text) => text?.includes(`"${MASKED}"`) === true || text === MASKED))
+    throw invalid(`The record has ${MASKED} in place of a value. Unmask the original before you copy it`)
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await existingTopic(call)
   const begin = clock.monotonic()

@@ -1,13 +1,17 @@
 /** The search thread decodes dead letters, so that a broker in the same process does not wait. */
+
 import { committedAt, type LetterSource } from '@ottla/client/internal'
 import { ApiError, type Call } from '../http/route.ts'
+import { maskingOf } from '../records/unmask.ts'
 import type { DeadLetterJob } from '../search/dead-letters.ts'
 
 const LANE = 'console-records'
 const NO_SEARCH = { filter: '', columns: [], isWhole: false, isCommitted: true } as const
 
 /** The source throws at a damaged batch, and when the signal aborts. */
-export function letterSource({ kafka, thread, searchLimit, signal }: Call, deadLetters: DeadLetterJob): LetterSource {
+export async function letterSource(call: Call, deadLetters: DeadLetterJob): Promise<LetterSource> {
+  const { kafka, thread, searchLimit, signal } = call
+  const masking = await maskingOf(call)
   return async function* ({ topic, partition, from: first, to }) {
     for (let from = first; from < to; ) {
       const range = { topic, partition, from, to }
@@ -24,6 +28,7 @@ export function letterSource({ kafka, thread, searchLimit, signal }: Call, deadL
         bytes: fetched.bytes,
         outcomes: fetched.aborted,
         deadLetters,
+        ...masking,
       })
       const [damaged] = result.records
       if (damaged !== undefined) {

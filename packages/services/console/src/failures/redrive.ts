@@ -23,6 +23,7 @@ export async function* redrive(call: Call, topic: string, choice: Choice): Async
   const { only, toOriginal, perSecond } = choice
   const isChosen = (letter: DeadLetter): boolean =>
     only === null || (letter.group === only.group && letter.origin === only.origin && kindOf(letter) === only.reason)
+  const source = await letterSource(call, { isCopying: true })
   // Records that arrive after this moment may be missed by the redrive, so they are not deleted.
   const present = await rangesNow(kafka.engine, topic, { signal })
   let result: RedriveResult = { redriven: 0, targets: [], skipped: [] }
@@ -33,7 +34,7 @@ export async function* redrive(call: Call, topic: string, choice: Choice): Async
       filter: isChosen,
       ...(toOriginal === null ? {} : { toOriginal }),
       ...(perSecond === null ? {} : { perSecond: Math.max(1, perSecond) }),
-      source: letterSource(call, { isCopying: true }),
+      source,
       onProgress: (now) => {
         result = now
       },

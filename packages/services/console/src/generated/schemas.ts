@@ -3092,6 +3092,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "Why the record cannot be read."
       },
+      "isMasked": {
+        "type": "boolean",
+        "description": "True if tagged fields of the key or the value are replaced by `<MASKED>`."
+      },
       "transaction": {
         "$ref": "#/components/schemas/TransactionState",
         "description": "Only if the record belongs to a transaction."
@@ -3185,6 +3189,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text gives the reason for one of them."
       },
+      "isMasked": {
+        "type": "boolean",
+        "description": "True if the search has met records with masked fields. The filter sees only the masks."
+      },
       "next": {
         "type": "string",
         "description": "A search with `after` and this text continues here. '' if nothing is left."
@@ -3266,6 +3274,10 @@ export const schemas: Readonly<Record<string, object>> = {
       "base64": {
         "type": "string",
         "description": "The bytes in base64. Only the beginning if `size` is larger."
+      },
+      "isMasked": {
+        "type": "boolean",
+        "description": "True if tagged fields are replaced by `<MASKED>`. Then `size` and `base64` are those of the masked text."
       }
     },
     "required": [

@@ -9,7 +9,7 @@ import { PartitionWalk, type WalkOptions } from './walk.ts'
 /** Walks through a partition that has only one batch. */
 function walkThrough(batch: Buffer, count: number, options: Partial<WalkOptions>): PartitionWalk {
   const response = { responses: [{ partitions: [{ records: [batch] }] }] }
-  const all = walkOptions({ call: () => Promise.resolve(response) } as unknown as Engine, options)
+  const all = walkOptions({ call: () => Promise.resolve(response), deadline: () => null } as unknown as Engine, options)
   return all.isBackwards ? new PartitionWalk(all, 0, count, 0) : new PartitionWalk(all, 0, 0, count)
 }
 

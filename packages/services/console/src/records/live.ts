@@ -54,6 +54,7 @@ export async function* follow(
         walks.flatMap(({ leftOut }) => leftOut),
       ),
       undecoded,
+      ...(walks.some((walk) => walk.isMasked) && { isMasked: true }),
       next: '',
     }
     await sleep(clock, PAUSE_MS)

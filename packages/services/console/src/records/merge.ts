@@ -73,5 +73,15 @@ function report(
     walks.flatMap((walk) => walk.leftOut),
   )
   const undecoded = walks.find((walk) => walk.undecoded !== null)?.undecoded ?? null
-  return { records, searched, bytes, reached, skipped: 0, leftOut, undecoded, next: next.join(',') }
+  return {
+    records,
+    searched,
+    bytes,
+    reached,
+    skipped: 0,
+    leftOut,
+    undecoded,
+    ...(walks.some((walk) => walk.isMasked) && { isMasked: true }),
+    next: next.join(','),
+  }
 }

@@ -4,6 +4,7 @@ import { ApiError, type Call } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { Round } from '../watch/round.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
+import { maskingOf } from './unmask.ts'
 
 interface Place {
   readonly topic: string
@@ -17,8 +18,9 @@ const SHOWN_BYTES = 64 * 1024
 /** Throws `Unreadable` as soon as the partition has no leader that responds. */
 export async function wholeRecord(call: Call, place: Place, isWhole: boolean): Promise<WholeRecord> {
   const { leaders, thread, watcher } = call
+  const masking = await maskingOf(call)
   const batches = await leaders.guard(place.topic, [place.partition], () => batchAt(call, place))
-  const found = await thread.find({ ...place, ...batches, limit: isWhole ? Infinity : SHOWN_BYTES })
+  const found = await thread.find({ ...place, ...batches, ...masking, limit: isWhole ? Infinity : SHOWN_BYTES })
   if (found === null) throw missing(place)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
   return { ...found, readers: readersOf(await watcher.latest(), place) }

@@ -46,6 +46,8 @@ export class PartitionWalk {
   leftOut: readonly LeftOut[] = []
   /** Why the filter saw only the bytes of a value that names a schema. */
   undecoded: string | null = null
+  /** True if a searched record has masked fields. */
+  isMasked = false
   readonly #options: WalkOptions
   /** The next offset. A walk backwards has already searched this one. */
   #position: number
@@ -189,6 +191,7 @@ export class PartitionWalk {
       for (const [at, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[at]!)
       this.searched += result.searched
       this.undecoded ??= result.undecoded
+      this.isMasked ||= result.isMasked
       this.#readBytes = Math.min(MAX_READ_BYTES, this.#readBytes * MAX_GROWTH)
       return result
     }

@@ -1,4 +1,5 @@
 /** Reads the records in the bytes of a partition, and keeps those that fit a filter. */
+
 import { isUtf8 } from 'node:buffer'
 import type { DeadLetter } from '@ottla/client'
 import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/protocol'
@@ -10,15 +11,15 @@ import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts
 import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
+import { type MaskedRecord, type Masking, type MaskJob, withMasks } from './masking.ts'
 import { replacesRecord, type SchemaTexts, schemaHeader } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
-export interface SearchJob {
+export interface SearchJob extends MaskJob {
   readonly bytes: Uint8Array
   readonly outcomes: Outcomes
   /** Skips the records of aborted transactions. */
   readonly isCommitted: boolean
-  readonly topic: string
   readonly partition: number
   /** Offsets from `from` on and before `to` count. */
   readonly from: number
@@ -58,6 +59,8 @@ export interface SearchResult {
   readonly hasTransactions: boolean
   /** Why the filter saw only the bytes of a value that names a schema. */
   readonly undecoded: string | null
+  /** True if a searched record has tagged fields that are masked. */
+  readonly isMasked: boolean
   readonly deadLetters?: readonly DeadLetter[]
 }
 
@@ -68,7 +71,7 @@ const MAX_STEPS = 250_000
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 const OBJECT_BYTES = 200
 
-export function searchBatches(job: SearchJob, texts: SchemaTexts | null): SearchResult {
+export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking: Masking | null = null): SearchResult {
   const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const rowIfFitting = rowMaker(job)
@@ -86,6 +89,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
   let transaction: TransactionState | null = null
   let hasTransactions = false
   let undecoded: string | null = null
+  let isMasked = false
   const keep = (row: RecordRow, rank: number): void => {
     ranks.push(rank)
     hasTransactions ||= transaction !== null
@@ -99,11 +103,14 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     }
     steps += 1 + raw.headerCount + ((raw.value?.length ?? 0) + (raw.key?.length ?? 0)) / 1024
     searched++
+    const masked = masking?.of(raw) ?? null
+    isMasked ||= masked !== null
     if (letters !== null) {
-      rowBytes += letters.add(raw)
+      rowBytes += letters.add(raw, masked?.headers)
       return true
     }
-    const record: Decoded = texts === null ? raw : withTexts(topic, raw, texts)
+    const record: Decoded =
+      texts === null ? raw : masked === null ? withTexts(topic, raw, texts) : withMaskedTexts(topic, raw, masked, texts)
     if (filter !== '') undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
@@ -130,7 +137,19 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem), searched)
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
-  const result = { records, ranks, searched, usedBytes, first, next, isCut, hasTransactions, undecoded, ...times }
+  const result = {
+    records,
+    ranks,
+    searched,
+    usedBytes,
+    first,
+    next,
+    isCut,
+    hasTransactions,
+    undecoded,
+    isMasked,
+    ...times,
+  }
   return letters === null ? result : { ...result, deadLetters: letters.found }
 }
 
@@ -151,7 +170,13 @@ function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, re
       if (fieldsOf !== null) fields = columns.map(() => null)
     }
     const shown = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
-    const row = { ...shown, size: raw.value?.length ?? 0, headers: raw.headerCount, problem }
+    const row = {
+      ...shown,
+      size: raw.value?.length ?? 0,
+      headers: raw.headerCount,
+      problem,
+      ...(record.isMasked === true && { isMasked: true }),
+    }
     return fields === undefined ? row : { ...row, fields }
   }
 }
@@ -161,6 +186,7 @@ interface Decoded extends Candidate {
   readonly problem?: string
   /** Why the value is not decoded, although it names a schema. */
   readonly undecoded?: string
+  readonly isMasked?: boolean
 }
 
 /** Filters and columns see the decoded key and value. */
@@ -174,6 +200,15 @@ function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decode
   }
   const decoded = { ...record, key: bytesFor(key, keyText), value: bytesFor(value, valueText) }
   return typeof valueText === 'string' ? { ...decoded, undecoded: valueText } : decoded
+}
+
+/** The part without tags is decoded as usual. */
+function withMaskedTexts(topic: string, raw: Candidate, masked: MaskedRecord, texts: SchemaTexts): Decoded {
+  const others = { ...raw, key: masked.key === null ? raw.key : null, value: masked.value === null ? raw.value : null }
+  const record = { ...withMasks(withTexts(topic, others, texts), masked), isMasked: true }
+  const problem = masked.value?.problem ?? null
+  if (problem === null) return record
+  return replacesRecord(problem) ? { ...record, problem } : { ...record, undecoded: problem }
 }
 
 function bytesFor(stored: Buffer | null, read: SchemaText | string | null): Buffer | null {

@@ -19,11 +19,11 @@ export class DeadLetters {
     this.#job = job
   }
 
-  /** Returns about how much memory the record adds to the result. */
-  add(record: ReadRecord): number {
+  /** Returns about how much memory the record adds to the result. The reason comes from `shown`, and a copy has no masks. */
+  add(record: ReadRecord, shown: ReadRecord['headers'] = record.headers): number {
     const { partition, offset, timestamp } = record
     const problem = headerProblem(record)
-    const failure = failureOf(record.headers)
+    const failure = failureOf(shown)
     const bare = { partition, offset, timestamp, ...failure, key: null, value: null, headers: [] }
     let bytes = OBJECT_BYTES + Object.values(failure).join().length
     // A message to another thread would contain the whole batch that a part of it belongs to.

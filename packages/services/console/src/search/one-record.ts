@@ -1,15 +1,16 @@
 /** Finds one record in the bytes of a partition, and decodes it. */
+
 import { lastOffsetOf, nextBatch } from '@ottla/protocol'
 import type { Payload, SchemaText, TransactionState, WholeRecord } from '../record-types.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
+import type { Masking, MaskJob } from './masking.ts'
 import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
-export interface RecordJob {
+export interface RecordJob extends MaskJob {
   readonly bytes: Uint8Array
   readonly outcomes: Outcomes
-  readonly topic: string
   readonly partition: number
   readonly offset: number
   /** The most bytes of a key, a value or a header. */
@@ -22,7 +23,7 @@ export type RecordResult =
   | { readonly code: 'CORRUPT_MESSAGE' | 'TOO_MANY_HEADERS'; readonly problem: string }
   | null
 
-export function findRecord(job: RecordJob, texts: SchemaTexts): RecordResult {
+export function findRecord(job: RecordJob, texts: SchemaTexts, masking: Masking | null): RecordResult {
   const { bytes, partition, offset } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const stateOf = transactionStates(job.outcomes)
@@ -31,7 +32,7 @@ export function findRecord(job: RecordJob, texts: SchemaTexts): RecordResult {
     if (lastOffsetOf(buffer, at) < offset) continue
     let result: RecordResult = null
     const problem = eachRecord(buffer.subarray(at, at + size), { partition, from: offset, to: offset + 1 }, (found) => {
-      result = resultOf(found, transaction, job, texts)
+      result = resultOf(found, transaction, job, texts, masking)
       return false
     })
     return problem === null ? result : { code: 'CORRUPT_MESSAGE', problem: `The record is damaged: ${problem}` }
@@ -44,19 +45,26 @@ function resultOf(
   transaction: TransactionState | null,
   { topic, limit }: RecordJob,
   texts: SchemaTexts,
+  masking: Masking | null,
 ): RecordResult {
   const problem = headerProblem(found)
   if (problem !== null) return { code: 'TOO_MANY_HEADERS', problem }
   const { partition, offset, timestamp, headers } = found
   const decoded = (part: 'key' | 'value'): SchemaText | string | null =>
     internalText(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
+  const masked = masking?.of(found) ?? null
+  const shown = (part: 'key' | 'value'): Payload | null => {
+    const own = masked?.[part] ?? null
+    if (own === null) return payload(found[part], limit, decoded(part))
+    return { ...payload(own.bytes, limit, own.problem ?? own.decoded)!, isMasked: true }
+  }
   return {
     partition,
     offset: String(offset),
     time: timestamp < 0 ? null : timestamp,
-    key: payload(found.key, limit, decoded('key')),
-    value: payload(found.value, limit, decoded('value')),
-    headers: headers.map(({ key, value }) => ({ name: key, value: payload(value, limit, null) })),
+    key: shown('key'),
+    value: shown('value'),
+    headers: (masked?.headers ?? headers).map(({ key, value }) => ({ name: key, value: payload(value, limit, null) })),
     transaction,
   }
 }

@@ -1,7 +1,7 @@
 /** Shows keys and values with a schema as JSON. */
 import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
-import type { KnownSchema, RegistryClient, SchemaName } from '@ottla/schema'
+import type { Framed, KnownSchema, Named, RegistryClient, SchemaName } from '@ottla/schema'
 import { checkJson, checkText, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
@@ -37,23 +37,24 @@ export class SchemaTexts {
   /**
    * Returns null if the bytes name no schema, and a sentence if they name one but are not decoded. `header` is the one
    * that names the schema. Many binary keys only look as if they had a schema. With `isDoubtful`, such bytes leave room
-   * for the questions about other schemas.
+   * for the questions about other schemas. `shown` changes the decoded value.
    */
-  read(bytes: Buffer | null, header: Buffer | null | undefined, isDoubtful = false): SchemaText | string | null {
+  read(
+    bytes: Buffer | null,
+    header: Buffer | null | undefined,
+    isDoubtful = false,
+    shown?: (value: unknown, writer: Framed) => unknown,
+  ): SchemaText | string | null {
     // Most records begin with a letter or a bracket.
     if (bytes === null || (header === undefined && !(bytes[0]! <= 1 && bytes.length > 4))) return null
     this.#mayHaveSchemas = true
     const named = this.#library?.namedSchema(bytes, header) ?? null
     if (named === null) return null
-    const name = named.frame.schema
-    const id = 'id' in name ? String(name.id) : name.guid
+    const id = idOf(named)
     // No registry gives out this id. Such bytes are usually a small number with 64 bits.
     if (id === '0') return null
-    const known = this.#known.get(id)
-    if (known === undefined) {
-      if (this.#wanted.size < (isDoubtful ? MAX_WANTED / 2 : MAX_WANTED)) this.#wanted.set(id, { name, isDoubtful })
-      return `The bytes name schema ${id}, but ${this.#whyUnknown()}.`
-    }
+    const known = this.schemaOf(named, isDoubtful)
+    if (typeof known === 'string') return `The bytes name schema ${id}, but ${known}.`
     if (known === null) return `The bytes name schema ${id}, but the schema registry does not have it.`
     try {
       const { decoded, framed, readableText } = this.#library!
@@ -64,12 +65,26 @@ export class SchemaTexts {
       const whole = this.#client!.contracts.read(stored, { topic: '', part: 'value', keepsCiphertext: true })
       const value = decoded(whole as Library.Framed)
       checkText(value)
-      return { schema: `${NAMES[known.schemaType]} schema ${id}`, text: readableText(value) }
+      return {
+        schema: `${NAMES[known.schemaType]} schema ${id}`,
+        text: readableText(shown === undefined ? value : shown(value, stored)),
+      }
     } catch (error) {
       if (error instanceof TooLarge) return `The bytes name schema ${id}, but ${TOO_LARGE}.`
       if (error instanceof this.#library!.RuleError) return `The bytes name schema ${id}, but ${error.message}.`
       return `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`
     }
+  }
+
+  /** Returns null if the registry does not have the schema, and the reason if that is not known. */
+  schemaOf(named: Named, isDoubtful: boolean): KnownSchema | string | null {
+    const id = idOf(named)
+    const known = id === '0' ? null : this.#known.get(id)
+    if (known !== undefined) return known
+    this.#mayHaveSchemas = true
+    if (this.#wanted.size < (isDoubtful ? MAX_WANTED / 2 : MAX_WANTED))
+      this.#wanted.set(id, { name: named.frame.schema, isDoubtful })
+    return this.#whyUnknown()
   }
 
   /**
@@ -122,6 +137,10 @@ export class SchemaTexts {
   #whyUnknown(): string {
     return this.#overdue > 0 ? SILENT : (this.#failure ?? 'the schema registry was not asked yet')
   }
+}
+
+function idOf({ frame: { schema } }: Named): string {
+  return 'id' in schema ? String(schema.id) : schema.guid
 }
 
 /**

@@ -1,9 +1,11 @@
 /** Decompresses, decodes and filters records, so that the console can serve other requests meanwhile. */
+
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { schemaValues } from '../records/schema-values.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
+import { Masking, type MaskTools, maskTools } from './masking.ts'
 import type { Question, Reply } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
@@ -12,13 +14,18 @@ import { SchemaTexts } from './schema-texts.ts'
 const LOW_PRIORITY = 10
 
 let texts: SchemaTexts | null = null
+let tools: Promise<MaskTools> | null = null
 
 async function search(job: SearchJob | RecordJob, registry: string | null): Promise<SearchResult | RecordResult> {
   const known = (texts ??= new SchemaTexts(registry))
-  const look = (): SearchResult | RecordResult => ('offset' in job ? findRecord(job, known) : searchBatches(job, known))
+  // Without a registry, there are no tags.
+  const masking =
+    job.isUnmasked === true || registry === null ? null : new Masking(await (tools ??= maskTools(registry)), known, job)
+  const look = (): SearchResult | RecordResult =>
+    'offset' in job ? findRecord(job, known, masking) : searchBatches(job, known, masking)
   let result = look()
   // The first look finds out which schemas are needed.
-  while (await known.load()) result = look()
+  while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = look()
   return result
 }
 

@@ -1,4 +1,5 @@
 /** One record, with everything that is known about it. */
+
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
@@ -7,6 +8,7 @@ import { bytes, count, moment } from '../../format.ts'
 import { Close } from '../../parts/close.tsx'
 import { Copy } from '../../parts/copy.tsx'
 import { handFocusTo } from '../../parts/focus.ts'
+import { unmasking } from '../../parts/masked.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { address, fullAddress, go, query, withQuery } from '../../state/route.ts'
@@ -29,13 +31,14 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   const load = async (whole: string): Promise<void> => {
     error.value = null
     try {
-      record.value = await call<WholeRecord>(source + whole)
+      record.value = await call<WholeRecord>(source + whole + unmasking(whole === '' ? '?' : '&'))
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
   useEffect(() => void load(''), [])
-  const wholeValue = async (): Promise<string> => readable((await call<WholeRecord>(`${source}?whole=1`)).value!)
+  const wholeValue = async (): Promise<string> =>
+    readable((await call<WholeRecord>(`${source}?whole=1${unmasking('&')}`)).value!)
   const panel = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     panel.current!.focus({ preventScroll: true })
@@ -139,7 +142,7 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
             {title}
           </a>
         ))}
-        {key !== null && <SameKey payload={key} />}
+        {key !== null && key.isMasked !== true && <SameKey payload={key} />}
       </nav>
       {transaction !== null && (
         <p class={transaction === 'committed' ? 'soft gap' : 'warn-text gap'}>{TRANSACTIONS[transaction]}</p>
@@ -169,9 +172,17 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
         </>
       )}
       <p class="bar">
-        {value !== null && <Copy label="Copy value" text={() => (isCut(value) ? wholeValue() : readable(value))} />}
+        {value !== null && (
+          <Copy
+            label={value.isMasked === true ? 'Copy masked value' : 'Copy value'}
+            text={() => (isCut(value) ? wholeValue() : readable(value))}
+          />
+        )}
         <Copy label="Copy link" text={() => fullAddress()} />
-        <a class="button" href={`${address.value.pathname}/write?from=${record.partition}:${record.offset}`}>
+        <a
+          class="button"
+          href={`${address.value.pathname}/write?from=${record.partition}:${record.offset}${unmasking('&')}`}
+        >
           Edit and resend
         </a>
       </p>

@@ -1,7 +1,9 @@
 /** The records of a topic: a search, when they were written, and one of them in detail. */
+
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import { MaskNotice } from '../../parts/masked.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { query } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
@@ -12,7 +14,7 @@ import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation'] as const
+const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation', 'unmask'] as const
 /** These starts need a value. */
 const PROMPTS = new Map([
   ['time', ['Choose a time', 'Enter it above, or click into the chart.']],
@@ -69,6 +71,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
           </Failure>
         </div>
       )}
+      <MaskNotice isMasked={search.value.isMasked} text="Tagged fields are masked, also for filters and exports." />
       <LeftOutNotice leftOut={search.value.leftOut} />
       <UndecodedNotice reason={search.value.undecoded} />
       {hasChart() && <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />}
@@ -88,7 +91,9 @@ export function Messages({ name }: { readonly name: string }): VNode {
             </section>
           </div>
         )}
-        {chosen !== '' && <RecordDetail key={chosen} path={path} place={chosen} records={records} />}
+        {chosen !== '' && (
+          <RecordDetail key={`${chosen} ${query('unmask')}`} path={path} place={chosen} records={records} />
+        )}
       </div>
     </>
   )

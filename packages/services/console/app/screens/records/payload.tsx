@@ -43,7 +43,7 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
     )
   }
   if (unpacked === null) return null
-  const fixed = fixedFormats(bytes)
+  const fixed = payload.isMasked === true ? {} : fixedFormats(bytes)
   // A number or a UUID can look like a short map by chance.
   const certain = Object.keys(fixed).length === 0 ? unpacked.certain : null
   const best = json !== null && 'entries' in json ? 'JSON' : text === null ? (certain ?? 'Bytes') : 'Text'
@@ -52,7 +52,7 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
     ...(text === null ? [] : ['Text']),
     ...Object.keys(unpacked.values),
     ...Object.keys(fixed),
-    'Bytes',
+    ...(payload.isMasked === true && text !== null ? [] : ['Bytes']),
   ]
   const format = formats.find((one) => one.toLowerCase() === query('format')) ?? best
   const packed = unpacked.values[format]
@@ -70,7 +70,7 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
             </a>
           ))}
         </span>
-        <span class="dim end">{sizeInWords(payload.size)}</span>
+        <span class="dim end">{payload.isMasked === true ? 'masked' : sizeInWords(payload.size)}</span>
       </p>
       {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
       {json === null && certain === null && (text === null || bytes.length === payload.size) && (

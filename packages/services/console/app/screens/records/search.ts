@@ -18,6 +18,7 @@ export interface Search {
   readonly skipped: number
   readonly leftOut: readonly LeftOut[]
   readonly undecoded: string | null
+  readonly isMasked: boolean
   /** True if a found record belongs to a transaction. */
   readonly hasTransactions: boolean
   /** Where the search can go on. '' if nothing is left. */
@@ -46,6 +47,7 @@ const NOTHING: Search = {
   skipped: 0,
   leftOut: [],
   undecoded: null,
+  isMasked: false,
   hasTransactions: false,
   next: '',
   error: null,
@@ -88,6 +90,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
           skipped,
           leftOut: joined(before.leftOut, found.leftOut),
           undecoded: before.undecoded ?? found.undecoded,
+          isMasked: search.value.isMasked || found.isMasked === true,
           hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
           next,
         })

@@ -1,4 +1,5 @@
 /** Writes one record or many. It can begin with an existing one. */
+
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -6,6 +7,7 @@ import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-t
 import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
 import { count, duration } from '../../format.ts'
 import { Choice } from '../../parts/choice.tsx'
+import { MaskNotice, unmasking } from '../../parts/masked.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { ReadersWarning } from '../../parts/readers.tsx'
 import { call } from '../../state/api.ts'
@@ -57,17 +59,21 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
   const from = query('from')
   const draft = useSignal<Draft | null>(from === '' ? NEW : null)
   const error = useSignal<string | null>(null)
+  const isMasked = useSignal(false)
   useEffect(() => {
     if (from === '') return
-    call<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1`).then(
+    draft.value = null
+    error.value = null
+    call<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmasking('&')}`).then(
       (record) => {
-        draft.value = draftOf(name, record)
+        isMasked.value = record.key?.isMasked === true || record.value?.isMasked === true
+        draft.value = isMasked.value ? null : draftOf(name, record)
       },
       (failure: Error) => {
         error.value = failure.message
       },
     )
-  }, [])
+  }, [query('unmask')])
   return (
     <>
       <div class="head">
@@ -78,6 +84,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
           A copy of record {from} of {name}. The old one stays.
         </p>
       )}
+      <MaskNotice isMasked={isMasked.value} text="This record has masked fields. A copy needs their values." />
       {error.value !== null && <Failure text={error.value} />}
       {draft.value !== null && <WriteForm topic={name} first={draft.value} isCopy={from !== ''} />}
     </>

@@ -1,11 +1,14 @@
 /** Why the records of a dead letter topic have failed, and a way to redrive them. */
+
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { FailureReason, Failures, RedriveProgress } from '../../../src/record-types.ts'
+import { MASKED } from '../../../src/records/masked.ts'
 import { count, plural } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Ago } from '../../parts/duration.tsx'
+import { MaskNotice, unmasking } from '../../parts/masked.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { ReadersWarning } from '../../parts/readers.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
@@ -19,13 +22,13 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
   const load = async (): Promise<void> => {
     try {
-      failures.value = await call<Failures>(`${path}/failures`)
+      failures.value = await call<Failures>(`${path}/failures${unmasking('?')}`)
       error.value = null
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
-  useEffect(() => void load(), [])
+  useEffect(() => void load(), [unmasking('?')])
   const shared = { path, done: load }
   const reasons = failures.value?.reasons ?? null
   const waiting = waitingOf(reasons ?? [])
@@ -33,6 +36,10 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
     <TopicFrame name={name}>
       {() => (
         <>
+          <MaskNotice
+            isMasked={reasons?.some(({ reason }) => reason === MASKED) === true}
+            text="Reasons are masked, because they can quote tagged fields."
+          />
           {error.value !== null && (
             <section>
               <Failure text={error.value} />
@@ -116,7 +123,7 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
     const { signal } = stop.current
     let end = null as RedriveProgress | null
     try {
-      await readLines<RedriveProgress>(`${path}/redrive`, { method: 'POST', body, signal }, (now) => {
+      await readLines<RedriveProgress>(`${path}/redrive${unmasking('?')}`, { method: 'POST', body, signal }, (now) => {
         progress.value = end = now
       })
     } finally {

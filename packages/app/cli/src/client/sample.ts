@@ -1,0 +1,131 @@
+/** Reads the newest records of a topic for `ottla schema scan`, within a budget. */
+import { isUtf8 } from 'node:buffer'
+import { parseJson } from '@ottla/base'
+import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
+import { type PartitionRange, readRanges } from '@ottla/client/internal'
+import {
+  decoded,
+  type Finding,
+  framed,
+  headerName,
+  isLikelySchema,
+  namedSchema,
+  type RegistryClient,
+  RuleError,
+  Scan,
+  SchemaError,
+} from '@ottla/schema'
+import { counted } from './print.ts'
+
+type Part = 'key' | 'value'
+
+/** The limits for one topic. */
+const MAX_MS = 30_000
+const MAX_BYTES = 64 * 1024 * 1024
+const MAX_MISSING_SCHEMAS = 20
+/** A larger key or value is left out. */
+const MAX_PART_BYTES = 1024 * 1024
+
+export interface Sample {
+  readonly records: number
+  readonly findings: Readonly<Record<Part, readonly Finding[]>>
+  readonly warnings: readonly string[]
+  /** Why the topic or its schemas could not be read. */
+  readonly failure: string | null
+}
+
+export async function sampleOf(kafka: Kafka, registry: RegistryClient, topic: string, wanted: number): Promise<Sample> {
+  const reader = new PartReader(registry)
+  const signal = AbortSignal.timeout(MAX_MS)
+  let [records, bytes] = [0, 0]
+  let failure: string | null = null
+  const take = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+    for (const record of batch) {
+      if (bytes >= MAX_BYTES || signal.aborted) return record
+      records++
+      bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
+      await reader.add(record, 'key')
+      await reader.add(record, 'value')
+    }
+    return null
+  }
+  try {
+    await readRanges(kafka, await newest(kafka, topic, wanted), take, { signal, isolationLevel: 'read_uncommitted' })
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    failure = error.message
+  }
+  const { scans, undecoded } = reader
+  const warnings = [
+    ...(signal.aborted || bytes >= MAX_BYTES
+      ? [`the limit of 30 s or 64 MiB was reached after ${counted(records, 'record')}`]
+      : []),
+    ...(undecoded > 0 ? [`left out ${counted(undecoded, 'value')} that cannot be decoded, or above 1 MiB`] : []),
+    ...(scans.key.isFull || scans.value.isFull
+      ? ['the records have too many different fields. Some are left out']
+      : []),
+  ]
+  const findings = { key: scans.key.findings(), value: scans.value.findings() }
+  return { records, findings, warnings, failure: failure ?? reader.failure }
+}
+
+/** Each partition gets the same share. What a small one cannot use goes to the others. */
+async function newest(kafka: Kafka, topic: string, wanted: number): Promise<PartitionRange[]> {
+  const { offsets } = kafka.admin()
+  const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
+  const all = ends.map(({ partition, offset }, at) => ({ partition, to: offset, size: offset - starts[at]!.offset }))
+  let left = wanted
+  return all
+    .toSorted((a, b) => a.size - b.size)
+    .map(({ partition, to, size }, at) => {
+      const count = Math.min(size, Math.ceil(left / (all.length - at)))
+      left -= count
+      return { topic, partition, from: to - count, to }
+    })
+}
+
+class PartReader {
+  readonly scans: Readonly<Record<Part, Scan>> = { key: new Scan(), value: new Scan() }
+  undecoded = 0
+  /** The registry is not asked again after it has failed. */
+  failure: string | null = null
+  readonly #registry: RegistryClient
+  readonly #missing = new Set<string>()
+
+  constructor(registry: RegistryClient) {
+    this.#registry = registry
+  }
+
+  async add(record: ConsumerRecord, part: Part): Promise<void> {
+    const bytes = record[part]
+    if (bytes === null) return
+    // The error may quote the bytes, so only its occurrence counts.
+    const isRead = bytes.length <= MAX_PART_BYTES && (await this.#read(record, part, bytes).catch(() => false))
+    if (!isRead && part === 'value') this.undecoded++
+  }
+
+  async #read({ topic, headers }: ConsumerRecord, part: Part, bytes: Buffer): Promise<boolean> {
+    const named = namedSchema(bytes, headers[headerName(part)])
+    if (named === null) {
+      if (!isUtf8(bytes)) return false
+      const text = bytes.toString()
+      this.scans[part].add(/^\s*[[{"]/.test(text) ? parseJson(text) : text, null)
+      return true
+    }
+    const name = JSON.stringify(named.frame.schema)
+    if (this.failure !== null || this.#missing.has(name)) return false
+    if (this.#missing.size >= MAX_MISSING_SCHEMAS && !isLikelySchema(named)) return false
+    try {
+      const stored = framed(named, await this.#registry.schema(named.frame.schema))
+      const whole = await this.#registry.contracts.read(stored, { topic, part, keepsCiphertext: true })
+      this.scans[part].add(decoded(whole), whole)
+      return true
+    } catch (error) {
+      const isRegistry = error instanceof SchemaError && !(error instanceof RuleError)
+      if (!isRegistry || (error.status === null && !error.retriable)) return false
+      if (error.status === 404 || !isLikelySchema(named)) this.#missing.add(name)
+      else this.failure = `${error.message}. Name the registry with --registry URL`
+      return false
+    }
+  }
+}

@@ -1,0 +1,130 @@
+/** `ottla schema scan`: proposes tags for fields that look like personal data. It prints no value. */
+import type { Kafka } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
+import { allFields, checkContract, type Finding, type RegistryClient, registerContract } from '@ottla/schema'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { counted, escaped, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { Progress } from '../client/progress.ts'
+import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { type Sample, sampleOf } from '../client/sample.ts'
+import { suggestingTopics } from '../client/suggest.ts'
+
+interface ScanOptions extends ClusterOptions, RegistryOption, OutputOptions {
+  readonly records: string
+  readonly apply?: boolean
+}
+
+interface Row extends Finding {
+  readonly topic: string
+  readonly subject: string
+  /** `no schema` and `not in schema` mean that the subject has no place for the tag. */
+  readonly state: 'proposed' | 'applied' | 'tagged' | 'no schema' | 'not in schema' | 'not known'
+}
+
+const MAX_RECORDS = 100_000
+
+export function addScan(command: Command): void {
+  const scan = command.command('scan').description('samples topics, and proposes tags for fields with personal data')
+  withOutput(withRegistry(withCluster(scan)))
+    .argument('[topics...]', 'default: all topics that do not begin with _')
+    .option('--records <count>', 'how many of the newest records to read in each topic', '1000')
+    .option('--apply', 'register the proposed tags')
+    .action(async (topics: string[], options: ScanOptions) => {
+      const records = Number(options.records)
+      if (!Number.isInteger(records) || records < 1 || records > MAX_RECORDS)
+        throw new CliError(`--records must be a number from 1 to ${MAX_RECORDS}`, { exitCode: 2 })
+      await withKafka(options, (kafka) => suggestingTopics(kafka, () => run(kafka, topics, records, options)))
+    })
+}
+
+async function run(kafka: Kafka, named: readonly string[], records: number, options: ScanOptions): Promise<void> {
+  const { topics: admin } = kafka.admin()
+  const all = named.length > 0 ? await admin.describe([...new Set(named)]) : await admin.list()
+  const topics = all.map(({ name }) => name).filter((name) => named.length > 0 || !name.startsWith('_'))
+  const registry = registryOf(options)
+  const progress = new Progress('scanning topics', topics.length)
+  const samples = new Map<string, Sample>()
+  try {
+    for (const topic of topics) {
+      samples.set(topic, await sampleOf(kafka, registry, topic, records))
+      progress.done++
+    }
+  } finally {
+    progress.end()
+  }
+  const rows: Row[] = []
+  const failures: string[] = []
+  for (const [topic, sample] of samples) {
+    for (const warning of sample.warnings) note(`warning: ${topic}: ${warning}`)
+    if (sample.failure !== null) failures.push(`${topic}: ${sample.failure}`)
+    for (const part of ['key', 'value'] as const) {
+      const fail = (error: unknown): void => void failures.push(`${topic}-${part}: ${(error as Error).message}`)
+      const found = await rowsOf(registry, topic, part, sample.findings[part]).catch((error: unknown): Row[] => {
+        // A cluster may have no registry, and the findings are still of use.
+        if (options.apply === true) fail(error)
+        else note(`warning: the tags of ${topic}-${part} are not known: ${(error as Error).message}`)
+        return sample.findings[part].map((one) => ({ topic, subject: `${topic}-${part}`, ...one, state: 'not known' }))
+      })
+      if (options.apply !== true) rows.push(...found)
+      else rows.push(...((await applied(registry, found).catch(fail)) ?? found))
+    }
+  }
+  if (rows.length > 0 || options.output !== 'table')
+    printRows(rows, options.output, {
+      SUBJECT: (row) => row.subject,
+      FIELD: (row) => row.field,
+      'LOOKS LIKE': (row) => row.kind,
+      MATCHES: (row) => `${Math.floor((100 * row.matches) / row.values)}% of ${row.values}`,
+      TAG: (row) => row.tag,
+      STATE: (row) => row.state,
+    })
+  const read = [...samples.values()].reduce((sum, one) => sum + one.records, 0)
+  const fields = new Set(rows.map(({ subject, field }) => `${subject} ${field}`)).size
+  note(`Found ${counted(fields, 'field')} in ${counted(read, 'record')} of ${counted(topics.length, 'topic')}.`)
+  advise(rows)
+  if (failures.length > 0) throw new CliError(`the scan is not complete:\n  ${failures.map(escaped).join('\n  ')}`)
+}
+
+async function rowsOf(
+  registry: RegistryClient,
+  topic: string,
+  part: 'key' | 'value',
+  findings: readonly Finding[],
+): Promise<Row[]> {
+  const subject = `${topic}-${part}`
+  const latest = findings.length === 0 ? null : await registry.latestVersion(subject)
+  const fields = latest === null ? null : allFields(await registry.byId(latest.id, subject))
+  return findings.map((finding) => {
+    const same = fields?.filter(({ fullName }) => fullName === finding.field)
+    const isTagged = same?.some(({ tags }) => tags.length > 0) === true
+    const state = same === undefined ? 'no schema' : same.length === 0 ? 'not in schema' : 'proposed'
+    return { topic, subject, ...finding, state: isTagged ? 'tagged' : state }
+  })
+}
+
+/** The rows are those of one subject. They become one new version. */
+async function applied(registry: RegistryClient, rows: readonly Row[]): Promise<readonly Row[]> {
+  const proposed = rows.filter(({ state }) => state === 'proposed')
+  if (proposed.length === 0) return rows
+  const { subject } = proposed[0]!
+  const latest = (await registry.latestVersion(subject))!
+  const tags = new Map(Object.entries(latest.metadata?.tags ?? {}))
+  for (const { field, tag } of proposed) tags.set(field, [...new Set([...(tags.get(field) ?? []), tag])])
+  const contract = { tags: Object.fromEntries(tags) }
+  await checkContract({ ...(await registry.byId(latest.id, subject)), metadata: contract })
+  await registerContract(registry, subject, latest, contract)
+  return rows.map((row) => (row.state === 'proposed' ? { ...row, state: 'applied' } : row))
+}
+
+function advise(rows: readonly Row[]): void {
+  const topics = [...new Set(rows.filter(({ state }) => state === 'proposed').map(({ topic }) => topic))]
+  if (topics.length > 0) {
+    note(`To register the proposed tags: \`ottla schema scan ${topics.join(' ')} --apply\``)
+    note(
+      'For one field: `ottla schema tag SUBJECT FIELD TAG`. If ottla.yaml declares the schema, write the tags there.',
+    )
+  }
+  if (rows.some(({ state }) => state === 'no schema' || state === 'not in schema'))
+    note('Only a field of a schema can have a tag. Register one that has it: `ottla schema register SUBJECT FILE`')
+}

@@ -1,0 +1,50 @@
+/** Recognizes personal data by its form. Ids and timestamps are far more common, so a doubtful value does not count. */
+
+export type DataKind = 'e-mail address' | 'phone number' | 'card number' | 'account number'
+
+/** No value of these kinds is longer. This also limits the time for the patterns. */
+const MAX_LENGTH = 254
+const EMAIL = /^[\p{L}\p{N}._%+'-]{1,64}@(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L}{2,24}$/u
+/** The prefixes and lengths of Visa, Mastercard, American Express, Diners, JCB, Discover and UnionPay. */
+const CARD =
+  /^(?:4\d{15}|5[1-5]\d{14}|2[2-7]\d{14}|3[47]\d{13}|3[068]\d{12}|35\d{14}|6(?:011|[45]\d\d)\d{12}|62\d{14,17})$/
+const IBAN = /^[A-Z]{2}\d\d[A-Z\d]{11,30}$/
+const INTERNATIONAL = /^\+[1-9][\d ()./-]{7,22}$/
+const NORTH_AMERICAN = /^(?:\([2-9]\d\d\) ?|[2-9]\d\d-)[2-9]\d\d-\d{4}$/
+const PHONE_NAME = /(?:^|[^a-z])(?:(?:tele|cell)?phones?|mobile|tel|fax|msisdn)(?:[^a-z]?(?:number|no|nr))?$/
+
+/** `name` is the name of the field. Only with it do digits without a country code count as a phone number. */
+export function kindOfValue(value: unknown, name: string): DataKind | null {
+  const isWhole = typeof value === 'bigint' || Number.isInteger(value)
+  if (typeof value !== 'string' && !isWhole) return null
+  const text = String(value).trim()
+  if (text.length > MAX_LENGTH) return null
+  if (EMAIL.test(text)) return 'e-mail address'
+  const compact = text.replaceAll(/[ -]/g, '')
+  if (IBAN.test(compact) && hasIbanChecksum(compact)) return 'account number'
+  if (/^\d/.test(text) && CARD.test(compact) && hasLuhnChecksum(compact)) return 'card number'
+  return isPhone(text, name) ? 'phone number' : null
+}
+
+function isPhone(text: string, name: string): boolean {
+  const digits = text.replaceAll(/\D/g, '').length
+  if (digits < 7 || digits > 15 || /^\+?\d+\.\d+$/.test(text)) return false
+  if (INTERNATIONAL.test(text) || NORTH_AMERICAN.test(text)) return true
+  return /^[\d ()./-]+$/.test(text) && PHONE_NAME.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_').toLowerCase())
+}
+
+/** ISO/IEC 7812. */
+function hasLuhnChecksum(digits: string): boolean {
+  let sum = 0
+  for (let at = 0; at < digits.length; at++) {
+    const one = Number(digits[digits.length - 1 - at]) * (1 + (at % 2))
+    sum += one > 9 ? one - 9 : one
+  }
+  return sum % 10 === 0
+}
+
+/** ISO 13616. */
+function hasIbanChecksum(iban: string): boolean {
+  const digits = (iban.slice(4) + iban.slice(0, 4)).replaceAll(/[A-Z]/g, (one) => String(Number.parseInt(one, 36)))
+  return BigInt(digits) % 97n === 1n
+}

@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest'
+import { SchemaError } from '../format.ts'
+import { formats } from '../formats.ts'
+import type { ProtobufSchema } from '../protobuf/protobuf.ts'
+import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
+import { MASKED, Mask } from './mask.ts'
+import { Masks } from './masks.ts'
+
+const PII = { 'confluent:tags': ['PII'] }
+
+function known(schemaType: string, schema: unknown, ...tagged: string[]): KnownSchema {
+  const text = schemaType === 'PROTOBUF' ? (schema as string) : JSON.stringify(schema)
+  const tags = Object.fromEntries(tagged.map((name) => [name, ['PII']]))
+  return { schemaType, schema: formats[schemaType]!.parse(text, []), metadata: { tags } }
+}
+const record = (name: string, ...fields: object[]): object => ({ type: 'record', name, fields })
+const text = (name: string, more = {}): object => ({ name, type: 'string', ...more })
+
+it('masks inside unions, lists and maps, and a tagged map with its keys', () => {
+  const schema = record(
+    'Order',
+    { name: 'buyer', type: [record('Person', text('name', PII)), record('Firm', text('name'))] },
+    { name: 'guests', type: { type: 'array', items: 'Person' } },
+    { name: 'seats', type: { type: 'map', values: 'Person' } },
+    { name: 'points', type: { type: 'map', values: 'int' }, ...PII },
+    { name: 'age', type: ['null', 'int'], ...PII },
+    text('name'),
+  )
+  const writer = known('AVRO', schema)
+  const order = (name: string, points: unknown): object => {
+    const person = { name }
+    return { buyer: { Person: person }, guests: [person], seats: { a: person }, points, age: null, name: 'tea' }
+  }
+  expect(new Mask([writer]).apply(order('Ada', { ada: 1 }), { known: writer })).toEqual(order(MASKED, MASKED))
+})
+
+it('the tag of another version applies, also after a field or its record has got another name', () => {
+  const old = known('AVRO', record('User', text('mail'), text('id')))
+  const later = known('AVRO', record('Customer', text('email', { aliases: ['mail'], ...PII }), text('id')))
+  const without = known('AVRO', record('Customer', text('id')))
+  const mask = new Mask([old, later, without])
+  expect(mask.apply({ mail: 'a', id: 'b' }, { known: old })).toEqual({ mail: MASKED, id: 'b' })
+
+  const proto = (name: string): string => `syntax = "proto3"; message A { string ${name} = 1; string id = 2; }`
+  const first = known('PROTOBUF', proto('mail'))
+  const message = (first.schema as ProtobufSchema).parsed.file.messageType[0]!
+  const renamed = new Mask([first, known('PROTOBUF', proto('email'), 'A.email')])
+  expect(renamed.apply({ mail: 'a', id: 'b' }, { known: first, message })).toEqual({ mail: MASKED, id: 'b' })
+})
+
+it('in JSON, a value need not fit its schema, and a pattern finds properties that the schema lacks', () => {
+  const properties = { card: { oneOf: [{ type: 'integer' }, { type: 'string', ...PII }] } }
+  const writer = known('JSON', { type: 'object', properties }, '**.email')
+  const value = (secret: unknown): object => ({ card: secret, more: [{ deep: { email: secret, id: 1 } }] })
+  expect(new Mask([writer]).apply(value([true]), { known: writer })).toEqual(value(MASKED))
+})
+
+it('without a schema, the name counts at each depth, and what has no fields or is too deep is masked', () => {
+  const mask = new Mask([known('AVRO', record('User', text('email', PII)))])
+  expect(mask.apply({ payload: { email: 'a', id: 1 } }, null)).toEqual({ payload: { email: MASKED, id: 1 } })
+  let deep: object = { email: 'a' }
+  for (let at = 0; at < 100_000; at++) deep = { deep }
+  for (const value of ['a', ['a'], Buffer.from('a'), deep]) expect(mask.apply(value, null)).toBe(MASKED)
+  const plain = known('AVRO', 'string')
+  expect(new Mask([plain]).isNeeded).toBe(false)
+  const whole = known('AVRO', { type: 'string', ...PII })
+  expect(new Mask([plain, whole]).apply('a', { known: plain })).toBe(MASKED)
+})
+
+it('a registry that fails takes no mask away, and hides the topics whose tags are not known', async () => {
+  let [now, isUp] = [0, false]
+  const client = {
+    call: async (_: string, path: string) => {
+      if (!isUp) throw new SchemaError('it is down')
+      return path.endsWith('/versions') ? [1] : { id: 1 }
+    },
+    byId: async () => known('AVRO', record('User', text('email', PII))),
+  }
+  const masks = new Masks(client as unknown as RegistryClient, () => now)
+  const shown = async (topic: string): Promise<unknown> => {
+    now += 10_000
+    return (await masks.of({ topics: [topic], part: 'value', schema: null })).apply({ email: 'a' }, null)
+  }
+  // The cluster may have no registry.
+  expect(await shown('users')).toEqual({ email: 'a' })
+  isUp = true
+  expect(await shown('users')).toEqual({ email: MASKED })
+  isUp = false
+  expect([await shown('users'), await shown('others')]).toEqual([{ email: MASKED }, MASKED])
+})

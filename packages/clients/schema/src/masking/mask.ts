@@ -1,0 +1,113 @@
+/** Replaces the tagged fields of a decoded key or value. */
+import { allFields } from '../contract/check.ts'
+import { type Described, rootShape } from '../contract/fields.ts'
+import type { ProtoMessage } from '../protobuf/descriptor.ts'
+import { isProtobuf } from '../protobuf/protobuf.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { STEP, spend, withBudget } from '../work.ts'
+import { type Candidate, Place } from './place.ts'
+
+/** Stands in place of a tagged field, whatever its type is. */
+export const MASKED = '<MASKED>'
+
+export class Mask {
+  /** The full names of the tagged fields. */
+  readonly fields: readonly string[]
+  /** False if there are no tags. Otherwise the caller must show neither the bytes, nor an error that quotes them. */
+  readonly isNeeded: boolean
+  /** Why the tags are not known. Then the mask hides everything. */
+  readonly problem: string | null
+  readonly #versions: readonly KnownSchema[]
+  readonly #tags: Readonly<Record<string, readonly string[]>>
+  readonly #names: ReadonlySet<string>
+  readonly #roots = new WeakMap<object, Place>()
+
+  /** A field is masked if one of the versions tags it, or if the metadata of a schema that they refer to does. */
+  constructor(versions: readonly KnownSchema[], referred: readonly KnownSchema[] = [], problem: string | null = null) {
+    const entries = [...versions, ...referred].flatMap(({ metadata }) => Object.entries(metadata?.tags ?? {}))
+    const tags = Object.fromEntries(entries.filter(([, all]) => all.length > 0))
+    const texts = new Map(versions.map((one) => [one.schema.text + JSON.stringify(one.references), one]))
+    const all = Array.from(texts.values(), (one) => {
+      const known = { ...one, metadata: { tags } }
+      const tagged = allFields(known).filter((field) => field.tags.length > 0)
+      return { known, tagged, hasTags: tagged.length > 0 || Place.root({ known }, rootsOf(known, null)).isTagged }
+    }).filter(({ hasTags }) => hasTags)
+    const tagged = all.flatMap((one) => one.tagged)
+    this.fields = [...new Set(tagged.map(({ fullName }) => fullName))]
+    this.isNeeded = problem !== null || all.length > 0 || versions.some(hasTagsInMetadata)
+    this.problem = problem
+    this.#versions = all.length > 0 ? all.map(({ known }) => known) : versions.slice(-1)
+    this.#tags = tags
+    this.#names = new Set(tagged.map(({ name }) => name))
+  }
+
+  /**
+   * Returns a copy with `MASKED` in each tagged field that is not null. A tagged record, list or map is replaced as a
+   * whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a tagged field counts at
+   * each depth, and a value that has no fields is masked. So is a value that is too complex. Does not throw.
+   */
+  apply(value: unknown, writer: Described | null): unknown {
+    if (!this.isNeeded) return value
+    if (this.problem !== null || (writer === null && !hasFields(value))) return MASKED
+    try {
+      return withBudget('masking', () => this.#masked(value, this.#rootFor(writer), writer === null))
+    } catch {
+      return MASKED
+    }
+  }
+
+  #rootFor(writer: Described | null): Place {
+    const key = writer?.message ?? writer?.known ?? this
+    let root = this.#roots.get(key)
+    if (root === undefined) {
+      const own = writer === null ? [] : [{ shape: rootShape(writer), isWriter: true }]
+      const others = this.#versions.flatMap((known) => rootsOf(known, writer?.message ?? null))
+      root = Place.root({ known: { ...this.#versions[0]!, metadata: { tags: this.#tags } } }, [...own, ...others])
+      this.#roots.set(key, root)
+    }
+    return root
+  }
+
+  #masked(value: unknown, place: Place, usesNames: boolean): unknown {
+    spend(STEP)
+    if (value === null) return null
+    if (place.isTagged) return MASKED
+    if (Array.isArray(value)) return value.map((one) => this.#masked(one, place.child(null), usesNames))
+    if (!isRecord(value)) return value
+    return Object.fromEntries(
+      Object.entries(value).map(([name, one]) => [
+        name,
+        usesNames && one !== null && this.#names.has(name) ? MASKED : this.#masked(one, place.child(name), usesNames),
+      ]),
+    )
+  }
+}
+
+/** In JSON, a pattern also fits properties that the schema does not name. */
+function hasTagsInMetadata({ metadata }: KnownSchema): boolean {
+  return Object.values(metadata?.tags ?? {}).some((tags) => tags.length > 0)
+}
+
+/** Of a Protobuf file, the message with the name of the writer's. Without one, each message may be meant. */
+function rootsOf(known: KnownSchema, written: ProtoMessage | null): Candidate[] {
+  if (!isProtobuf(known.schema)) return [{ shape: rootShape({ known }), isWriter: false }]
+  const { messageType } = known.schema.parsed.file
+  const all = [...messageType]
+  for (const one of all) all.push(...one.nestedType)
+  const same = all.filter(({ name }) => name === written?.name)
+  return (same.length > 0 ? same : messageType).map((message) => ({
+    shape: rootShape({ known, message }),
+    isWriter: false,
+  }))
+}
+
+/** False for bytes, decimals and times. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (typeof value !== 'object' || value === null) return false
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return prototype === null || prototype === Object.prototype
+}
+
+function hasFields(value: unknown): boolean {
+  return isRecord(value) || (Array.isArray(value) && value.every(isRecord))
+}

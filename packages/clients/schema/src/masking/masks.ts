@@ -1,0 +1,171 @@
+/** Asks a registry which tags apply to a record. All parts that show records to people use this. */
+import { SchemaError } from '../format.ts'
+import type { Named } from '../serde/decode.ts'
+import type { SchemaName } from '../serde/frame.ts'
+import type { KnownSchema, RegistryClient, StoredVersion } from '../serde/registry-client.ts'
+import { Mask } from './mask.ts'
+
+/** Where a key or value comes from. */
+export interface MaskSource {
+  /** The topic of the record, and for a dead letter also the original one. */
+  readonly topics: readonly string[]
+  readonly part: 'key' | 'value'
+  /** The schema that wrote it. null if it has none, or if the registry has not given it. */
+  readonly schema: SchemaName | null
+  /**
+   * True if the cluster lacks the topic `_schemas`. Then a record without a schema is no reason for the first request,
+   * which would start the registry of `ottla dev`.
+   */
+  readonly hasNoSchemas?: boolean
+}
+
+interface Entry {
+  mask: Mask | null
+  until: number
+  /** True if the last question has failed slowly. Then nobody waits for the next. */
+  isSilent: boolean
+  asking: Promise<Mask> | null
+  versions: readonly KnownSchema[]
+}
+
+/** A new tag applies after this time in ms. */
+const FRESH_MS = 2000
+const SLOW_MS = 5000
+const MAX_ENTRIES = 1000
+const MAX_SUBJECTS = 200
+const MAX_VERSIONS = 1000
+const NONE = new Mask([])
+
+export class Masks {
+  readonly #client: RegistryClient
+  readonly #now: () => number
+  readonly #entries = new Map<string, Entry>()
+  readonly #subjects = new Map<string, { readonly state: string; readonly versions: readonly KnownSchema[] }>()
+  #hasResponded = false
+
+  /** `now` is a monotonic time in ms. */
+  constructor(client: RegistryClient, now: () => number) {
+    this.#client = client
+    this.#now = now
+  }
+
+  /** The result of `of`, if that needs no waiting. */
+  cached(source: MaskSource): Mask | null {
+    if (source.hasNoSchemas === true && source.schema === null && !this.#hasResponded) return NONE
+    const entry = this.#entries.get(keyOf(source))
+    if (entry === undefined || this.#now() < entry.until) return entry?.mask ?? null
+    if (!entry.isSilent) return null
+    void this.#refresh(entry, source)
+    return entry.mask
+  }
+
+  /**
+   * The tags of all versions of the topics' subjects, and of the subjects that have the schema. Does not reject. If the
+   * registry fails, the last result stays. Without one, the mask hides everything. The exception is a record without a
+   * schema, as long as each request has failed at once: the cluster may have no registry.
+   */
+  async of(source: MaskSource): Promise<Mask> {
+    const cached = this.cached(source)
+    if (cached !== null) return cached
+    const key = keyOf(source)
+    const entry = this.#entries.get(key) ?? { mask: null, until: 0, isSilent: false, asking: null, versions: [] }
+    remember(this.#entries, key, entry)
+    return await this.#refresh(entry, source)
+  }
+
+  #refresh(entry: Entry, source: MaskSource): Promise<Mask> {
+    entry.asking ??= (async () => {
+      const begin = this.#now()
+      try {
+        const { own, referred } = await this.#versionsFor(source)
+        const all = [...own, ...referred]
+        const isSame = all.length === entry.versions.length && all.every((one, at) => one === entry.versions[at])
+        if (!isSame || entry.mask === null || entry.mask.problem !== null) entry.mask = new Mask(own, referred)
+        entry.versions = all
+        entry.isSilent = false
+      } catch (error) {
+        entry.isSilent = this.#now() - begin >= SLOW_MS
+        const isOptional = source.schema === null && !this.#hasResponded && !entry.isSilent
+        if (entry.mask === null || entry.mask === NONE)
+          entry.mask = isOptional ? NONE : new Mask([], [], (error as Error).message)
+      }
+      entry.until = entry.isSilent ? 0 : this.#now() + FRESH_MS
+      entry.asking = null
+      return entry.mask
+    })()
+    return entry.asking
+  }
+
+  async #versionsFor({ topics, part, schema }: MaskSource): Promise<Record<'own' | 'referred', KnownSchema[]>> {
+    const names = new Set(topics.map((topic) => `${topic}-${part}`))
+    const own = schema === null ? [] : [await this.#client.schema(schema)]
+    if (schema !== null) for (const subject of await this.#subjectsOf(schema)) names.add(subject)
+    const ownCount = names.size
+    const referred: KnownSchema[] = []
+    const follow = (versions: readonly KnownSchema[]): void => {
+      for (const { references = [] } of versions) for (const { subject } of references) names.add(subject)
+    }
+    follow(own)
+    let at = 0
+    for (const subject of names) {
+      if (at === MAX_SUBJECTS) throw new SchemaError(`more than ${MAX_SUBJECTS} subjects have the schema`)
+      const versions = await this.#versionsOf(subject)
+      ;(at++ < ownCount ? own : referred).push(...versions)
+      follow(versions)
+    }
+    return { own, referred }
+  }
+
+  /** Only users who may read all subjects get this list. */
+  async #subjectsOf(schema: SchemaName): Promise<string[]> {
+    const ids =
+      'id' in schema ? [schema] : await this.#list<{ readonly id: number }>(`/schemas/guids/${schema.guid}/ids`, 403)
+    const lists = await Promise.all(ids.map(({ id }) => this.#list<string>(`/schemas/ids/${id}/subjects`, 403)))
+    return lists.flat()
+  }
+
+  async #versionsOf(subject: string): Promise<readonly KnownSchema[]> {
+    const path = `/subjects/${encodeURIComponent(subject)}/versions`
+    const numbers = await this.#list<number>(path)
+    this.#hasResponded = true
+    if (numbers.length === 0) return []
+    if (numbers.length > MAX_VERSIONS) throw new SchemaError(`${subject} has more than ${MAX_VERSIONS} versions`)
+    const idOf = async (version: number): Promise<number> =>
+      (await this.#client.call<StoredVersion>('GET', `${path}/${version}`)).id
+    // After a permanent deletion, the same numbers can have other schemas.
+    const state = `${numbers.join()} ${await idOf(numbers.at(-1)!)}`
+    const known = this.#subjects.get(subject)
+    if (known?.state === state) return known.versions
+    const versions: KnownSchema[] = []
+    for (const number of numbers) versions.push(await this.#client.byId(await idOf(number), subject))
+    remember(this.#subjects, subject, { state, versions })
+    return versions
+  }
+
+  /** The list is empty after the status 404 or `accepted`. */
+  async #list<T>(path: string, accepted = 404): Promise<T[]> {
+    const list = await this.#client.call<T[]>('GET', path).catch((error: unknown) => {
+      if (error instanceof SchemaError && (error.status === 404 || error.status === accepted)) return []
+      throw error
+    })
+    if (!Array.isArray(list)) throw new SchemaError(`the schema registry has not responded to ${path} with a list`)
+    return list
+  }
+}
+
+function keyOf({ topics, part, schema }: MaskSource): string {
+  return `${part} ${schema === null ? '' : 'id' in schema ? schema.id : schema.guid} ${topics.join(' ')}`
+}
+
+function remember<T>(map: Map<string, T>, key: string, value: T): void {
+  if (map.size >= MAX_ENTRIES && !map.has(key)) map.delete(map.keys().next().value!)
+  map.set(key, value)
+}
+
+const LONG_SIZE = 8
+const MAX_LIKELY_ID = 2 ** 24
+
+/** False for bytes that probably only begin like the id of a schema, as a long or a UUID can. */
+export function isLikelySchema({ frame: { schema }, isInHeader, bytes }: Named): boolean {
+  return isInHeader || ('id' in schema && schema.id > 0 && schema.id < MAX_LIKELY_ID && bytes.length !== LONG_SIZE)
+}

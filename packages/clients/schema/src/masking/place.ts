@@ -1,0 +1,100 @@
+/**
+ * A place in a value, as several versions of a schema describe it. The value need not fit any of them. In doubt, a
+ * place counts as tagged: all branches of a union apply.
+ */
+import { type Described, tagsOf } from '../contract/fields.ts'
+import type { Member, Shape } from '../contract/shape.ts'
+import { STEP, spend } from '../work.ts'
+
+export interface Candidate {
+  readonly shape: Shape
+  /** True for the schema that wrote the value. */
+  readonly isWriter: boolean
+}
+
+/** The names in a value are foreign, so the cache needs a limit. */
+const MAX_CACHED_PLACES = 5000
+
+interface Shared {
+  readonly described: Described
+  cached: number
+}
+
+export class Place {
+  readonly isTagged: boolean
+  readonly #shared: Shared
+  readonly #candidates: readonly Candidate[]
+  readonly #wrappers = new Set<string>()
+  /** null is the key for the items of a list. */
+  readonly #children = new Map<string | null, Place>()
+
+  /** The metadata of `described` applies to all candidates. */
+  static root(described: Described, candidates: readonly Candidate[]): Place {
+    return new Place({ described, cached: 0 }, candidates, false)
+  }
+
+  private constructor(shared: Shared, given: readonly Candidate[], isTagged: boolean) {
+    this.#shared = shared
+    const all = given.flatMap(({ shape, isWriter }) => {
+      spend(STEP)
+      for (const name of shape.wrappers ?? []) this.#wrappers.add(name)
+      return branchesOf(shape).map((one) => ({ shape: one, isWriter }))
+    })
+    this.#candidates = all
+    this.isTagged = isTagged || all.some(({ shape }) => (shape.tags?.length ?? 0) > 0)
+  }
+
+  /** The place of a property, or with null that of the items of a list. */
+  child(name: string | null): Place {
+    const known = this.#children.get(name)
+    if (known !== undefined) return known
+    const place = name === null ? this.#items() : this.#property(name)
+    if (this.#shared.cached++ < MAX_CACHED_PLACES) this.#children.set(name, place)
+    return place
+  }
+
+  #inner(type: 'ARRAY' | 'MAP'): Candidate[] {
+    return this.#candidates.flatMap(({ shape, isWriter }) =>
+      shape.type === type ? shape.inner!().map((one) => ({ shape: one, isWriter })) : [],
+    )
+  }
+
+  #items(): Place {
+    return new Place(this.#shared, distinct(this.#inner('ARRAY')), false)
+  }
+
+  #property(name: string): Place {
+    const members = this.#candidates.flatMap(({ shape, isWriter }) =>
+      (shape.members?.({ [name]: null }) ?? []).map((member) => ({ member, isWriter })),
+    )
+    spend(members.length)
+    // A field may have another name in another version.
+    const own = members.filter(({ member, isWriter }) => isWriter && member.name === name)
+    const names = new Set([name, ...own.flatMap(({ member }) => member.aliases ?? [])])
+    const same = members.filter(({ member, isWriter }) =>
+      isWriter ? member.name === name : namesOf(member).some((one) => names.has(one)),
+    )
+    const candidates = [
+      ...same.map(({ member, isWriter }) => ({ shape: member.shape, isWriter })),
+      ...this.#inner('MAP'),
+      ...(this.#wrappers.has(name) ? this.#candidates : []),
+    ]
+    const isTagged = same.some(({ member }) => tagsOf(this.#shared.described, member).length > 0)
+    return new Place(this.#shared, distinct(candidates), isTagged)
+  }
+}
+
+function namesOf({ name, aliases = [] }: Member): string[] {
+  return [name, ...aliases]
+}
+
+function branchesOf(shape: Shape): readonly Shape[] {
+  return shape.type === 'COMBINED' ? (shape.possible?.() ?? shape.inner!()) : [shape]
+}
+
+/** Recursive schemas would let the list grow with each level. */
+function distinct(candidates: readonly Candidate[]): Candidate[] {
+  const shapes = new Map<Shape, boolean>()
+  for (const { shape, isWriter } of candidates) shapes.set(shape, isWriter || shapes.get(shape) === true)
+  return Array.from(shapes, ([shape, isWriter]) => ({ shape, isWriter }))
+}

@@ -1,0 +1,20 @@
+import { hasNoSchemas, unmaskRefusal } from '@ottla/client/internal'
+import { ApiError, type Call } from '../http/route.ts'
+import type { MaskJob } from '../search/masking.ts'
+
+export const UNMASK: Readonly<Record<string, string>> = {
+  unmask: '1 shows tagged fields. It needs the permission ALTER_CONFIGS for the topic name `_unmask.TOPIC`',
+}
+
+/** How the jobs of a call mask. Rejects if the user asks for tagged fields, and may not see them. */
+export async function maskingOf({ kafka, logger, path, query, user }: Call): Promise<Omit<MaskJob, 'topic'>> {
+  const wish = query.get('unmask')
+  // With a login, the question could be refused, and would fill the audit log.
+  if (wish === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka.engine)) }
+  if (wish !== '1') throw new ApiError(400, 'INVALID_REQUEST', '`unmask` must be 1')
+  const topic = path['topic']!
+  const refusal = await unmaskRefusal(kafka.engine, topic, user?.replace(/^User:/, ''))
+  if (refusal !== null) throw new ApiError(403, 'MASKED', `You may not see tagged fields: ${refusal}`)
+  logger.log('info', 'console: records unmasked', { topic })
+  return { isUnmasked: true }
+}

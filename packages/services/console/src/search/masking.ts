@@ -1,0 +1,141 @@
+/** Masks the tagged fields of a record before a filter, a column or a page sees it. */
+import { parseJson } from '@ottla/base'
+import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
+import type * as Library from '@ottla/schema'
+import type { Mask, MaskSource, Masks } from '@ottla/schema'
+import type { Candidate } from '../filter/fields.ts'
+import { checkJson, MAX_DECODED } from '../filter/too-large.ts'
+import type { SchemaText } from '../record-types.ts'
+import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+
+/** A search waits so long for each response about tags. */
+const TIMEOUT_MS = 8000
+/** Any producer can forge headers and ids. The registry must not be asked about all of them. */
+const MAX_SOURCES = 100
+
+/** A key or value whose bytes must not be shown. */
+export interface MaskedPart {
+  readonly bytes: Buffer
+  readonly decoded: SchemaText | null
+  /** Why all of it is masked. */
+  readonly problem: string | null
+}
+
+/** What is null has no tags, and stays as it is. */
+export interface MaskedRecord {
+  readonly key: MaskedPart | null
+  readonly value: MaskedPart | null
+  readonly headers: Candidate['headers']
+}
+
+export interface MaskJob {
+  readonly topic: string
+  /** Shows tagged fields. */
+  readonly isUnmasked?: boolean
+  /** See `MaskSource`. */
+  readonly hasNoSchemas?: boolean
+}
+
+export interface MaskTools {
+  readonly library: typeof Library
+  readonly masks: Masks
+}
+
+export async function maskTools(registry: string): Promise<MaskTools> {
+  const library = await import('@ottla/schema')
+  return {
+    library,
+    masks: new library.Masks(new library.RegistryClient(registry, TIMEOUT_MS), () => performance.now()),
+  }
+}
+
+/** For one job. As with `SchemaTexts`, the first look finds out what must be loaded. */
+export class Masking {
+  readonly #tools: MaskTools
+  readonly #texts: SchemaTexts
+  readonly #job: MaskJob
+  /** null: not loaded yet. */
+  readonly #masks = new Map<string, { readonly source: MaskSource; mask: Mask | null }>()
+
+  constructor(tools: MaskTools, texts: SchemaTexts, job: MaskJob) {
+    this.#tools = tools
+    this.#texts = texts
+    this.#job = job
+  }
+
+  /** Resolves to true if another look shows more. */
+  async load(): Promise<boolean> {
+    const missing = [...this.#masks.values()].filter(({ mask }) => mask === null)
+    await Promise.all(
+      missing.map(async (one) => {
+        one.mask = await this.#tools.masks.of(one.source)
+      }),
+    )
+    return missing.length > 0
+  }
+
+  /** Returns null if no tag applies to the record. */
+  of(record: Candidate): MaskedRecord | null {
+    const origin = record.headers.length === 0 ? null : originOf(record.headers)
+    const [key, value] = [this.#part(record, 'key', origin), this.#part(record, 'value', origin)]
+    if (key === null && value === null) return null
+    const masked = Buffer.from(this.#tools.library.MASKED)
+    return { key, value, headers: record.headers.map((one) => (quotesRecord(one) ? { ...one, value: masked } : one)) }
+  }
+
+  #part(record: Candidate, part: 'key' | 'value', origin: string | null): MaskedPart | null {
+    const bytes = record[part]
+    if (bytes === null) return null
+    const { library } = this.#tools
+    const header = schemaHeader(record.headers, part)
+    const named = bytes[0]! <= 1 || header !== undefined ? library.namedSchema(bytes, header) : null
+    const known = named === null ? null : this.#texts.schemaOf(named, part === 'key')
+    const mask = this.#maskOf(part, origin, named !== null && typeof known === 'object' && known ? named : null)
+    if (mask === null) return this.#whole(part, 'these records name too many schemas and topics')
+    if (mask.problem !== null) return this.#whole(part, `its tags are not known: ${mask.problem}`)
+    // The schema may have tags that the topic does not have.
+    if (typeof known === 'string' && library.isLikelySchema(named!))
+      return { ...this.#whole(part, known), problem: this.#texts.read(bytes, header, part === 'key') as string }
+    if (!mask.isNeeded) return null
+    const decoded = named && this.#texts.read(bytes, header, part === 'key', (value, by) => mask.apply(value, by))
+    if (decoded !== null && typeof decoded !== 'string')
+      return { bytes: Buffer.from(decoded.text), decoded, problem: null }
+    // The reason may quote the bytes.
+    const text = named === null ? this.#plainText(bytes, mask) : null
+    if (text === null) return this.#whole(part, 'it may have tagged fields, and cannot be decoded')
+    return { bytes: Buffer.from(text), decoded: null, problem: null }
+  }
+
+  #plainText(bytes: Buffer, mask: Mask): string | null {
+    try {
+      if (bytes.length > MAX_DECODED) return null
+      checkJson(bytes)
+      return this.#tools.library.readableText(mask.apply(parseJson(bytes.toString()), null))
+    } catch {
+      return null
+    }
+  }
+
+  #whole(part: 'key' | 'value', reason: string): MaskedPart {
+    const bytes = Buffer.from(this.#tools.library.MASKED)
+    return { bytes, decoded: null, problem: `The whole ${part} is masked, because ${reason}.` }
+  }
+
+  #maskOf(part: 'key' | 'value', origin: string | null, named: Library.Named | null): Mask | null {
+    const schema = named?.frame.schema ?? null
+    const key = schema === null && origin === null ? part : JSON.stringify([part, origin, schema])
+    const known = this.#masks.get(key)
+    if (known !== undefined) return known.mask
+    if (this.#masks.size >= MAX_SOURCES) return null
+    const { topic, hasNoSchemas = false } = this.#job
+    const source = { topics: origin === null ? [topic] : [topic, origin], part, schema, hasNoSchemas }
+    const mask = this.#tools.masks.cached(source)
+    this.#masks.set(key, { source, mask })
+    return mask
+  }
+}
+
+/** The record as a filter may see it. */
+export function withMasks<T extends Candidate>(record: T, { key, value, headers }: MaskedRecord): T {
+  return { ...record, key: key?.bytes ?? record.key, value: value?.bytes ?? record.value, headers }
+}
