@@ -147,6 +147,11 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   expect(await exported('avro/export')).toEqual([SHOWN])
   expect(await api('json/export?unmask=1')).toContain('_unmask.json')
 
+  // The error of a decoder may quote the record.
+  await producer.send('avro', { value: framed(1, EMAIL) })
+  const damaged = await run('sql', 'select * from avro', '-e', ...alice)
+  expect(damaged.err).toContain('the details need --unmask')
+
   // A redrive copies the bytes, and not the masks.
   for (const resource of ['topic', 'transactional-id'] as const)
     await acls.create({ resource, name: '*', principal: 'User:alice', operation: 'all' })

@@ -43,8 +43,8 @@ export class Mask {
 
   /**
    * Returns a copy with `MASKED` in each tagged field that is not null. A tagged record, list or map is replaced as a
-   * whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a tagged field counts at
-   * each depth, and a value that has no fields is masked. So is a value that is too complex. Does not throw.
+   * whole. `writer` is null for JSON without a schema. Its structure is unknown, so the name of a tagged field counts
+   * at each depth, and a value that has no fields is masked. So is a value that is too complex. Does not throw.
    */
   apply(value: unknown, writer: Described | null): unknown {
     if (!this.isNeeded) return value

@@ -84,12 +84,11 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
   let next: number | null = null
   let [oldest, newest] = [Infinity, -Infinity]
   let [steps, rowBytes] = [0, 0]
-  let isCut = false
+  let [isCut, isMasked] = [false, false]
   const stateOf = transactionStates(job.outcomes)
   let transaction: TransactionState | null = null
   let hasTransactions = false
   let undecoded: string | null = null
-  let isMasked = false
   const keep = (row: RecordRow, rank: number): void => {
     ranks.push(rank)
     hasTransactions ||= transaction !== null
@@ -137,19 +136,8 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
     if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem), searched)
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
-  const result = {
-    records,
-    ranks,
-    searched,
-    usedBytes,
-    first,
-    next,
-    isCut,
-    hasTransactions,
-    undecoded,
-    isMasked,
-    ...times,
-  }
+  const progress = { searched, usedBytes, first, next, isCut }
+  const result = { records, ranks, hasTransactions, undecoded, isMasked, ...progress, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found }
 }
 

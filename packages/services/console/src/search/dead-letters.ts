@@ -19,7 +19,7 @@ export class DeadLetters {
     this.#job = job
   }
 
-  /** Returns about how much memory the record adds to the result. The reason comes from `shown`, and a copy has no masks. */
+  /** Returns about how much memory the record adds. The reason comes from `shown`. A copy has no masks. */
   add(record: ReadRecord, shown: ReadRecord['headers'] = record.headers): number {
     const { partition, offset, timestamp } = record
     const problem = headerProblem(record)
