@@ -360,6 +360,8 @@ test('one console shows several clusters', async () => {
 test('a banner names a broker that hangs, until it responds again', () => hangOneBroker(withConsole))
 
 test('a cluster that does not respond is named, and the last numbers stay', async () => {
+  await shown['Apache Kafka'].page.goto('/')
+  await shown['Apache Kafka'].page.locator('h1.sentence:not(.dim)').waitFor()
   await kafka.kill()
   await shown['Apache Kafka'].page.getByText(/No broker responds since/).waitFor()
   await shown['Apache Kafka'].page.goto('/topics')

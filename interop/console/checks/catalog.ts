@@ -18,7 +18,13 @@ export async function useCatalog(page: Page, command: string, brokers: string, r
   await new RegistryClient(registry).call('POST', '/subjects/people-value/versions', { schema })
   ottla(['topic', 'create', 'people', ...cluster])
   ottla(['produce', 'people', ...services], '{"email":"ada@example.com"}\n')
-  const query = startChild(nodeBinary, [command, 'sql', ...services, 'create stream mails as select email from people'])
+  const query = startChild(nodeBinary, [
+    command,
+    'sql',
+    '--unmask',
+    ...services,
+    'create stream mails as select email from people',
+  ])
   try {
     await page.goto('/topics/people')
     // axe cannot check a page whose rows are still arriving.
@@ -44,6 +50,8 @@ export async function useCatalog(page: Page, command: string, brokers: string, r
     await page.getByRole('link', { name: 'mails possible' }).waitFor()
     problems.push(...(await accessProblems(page, 'tagged fields')))
     if (problems.length > 0) throw new Error(problems.join('; '))
+  } catch (error) {
+    throw query.ended() ? new Error(`the query has ended: ${query.output()}`, { cause: error }) : error
   } finally {
     await stopChild(query)
   }
