@@ -5,7 +5,7 @@ import type { KnownSchema } from '../serde/registry-client.ts'
 import { type Field, fieldsOf } from './fields.ts'
 import { allRules, appliesTo, enabledRules, isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
 
-const encryptsFields = (rule: Rule): boolean => isEncryption(rule) && rule.type !== 'ENCRYPT_PAYLOAD'
+export const encryptsFields = (rule: Rule): boolean => isEncryption(rule) && rule.type !== 'ENCRYPT_PAYLOAD'
 
 /** The fields of all messages of a file. */
 export function allFields(known: KnownSchema): Field[] {

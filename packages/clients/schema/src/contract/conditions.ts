@@ -6,6 +6,7 @@ import { budgetForData, withBudget } from '../work.ts'
 import { ruleErrorOf } from './actions.ts'
 import { compileCel } from './cel.ts'
 import { allFields } from './check.ts'
+import type { Field } from './fields.ts'
 import { appliesTo, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { withoutValues } from './secrets.ts'
 
@@ -28,8 +29,11 @@ export interface Conditions {
 export function compileConditions(known: KnownSchema): Conditions {
   const rules = rulesFor(known.ruleSet, 'WRITE')
   const all = rules.filter(({ kind, onFailure }) => kind === 'CONDITION' && onFailure !== 'NONE')
+  let fields: readonly Field[] | undefined
   const skipped = all.filter((rule) =>
-    rules.slice(rules.indexOf(rule)).some((later) => later.kind === 'TRANSFORM' && mayChange(later, rule, known)),
+    rules
+      .slice(rules.indexOf(rule))
+      .some((later) => later.kind === 'TRANSFORM' && mayChange(later, rule, (fields ??= allFields(known)))),
   )
   const steps = all.filter((rule) => !skipped.includes(rule)).map((rule) => ({ rule, run: compileCel(rule) }))
   return {
@@ -59,9 +63,8 @@ function valueOf(stored: Framed): unknown {
 }
 
 /** It looks only at the text of the condition, and says true if in doubt. */
-function mayChange(transform: Rule, condition: Rule, known: KnownSchema): boolean {
+function mayChange(transform: Rule, condition: Rule, fields: readonly Field[]): boolean {
   if (transform.type === 'CEL' || transform.type === 'ENCRYPT_PAYLOAD') return true
-  const fields = allFields(known)
   const changed = fields.filter((field) => appliesTo(transform, field))
   if (condition.type === 'CEL_FIELD' && changed.some((field) => appliesTo(condition, field))) return true
   const names = new Set(changed.map(({ name }) => name))

@@ -5,9 +5,10 @@ import { SchemaError } from '../format.ts'
 import { decoded, type Framed } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { withBudget } from '../work.ts'
-import { checkEncryptedFields, evasionOf, fieldWithout } from './check.ts'
+import { checkEncryptedFields, encryptsFields, evasionOf, fieldWithout } from './check.ts'
 import { compileConditions } from './conditions.ts'
 import { mapFields } from './fields.ts'
+import { compileHiddenFields } from './hidden-fields.ts'
 import { appliesTo, isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
 
 export interface Versions {
@@ -20,19 +21,41 @@ export interface Versions {
 
 /**
  * The result returns the first rule that a record breaks, or null, within about half a second. Its data must fit the
- * schema. No RuleError shows a value. Throws SchemaError if no record of this version can be accepted.
+ * schema. It throws SchemaError for a value that the rules cannot see. No error shows a value.
+ * Throws SchemaError if no record of this version can be accepted.
  */
 export function compileStoredCheck({ own, lastAlike, latest }: Versions): (stored: Framed) => RuleError | null {
   const conditions = compileConditions(own)
-  const evasion = evasionOf(own, latest) ?? lackedCondition(own, conditions.checked, lastAlike)
+  const demanded = own === lastAlike ? [] : compileConditions(lastAlike).checked
+  const evasion = evasionOf(own, latest) ?? lackedCondition(own, conditions.checked, lastAlike, demanded)
   if (evasion !== null) throw new SchemaError(`it ${evasion}. Write with the latest version`)
   checkEncryptedFields(own)
   const plainIn = compilePlainCheck(own)
-  return (stored) => withBudget('it', () => plainIn(stored) ?? conditions.check(stored))
+  const ofFields = (rules: readonly Rule[]): Rule[] => rules.filter(({ type }) => type === 'CEL_FIELD')
+  const encrypting = (known: KnownSchema): Rule[] => rulesFor(known.ruleSet, 'WRITE').filter(encryptsFields)
+  const isOpaque = rulesFor(own.ruleSet, 'WRITE').some(({ type }) => type === 'ENCRYPT_PAYLOAD')
+  const refuseHidden = compileHiddenFields(
+    { known: own, rules: [...ofFields(conditions.checked), ...encrypting(own)] },
+    [
+      { known: lastAlike, rules: ofFields(demanded) },
+      { known: latest, rules: encrypting(latest) },
+    ],
+  )
+  return (stored) =>
+    withBudget('it', () => {
+      const broken = plainIn(stored) ?? conditions.check(stored)
+      if (broken === null && !isOpaque) refuseHidden(stored)
+      return broken
+    })
 }
 
-function lackedCondition(own: KnownSchema, checked: readonly Rule[], newer: KnownSchema): string | null {
-  for (const rule of own === newer ? [] : compileConditions(newer).checked) {
+function lackedCondition(
+  own: KnownSchema,
+  checked: readonly Rule[],
+  newer: KnownSchema,
+  demanded: readonly Rule[],
+): string | null {
+  for (const rule of demanded) {
     if (!checked.some(({ type, expr }) => type === rule.type && expr === rule.expr))
       return `lacks the rule "${rule.name}"`
     const field = rule.type === 'CEL_FIELD' ? fieldWithout(rule, newer, own, checked) : undefined

@@ -90,3 +90,21 @@ it('has at most one member of a oneof', () => {
   const both = Buffer.concat([encode({ mail: 'a' }), encode({ phone: 1 })])
   expect(decodeProto(one, type, both)).toEqual({ phone: 1, name: '' })
 })
+
+const nested = protobufFormat.parse(
+  'syntax = "proto3"; message M { message In { int32 a = 1; repeated int32 b = 2; In in = 3; } In in = 1; int32 c = 2; }',
+  [],
+) as ProtobufSchema
+const decodeNested = (hex: string): object =>
+  decodeProto(nested.parsed, nested.parsed.file.messageType[0]!, Buffer.from(hex.replaceAll(' ', ''), 'hex'))
+
+it("merges the parts of a message that comes twice, as Google's libraries do", () => {
+  expect(decodeNested('0a08 0807 1001 1a020805  0a06 1002 1a021003')).toEqual({
+    in: { a: 7, b: [1, 2], in: { a: 5, b: [3] } },
+    c: 0,
+  })
+})
+
+it.each(['0a01 08 1001', '0a04 1201 8101'])('refuses a value that reaches beyond its message or list: %s', (hex) => {
+  expect(() => decodeNested(hex)).toThrow('beyond the end')
+})

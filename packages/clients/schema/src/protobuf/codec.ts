@@ -174,60 +174,117 @@ interface Input {
   readonly parsed: ParsedProto
   readonly reader: protobuf.Reader
   readonly time: MakeTime | undefined
+  readonly onUnknown: ((message: ProtoMessage, number: number) => void) | undefined
 }
 
-/** With `time`, the well-known messages for times and decimals become such values. Throws RangeError or SchemaError. */
-export function decodeProto(parsed: ParsedProto, message: ProtoMessage, bytes: Uint8Array, time?: MakeTime): object {
-  const decode = (): object =>
-    readMessage({ parsed, reader: protobuf.Reader.create(bytes), time }, message, bytes.length, 0)
-  return withBudget('decoding', decode, budgetForData(bytes.length))
+type Part = readonly [start: number, end: number]
+
+/**
+ * With `time`, the well-known messages for times and decimals become such values. `onUnknown` gets each field that the
+ * schema lacks. Throws RangeError or SchemaError.
+ */
+export function decodeProto(
+  parsed: ParsedProto,
+  message: ProtoMessage,
+  bytes: Uint8Array,
+  time?: MakeTime,
+  onUnknown?: Input['onUnknown'],
+): object {
+  const input = { parsed, reader: protobuf.Reader.create(bytes), time, onUnknown }
+  return withBudget('decoding', () => readMessage(input, message, [[0, bytes.length]], 0), budgetForData(bytes.length))
 }
 
-function readMessage(input: Input, message: ProtoMessage, end: number, depth: number): Record<string, unknown> {
+/** A message that comes several times in its parent is one message with several parts. */
+function readMessage(
+  input: Input,
+  message: ProtoMessage,
+  parts: readonly Part[],
+  depth: number,
+): Record<string, unknown> {
   const { parsed, reader } = input
   if (depth > MAX_DEPTH) throw new RangeError(`the message has more than ${MAX_DEPTH} levels`)
   // Two bytes can stand for a message with all its empty fields.
   spend(STEP * (1 + message.field.length))
   const values = new Map<string, unknown>()
-  while (reader.pos < end) {
-    const tag = reader.uint32()
-    const field = found(message.field, ({ number }) => number === tag >>> 3)
-    if (field === undefined) {
-      reader.skipType(tag & 7)
-      continue
-    }
-    const entry = mapEntry(message, field)
-    const isPacked = field.label === LABEL.repeated && (tag & 7) === LENGTH && wireTypeOf(field) !== LENGTH
-    if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
-      throw new RangeError(`the data of the field "${field.name}" has another type than the schema`)
-    }
-    const one = (): unknown => readValue(input, field, entry, depth)
-    if (entry !== null) {
-      const { key = '', value = null } = one() as Value
-      const entries = (values.get(field.name) ?? new Map()) as Map<string, unknown>
-      values.set(field.name, entries.set(String(key), value))
-    } else if (field.label === LABEL.repeated) {
-      const list = (values.get(field.name) ?? []) as unknown[]
-      values.set(field.name, list)
-      if (isPacked) {
-        const last = reader.uint32() + reader.pos
-        while (reader.pos < last) list.push(one())
-      } else list.push(one())
-    } else {
-      const oneof = oneofOf(message, field)
-      if (oneof !== null) spend(message.field.length)
-      // The last member of a oneof counts.
-      for (const other of oneof === null ? [] : message.field) {
-        if (oneofOf(message, other) === oneof) values.delete(other.name)
-      }
-      values.set(field.name, one())
-    }
+  for (const [start, end] of parts) {
+    reader.pos = start
+    while (reader.pos < end) readField(input, message, values, depth)
+    checkEnd(reader, end)
   }
+  const after = reader.pos
   const all = message.field.map((field) => {
     const value = values.get(field.name) ?? emptyOf(parsed, message, field)
+    if (value !== undefined && isMerged(field))
+      return [field.name, readInner(input, field, null, value as Part[], depth)] as const
     return [field.name, value instanceof Map ? Object.fromEntries(value) : value] as const
   })
+  reader.pos = after
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Record<string, unknown>
+}
+
+const isMerged = ({ type, label }: ProtoField): boolean => type === MESSAGE && label !== LABEL.repeated
+
+function checkEnd({ pos }: protobuf.Reader, end: number): void {
+  if (pos > end) throw new RangeError('a value reaches beyond the end of its message or list')
+}
+
+function skipPart(reader: protobuf.Reader): Part {
+  spend(STEP)
+  const length = reader.uint32()
+  const start = reader.pos
+  return [start, reader.skip(length).pos]
+}
+
+function readField(input: Input, message: ProtoMessage, values: Map<string, unknown>, depth: number): void {
+  const { reader } = input
+  const tag = reader.uint32()
+  const field = found(message.field, ({ number }) => number === tag >>> 3)
+  if (field === undefined) {
+    input.onUnknown?.(message, tag >>> 3)
+    reader.skipType(tag & 7)
+    return
+  }
+  const entry = mapEntry(message, field)
+  const isPacked = field.label === LABEL.repeated && (tag & 7) === LENGTH && wireTypeOf(field) !== LENGTH
+  if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
+    throw new RangeError(`the data of the field "${field.name}" has another type than the schema`)
+  }
+  const one = (): unknown => readValue(input, field, entry, depth)
+  if (entry !== null) {
+    const { key = '', value = null } = one() as Value
+    const entries = (values.get(field.name) ?? new Map()) as Map<string, unknown>
+    values.set(field.name, entries.set(String(key), value))
+    return
+  }
+  const oneof = oneofOf(message, field)
+  if (oneof !== null) spend(message.field.length)
+  // The last member of a oneof counts.
+  for (const other of oneof === null ? [] : message.field) {
+    if (other !== field && oneofOf(message, other) === oneof) values.delete(other.name)
+  }
+  if (field.label !== LABEL.repeated && field.type !== MESSAGE) {
+    values.set(field.name, one())
+    return
+  }
+  const list = (values.get(field.name) ?? []) as unknown[]
+  values.set(field.name, list)
+  if (isPacked) {
+    const last = reader.uint32() + reader.pos
+    while (reader.pos < last) list.push(one())
+    checkEnd(reader, last)
+  } else list.push(isMerged(field) ? skipPart(reader) : one())
+}
+
+function readInner(
+  input: Input,
+  { typeName }: ProtoField,
+  entry: ProtoMessage | null,
+  parts: readonly Part[],
+  depth: number,
+): unknown {
+  const { parsed, time } = input
+  const message = readMessage(input, entry ?? parsed.message(typeName!)!, parts, depth + 1)
+  return time === undefined ? message : logicalValue(typeName!, message, time)
 }
 
 function wireTypeOf({ type }: ProtoField): number {
@@ -247,13 +304,9 @@ function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField):
 }
 
 function readValue(input: Input, field: ProtoField, entry: ProtoMessage | null, depth: number): unknown {
-  const { parsed, reader, time } = input
+  const { parsed, reader } = input
   spend(STEP)
-  if (field.type === MESSAGE) {
-    const length = reader.uint32()
-    const message = readMessage(input, entry ?? parsed.message(field.typeName!)!, reader.pos + length, depth + 1)
-    return time === undefined ? message : logicalValue(field.typeName!, message, time)
-  }
+  if (field.type === MESSAGE) return readInner(input, field, entry, [skipPart(reader)], depth)
   if (field.type === ENUM) {
     const number = reader.int32()
     return found(parsed.enumeration(field.typeName!)!.value, (one) => one.number === number)?.name ?? number

@@ -1,0 +1,78 @@
+/**
+ * Rules for fields see only the fields that the schema of the record names. But a consumer may read the same bytes with
+ * a newer schema, or with its own class. These checks find the values that the rules would miss.
+ */
+import { SchemaError } from '../format.ts'
+import { decodeProto } from '../protobuf/codec.ts'
+import type { ProtoMessage } from '../protobuf/descriptor.ts'
+import type { ProtobufSchema } from '../protobuf/protobuf.ts'
+import { decoded, type Framed } from '../serde/decode.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { type Field, fieldsOf, mapFields } from './fields.ts'
+import { appliesTo, type Rule } from './rule-set.ts'
+
+/** A version with its rules for fields. */
+export interface Ruled {
+  readonly known: KnownSchema
+  readonly rules: readonly Rule[]
+}
+
+/** Throws SchemaError, which shows no value. */
+type Check = (stored: Framed) => void
+
+/** `newer` are the versions whose rules the records of `own` must obey too. */
+export function compileHiddenFields(own: Ruled, newer: readonly Ruled[]): Check {
+  if (own.known.schemaType === 'PROTOBUF' && own.rules.length > 0) return protobufCheck(own)
+  const others = newer.filter(
+    ({ known, rules }) => known !== own.known && known.schemaType === 'JSON' && rules.length > 0,
+  )
+  return own.known.schemaType === 'JSON' && others.length > 0 ? jsonCheck(own, others) : () => {}
+}
+
+/** A value can have properties that its schema does not name. */
+function jsonCheck(own: Ruled, others: readonly Ruled[]): Check {
+  return (stored) => {
+    const value = decoded(stored)
+    const ruledIn = ({ known, rules }: Ruled): Map<string, string> => {
+      const found = new Map<string, string>()
+      mapFields({ known }, value, (one, field) => {
+        for (const rule of rules)
+          if (one !== null && appliesTo(rule, field))
+            found.set(
+              JSON.stringify([field.fullName, rule.type, rule.expr]),
+              `it lacks the tag on ${field.fullName} that the rule "${rule.name}" needs. Write with the latest version`,
+            )
+        return one
+      })
+      return found
+    }
+    const covered = ruledIn(own)
+    for (const [use, problem] of others.flatMap((one) => [...ruledIn(one)]))
+      if (!covered.has(use)) throw new SchemaError(problem)
+  }
+}
+
+function protobufCheck({ known, rules }: Ruled): Check {
+  const { parsed } = known.schema as ProtobufSchema
+  const { messageType } = parsed.file
+  const isRuled = (field: Field): boolean => rules.some((rule) => appliesTo(rule, field))
+  // A file can have several kinds of events, and not each needs the rules. But a part of an event is not one of them.
+  const isPart = (message: ProtoMessage): boolean => {
+    const fields = fieldsOf({ known, message })
+    if (fields.some(isRuled)) return false
+    return messageType
+      .map((other) => fieldsOf({ known, message: other }))
+      .some((all) => all.some(isRuled) && all.some(({ fullName }) => fullName === fields[0]?.fullName))
+  }
+  const parts = new Map<ProtoMessage, boolean>()
+  return ({ message, data }) => {
+    if (!parts.has(message!)) parts.set(message!, isPart(message!))
+    if (parts.get(message!) === true)
+      throw new SchemaError(`its message ${message!.name} is only a part of another one, so the rules would not apply`)
+    decodeProto(parsed, message!, data, undefined, ({ name }, number) => {
+      throw new SchemaError(
+        `its message ${name} has no field with the number ${number}, so no rule can check that field. Write with a version that has it`,
+      )
+    })
+  }
+}
