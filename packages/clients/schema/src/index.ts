@@ -1,5 +1,5 @@
 export type { RuleContext } from './contract/actions.ts'
-export { allFields, checkContract } from './contract/check.ts'
+export { allFields, checkContract, evasionOf } from './contract/check.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
 export { type Migration, migrationOf } from './contract/migration.ts'
 export { type Contract, contractChanges, registerContract } from './contract/register.ts'

@@ -17,6 +17,11 @@ export interface RuleContext {
   readonly keepsCiphertext?: boolean
 }
 
+/** For one record. Decryption sets it for the later rules, if it has replaced a field by null. */
+export interface Erasure {
+  isErased: boolean
+}
+
 export const subjectOf = ({ subject, topic, part }: RuleContext): string => subject ?? `${topic}-${part}`
 
 /** `onSuccess` and `onFailure` for one record. */

@@ -67,7 +67,7 @@ function truthOf(result: CelValue): boolean {
  * new value of a transform, or the same one. It is synchronous and spends the budget of `withBudget`. It throws
  * RuleError if a condition is false. Other errors mean that the expression has failed, and may contain values.
  */
-export function compileCel(rule: Rule): (described: Described, value: unknown) => unknown {
+export function compileCel(rule: Rule): (described: Described, value: unknown, skipsNull?: boolean) => unknown {
   const [guardText, bodyText] = partsOf(rule)
   const [guard, body] = [guardText === '' ? null : programOf(rule, guardText), programOf(rule, bodyText)]
   const apply = (variables: Variables, value: unknown, place: string): unknown => {
@@ -85,12 +85,12 @@ export function compileCel(rule: Rule): (described: Described, value: unknown) =
       )
   }
   const needsMessage = rule.expr.includes('message')
-  return (described, whole) => {
+  return (described, whole, skipsNull = false) => {
     const messages = new Map<Visited, CelInput>()
     const visit: Visit = (value, field) => {
       const { name, fullName, type, tags, parent } = field
       if (!appliesTo(rule, field) || type === 'ENUM' || type === 'FIXED') return value
-      if (value === null && described.known.schemaType !== 'AVRO') return value
+      if (value === null && (skipsNull || described.known.schemaType !== 'AVRO')) return value
       if (needsMessage && !messages.has(parent)) messages.set(parent, recordToCel(parent))
       const message = messages.get(parent) ?? null
       return apply(

@@ -9,7 +9,7 @@ import { decoded, type Framed } from '../serde/decode.ts'
 import { encodedData } from '../serde/encode.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { budgetForData, withBudget } from '../work.ts'
-import { Actions, type RuleContext, subjectOf } from './actions.ts'
+import { Actions, type Erasure, type RuleContext, subjectOf } from './actions.ts'
 import { checkEncryptedFields } from './check.ts'
 import type { Described } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
@@ -19,7 +19,7 @@ import { redactedText, withoutValues } from './secrets.ts'
 /** A rule with its compiled expression. The value of ENCRYPT_PAYLOAD is the encoded data. */
 interface Step {
   readonly rule: Rule
-  readonly run: (described: Described, value: unknown, context: RuleContext) => unknown
+  readonly run: (described: Described, value: unknown, context: RuleContext, erasure: Erasure) => unknown
 }
 
 type Mode = 'WRITE' | 'READ'
@@ -81,7 +81,10 @@ export class Contracts {
     const found = this.#steps[mode].get(known)
     if (found !== undefined) return found
     const steps = rulesFor(known.ruleSet, mode).map((rule): Step => {
-      if (!isEncryption(rule)) return { rule, run: cel().compileCel(rule) }
+      if (!isEncryption(rule)) {
+        const run = cel().compileCel(rule)
+        return { rule, run: (described, value, _context, { isErased }) => run(described, value, isErased) }
+      }
       this.#keys ??= new (encryption().Keys)(this.#client, this.#connection)
       return { rule, run: encryption().compileEncryption(rule, this.#keys) }
     })
@@ -103,6 +106,8 @@ export class Contracts {
     )
     try {
       for (const step of steps) {
+        // An erasure must stop no consumer.
+        if (value.erasure.isErased && step.rule.kind === 'CONDITION') continue
         actions.after(
           step.rule,
           failureOf(() => value.apply(step, context)),
@@ -121,6 +126,7 @@ export class Contracts {
 /** Decodes and encodes only if a rule needs it. */
 class Value {
   readonly #given: Framed
+  readonly erasure: Erasure = { isErased: false }
   #data: Buffer | null
   #decoded: { readonly value: unknown } | null = null
 
@@ -136,7 +142,7 @@ class Value {
 
   apply({ rule, run }: Step, context: RuleContext): void {
     if (rule.type === 'ENCRYPT_PAYLOAD') {
-      this.#data = run(this.#given, this.data, context) as Buffer
+      this.#data = run(this.#given, this.data, context, this.erasure) as Buffer
       this.#decoded = null
       return
     }
@@ -144,7 +150,7 @@ class Value {
     const { value: before } = this.#decoded
     const value = withBudget(
       'it',
-      () => run(this.#given, before, context),
+      () => run(this.#given, before, context, this.erasure),
       RULE_WORK + budgetForData(this.#given.data.length),
     )
     if (rule.kind === 'CONDITION') return

@@ -1,5 +1,5 @@
 /** The rules ENCRYPT, ENCRYPT_PAYLOAD and ENCRYPT_PERSON. This file is loaded only when it is needed. */
-import { type RuleContext, subjectOf } from '../contract/actions.ts'
+import { type Erasure, type RuleContext, subjectOf } from '../contract/actions.ts'
 import { checkEncryptable } from '../contract/check.ts'
 import { type Described, mapFields, type Visited, type VisitedField } from '../contract/fields.ts'
 import { appliesTo, type Rule, RuleError } from '../contract/rule-set.ts'
@@ -27,10 +27,10 @@ interface Use {
 export function compileEncryption(
   rule: Rule,
   keys: Keys,
-): (described: Described, value: unknown, context: RuleContext) => unknown {
+): (described: Described, value: unknown, context: RuleContext, erasure: Erasure) => unknown {
   const settings = settingsOf(rule)
   const isWriter = rule.mode === 'WRITE'
-  return (described, whole, context) => {
+  return (described, whole, context, erasure) => {
     if (isWriter) checkPlace(rule, settings, context)
     else if (context.keepsCiphertext === true) return whole
     const use = { settings, keys, subject: subjectOf(context) }
@@ -50,6 +50,7 @@ export function compileEncryption(
         return value
       }
       const bytes = opened(isText ? Buffer.from(value, 'base64') : (value as Buffer), use, field.fullName)
+      if (bytes === null) erasure.isErased = true
       return isText && bytes !== null ? bytes.toString() : bytes
     })
   }

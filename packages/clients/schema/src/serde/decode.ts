@@ -30,9 +30,10 @@ export interface Framed {
   readonly whole?: Buffer
 }
 
-/** `header` is the header with the name of `headerName`. Returns null if there is no schema. */
+/** `header` has the name of `headerName`. Of several, the last counts. Returns null if there is no schema. */
 export function namedSchema(bytes: Buffer, header: unknown): Named | null {
-  const fromHeader = Buffer.isBuffer(header) ? frameOf(header) : null
+  const last: unknown = Array.isArray(header) ? header.at(-1) : header
+  const fromHeader = Buffer.isBuffer(last) ? frameOf(last) : null
   const frame = fromHeader ?? frameOf(bytes)
   return frame === null ? null : { frame, isInHeader: fromHeader !== null, bytes }
 }

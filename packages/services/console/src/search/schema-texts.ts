@@ -156,5 +156,5 @@ export function schemaHeader(
   headers: readonly { readonly key: string; readonly value: Buffer | null }[],
   part: 'key' | 'value',
 ): Buffer | null | undefined {
-  return headers.length === 0 ? undefined : headers.find(({ key }) => key === `__${part}_schema_id`)?.value
+  return headers.length === 0 ? undefined : headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value
 }
