@@ -6,7 +6,7 @@ import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
 import { startKafka } from '@ottla/testing'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { encryption, SECRET, startBench } from './contracts.test-support.ts'
+import { condition, encryption, SECRET, startBench } from './contracts.test-support.ts'
 import { serveRegistry } from './served.test-support.ts'
 
 const { broker, client, served, connect, declare, write, read, skip } = await startBench()
@@ -220,11 +220,21 @@ describe('keys of persons', () => {
     },
   )
 
+  it('an erased field stops no reader whose rules look at it', async () => {
+    const upper = { name: 'upper', mode: 'READ', type: 'CEL_FIELD', tags: ['PII'], expr: 'value.upperAscii()' }
+    await declare('checked', person, rules(upper, condition('message.email.isEmail()', { mode: 'WRITEREAD' }), rule))
+    const bytes = await write(kafka, 'checked', person, { ...ADA, id: 'eve' })
+    expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: SECRET.toUpperCase() })
+    await client.call('DELETE', `/person-keys/v1/persons/${personOf('eve')}`)
+    expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: null })
+  })
+
   it('leave their topic after an erasure, also if nothing else is written', async () => {
     await using cluster = await startKafka({ registry: true })
     await using reader = new Kafka({ brokers: cluster.brokers })
     const own = new RegistryClient(cluster.registryUrl)
     const path = `persons/${personOf('ada')}`
+    await own.call('POST', '/dek-registry/v1/keks', { name: 'k', kmsType: 'local-kms', kmsKeyId: 'id' })
     await own.call('POST', `/person-keys/v1/keks/k/subjects/s/${path}`, { encryptedKeyMaterial: 'AAAA' })
     await own.call('DELETE', `/person-keys/v1/${path}`)
     const first = async (): Promise<string> => String((await recordsOf('_ottla_person_keys', 1, reader))[0]!.value)

@@ -2,7 +2,7 @@
  * Registers and deletes schemas, and changes settings. One change runs at a time, with all earlier records of the
  * topic.
  */
-import { isJson } from '@ottla/schema'
+import { evasionOf, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { incompatibilities } from './compatibility.ts'
 import { hasWriteRules } from './contract-checks/subject.ts'
@@ -67,6 +67,8 @@ export class Registry {
       // Also a version with the same rules can end them: it may leave out a tag.
       const hasContract = levelOf(latest) === 'value' && [latest, content].some(hasWriteRules)
       if (hasContract || levelOf(content) !== levelOf(latest)) checkEnforcing(may, subject, content)
+      if (may !== 'any' && latest !== undefined && this.#changesEncryption(latest, content))
+        checkEnforcing(may, subject, undefined, 'has in plain text')
       if (!isImport) this.#checkCompatible(subject, content)
       const version = this.#nextVersion(subject, request, isImport)
       const { context } = parseSubject(subject)
@@ -219,6 +221,24 @@ export class Registry {
   /** Without a version, brokers may refuse its records, or obey the rule of an older one. */
   #checkNotEnforced(subject: string, may: Enforcing): void {
     if (this.catalog.versions(subject).some(levelOf)) checkEnforcing(may, subject, undefined)
+  }
+
+  /** Other producers obey a new version. Also a further rule can give a value away: it may copy it to another field. */
+  #changesEncryption(latest: Version, content: Content): boolean {
+    if (!hasSecrets(latest.ruleSet ?? undefined)) return false
+    if (sortedJson(content.ruleSet) !== sortedJson(latest.ruleSet)) return true
+    const knownOf = (one: Content): KnownSchema => ({
+      schemaType: one.schemaType,
+      schema: this.#schemas.parse(one, latest.subject, true),
+      metadata: one.metadata ?? undefined,
+      ruleSet: one.ruleSet ?? undefined,
+    })
+    try {
+      return evasionOf(knownOf(content), knownOf(latest)) !== null
+    } catch (error) {
+      if (error instanceof SchemaError) return true
+      throw error
+    }
   }
 
   #checkWritable(subject: string): Mode {

@@ -39,10 +39,10 @@ export function levelOf(version: WithMetadata): string | null {
 }
 
 /** Call it for a change that can make brokers refuse other records than before. Throws RegistryError. */
-export function checkEnforcing(may: Enforcing, subject: string, added: WithMetadata): void {
+export function checkEnforcing(may: Enforcing, subject: string, added: WithMetadata, change = 'accepts'): void {
   const topic = topicOf(subject)
   if (topic === null || may === 'any' || (may === 'off' && levelOf(added) === null)) return
-  const what = `This changes which records the topic ${topic} accepts`
+  const what = `This changes which records the topic ${topic} ${change}`
   throw new RegistryError(
     40301,
     `${what}. That topic must exist, and you need the permissions DESCRIBE and ALTER_CONFIGS for it`,
@@ -139,7 +139,10 @@ export class SchemaRules {
     const check: PartCheck['check'] = (record, batchIndex, batch) => {
       const bytes = record[part]
       if (bytes === null) return null
-      const header = record.headers.findLast(({ key }) => key === headerKey)?.value ?? null
+      const [header = null, ...others] = record.headers.filter(({ key }) => key === headerKey).map(({ value }) => value)
+      // Some clients obey the first, and some the last.
+      if (others.some((one) => (one === null ? header !== null : header?.equals(one) !== true)))
+        return `${refused}, because it has different headers ${headerKey}`
       const named = namedSchema(bytes, header)
       if (named === null) return `${refused}, because it does not begin with the id of a schema of ${subject}`
       const name = named.frame.schema

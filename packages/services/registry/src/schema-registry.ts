@@ -38,9 +38,10 @@ export class SchemaRegistry {
   private constructor(kafka: Kafka, registry: Registry, peers: Peers, topic: string) {
     // Registries with different topics have different primaries, so they must not share their keys.
     const suffix = topic === '_schemas' ? '' : `_${topic}`
+    const dataKeys = new DataKeys(kafka, `_dek_registry_keys${suffix}`)
     const keyRoutes = [
-      ...dataKeyRoutes(new DataKeys(kafka, `_dek_registry_keys${suffix}`)),
-      ...personKeyRoutes(new PersonKeys(kafka, `_ottla_person_keys${suffix}`)),
+      ...dataKeyRoutes(dataKeys),
+      ...personKeyRoutes(new PersonKeys(kafka, `_ottla_person_keys${suffix}`, dataKeys)),
     ]
     this.app = registryApp(registry, peers, async () => (await kafka.admin().cluster.describe()).clusterId, keyRoutes)
     this.#kafka = kafka

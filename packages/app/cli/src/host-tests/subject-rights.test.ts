@@ -78,6 +78,27 @@ it('the permissions of a topic apply to its keys, but an erasure needs those for
   }
 })
 
+it('a producer can add a field, but cannot take the encryption away from the other producers', async () => {
+  const { allow, send } = await start(1)
+  const register = 'POST /subjects/orders-value/versions'
+  const PII = { 'confluent:tags': ['PII'] }
+  const order = (email: object, ...more: string[]): object => {
+    const fields = [{ name: 'name', ...PII }, { name: 'email', ...email }, ...more.map((name) => ({ name }))]
+    const typed = fields.map((one) => ({ ...one, type: 'string', default: '' }))
+    return { schema: JSON.stringify({ type: 'record', name: 'Order', fields: typed }) }
+  }
+  const hide = { name: 'hide', type: 'ENCRYPT', tags: ['PII'], params: { 'encrypt.kek.name': 'main' } }
+  const copy = { name: 'copy', type: 'CEL_FIELD', expr: 'name == "note" ; message.email' }
+  expect(await send(ADMIN, register, { ...order(PII), ruleSet: { domainRules: [hide] } })).toBe(200)
+  await allow('write', 'orders')
+  expect(await send(ALICE, register, order(PII, 'note'))).toBe(200)
+  for (const domainRules of [[], [copy, hide]])
+    expect(await send(ALICE, register, { ...order(PII, 'note'), ruleSet: { domainRules } })).toBe(403)
+  expect(await send(ALICE, register, order({}, 'note'))).toBe(403)
+  await allow('alter-configs', 'orders')
+  expect(await send(ALICE, register, order({}, 'note'))).toBe(200)
+})
+
 it('S63: the permissions of a topic apply to its subjects, and to no others', async () => {
   const { allow, send } = await start(1)
   expect(await send(ADMIN, 'POST /subjects/payments-value/versions', { schema: '"long"' })).toBe(200)

@@ -1,6 +1,6 @@
 /**
  * Checks the records of one batch against their contracts. A condition can take long and cannot pause, so it runs in a
- * thread. The thread starts with the first batch, and ends with the process.
+ * thread. The thread starts with the first batch.
  */
 import { Worker } from 'node:worker_threads'
 import type { Job, Verdict } from './thread.ts'
@@ -10,6 +10,10 @@ const CODE = new URL(import.meta.url.endsWith('.ts') ? './thread.ts' : './contra
 const MAX_HEAP_MB = 512
 /** Other batches wait for the thread. */
 const MAX_BATCH_MS = 2000
+/** A budget only estimates the time of a rule. After this time the thread is replaced. */
+const STUCK_MS = 5000
+/** The time is counted in ticks, so that a pause of the whole process does not count. */
+const TICK_MS = 250
 const MAX_VALUES = 200_000
 
 /** The records with one version of a subject. */
@@ -80,15 +84,30 @@ function started(): Thread {
   const worker = new Worker(CODE, { name: 'contracts', execArgv: [], resourceLimits })
   const waiting: Thread['waiting'] = []
   let failure: unknown = new Error('the thread has ended')
-  worker.on('message', (verdict: Verdict) => {
-    waiting.shift()!.resolve(verdict)
-    // A thread without work must not keep the process alive.
-    if (waiting.length === 0) worker.unref()
+  let watch: NodeJS.Timeout | undefined
+  const end = (): void => {
+    clearInterval(watch)
+    if (thread?.worker === worker) thread = null
+    for (const { reject } of waiting.splice(0)) reject(failure)
+  }
+  worker.on('message', (message: Verdict | 'begun') => {
+    clearInterval(watch)
+    if (waiting.length === 0) return
+    if (message !== 'begun') {
+      waiting.shift()!.resolve(message)
+      // A thread without work must not keep the process alive.
+      if (waiting.length === 0) worker.unref()
+      return
+    }
+    let ticks = 0
+    watch = setInterval(() => {
+      if (++ticks * TICK_MS < STUCK_MS) return
+      waiting.shift()!.resolve({ errors: [], isComplete: false, spentMs: STUCK_MS })
+      end()
+      void worker.terminate()
+    }, TICK_MS)
   })
   worker.on('error', (error) => (failure = error))
-  worker.on('exit', () => {
-    thread = null
-    for (const { reject } of waiting) reject(failure)
-  })
+  worker.on('exit', end)
   return { worker, waiting }
 }

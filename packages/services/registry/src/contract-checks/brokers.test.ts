@@ -1,5 +1,5 @@
 import { Kafka } from '@ottla/client'
-import { RegistryClient } from '@ottla/schema'
+import { RegistryClient, unframe } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, vi } from 'vitest'
@@ -77,6 +77,34 @@ it('no error shows a value, and a slow or unknown rule refuses the record', asyn
   const slow = condition(`[1]${'.map(a, [a, a])'.repeat(60)}.all(a, a == a)`)
   await refused('takes too long', 'odd', await ruled(slow), {})
   await refused('WASM', 'odd', await ruled(condition('true', { type: 'WASM' })), {})
+})
+
+it('a rule that gets around its budget is stopped, and the next batch is checked', { timeout: 120_000 }, async () => {
+  // The budget counts the lengths of the strings, but the search needs their product. It would take minutes.
+  const search = condition('message.list.all(one, message.text.lastIndexOf(message.part) < 0)')
+  const id = await declare('slow', { domainRules: [search] })
+  await refused('"check" has failed', 'slow', id, {})
+  const slow = { list: Array(20).fill(0), text: 'a'.repeat(600_000), part: `${'a'.repeat(300_000)}b` }
+  await expect(send('slow', id, slow)).rejects.toMatchObject({ code: 'MESSAGE_TOO_LARGE' })
+  await send('slow', id, { list: [] })
+})
+
+it('refuses headers that name two schemas, because clients do not agree which one counts', async () => {
+  const [id, foreign] = [await declare('twice', { domainRules: [ADULT] }), 99]
+  await refused('"adult" is broken', 'twice', id, { age: 3 })
+  const withHeaders = (...ids: number[]): Promise<unknown> =>
+    producer.send('twice', {
+      value: '{"age":18}',
+      headers: { __value_schema_id: ids.map((one) => Buffer.of(0, 0, 0, 0, one)) },
+    })
+  await expect(withHeaders(foreign, id)).rejects.toThrow('different headers __value_schema_id')
+  await withHeaders(id, id)
+  for await (const { value, headers } of kafka.consumer({ topics: ['twice'], autoOffsetReset: 'earliest' })) {
+    const found = await unframe(registry, value!, 'value', headers)
+    if (value![0] === 0) continue
+    expect(String(found?.data)).toBe('{"age":18}')
+    break
+  }
 })
 
 it.each([

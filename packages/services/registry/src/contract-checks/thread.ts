@@ -73,6 +73,7 @@ function compiled(versions: Job['versions']): Check {
 }
 
 parentPort!.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
+  parentPort!.postMessage('begun')
   const began = performance.now()
   const check = checkOf(versions)
   const errors: [number, string][] = []

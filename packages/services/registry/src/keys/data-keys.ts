@@ -2,6 +2,7 @@
 import type { Kafka } from '@ottla/client'
 import { RegistryError } from '../errors.ts'
 import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
+import { Room } from './room.ts'
 
 export interface Kek {
   readonly name: string
@@ -27,6 +28,8 @@ export interface Dek extends DekName {
 export type Stored<T> = T & { readonly ts: number; readonly deleted: boolean }
 
 const MAX_KEYS = 100_000
+/** All KEKs count as one subject. */
+const KEKS = 'KEKs'
 
 const kekKey = (name: string): string => JSON.stringify({ tenant: 'default', type: 'KEK', name })
 const dekKey = ({ kekName, subject, algorithm, version }: DekName): string =>
@@ -37,12 +40,14 @@ export const noKey = (what: string): RegistryError => new RegistryError(40470, `
 
 export class DataKeys {
   readonly topic: KeyTopic
+  readonly #room: Room
   readonly #now: () => number
   readonly #all = new Map<string, Stored<Kek | Dek>>()
   /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
   readonly #writtenKeys = new Map<string, string>()
 
-  constructor(kafka: Kafka, topic: string) {
+  constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
+    this.#room = new Room(maxKeys, 'Delete old keys permanently')
     this.#now = () => kafka.engine.world.clock.now()
     this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
   }
@@ -74,7 +79,7 @@ export class DataKeys {
       if (!('name' in given)) this.kek(given.kekName, false)
       if (this.#all.has(keyOf(key)))
         throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
-      if (this.#all.size >= MAX_KEYS) throw new RegistryError(40972, `The registry has ${MAX_KEYS} keys already`)
+      this.#room.check('name' in given ? KEKS : given.subject)
       const stored = { ...key, ts: this.#now(), deleted: false }
       await append([this.#record(stored, stored)])
       return stored
@@ -111,6 +116,7 @@ export class DataKeys {
     if (type !== 'KEK' && type !== 'DEK') return
     const key = type === 'KEK' ? kekKey(name.name) : dekKey({ ...name, version: name.version ?? 1 })
     if (text !== key) this.#writtenKeys.set(key, text)
+    const before = this.#all.size
     if (value === null) this.#all.delete(key)
     else {
       const { type: _type, offset: _offset, ...stored } = JSON.parse(value) as Readonly<Record<string, unknown>>
@@ -118,5 +124,6 @@ export class DataKeys {
         Kek | Dek
       >)
     }
+    this.#room.count(type === 'KEK' ? KEKS : name.subject, this.#all.size - before)
   }
 }

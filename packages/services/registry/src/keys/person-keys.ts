@@ -3,8 +3,11 @@
  * random and never used again. So a new key for the same person opens none of the old records.
  */
 import { randomBytes } from 'node:crypto'
+import { getHeapStatistics } from 'node:v8'
 import type { Kafka } from '@ottla/client'
+import type { DataKeys } from './data-keys.ts'
 import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
+import { Room } from './room.ts'
 
 export interface PersonKeyName {
   /** The hash of the person's id: `personOf` of `@ottla/schema`. */
@@ -20,14 +23,26 @@ export interface PersonKey extends PersonKeyName {
 
 type KeyUse = Pick<PersonKey, 'kekName' | 'subject' | 'keyId'>
 
+/** A registry that dies of its keys would die again after each restart. So each needs this many bytes of the heap. */
+const KEY_BYTES = 1000
+
 const keyOf = ({ person, kekName, subject }: PersonKeyName): string => JSON.stringify({ person, kekName, subject })
 
 export class PersonKeys {
   readonly topic: KeyTopic
   readonly #byPerson = new Map<string, readonly PersonKey[]>()
   readonly #byId = new Map<string, PersonKey>()
+  readonly #dataKeys: DataKeys
+  readonly #room: Room
 
-  constructor(kafka: Kafka, topic: string) {
+  constructor(
+    kafka: Kafka,
+    topic: string,
+    dataKeys: DataKeys,
+    maxKeys: number = Math.floor(getHeapStatistics().heap_size_limit / KEY_BYTES),
+  ) {
+    this.#dataKeys = dataKeys
+    this.#room = new Room(maxKeys, 'Give the registries more memory with NODE_OPTIONS=--max-old-space-size=MB')
     this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
   }
 
@@ -39,11 +54,17 @@ export class PersonKeys {
     return this.#byId.get(keyId)
   }
 
-  /** Returns the stored key. If the person has one already, it stays. */
+  /** Returns the stored key. If the person has one already, it stays. Rejects with RegistryError. */
   async create(name: PersonKeyName, encryptedKeyMaterial: string): Promise<PersonKey> {
+    // With invented names, one person could get any number of keys.
+    await this.#dataKeys.topic.catchUp()
+    this.#dataKeys.kek(name.kekName, false)
     return await this.topic.change(async (append) => {
       const value = { keyId: randomBytes(16).toString('hex'), encryptedKeyMaterial }
-      if (this.find(name) === undefined) await append([[keyOf(name), JSON.stringify(value)]])
+      if (this.find(name) === undefined) {
+        this.#room.check(name.subject)
+        await append([[keyOf(name), JSON.stringify(value)]])
+      }
       return this.find(name)!
     })
   }
@@ -66,6 +87,7 @@ export class PersonKeys {
     const name = JSON.parse(key) as PersonKeyName
     const added = value === null ? [] : [{ ...name, ...JSON.parse(value) } as PersonKey]
     const old = this.find(name)
+    this.#room.count(name.subject, added.length - (old === undefined ? 0 : 1))
     if (old !== undefined) this.#byId.delete(old.keyId)
     for (const one of added) this.#byId.set(one.keyId, one)
     const all = [...(this.#byPerson.get(name.person) ?? []).filter((one) => one !== old), ...added]
