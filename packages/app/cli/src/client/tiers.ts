@@ -32,7 +32,10 @@ export async function readTiers(
     kafka
       .admin()
       .cluster.logDirectories(brokers)
-      .catch((error: Error) => void note(`The local bytes are unknown: ${error.message}`)),
+      .catch((error: Error) => {
+        note(`The local bytes are unknown: ${error.message}`)
+        return undefined
+      }),
   ])
   if (!isAllowed) note('The remote bytes and the upload lag need READ on the topic __remote_log_metadata.')
   return ({ name, id }, { partition, leader, start, end }) => {

@@ -155,8 +155,6 @@ export class PartitionFiles {
     const digits = String(offset).padStart(config['filename.offset.zero.pad.width'], '0')
     const name = [this.#topic, this.#partition, digits].join(config['file.delim'])
     const file = `${name}${format.extension}${this.#isCompressed ? '.gz' : ''}`
-    return [config['topics.dir'], topic, folder, file]
-      .filter((part) => part !== '')
-      .join(config['directory.delim'])
+    return [config['topics.dir'], topic, folder, file].filter((part) => part !== '').join(config['directory.delim'])
   }
 }
