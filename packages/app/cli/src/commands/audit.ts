@@ -1,6 +1,6 @@
 /** `ottla audit`: who has produced and consumed what. */
 import { parseDuration } from '@ottla/base'
-import type { Kafka } from '@ottla/client'
+import { type Kafka, KafkaError } from '@ottla/client'
 import { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -43,7 +43,7 @@ Examples:
 async function run(kafka: Kafka, options: Options): Promise<void> {
   const { topic, user, since, until } = options
   const times = { sinceMs: msOf(since), untilMs: until === undefined ? undefined : msOf(until) }
-  const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka))
+  const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka).catch(withAdvice))
   if (auditTopic === null) {
     throw new CliError('the brokers keep no audit log in a topic. Set ottla.audit.topic, or run `ottla dev --audit`')
   }
@@ -67,6 +67,13 @@ async function run(kafka: Kafka, options: Options): Promise<void> {
     return report.warnings
   })
   for (const warning of warnings) note(warning)
+}
+
+function withAdvice(error: unknown): never {
+  if (!(error instanceof KafkaError) || error.code !== 'CLUSTER_AUTHORIZATION_FAILED') throw error
+  throw new CliError('finding the audit topic needs DESCRIBE_CONFIGS for the cluster. Name it with --audit-topic', {
+    exitCode: 4,
+  })
 }
 
 function msOf(text: string): number {

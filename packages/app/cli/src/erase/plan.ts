@@ -1,7 +1,7 @@
 /** The steps of an erasure, with what remains after each. Making the plan changes nothing. */
 import { refreshKeyTopics } from '@ottla/backup'
 import type { Pattern } from '@ottla/base/pattern'
-import type { Kafka } from '@ottla/client'
+import { type Kafka, KafkaError } from '@ottla/client'
 import { BACKUPS_TOPIC, readBackups, rightsOfTopics } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
@@ -54,6 +54,14 @@ async function configsOf(kafka: Kafka, type: 'topic' | 'broker', name: string): 
   return new Map(described!.entries.map((one) => [one.name, one.value]))
 }
 
+/** A report without a time is no reason to keep the keys. */
+function withoutBound(error: unknown): Configs {
+  const isHidden =
+    error instanceof KafkaError && ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'].includes(error.code)
+  if (isHidden) return new Map()
+  throw error
+}
+
 async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluster> {
   const { clusterId, brokers } = await kafka.admin().cluster.describe()
   const { scope } = await registry.call<{ scope: { clusters: Record<string, string> } }>('GET', '/v1/metadata/id')
@@ -73,7 +81,10 @@ async function keySteps({ kafka, brokers }: Cluster, registry: RegistryClient, i
   const { keys } = await registry.call<{ keys: { subject: string }[] }>('GET', path)
   // A registry with another topic for its schemas has a suffix.
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => name.startsWith(KEY_TOPIC))
-  const topics = await Promise.all(names.map((name) => configsOf(kafka, 'topic', name)))
+  // DESCRIBE_CONFIGS does not put a topic into the list.
+  const topics = await Promise.all(
+    (names.length === 0 ? [KEY_TOPIC] : names).map((name) => configsOf(kafka, 'topic', name).catch(withoutBound)),
+  )
   const subjects = keys.map(({ subject }) => subject).join(', ')
   return [
     {
@@ -84,7 +95,7 @@ async function keySteps({ kafka, brokers }: Cluster, registry: RegistryClient, i
       remains: 'destroyed keys, in old segments',
       until(nowMs) {
         const times = topics.map((topic) => compactedBy(topic, brokers, nowMs))
-        return times.length === 0 || times.includes(null) ? null : Math.max(...(times as number[]))
+        return times.includes(null) ? null : Math.max(...(times as number[]))
       },
     },
     { kind: 'clients', place: 'running clients', remains: 'cached keys', until: (nowMs) => nowMs + PERSON_KEY_MS },
