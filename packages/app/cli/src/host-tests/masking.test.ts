@@ -125,6 +125,23 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   expect(await api('json.dlq/export')).not.toContain('secret')
   expect(await api('json.dlq/failures')).toContain(`"reason":"${MASKED}"`)
 
+  const keyTags = { schemaType: 'JSON', schema: SCHEMAS.json[1], metadata: { tags: { '$.email': ['PII'] } } }
+  await topics.create({ name: 'keyed', partitions: 1 })
+  const { id } = await new RegistryClient(urlOf('admin')).call<{ id: number }>(
+    'POST',
+    '/subjects/keyed-key/versions',
+    keyTags,
+  )
+  for (const key of [framed(id, ADA), ADA, EMAIL]) await producer.send('keyed', { key, value: '{}' })
+  const keys = [await output('sql', 'select _key from keyed', '-e', ...alice)]
+  for (const path of ['export', 'export?format=csv', 'records', 'records/0/0', 'records/0/2'])
+    keys.push(await api(`keyed/${path}`))
+  for (const shown of keys) {
+    expect(shown).toMatch(new RegExp(`${MASKED}|${btoa(MASKED)}`))
+    for (const plain of ['secret', btoa(EMAIL), framed(id, ADA).toString('base64')]) expect(shown).not.toContain(plain)
+  }
+  expect(await exported('keyed/export?filter=secret')).toEqual([])
+
   const end = new AbortController()
   onTestFinished(() => end.abort())
   const url = `http://127.0.0.1:${running.http!.port}/api/topics/proto/records?start=live`

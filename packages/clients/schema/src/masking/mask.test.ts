@@ -55,6 +55,30 @@ it('in JSON, a value need not fit its schema, and a pattern finds properties tha
   expect(new Mask([writer]).apply(value([true]), { known: writer })).toEqual(value(MASKED))
 })
 
+it.each([
+  [
+    'JSON',
+    { properties: { street: { type: 'string' } } },
+    { properties: { street: PII } },
+    '$.street',
+    { properties: { home: { $ref: 'Home' } } },
+  ],
+  [
+    'AVRO',
+    record('Home', text('street')),
+    record('Home', text('street', PII)),
+    'Home.street',
+    record('User', { name: 'home', type: 'Home' }),
+  ],
+])('a tag in a later version of a referenced subject applies: %s', (type, home, tagged, name, user) => {
+  const schema = formats[type]!.parse(JSON.stringify(user), [{ name: 'Home', schema: JSON.stringify(home) }])
+  const writer = { schemaType: type, schema }
+  for (const later of [known(type, home, name), known(type, tagged)]) {
+    const mask = new Mask([writer], [known(type, home), later])
+    expect(mask.apply({ home: { street: 'a' } }, { known: writer })).toEqual({ home: { street: MASKED } })
+  }
+})
+
 it('without a schema, the name counts at each depth, and what has no fields or is too deep is masked', () => {
   const mask = new Mask([known('AVRO', record('User', text('email', PII)))])
   expect(mask.apply({ payload: { email: 'a', id: 1 } }, null)).toEqual({ payload: { email: MASKED, id: 1 } })

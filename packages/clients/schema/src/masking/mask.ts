@@ -22,9 +22,9 @@ export class Mask {
   readonly #names: ReadonlySet<string>
   readonly #roots = new WeakMap<object, Place>()
 
-  /** A field is masked if one of the versions tags it, or if the metadata of a schema that they refer to does. */
+  /** A field is masked if one of the versions tags it, or any version of a subject that they refer to. */
   constructor(versions: readonly KnownSchema[], referred: readonly KnownSchema[] = [], problem: string | null = null) {
-    const entries = [...versions, ...referred].flatMap(({ metadata }) => Object.entries(metadata?.tags ?? {}))
+    const entries = [...versions.flatMap(patternsOf), ...referredTags(versions, referred)]
     const tags = Object.fromEntries(entries.filter(([, all]) => all.length > 0))
     const texts = new Map(versions.map((one) => [one.schema.text + JSON.stringify(one.references), one]))
     const all = Array.from(texts.values(), (one) => {
@@ -81,6 +81,26 @@ export class Mask {
       ]),
     )
   }
+}
+
+type Tagged = readonly [pattern: string, tags: readonly string[]]
+
+const patternsOf = ({ metadata }: KnownSchema): Tagged[] => Object.entries(metadata?.tags ?? {})
+
+const taggedIn = (known: KnownSchema): Tagged[] =>
+  allFields(known).flatMap(({ fullName, tags }) => (tags.length === 0 ? [] : [[fullName, tags] as const]))
+
+/** In JSON, the names of a referenced schema begin at its own root, which can be anywhere in the value. */
+function referredTags(versions: readonly KnownSchema[], referred: readonly KnownSchema[]): Tagged[] {
+  const exact = referred.length === 0 ? [] : [...new Set(versions.flatMap(taggedIn).map(([name]) => name))]
+  return referred.flatMap((known) => {
+    if (known.schemaType !== 'JSON') return [...patternsOf(known), ...taggedIn(known)]
+    // A tag in the very version that is referenced has its exact place already.
+    const inline = taggedIn({ ...known, metadata: {} }).filter(
+      ([name]) => !exact.some((one) => one.endsWith(name.slice(1))),
+    )
+    return [...patternsOf(known), ...inline].map(([name, tags]): Tagged => [name.replace(/^[$*]\./, '**.'), tags])
+  })
 }
 
 /** In JSON, a pattern also fits properties that the schema does not name. */
