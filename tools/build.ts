@@ -58,6 +58,7 @@ async function writePackage(
     for (const name of ['launcher.mjs', 'npm-process.mjs']) copyFileSync(join(from, name), join(to, name))
     bundles.push(await bundleCommand(to), await bundleConsole(join(to, 'console')))
   }
+  for (const bundle of bundles) checkDynamicImports(bundle)
   copyDeclarations(join(dist, 'types'), to, folder, packages)
   if (basename(folder) !== 'kafkajs') appendFileSync(join(to, 'index.js'), NOT_KAFKAJS)
   await writeCommonJs(
@@ -91,6 +92,16 @@ async function writePackage(
   }
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
   return to
+}
+
+/** esbuild gives such an import only a default export, so code that works in the workspace fails in the package. */
+function checkDynamicImports({ inputs }: Metafile): void {
+  for (const [file, { imports }] of Object.entries(inputs)) {
+    if (file.includes('node_modules/')) continue
+    const found = imports.find(({ kind, path }) => kind === 'dynamic-import' && inputs[path]?.format === 'cjs')
+    if (found !== undefined)
+      throw new Error(`${file} has an import() of CommonJS: ${found.path}. Import a file that exports its names again`)
+  }
 }
 
 /** Users install optional packages themselves. */

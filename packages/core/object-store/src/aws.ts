@@ -78,7 +78,7 @@ function credentialsOf({ accessKeyId, secretAccessKey, sessionToken }: ObjectSto
   let chain: Promise<() => Promise<Credentials>> | undefined
   let hasWorked = false
   return async () => {
-    chain ??= import('@aws-sdk/credential-provider-node').then(({ defaultProvider }) => defaultProvider())
+    chain ??= import('./aws-chain.ts').then(({ defaultProvider }) => defaultProvider())
     try {
       const found = await (await chain)()
       hasWorked = true
