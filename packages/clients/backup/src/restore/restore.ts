@@ -1,7 +1,7 @@
 /** The steps of a restore. Each of them can be repeated, so a restore that has crashed is simply run again. */
 import type { ObjectStore } from '@ottla/base'
 import type { Acl, Kafka } from '@ottla/client'
-import { commitOffsets, setShareOffsets } from '@ottla/client/internal'
+import { auditTopicOf, commitOffsets, setShareOffsets } from '@ottla/client/internal'
 import type { MirrorMark } from '@ottla/protocol'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
@@ -53,7 +53,8 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
     await makeWritable(kafka, marks)
     return { atMs: point.atMs, topics: marks.size, wasComplete }
   }
-  const used = await usedTopics(kafka, isOwn)
+  const auditTopic = await auditTopicOf(kafka)
+  const used = await usedTopics(kafka, (name) => isOwn(name) || name === auditTopic)
   if (used.length > 0) throw notEmpty(used)
   await checkIdle(kafka)
   const warned = new Set<string>()
@@ -62,6 +63,7 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
     warned.add(text)
   }
   const plan = await planOf(archive, point, runs.at(-1)!.keys, options, warn)
+  checkAuditTopic(plan, auditTopic)
   const acls = options.acls === false ? [] : (plan.acls as readonly Acl[])
   if (acls.length > 0) await checkAuthorizer(kafka)
   const expired = options.retention === false ? [] : expiredTopics(plan, kafka.engine.world.clock.now())
@@ -101,7 +103,14 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
 
 function notEmpty(topics: readonly string[]): BackupError {
   return new BackupError(
-    `a restore needs an empty cluster, and these topics have had records: ${listed(topics)}. Start a new cluster, or delete them`,
+    `a restore needs an empty cluster, and these topics have had records: ${listed(topics)}. Start a new cluster (with ottla dev, add --no-project), or delete them`,
+  )
+}
+
+function checkAuditTopic({ topics }: Plan, auditTopic: string | null): void {
+  if (!topics.some(({ name }) => name === auditTopic)) return
+  throw new BackupError(
+    `the backup has the topic ${auditTopic}, and the brokers write their audit log to it. Restore into a new cluster whose ottla.audit.topic is another name or not set. Afterwards you can change it back`,
   )
 }
 
