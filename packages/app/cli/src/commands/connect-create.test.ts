@@ -1,4 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -89,4 +91,23 @@ it('a sink gets the converter for the schema of its topic, and bytes without a s
   expect((await run('connect', 'create', file, '--topics', 'new', '--dry-run')).err).toContain(
     'format of new is unknown',
   )
+})
+
+it('says what is wrong with the address of a catalog of Iceberg, and forgets the failure of the last one', async () => {
+  const { kafka } = await start()
+  await kafka.producer().send('orders', { value: '{"id":1}' })
+  const server = createServer((_, response) => response.end('<html></html>'))
+  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
+  onTestFinished(() => void server.close())
+  const address = `iceberg+http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const create = (to: string) => run('connect', 'create', to, '--topics', 'orders')
+  expect((await create('iceberg+s3://bucket')).err).toContain('the address of a REST catalog')
+  await create(address)
+  await expect.poll(() => output('connect', 'status', 'orders-to-iceberg'), WAIT).toContain('no REST catalog')
+  server.closeAllConnections()
+  await new Promise((done) => server.close(done))
+  expect(await create(`${address}/api`)).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/warning: this machine cannot reach .*ECONNREFUSED/) as unknown,
+  })
 })

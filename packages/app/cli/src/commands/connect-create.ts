@@ -32,6 +32,8 @@ interface Validation {
 }
 
 const START_MS = 15_000
+/** So long, the status may still show the failure of the earlier settings. */
+const RESTART_MS = 5000
 const LOOK_MS = 100
 
 export function addCreate(parent: Command): void {
@@ -110,8 +112,9 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
     return
   }
   for (const plan of plans) print(described(plan))
+  const before = await Promise.all(plans.map(({ name }) => partsOf(name, options)))
   for (const { name, config } of plans) await put(name, config, options)
-  for (const { name } of plans) await untilStarted(name, options)
+  for (const [at, { name }] of plans.entries()) await untilStarted(name, before[at]!.find(hasFailed), options)
   print(helpAsTyped(nextSteps(plans, options)))
 }
 
@@ -142,15 +145,24 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
   return `${started}\n${lines.map(([command, text]) => `  ${command!.padEnd(width)}  ${text}\n`).join('')}${notes.join('')}`
 }
 
+type Part = ConnectorStatus['connector']
+
+const hasFailed = ({ state }: Part): boolean => state === 'FAILED'
+
+/** The connector and its tasks. None if the worker does not know it. */
+async function partsOf(name: string, options: WorkerOptions): Promise<readonly Part[]> {
+  const path = `/connectors/${encodeURIComponent(name)}/status`
+  const status = (await ask(options, 'GET', path).catch(() => null)) as ConnectorStatus | null
+  return status === null ? [] : [status.connector, ...status.tasks]
+}
+
 /** The worker may run on another machine, which cannot reach the other system. Then the task fails at once. */
-async function untilStarted(name: string, options: WorkerOptions): Promise<void> {
+async function untilStarted(name: string, earlier: Part | undefined, options: WorkerOptions): Promise<void> {
   for (const start = performance.now(); performance.now() - start < START_MS; ) {
-    const status = (await ask(options, 'GET', `/connectors/${encodeURIComponent(name)}/status`).catch(
-      () => null,
-    )) as ConnectorStatus | null
-    const parts = status === null ? [] : [status.connector, ...status.tasks]
-    const failed = parts.find(({ state }) => state === 'FAILED')
-    if (failed !== undefined) {
+    const parts = await partsOf(name, options)
+    const failed = parts.find(hasFailed)
+    const mayBeOld = earlier !== undefined && failed?.trace === earlier.trace && performance.now() - start < RESTART_MS
+    if (failed !== undefined && !mayBeOld) {
       throw new CliError(
         `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${hint(options, `restart ${name}`)}\``,
       )

@@ -16,7 +16,10 @@ const OTHERS =
 export async function plansFor(address: string, wishes: Wishes): Promise<readonly Plan[]> {
   const url = address.replace(/^jdbc:/, '')
   if (/^mongodb(\+srv)?:/.test(url)) return await planForMongoDb(url, wishes)
-  if (/^iceberg\+https?:\/\//.test(url)) return planForIceberg(url.slice('iceberg+'.length), wishes)
+  if (/^iceberg\+https?:\/\//.test(url)) return await planForIceberg(url.slice('iceberg+'.length), wishes)
+  if (/^iceberg[+:]/.test(url)) {
+    throw new ConfigError('write the address of a REST catalog, as in iceberg+https://HOST/PATH. It knows the bucket')
+  }
   const isDatabase = /^(postgres(ql)?|mysql|mariadb|sqlite):/.test(url)
   if (isDatabase || (!url.includes('://') && (await isSqlite(url)))) {
     return await planForDatabase(isDatabase ? url : `sqlite:${url}`, wishes)

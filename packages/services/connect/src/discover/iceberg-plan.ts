@@ -2,8 +2,13 @@
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, PLAIN_JSON, type Plan, safeName, TEXT, type Wishes } from './plan.ts'
 
+const PROBE_MS = 3000
+
 /** `address` is that of a REST catalog. Its query has settings of the catalog, such as `warehouse`. */
-export function planForIceberg(address: string, { topics, tables, formats, changes }: Wishes): readonly Plan[] {
+export async function planForIceberg(
+  address: string,
+  { topics, tables, formats, changes }: Wishes,
+): Promise<readonly Plan[]> {
   if (topics.length === 0 || changes) throw new ConfigError('Iceberg tables can only be written. Add --topics orders')
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('name one table for each topic, as in --topics orders --tables shop.orders')
@@ -15,6 +20,8 @@ export function planForIceberg(address: string, { topics, tables, formats, chang
     )
   }
   const catalog = [...url.searchParams].map(([name, value]) => [`iceberg.catalog.${name}`, value] as const)
+  const uri = url.origin + url.pathname.replace(/\/$/, '')
+  const doubt = await doubtAbout(uri)
   return topics.map((topic, at) => {
     const table = tables[at] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
     const format = formats?.get(topic)
@@ -23,6 +30,7 @@ export function planForIceberg(address: string, { topics, tables, formats, chang
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
       says: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
+      ...(doubt !== null && at === 0 && { afterwards: doubt }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,
@@ -31,11 +39,25 @@ export function planForIceberg(address: string, { topics, tables, formats, chang
         'iceberg.tables.evolve-schema-enabled': 'true',
         'iceberg.control.commit.interval-ms': '60000',
         'iceberg.catalog.type': 'rest',
-        'iceberg.catalog.uri': url.origin + url.pathname.replace(/\/$/, ''),
+        'iceberg.catalog.uri': uri,
         ...Object.fromEntries(catalog),
         'key.converter': TEXT,
         ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
       },
     }
   })
+}
+
+/** No error, because the worker may be in another network. It sends no login, so a refusal is fine. */
+async function doubtAbout(uri: string): Promise<string | null> {
+  try {
+    const response = await fetch(`${uri}/v1/config`, { signal: AbortSignal.timeout(PROBE_MS), redirect: 'manual' })
+    await response.body?.cancel()
+    return response.status === 404
+      ? `warning: ${uri}/v1/config is not found, so check the address of the catalog`
+      : null
+  } catch (error) {
+    const { message, code = message } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
+    return `warning: this machine cannot reach ${uri} (${message || code}). If the worker cannot either, it retries and writes nothing`
+  }
 }

@@ -12,6 +12,7 @@ import { type Properties, type Table, tableOf } from './metadata.ts'
 interface Reply {
   readonly status: number
   readonly body: Fields
+  readonly isJson: boolean
 }
 
 const part = (value: unknown): Fields => (isFields(value) ? value : {})
@@ -48,7 +49,8 @@ export class Catalog {
     if (this.#settings !== null) return this.#settings
     const warehouse = this.#config['iceberg.catalog.warehouse']
     const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
-    const { body } = accepted(await this.#ask('GET', `/v1/config${query}`), 'to tell its settings')
+    const { body, isJson } = accepted(await this.#ask('GET', `/v1/config${query}`), 'to tell its settings')
+    if (!isJson) throw new ConfigError('the server is no REST catalog of Iceberg. Check iceberg.catalog.uri')
     this.#settings = { ...settingsOf(part(body['defaults'])), ...this.#own, ...settingsOf(part(body['overrides'])) }
     return this.#settings
   }
@@ -162,7 +164,8 @@ export class Catalog {
       const { message } = ((error as Error).cause ?? error) as Error
       throw new RetriableError(`the catalog at ${host} cannot be used: ${message}`)
     }
-    const reply = { status, body: text.trimStart().startsWith('{') ? part(parseJson(text)) : {} }
+    const isJson = text.trimStart().startsWith('{')
+    const reply = { status, isJson, body: isJson ? part(parseJson(text)) : {} }
     if (status === 408 || status === 429 || status >= 500) {
       throw new RetriableError(`the catalog at ${host} cannot be used: ${reasonOf(reply)}`)
     }
