@@ -111,7 +111,7 @@ export const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: 'schema',
-    description: 'schemas in a registry: ls, get, register, check, enforce, diff, types, delete',
+    description: 'schemas and data contracts: ls, get, register, check, enforce, rules, tag, scan, diff, types, delete',
     define: async () => (await import('./commands/schema.ts')).schema,
   },
   {

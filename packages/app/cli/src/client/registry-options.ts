@@ -1,6 +1,7 @@
 /** The option that names a schema registry, and its client. */
 import { defaultRegistry } from '@ottla/host/addresses'
-import { RegistryClient } from '@ottla/schema'
+import { CliError } from '@ottla/host/process'
+import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Command } from 'commander'
 
 export interface RegistryOption {
@@ -16,4 +17,15 @@ export function withRegistry(command: Command): Command {
 
 export function registryOf({ registry }: RegistryOption): RegistryClient {
   return new RegistryClient(registry ?? defaultRegistry())
+}
+
+/** Newcomers write the name of the topic, so the error for an unknown subject says how subjects are named. */
+export async function versionOf(registry: RegistryClient, subject: string, version = 'latest'): Promise<StoredVersion> {
+  try {
+    return await registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/${version}`)
+  } catch (error) {
+    if (!(error instanceof SchemaError) || error.status !== 404 || /-(key|value)$/.test(subject)) throw error
+    const advice = `The values of a topic have a subject such as ${subject}-value. \`ottla schema ls\` lists all subjects`
+    throw new CliError(`${error.message}. ${advice}`, { exitCode: 3 })
+  }
 }

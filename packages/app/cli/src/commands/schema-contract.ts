@@ -9,11 +9,10 @@ import {
   type RegistryClient,
   type RuleSet,
   registerContract,
-  type StoredVersion,
 } from '@ottla/schema'
 import type { Command } from 'commander'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { type RegistryOption, registryOf, versionOf, withRegistry } from '../client/registry-options.ts'
 
 export const RULES_HELP = 'a JSON file with the lists domainRules, encodingRules and migrationRules'
 
@@ -22,7 +21,7 @@ export function addContract(command: Command): void {
     .argument('[file]', RULES_HELP)
     .action(async (subject: string, file: string | undefined, options: RegistryOption) => {
       const registry = registryOf(options)
-      if (file === undefined) print(`${JSON.stringify((await latestOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
+      if (file === undefined) print(`${JSON.stringify((await versionOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
       else await change(registry, subject, { ruleSet: await ruleSetIn(file) })
     })
   withOutput(
@@ -41,7 +40,9 @@ export function addContract(command: Command): void {
       ) => {
         const registry = registryOf(options)
         if (field === undefined) {
-          const fields = fieldsOf({ known: await registry.byVersion(subject, 'latest') })
+          const fields = fieldsOf({
+            known: await registry.byVersion(subject, (await versionOf(registry, subject)).version),
+          })
           const rows = fields.map(({ fullName, type, tags }) => ({ field: fullName, type: type.toLowerCase(), tags }))
           printRows(rows, options.output, {
             FIELD: (row) => row.field,
@@ -52,7 +53,7 @@ export function addContract(command: Command): void {
         }
         if ((given.length === 0) !== (options.remove === true))
           throw new CliError('write either the tags of the field or --remove', { exitCode: 2 })
-        const { [field]: old, ...others } = (await latestOf(registry, subject)).metadata?.tags ?? {}
+        const { [field]: old, ...others } = (await versionOf(registry, subject)).metadata?.tags ?? {}
         if (given.length === 0 && old === undefined)
           throw new CliError(
             `the metadata of ${subject} has no tag for ${field}. Remove a tag in the schema's text there`,
@@ -72,17 +73,13 @@ export async function ruleSetIn(file: string): Promise<RuleSet> {
   throw new CliError(`${file}: write ${RULES_HELP}`, { exitCode: 2 })
 }
 
-function latestOf(registry: RegistryClient, subject: string): Promise<StoredVersion> {
-  return registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`)
-}
-
 async function change(registry: RegistryClient, subject: string, contract: Contract): Promise<void> {
-  const latest = await latestOf(registry, subject)
+  const latest = await versionOf(registry, subject)
   const known = await registry.byId(latest.id, subject)
   const { tags = latest.metadata?.tags ?? {}, ruleSet = latest.ruleSet } = contract
   await checkContract({ ...known, metadata: { tags }, ruleSet })
   await registerContract(registry, subject, latest, contract)
   print(
-    `${subject} has version ${(await latestOf(registry, subject)).version}. Running producers use it after their restart\n`,
+    `${subject} has version ${(await versionOf(registry, subject)).version}. Running producers use it after their restart\n`,
   )
 }

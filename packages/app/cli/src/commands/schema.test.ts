@@ -70,6 +70,7 @@ describe('ottla schema', () => {
     const missing = await run('schema', 'get', 'orders-value')
     expect(missing.err).toContain("Subject 'orders-value' not found.")
     expect(missing.code).toBe(3)
+    expect((await run('schema', 'tag', 'orders')).err).toContain('a subject such as orders-value')
     expect((await run('schema', 'ls', '--registry', 'http://127.0.0.1:1')).code).toBe(7)
   })
 

@@ -15,7 +15,7 @@ import {
 import { Argument, type Command } from 'commander'
 import { confirm } from '../client/confirm.ts'
 import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { type RegistryOption, registryOf, versionOf, withRegistry } from '../client/registry-options.ts'
 import { FILE_HELP, schemaIn } from '../client/schema-file.ts'
 import { addCheck } from './schema-check.ts'
 import { addContract, RULES_HELP, ruleSetIn } from './schema-contract.ts'
@@ -31,13 +31,14 @@ const ENFORCEMENT: Readonly<Record<string, string>> = {
 const SIGNS = { same: ' ', removed: '-', added: '+' }
 
 export function schema(command: Command): void {
-  command.description('schemas in a registry').addHelpText(
+  command.description('schemas and data contracts').addHelpText(
     'after',
     `
 Examples:
   ottla schema register orders-value order.avsc
   ottla schema check orders-value order.avsc       says what would break
   ottla schema enforce orders-value                refuses records without a schema
+  ottla schema enforce orders-value value          also those that break a rule
   ottla schema scan orders                         proposes tags for personal data
   ottla schema tag orders-value '**.email' PII
   ottla schema rules orders-value rules.json       conditions, encryption, migrations
@@ -105,7 +106,7 @@ function addWriting(command: Command): void {
         `/subjects/${encodeURIComponent(subject)}/versions`,
         body,
       )
-      const { version } = await versionOf(registry, subject, undefined)
+      const { version } = await versionOf(registry, subject)
       print(`${subject} has version ${version} with the id ${id}\n`)
     })
   withRegistry(
@@ -118,7 +119,7 @@ function addWriting(command: Command): void {
     )
     .action(async (subject: string, check: string, options: RegistryOption) => {
       const registry = registryOf(options)
-      const { schema: text, schemaType, references, metadata } = await versionOf(registry, subject, undefined)
+      const { schema: text, schemaType, references, metadata } = await versionOf(registry, subject)
       const properties = { ...metadata?.properties, 'ottla.enforce': check }
       await registry.call('POST', `/subjects/${encodeURIComponent(subject)}/versions`, {
         schema: text,
@@ -141,14 +142,6 @@ function addWriting(command: Command): void {
       )
       print(`deleted ${counted(versions.length, 'version')} of ${subject}\n`)
     })
-}
-
-async function versionOf(
-  registry: RegistryClient,
-  subject: string,
-  version: string | undefined,
-): Promise<StoredVersion> {
-  return await registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/${version ?? 'latest'}`)
 }
 
 async function versionBefore(registry: RegistryClient, { subject, version }: StoredVersion): Promise<string> {

@@ -90,7 +90,13 @@ function addCreate(command: Command): void {
     )
     .option('--if-not-exists', 'do not fail if a topic exists')
     .option('--dry-run', 'only check whether it would work')
-    .addHelpText('after', '\nExample:\n  ottla topic create orders payments -p 6 -c cleanup.policy=compact')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  ottla topic create orders payments -p 6 -c cleanup.policy=compact
+  ottla topic create history -c remote.storage.enable=true -c retention.ms=-1 -c local.retention.ms=1d   tiered storage`,
+    )
     .action(async (names: string[], options: CreateOptions) => {
       const topics = names.map((name) => newTopic(name, options))
       const validateOnly = options.dryRun === true
