@@ -59,7 +59,9 @@ export class SchemaDraft {
     try {
       if (!isFields(value)) throw new DataError('a table has columns, so each value must be an object with fields')
       const sample = { schema: schema?.type === 'struct' ? schema : null, value }
-      this.schema = this.#widened(this.schema, sample, 0, 0) as TableSchema
+      const widened = this.#widened(this.schema, sample, 0, 0) as TableSchema
+      if (this.lastId > lastId) checkNames(widened, '', new Set())
+      this.schema = widened
       if (sample.schema !== null) this.#seen.add(sample.schema)
     } catch (error) {
       this.lastId = lastId
@@ -115,6 +117,7 @@ export class SchemaDraft {
     const missing = new Map(columns)
     for (const sample of samples) {
       if (sample.name === '') throw new DataError('a field has no name')
+      if (!sample.name.isWellFormed()) throw new DataError('the name of a field is not valid Unicode')
       const key = keyOf(sample.name)
       // Older rows do not have a new column.
       const column = this.#column(columns.get(key), sample.name, sample, before.length === 0, depth)
@@ -148,6 +151,19 @@ export class SchemaDraft {
   #optional(column: Column): Column {
     const isIdentifier = this.schema['identifier-field-ids']?.includes(column.id) === true
     return column.required && !isIdentifier ? { ...column, required: false } : column
+  }
+}
+
+/** Iceberg names a column by its path with dots. Its libraries refuse a schema in which two have the same name. */
+function checkNames(type: Type, prefix: string, names: Set<string>): void {
+  if (typeof type === 'string') return
+  for (const column of childrenOf(type)) {
+    const name = prefix + column.name
+    if (names.has(name)) {
+      throw new DataError(`two columns would have the name ${name}. Rename the field with the dot, with ReplaceField`)
+    }
+    names.add(name)
+    checkNames(column.type, `${name}.`, names)
   }
 }
 

@@ -41,6 +41,18 @@ it('finds columns in JSON, adds new ones, and rejects what does not fit', async 
   expect(partitions).toEqual([{ at_day: null }, { at_day: 1 }, { at_day: 0 }])
 })
 
+it('rejects a record whose field would give the table a name that Iceberg refuses', async () => {
+  const lake = await Lake.start()
+  const task = await lake.task()
+  await task.write([recordOf(0, { n: 0, a: { b: 1 }, list: [1], 'c.d': 1 })])
+  const odd = [{ 'a.b': 1 }, { c: { d: 1 } }, { 'list.element': 1 }, { '\ud800': 1 }, { 'a.c': 1 }]
+  await task.write(odd.map((fields, at) => recordOf(at + 1, { n: at + 1, ...fields })))
+  await task.commit()
+  expect(await lake.numbers()).toEqual([0, 5])
+  expect(lake.rejected[0]).toContain('two columns would have the name a.b')
+  expect(lake.orders.schemas.at(-1)!.fields.map(({ name }) => name)).toEqual(['n', 'a', 'list', 'c.d', 'a.c'])
+})
+
 it('follows a schema that widens, adds and removes fields', async () => {
   const lake = await Lake.start()
   const task = await lake.task()
