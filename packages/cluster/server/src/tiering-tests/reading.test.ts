@@ -1,4 +1,5 @@
 import { fetchBatches, RemoteUsage } from '@ottla/client/internal'
+import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'
 
@@ -20,6 +21,20 @@ it('reads by offset and by time from the store, also after a kill', async () => 
     await t.allRemote()
   }
   expect(await t.offset('last-tiered')).toBe(17)
+})
+
+it('uploads a segment before a gap of billions of offsets, as a compacted topic or its copy can have', async () => {
+  const t = await TieredCluster.start()
+  const written = await t.write(1)
+  const far = new BatchBuilder({ baseOffset: 5e9 })
+  far.append(Math.floor(t.cluster.clock.now()), null, Buffer.from('far'))
+  const partition = [...t.cluster.node(1).broker.replicas.all()].find(({ topic }) => topic === AT.topic)!
+  partition.leaderRole!.appendMirrored(far.build())
+  written.push('5000000000:far', ...(await t.write(1)))
+  await t.allRemote()
+  await t.restart(1)
+  expect(await t.read()).toEqual(written)
+  expect(await t.read(4e9)).toEqual(written.slice(3))
 })
 
 it("writes the objects of Aiven's plug-in", async () => {

@@ -129,7 +129,7 @@ export class RemoteSegments {
     if (
       startOffset < 0 ||
       endOffset < startOffset ||
-      endOffset - startOffset > 2 ** 31 ||
+      !Number.isSafeInteger(endOffset) ||
       size < 0 ||
       epochs.length === 0
     ) {
