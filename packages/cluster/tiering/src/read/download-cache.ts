@@ -7,6 +7,7 @@
 import type { Broker } from '@ottla/broker'
 import { dynamicNumber } from '../context.ts'
 import { StoreQuota } from '../quota.ts'
+import { BadObjectError } from '../store/layout.ts'
 
 export interface Download<T = unknown> {
   readonly key: string
@@ -63,11 +64,22 @@ export class DownloadCache {
 
   /**
    * Runs the steps if all they need is here. Otherwise returns null, and calls `wake` when it is worth trying again.
-   * Throws the error of the last download, until another one has succeeded.
+   * Throws the error of the last download, until another one has succeeded. `needs` gets the bytes that must be here
+   * at the same time.
    */
-  attempt<R>(steps: Steps<R>, client: string, wake: () => void): R | null {
+  attempt<R>(steps: Steps<R>, client: string, wake: () => void, needs: (bytes: number) => void): R | null {
+    const keys = new Set<string>()
+    let bytes = 0
     for (let step = steps.next(); ; ) {
       if (step.done === true) return step.value
+      if (!keys.has(step.value.key)) needs((bytes += step.value.bytes + ENTRY_BYTES))
+      keys.add(step.value.key)
+      // The last download would push out the first, again and again.
+      if (bytes > this.limitBytes) {
+        throw new BadObjectError(
+          `one read needs more than ${this.limitBytes} bytes. Set ottla.remote.cache.bytes to at least four times the largest batch`,
+        )
+      }
       const found = this.#use(step.value, client, wake)
       if (found === null) return null
       step = steps.next(found.value)

@@ -19,6 +19,7 @@ import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segmen
 import { BadObjectError } from '../store/layout.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, SegmentReader, type Wanted } from './segment-reader.ts'
+import type { Turns } from './turns.ts'
 
 const CHUNKS_AHEAD = 4
 /** The log gets at most one line for each partition in this time in ms. */
@@ -27,14 +28,16 @@ const LOG_INTERVAL_MS = 60_000
 export class RemotePart implements RemoteLog {
   readonly #context: TieringContext
   readonly #cache: DownloadCache
+  readonly #turns: Turns
   readonly #partition: Partition
   readonly #log: PartitionLog
   readonly #segments: PartitionSegments
   #quietUntilMs = 0
 
-  constructor(context: TieringContext, cache: DownloadCache, partition: Partition) {
+  constructor(context: TieringContext, cache: DownloadCache, turns: Turns, partition: Partition) {
     this.#context = context
     this.#cache = cache
+    this.#turns = turns
     this.#partition = partition
     this.#log = partition.log!
     this.#segments = context.topic.segments.of(partition)
@@ -50,9 +53,15 @@ export class RemotePart implements RemoteLog {
   }
 
   tryRead(wanted: RemoteFetch): RemoteRecords | null {
+    const turn = this.#turns.take(wanted.client, this)
+    if (turn === null) return null
     try {
-      return this.#cache.attempt(this.#fetch(wanted), wanted.client, this.#wake)
+      const steps = this.#fetch(wanted, turn.isCrowded ? null : wanted.client)
+      const found = this.#cache.attempt(steps, wanted.client, this.#wake, turn.needs)
+      if (found !== null) turn.served(found.records.nextOffset >= this.#log.localStartOffset)
+      return found
     } catch (error) {
+      turn.served(true)
       return { records: nothingAt(wanted.offset, this.#failure(error).errorCode), aborted: [] }
     }
   }
@@ -95,8 +104,8 @@ export class RemotePart implements RemoteLog {
     shares.waiters.wake(this.#partition)
   };
 
-  *#fetch(wanted: RemoteFetch): Steps<RemoteRecords> {
-    const records = yield* this.#records(wanted, wanted.client)
+  *#fetch(wanted: RemoteFetch, aheadFor: string | null): Steps<RemoteRecords> {
+    const records = yield* this.#records(wanted, aheadFor)
     const needsAborts = wanted.readCommitted && records.chunks.some(hasTransaction)
     return { records, aborted: needsAborts ? yield* this.#aborted(records, wanted.offset) : [] }
   }

@@ -131,7 +131,9 @@ export class SegmentReader {
     if (first === 0 || first < smallestBatch(batchMagic(bytes, 0)) || first > size - position)
       throw this.#damaged(position, 'length')
     if (first > this.#context.settings.cacheBytes / 2) {
-      throw new BadObjectError(`a batch has ${first} bytes. Set ottla.remote.cache.bytes to at least twice as many`)
+      throw new BadObjectError(
+        `a batch has ${first} bytes. Set ottla.remote.cache.bytes to at least four times as many`,
+      )
     }
     if (first > bytes.length) bytes = yield* this.#bytes(position, first)
     const { end, fault } = validBatches(bytes, { baseOffset: startOffset, writtenSize: size })
