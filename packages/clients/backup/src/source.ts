@@ -3,6 +3,7 @@ import { sleep } from '@ottla/base'
 import type { ConfigEntry, Kafka, TopicPartition } from '@ottla/client'
 import { BACKUPS_TOPIC, type FetchedBatches, fetchBatches, wholeBatches } from '@ottla/client/internal'
 import { batchNextOffset, isCrcValid, MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
 import { batchesOf, nameOf } from './work.ts'
 
@@ -78,7 +79,15 @@ export async function fetchFrom(
 ): Promise<Fetched> {
   const { offset, isCommitted = false, maxBytes = FETCH_BYTES } = range
   for (let tries = 0; tries < EMPTY_TRIES; tries++) {
-    const { bytes, end, aborted } = await fetchBatches(kafka.engine, at, offset, maxBytes, { isCommitted })
+    const { bytes, end, aborted } = await fetchBatches(kafka.engine, at, offset, maxBytes, { isCommitted }).catch(
+      (cause: unknown) => {
+        if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
+        throw new BackupError(
+          `partition ${nameOf(at)} has damaged or missing records at offset ${offset}. The log of its leader names the file or object. --exclude leaves a topic out`,
+          { cause },
+        )
+      },
+    )
     const batches = checked(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
     if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return { batches, aborted }
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.

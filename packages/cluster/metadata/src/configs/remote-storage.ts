@@ -19,6 +19,12 @@ export function isFlagSet(configs: Configs, name: string): boolean {
 
 /** Checks a change of the topic's own configs. The defaults come from `resolver`. Throws ConfigError. */
 export function validateRemoteStorage(topic: string, before: Configs, after: Configs, resolver: ConfigResolver): void {
+  const isCompacted = resolver.topicValue(after, 'cleanup.policy')?.includes('compact') === true
+  if (topic === REMOTE_LOG_METADATA_TOPIC && isCompacted) {
+    throw new ConfigError(
+      `${topic} needs cleanup.policy=delete. Its records have no keys, so compaction would lose all remote segments.`,
+    )
+  }
   if (!isFlagSet(after, ENABLE)) {
     if (!isFlagSet(before, ENABLE) || isFlagSet(after, 'remote.log.delete.on.disable')) return
     throw new ConfigError(
@@ -32,7 +38,7 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
   }
   if (topic === REMOTE_LOG_METADATA_TOPIC)
     throw new ConfigError(`${topic} describes the remote segments, so it must stay local.`)
-  if (resolver.topicValue(after, 'cleanup.policy')?.includes('compact') === true) {
+  if (isCompacted) {
     throw new ConfigError(
       'Remote log storage only supports topics with cleanup.policy=delete or an empty cleanup.policy.',
     )

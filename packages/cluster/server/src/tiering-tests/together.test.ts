@@ -1,9 +1,12 @@
 /** Tiered storage together with other features. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createBackup } from '@ottla/backup'
 import { Kafka } from '@ottla/client'
 import { RemoteUsage } from '@ottla/client/internal'
+import { SimBucket } from '@ottla/io-sim'
 import { expect, it, onTestFinished } from 'vitest'
 import { TwoClusters } from '../mirror-tests/mirror.test-support.ts'
 import { addressOf, startSecured } from '../security/secured.test-support.ts'
@@ -62,6 +65,16 @@ it('a mirror copies remote records, and its own topic can be tiered', async () =
   expect(await two.read(two.b, AT.topic)).toEqual(['0:a', '1:b', '2:c', '3:d'])
 })
 
+it('a backup fails at a missing object, and says where to look', async () => {
+  const t = await TieredCluster.start()
+  await t.write(2)
+  await t.allRemote()
+  t.bucket.objects.delete(t.keys()[1]!)
+  await expect(t.run(createBackup(t.kafka, new SimBucket().connect(t.cluster.clock)))).rejects.toThrow(
+    'partition history-0 has damaged or missing records at offset 3. The log of its leader',
+  )
+})
+
 it('a share group gets remote records', async () => {
   const properties = { 'share.coordinator.state.topic.num.partitions': '1' }
   const t = await TieredCluster.start({ properties })
@@ -74,13 +87,17 @@ it('a share group gets remote records', async () => {
   expect(offsets).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8])
 })
 
-it('the metadata topic cannot be deleted or get partitions while a topic needs it', async () => {
+it('the metadata topic cannot be deleted, compacted or get partitions while a topic needs it', async () => {
   const t = await TieredCluster.start()
   await t.write(1)
   await expect(t.run(t.admin.topics.delete('__remote_log_metadata'))).rejects.toThrow('while a topic has tiered')
   await expect(t.run(t.admin.topics.addPartitions('__remote_log_metadata', 9))).rejects.toThrow(
     'while a topic has tiered',
   )
+  const compact = { set: { 'cleanup.policy': 'compact,delete' } }
+  await expect(
+    t.run(t.admin.configs.change({ type: 'topic', name: '__remote_log_metadata' }, compact)),
+  ).rejects.toThrow('needs cleanup.policy=delete')
   await t.run(t.admin.topics.delete(AT.topic))
   await t.run(t.admin.topics.delete('__remote_log_metadata'))
   await t.create([1])
