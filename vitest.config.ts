@@ -17,6 +17,7 @@ const LONG = [
   'packages/app/cli/src/runbook.test.ts',
   'packages/cluster/server/src/cluster-tests/whole-replicas.test.ts',
   'packages/cluster/server/src/backup-tests/{drill,faults}.test.ts',
+  'packages/cluster/server/src/tiering-tests/small-cache.test.ts',
   'packages/cluster/server/src/mirror-tests/campaign.test.ts',
   'packages/app/testing/src/mirror.test.ts',
   'packages/cluster/server/src/cluster-tests/versions/every-version.test.ts',

@@ -9,7 +9,7 @@ import { devProperties } from '../config/dev-properties.ts'
 import { type RemoteStorage, remoteStorageOf } from '../config/remote-storage.ts'
 import type { NodeWorld } from '../node-options.ts'
 import { checkStore } from '../storage/remote-storage.ts'
-import { TieredCluster } from './tiered.test-support.ts'
+import { AT, TieredCluster } from './tiered.test-support.ts'
 
 function read(config: Record<string, string>): RemoteStorage | null {
   return remoteStorageOf(new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: 9092, config })))
@@ -73,4 +73,32 @@ it('shows no key of the store to clients', async () => {
   const described = JSON.stringify(await t.run(t.admin.configs.describe({ type: 'broker', name: '1' })))
   expect(described).toContain('remote.log.storage.system.enable')
   expect(described).not.toContain('sesame')
+})
+
+it('uploads nothing into a store that lacks the earlier segments, as with a wrong prefix', async () => {
+  const t = await TieredCluster.start()
+  const written = await t.write(3)
+  await t.allRemote()
+  const objects = new Map(t.bucket.objects)
+  const writeIntoEmptyStore = async (): Promise<string[]> => {
+    t.bucket.objects.clear()
+    await t.restart(1)
+    const later = await t.write(1)
+    await t.pass(10_000)
+    expect(t.keys()).toEqual([])
+    expect(t.metric('RemoteCopyErrorsPerSec')).toBeGreaterThan(0)
+    return later
+  }
+  written.push(...(await writeIntoEmptyStore()))
+  // One lost object does not stop the uploads.
+  const lost = [...objects.keys()].sort().at(-1)!
+  for (const [key, bytes] of objects) if (key !== lost) t.bucket.objects.set(key, bytes)
+  await t.allRemote()
+  t.bucket.objects.set(lost, objects.get(lost)!)
+  expect(await t.read()).toEqual(written)
+
+  const kept = await writeIntoEmptyStore()
+  await t.run(t.admin.topics.deleteRecords({ ...AT, offset: 12 }))
+  await t.allRemote()
+  expect(await t.read()).toEqual(kept)
 })

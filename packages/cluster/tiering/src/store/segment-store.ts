@@ -1,5 +1,5 @@
 /** Puts, gets and deletes the objects of segments. Calls reject with ObjectStoreError or BadObjectError. */
-import type { ByteRange, ObjectStore } from '@ottla/base'
+import { type ByteRange, type ObjectStore, ObjectStoreError } from '@ottla/base'
 import { formatEpochCheckpoint, type SegmentFiles } from '@ottla/log'
 import type { TieringSettings } from '../context.ts'
 import type { RemoteSegment } from '../metadata/remote-segments.ts'
@@ -14,8 +14,9 @@ export class SegmentStore {
     this.#settings = settings
   }
 
+  /** With the prefix of the keys. */
   get url(): string {
-    return this.#store.url
+    return `${this.#store.url}/${this.#settings.keyPrefix}`
   }
 
   /** The manifest is the last object, so a segment with a manifest is complete. */
@@ -31,6 +32,16 @@ export class SegmentStore {
     await this.#store.put(`${key}.log`, files.log)
     await this.#store.put(`${key}.indexes`, Buffer.concat(INDEX_NAMES.flatMap((name) => indexes[name] ?? [])))
     await this.#store.put(`${key}.rsm-manifest`, formatManifest(segment, indexes, this.#settings.chunkBytes))
+  }
+
+  async has(segment: RemoteSegment): Promise<boolean> {
+    try {
+      await this.#store.get(`${this.#keyOf(segment)}.rsm-manifest`)
+      return true
+    } catch (error) {
+      if (error instanceof ObjectStoreError && error.code === 'missing') return false
+      throw error
+    }
   }
 
   async manifest(segment: RemoteSegment): Promise<Manifest> {

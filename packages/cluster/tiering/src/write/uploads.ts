@@ -22,6 +22,7 @@ export class Uploads {
   readonly #partition: Partition
   /** The next attempt uses the same id. Otherwise an outage of the store would fill the metadata topic. */
   #unfinished: RemoteSegment | null = null
+  #isStoreChecked = false
 
   constructor(context: TieringContext, quota: StoreQuota, partition: Partition) {
     this.#context = context
@@ -38,6 +39,7 @@ export class Uploads {
     if (local === undefined || !(await this.#isDue(local))) return false
     metrics.mark(topic, 'RemoteCopyRequestsPerSec')
     try {
+      await this.#checkStore()
       await local.withFiles((files) => this.#upload(local, files))
     } catch (error) {
       // Retention or a new leader has made the upload needless.
@@ -65,6 +67,21 @@ export class Uploads {
     const later = log.localSegments().filter(({ baseOffset }) => baseOffset > local.baseOffset)
     if (copyLagBytes > 0 && later.reduce((sum, { size }) => sum + size, 0) >= copyLagBytes) return true
     return copyLagMs > 0 && clock.now() - (await local.newestMs()) >= copyLagMs
+  }
+
+  /** With a wrong bucket or prefix, the partition would be split between two places, and no setting could read it all. */
+  async #checkStore(): Promise<void> {
+    if (this.#isStoreChecked) return
+    const { store, topic } = this.#context
+    const earlier = [...topic.segments.of(this.#partition).finishedAfter(this.#partition.log!.logStartOffset)]
+    const last = earlier.at(-1)
+    if (last !== undefined && !(await store.has(last)) && !(await store.has(earlier[0]!))) {
+      const { topic: name, index } = this.#partition
+      throw new Error(
+        `${store.url} does not have the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
+      )
+    }
+    this.#isStoreChecked = true
   }
 
   async #upload(local: LocalSegment, files: SegmentFiles): Promise<void> {
@@ -107,8 +124,11 @@ export class Uploads {
     const epochs = files.epochs
       .filter((_, at) => (files.epochs[at + 1]?.startOffset ?? Infinity) > baseOffset)
       .map(({ epoch, startOffset }) => ({ epoch, startOffset: Math.max(startOffset, baseOffset) }))
-    if (epochs.length === 0)
-      throw new Error('a segment from before Kafka 0.11 has no leader epoch, and cannot be uploaded')
+    if (epochs.length === 0) {
+      throw new Error(
+        `the records before offset ${this.#partition.log!.firstOffsetWithEpoch} have a format from before Kafka 0.11, and cannot be uploaded. Later ones wait until the retention or ottla topic trim has deleted them`,
+      )
+    }
     return {
       partition: this.#context.topic.segments.of(this.#partition).partition,
       id: randomUuid(random),
