@@ -69,7 +69,7 @@ export class Uploads {
     return copyLagMs > 0 && clock.now() - (await local.newestMs()) >= copyLagMs
   }
 
-  /** With a wrong bucket or prefix, the partition would be split between two places, and no setting could read it all. */
+  /** With a wrong bucket or prefix, the partition would be in two places, and no setting could read it all. */
   async #checkStore(): Promise<void> {
     if (this.#isStoreChecked) return
     const { store, topic } = this.#context
