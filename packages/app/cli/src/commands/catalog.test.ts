@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterEach, expect, it, vi } from 'vitest'
@@ -81,6 +81,9 @@ it('schema check fails on a breaking change, and names the groups that read the 
   expect(await output('schema', 'check', '-f', first)).toContain('would be the first version of orders-value')
   await output('apply', '-f', first)
   expect(await output('schema', 'check', '-f', first, '--strict')).toContain('is version 1 of orders-value')
+  const file = join(dirname(first), 'other.avsc')
+  writeFileSync(file, '"string"')
+  expect((await run('schema', 'check', 'orders', file)).err).toContain('Did you mean orders-value?')
   await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 0, offset: 0 })
   await kafka.admin().groups.commit('unrelated', { topic: 'other', partition: 0, offset: 0 })
   await kafka.admin().groups.commit('moved', { topic: 'orders', partition: 0, offset: 0 })

@@ -28,6 +28,7 @@ export function addCheck(command: Command): void {
     .addHelpText('after', '\nExamples:\n  ottla schema check --strict\n  ottla schema check orders-value order.avsc')
     .action(async (subject: string | undefined, file: string | undefined, options: CheckOptions) => {
       const checks = await checkSchemas(await schemasOf(subject, file, options), registryOf(options))
+      if (subject !== undefined && checks[0]!.latest === null) await refuseTopicName(subject, options)
       const readers = checks.some(canBreak) ? await withKafka(options, readersOfTopics).catch(errorText) : new Map()
       const fails = (one: SchemaCheck): boolean => (options.strict === true ? canBreak(one) : one.refusal !== null)
       for (const line of checks.flatMap((one) => linesOf(one, readers))) print(`${escaped(line)}\n`)
@@ -50,6 +51,14 @@ async function schemasOf(
     throw new CliError('write a subject and the file of its schema, or only -f with a project file', { exitCode: 2 })
   const { schemaType, schema } = await schemaIn(file)
   return [{ place: file, subject, schemaType, schema: formats[schemaType]!.parse(schema, []), references: [] }]
+}
+
+/** With the name of a topic in place of its subject, each schema would pass as a first version. */
+async function refuseTopicName(name: string, options: RegistryOption): Promise<void> {
+  const subjects = await registryOf(options).call<string[]>('GET', '/subjects')
+  const meant = subjects.filter((one) => one === `${name}-value` || one === `${name}-key`)
+  if (meant.length > 0)
+    throw new CliError(`there is no subject ${name}. Did you mean ${meant.join(' or ')}?`, { exitCode: 3 })
 }
 
 function canBreak({ refusal, oldReaders, newReaders }: SchemaCheck): boolean {
