@@ -33,6 +33,8 @@ export interface RemoteFetch {
   readonly readCommitted: boolean
   /** Each client has a share of the downloads. */
   readonly client: string
+  /** True if the request has no other partition. */
+  readonly isAlone: boolean
 }
 
 export interface RemoteRecords {

@@ -75,13 +75,15 @@ export class FetchRead {
   absent = 0
   /** True if a partition waits for the object store. */
   awaitsStore = false
+  readonly hasOneTarget: boolean
   readonly #memory: FetchAccount | null
   #recordBytes = 0
   /** The bytes that `#memory` has counted for this read. */
   #heldBytes = 0
 
-  constructor(memory: FetchAccount | null) {
+  constructor(memory: FetchAccount | null, hasOneTarget: boolean) {
     this.#memory = memory
+    this.hasOneTarget = hasOneTarget
   }
 
   add(outcome: PartitionOutcome, { maxBytes }: FetchTarget, limits: FetchLimits): void {
@@ -127,7 +129,7 @@ export function lookAt(
   limits: FetchLimits,
   resolve: Resolve,
 ): FetchRead | Promise<FetchRead> {
-  const look = new FetchRead(limits.memory)
+  const look = new FetchRead(limits.memory, targets.length === 1)
   try {
     for (let index = 0; index < targets.length; index++) {
       const outcome = readTarget(targets[index]!, limits, look, resolve)
@@ -208,7 +210,7 @@ function readTarget(
   return isRemote ? fromStore(partition, limits, look, wanted) : fromDisk(partition, limits, look, wanted)
 }
 
-type Wanted = Omit<RemoteFetch, 'readCommitted' | 'client'>
+type Wanted = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isAlone'>
 
 function fromDisk(
   partition: Partition,
@@ -238,7 +240,7 @@ function fromStore(
   const log = partition.log!
   if (log.remote === null) return { ...failed(ErrorCode.REPLICA_NOT_AVAILABLE, partition), awaitsStore: true }
   const { readCommitted, memory } = limits
-  const found = log.remote.tryRead({ ...wanted, readCommitted, client: memory!.client })
+  const found = log.remote.tryRead({ ...wanted, readCommitted, client: memory!.client, isAlone: look.hasOneTarget })
   if (found === null) return { ...served(partition, log, limits, null, null), awaitsStore: true }
   const { errorCode, sizeInBytes, nextOffset } = found.records
   if (errorCode !== ErrorCode.NONE) {

@@ -1,6 +1,7 @@
 import { fetchBatches } from '@ottla/client/internal'
+import type { RemoteLog } from '@ottla/log'
 import { BatchBuilder } from '@ottla/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { TieredCluster } from './tiered.test-support.ts'
 
 const MIB = 1024 * 1024
@@ -66,12 +67,21 @@ it('reports a read that needs more than the cache, and does not download it for 
   expect(t.bucket.calls.get).toBeLessThan(20)
 })
 
-it('serves other partitions when the consumer has left those that had their turn', async () => {
+it('serves other partitions when a consumer has left those that had their turn', async () => {
+  const t = await wide(6, 4, 900_000)
+  const first = t.kafka.consumer({ groupId: 'first', topics: ['wide'], autoOffsetReset: 'earliest' })
+  await t.run(first[Symbol.asyncIterator]().next())
+  await t.run(first.close())
+  expect(await consume(t, 48, 60)).toHaveLength(48)
+})
+
+it('does not let a fetch of one partition wait for a turn, as a backup sends several on one connection', async () => {
   const t = await wide(6, 2, 900_000)
+  const tryRead = vi.spyOn(Object.getPrototypeOf(t.log(1).remote) as RemoteLog, 'tryRead')
+  onTestFinished(() => tryRead.mockRestore())
   for (let partition = 0; partition < 6; partition++) {
-    let bytes = 0
-    for (let tries = 0; tries < 5 && bytes === 0; tries++)
-      bytes = (await t.run(fetchBatches(t.kafka.engine, { topic: 'wide', partition }, 0, 1))).bytes.length
-    expect(bytes).toBeGreaterThan(900_000)
+    await t.run(fetchBatches(t.kafka.engine, { topic: 'wide', partition }, 0, 1))
   }
+  // Each read that finds nothing has begun a download.
+  expect(tryRead.mock.results.filter(({ value }) => value === null)).toHaveLength(t.bucket.calls.get)
 })

@@ -19,7 +19,7 @@ import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segmen
 import { BadObjectError } from '../store/layout.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, SegmentReader, type Wanted } from './segment-reader.ts'
-import type { Turns } from './turns.ts'
+import { type Turns, WITHOUT_TURN } from './turns.ts'
 
 const CHUNKS_AHEAD = 4
 /** The log gets at most one line for each partition in this time in ms. */
@@ -53,7 +53,7 @@ export class RemotePart implements RemoteLog {
   }
 
   tryRead(wanted: RemoteFetch): RemoteRecords | null {
-    const turn = this.#turns.take(wanted.client, this)
+    const turn = wanted.isAlone ? WITHOUT_TURN : this.#turns.take(wanted.client, this)
     if (turn === null) return null
     try {
       const steps = this.#fetch(wanted, turn.isCrowded ? null : wanted.client)

@@ -38,6 +38,9 @@ export interface Turn {
   served(isLast: boolean): void
 }
 
+/** For a fetch of one partition. If it waited, it would hold up the later requests of its connection. */
+export const WITHOUT_TURN: Turn = { isCrowded: false, needs: () => {}, served: () => {} }
+
 export class Turns {
   readonly #clock: Clock
   readonly #limitBytes: number
