@@ -56,6 +56,9 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
       name === OFFSETS_TOPIC ? hasOffsetsLog : !isInternal && !isKeyTopic(name) && !excluded.matches(name),
     options,
   ).run(() => groupsOf(kafka, hasOffsetsLog, warn))
+  if (records.topics.every(({ name }) => name === OFFSETS_TOPIC)) {
+    warn('the backup has no topic. The cluster has none, or this user may not see them')
+  }
   // After the records, so that each of them has its key.
   const keys = await writeKeys(kafka, archive, clusterId, previous?.keys ?? 0)
   const run: Run = {
