@@ -39,6 +39,7 @@ import { StopWish } from '../process/stop-wish.ts'
 import type { DevServices } from '../services/dev-services.ts'
 import type { LazyService } from '../services/lazy-service.ts'
 
+const PLUGIN = 'remote.log.storage.manager.class.name'
 const HTTP_ADDRESS = 'ottla.http.address'
 
 export interface RunOptions {
@@ -151,6 +152,7 @@ export class RunningNode {
       throw withRemedy(error, options)
     }
     keepRequestsYoung()
+    if (config.properties.has('ottla.remote.storage') || config.text(PLUGIN) !== null) collectBuffersLate()
     if (http !== null && config.isBroker) webConsole.recordMetrics()
     const port = options.http?.port ?? 0
     if (http !== null && port !== 0 && http.address.port !== port) {
@@ -200,6 +202,14 @@ export class RunningNode {
  */
 function keepRequestsYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
+}
+
+/**
+ * Downloads from an object store allocate hundreds of MB a second. The V8 of Node 24 collects all its memory after each
+ * 64 MB of them, which halves the throughput. With the flag, that limit grows with the memory in use.
+ */
+function collectBuffersLate(): void {
+  if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
 /** Wrong variables do not stop the node, because platforms often set the same ones for all their programs. */
