@@ -96,6 +96,13 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'streams'),
     entryPoints: ['/compatibility', '/enforcement'],
   },
+  // The gateway acts as its callers, with a client for each, so it works with every Kafka cluster.
+  gateway: {
+    level: 4,
+    pure: false,
+    imports: below('base', 'http', 'protocol', 'client', 'schema'),
+    tests: below('testing', 'host'),
+  },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: {
     level: 4,
@@ -177,6 +184,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'connect',
       'console',
       'dispatch',
+      'gateway',
       'http',
       'io-node',
       'metadata',

@@ -125,6 +125,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/registry.ts')).registry,
   },
   {
+    name: 'gateway',
+    description: 'runs an HTTP gateway for a cluster: REST and server-sent events',
+    define: async () => (await import('./commands/gateway.ts')).gateway,
+  },
+  {
     name: 'connect',
     description: 'connectors that bring data into topics and out of them',
     define: async () => (await import('./commands/connect.ts')).connect,

@@ -68,6 +68,8 @@ function addDev(root: Command): void {
     .option('--kafka-port <port>', 'port of the Kafka listener; 0 takes a free one', port, 9092)
     .option('--http-port <port>', 'port of the console and of /metrics; 0 takes a free one', port, 8080)
     .option('--registry-port <port>', 'port of the schema registry (default: 8081); 0 takes a free one', port)
+    .option('--gateway-port <port>', 'port of the HTTP gateway (default: 8082); 0 takes a free one', port)
+    .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
     .option('--connect-port <port>', 'port of Kafka Connect (default: 8083); 0 takes a free one', port)
     .option('--connector <file or package>', 'a connector of your own for Kafka Connect; may be repeated', collect, [])
     .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops Kafka Connect')

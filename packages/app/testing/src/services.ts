@@ -1,5 +1,5 @@
-/** The registry, Connect and the clients of the helpers. This file is loaded only if a test uses one of them. */
-import { Kafka } from '@ottla/client'
+/** The services, and the clients of the helpers. This file is loaded only if a test uses one of them. */
+import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { LazyService } from '@ottla/host/services'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
 import { OWN_CLIENTS, OWN_HOST } from './faults/gate.ts'
@@ -9,8 +9,15 @@ import type { TestCluster } from './test-cluster.ts'
 /** Under fake timers, Node's `fetch` hangs when it uses a connection again. */
 const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
 
+interface Wanted {
+  readonly registry: boolean
+  readonly connect: boolean
+  readonly gateway: boolean | { readonly allowedOrigins?: readonly string[] }
+}
+
 export class Services {
   registry: LazyService | null = null
+  gateway: LazyService | null = null
   connect: LazyService | null = null
   readonly #cluster: TestCluster
   readonly #clock: NodeClock
@@ -21,11 +28,17 @@ export class Services {
   }
 
   /** Resolves when the services respond. Their topics exist then, so a test can kill a broker at once. */
-  async start(wanted: { readonly registry: boolean; readonly connect: boolean }): Promise<void> {
-    const { DEV_CONNECT_PROPS: props, startConnect, startRegistry } = await import('@ottla/host/services')
+  async start(wanted: Wanted): Promise<void> {
+    const { DEV_CONNECT_PROPS: props, startConnect, startGateway, startRegistry } = await import('@ottla/host/services')
     if (wanted.registry) {
       this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(OWN_CLIENTS.registry) })
       await this.registry.open()
+    }
+    if (wanted.gateway !== false) {
+      const { allowedOrigins } = wanted.gateway === true ? {} : wanted.gateway
+      const cluster = this.#clientOptions(OWN_CLIENTS.gateway)
+      this.gateway = await startGateway({ ...HTTP, cluster, registry: this.registry?.url, allowedOrigins })
+      await this.gateway.open()
     }
     if (wanted.connect) {
       const connect = async (): Promise<Kafka> => this.client(OWN_CLIENTS.connect)
@@ -36,10 +49,14 @@ export class Services {
 
   /** A client that needs no credentials and may do everything. The caller closes it. */
   client(clientId: string = OWN_CLIENTS.helpers): Kafka {
+    return new Kafka(this.#clientOptions(clientId))
+  }
+
+  #clientOptions(clientId: string): KafkaOptions {
     const { brokers, network, options } = this.#cluster
     const { hasPeers } = options.properties
     const clock = this.#clock
-    return new Kafka({
+    return {
       brokers: brokers.map(({ id, address }) => (hasPeers ? `${hostOf(id)}:${PEERS_PORT}` : address)),
       clientId,
       ...(this.registry !== null && { registry: this.registry.url }),
@@ -50,15 +67,16 @@ export class Services {
         cryptography: nodeCryptography,
         logger: options.loggerOf(clock),
       },
-    })
+    }
   }
 
   async close(): Promise<void> {
     const { brokers, running } = this.#cluster
     // The services write their last offsets and leave their groups. Without brokers they would try for a minute.
-    if ((this.registry ?? this.connect) !== null && running.length * 2 <= brokers.length) {
+    if ((this.registry ?? this.gateway ?? this.connect) !== null && running.length * 2 <= brokers.length) {
       await Promise.all(brokers.filter(({ isRunning }) => !isRunning).map((broker) => broker.start()))
     }
+    await this.gateway?.close()
     await this.connect?.close()
     await this.registry?.close()
     this.#clock.stop()

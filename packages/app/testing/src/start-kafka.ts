@@ -37,6 +37,8 @@ export interface StartKafkaOptions {
   readonly config?: Readonly<Record<string, string | number | boolean>>
   /** Starts a Schema Registry at `registryUrl`. */
   readonly registry?: boolean
+  /** Starts a gateway without a login at `gatewayUrl`. It uses the registry, if there is one. */
+  readonly gateway?: boolean | { readonly allowedOrigins?: readonly string[] }
   /** Starts a worker of Kafka Connect at `connectUrl`. */
   readonly connect?: boolean
   /** The path of a project file, which is applied as by `ottla apply`. The services that it needs are started. */
@@ -63,6 +65,8 @@ export interface RunningKafka extends AsyncDisposable {
   readonly metrics: MetricReader
   /** `http://127.0.0.1:port`. Throws an error if no registry was started. */
   readonly registryUrl: string
+  /** `http://127.0.0.1:port`. Throws an error if no gateway was started. */
+  readonly gatewayUrl: string
   /** `http://127.0.0.1:port`. Throws an error if Connect was not started. */
   readonly connectUrl: string
   readonly clock: TestClock
@@ -93,7 +97,7 @@ export interface RunningKafka extends AsyncDisposable {
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   const { brokers = 1, config = {}, port = 0, log } = options
-  const names = ['brokers', 'topics', 'config', 'registry', 'connect', 'project', 'port', 'log']
+  const names = ['brokers', 'topics', 'config', 'registry', 'gateway', 'connect', 'project', 'port', 'log']
   const unknown = Object.keys(options).find((name) => !names.includes(name))
   if (unknown !== undefined) throw new RangeError(`startKafka has no option "${unknown}", only ${names.join(', ')}`)
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
@@ -121,16 +125,18 @@ class Run {
     this.clock = new ClusterClock(cluster)
   }
 
-  async start({ topics = [], registry = false, connect = false, project: path }: StartKafkaOptions): Promise<void> {
+  async start(options: StartKafkaOptions): Promise<void> {
+    const { topics = [], registry = false, gateway = false, connect = false, project: path } = options
     const projects = path === undefined ? null : await import('@ottla/project')
     const project = await projects?.readProject(path!, process.env)
     await this.cluster.start()
     await this.createTopics(topics)
     const wanted = {
+      gateway,
       registry: registry || project?.needsRegistry === true,
       connect: connect || (project?.connectors.length ?? 0) > 0,
     }
-    if (wanted.registry || wanted.connect) await (await this.loadServices()).start(wanted)
+    if (wanted.registry || wanted.connect || gateway !== false) await (await this.loadServices()).start(wanted)
     if (projects === null || project === undefined) return
     const services = await this.loadServices()
     await using kafka = services.client()
@@ -181,12 +187,12 @@ class Run {
 function runningKafka(run: Run): RunningKafka {
   const { brokers, faults, cuts } = run.cluster
   const first = brokers[0]!
-  const urlOf = (service: 'registry' | 'connect'): string => {
+  const urlOf = (service: 'registry' | 'gateway' | 'connect'): string => {
     const url = run.services?.[service]?.url
     if (url === undefined) throw new Error(`there is no ${service}Url. Use startKafka({ ${service}: true })`)
     return url
   }
-  const running: Omit<RunningKafka, 'registryUrl' | 'connectUrl'> = {
+  const running: Omit<RunningKafka, 'registryUrl' | 'gatewayUrl' | 'connectUrl'> = {
     bootstrapServers: brokers.map(({ address }) => address).join(','),
     brokers: brokers.map(({ address }) => address),
     host: '127.0.0.1',
@@ -217,6 +223,7 @@ function runningKafka(run: Run): RunningKafka {
   // A getter that throws is not enumerable, so that a test can copy or print the object.
   return Object.defineProperties(running, {
     registryUrl: { get: () => urlOf('registry'), enumerable: run.services?.registry != null },
+    gatewayUrl: { get: () => urlOf('gateway'), enumerable: run.services?.gateway != null },
     connectUrl: { get: () => urlOf('connect'), enumerable: run.services?.connect != null },
   }) as RunningKafka
 }

@@ -54,12 +54,12 @@ export async function devCluster(options: DevOptions): Promise<void> {
   const addresses = (): string[] => brokers.map(({ kafka }) => kafka)
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
-  const { registry, connect } = await startDevServices(options, addresses, { clock, logger })
+  const { registry, gateway, connect } = await startDevServices(options, addresses, { clock, logger })
   // The brokers inherit them, so their consoles find the schemas of the records, and the connectors.
   process.env['OTTLA_REGISTRY'] = registry.url
   process.env['OTTLA_CONNECT'] = connect.url
   const stopAll = async (): Promise<void> => {
-    await Promise.all([registry.close(), connect.close()])
+    await Promise.all([registry.close(), gateway.close(), connect.close()])
     await Promise.all(brokers.map((broker) => broker.stop()))
   }
   try {
@@ -72,6 +72,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
       const ready = {
         brokers,
         registry: registry.url,
+        gateway: gateway.url,
         connect: connect.url,
         dir,
         readyMs: Math.round(performance.now()),
@@ -92,6 +93,8 @@ interface Ready {
   readonly brokers: readonly LocalBroker[]
   /** The URL of the schema registry. */
   readonly registry: string
+  /** The URL of the gateway. */
+  readonly gateway: string
   /** The URL of Kafka Connect. */
   readonly connect: string
   readonly dir: string
@@ -124,11 +127,12 @@ async function hasConnectors(brokers: readonly string[]): Promise<boolean> {
   return (await kafka.admin().topics.list()).some(({ name }) => name === CONNECTORS_TOPIC)
 }
 
-function json({ brokers, registry, connect, dir, readyMs }: Ready): string {
+function json({ brokers, registry, gateway, connect, dir, readyMs }: Ready): string {
   const line = {
     kafka: brokers.map(({ kafka }) => kafka).join(','),
     brokers: brokers.map(({ id, kafka, http, pid }) => ({ id, kafka, http, pid })),
     registry,
+    gateway,
     connect,
     data: dir,
     clusterId: brokers[0]!.clusterId,
@@ -137,7 +141,7 @@ function json({ brokers, registry, connect, dir, readyMs }: Ready): string {
   return `${JSON.stringify(line)}\n`
 }
 
-function banner({ brokers, registry, connect, dir, readyMs, topic, leader }: Ready, style: Style): string {
+function banner({ brokers, registry, gateway, connect, dir, readyMs, topic, leader }: Ready, style: Style): string {
   const command = ottlaCommand()
   // The user kills the leader, so its console ends, too.
   const survivor = brokers.find(({ id }) => id !== leader.id) ?? leader
@@ -149,6 +153,7 @@ function banner({ brokers, registry, connect, dir, readyMs, topic, leader }: Rea
     ),
     `  ${style('cyan', '➜')} console   ${style('bold', survivor.http)}   ${style('dim', 'each broker has one, and shows the whole cluster')}\n`,
     `  ${style('cyan', '➜')} schemas   ${style('bold', registry)}\n`,
+    `  ${style('cyan', '➜')} gateway   ${style('bold', gateway)}\n`,
     `  ${style('cyan', '➜')} connect   ${style('bold', connect)}\n`,
     '\n',
     `  try   kill broker ${leader.id}, which leads ${topic}, and read its records from another one. It starts again after ${RESTART_MS / 1000} s:\n\n`,

@@ -134,7 +134,7 @@ function addressOf(running: RunningNode): string {
 
 function startedOf(
   running: RunningNode,
-  { registry, connect }: DevServices,
+  { registry, gateway, connect }: DevServices,
   dataDir: string | null,
   topics: readonly TopicSpec[],
 ): Started {
@@ -142,6 +142,7 @@ function startedOf(
     kafka: addressOf(running),
     http: `http://${formatAddress(running.http!)}`,
     registry: registry.url,
+    gateway: gateway.url,
     connect: connect.url,
     data: dataDir,
     shownData: dataDir === null ? null : shortest(dataDir),

@@ -10,6 +10,8 @@ export interface Started {
   readonly http: string
   /** The schema registry, also `http://host:port`. */
   readonly registry: string
+  /** The gateway, also `http://host:port`. */
+  readonly gateway: string
   /** Kafka Connect, also `http://host:port`. */
   readonly connect: string
   /** The absolute path of the data. null if the data is in memory. */
@@ -41,12 +43,12 @@ export function styleFor(
   return (kind, text) => `\u001b[${CODES[kind]}m${text}\u001b[0m`
 }
 
-export function bannerJson({ kafka, http, registry, connect, data, clusterId, readyMs }: Started): string {
-  return `${JSON.stringify({ kafka, http, registry, connect, data, clusterId, readyMs })}\n`
+export function bannerJson({ kafka, http, registry, gateway, connect, data, clusterId, readyMs }: Started): string {
+  return `${JSON.stringify({ kafka, http, registry, gateway, connect, data, clusterId, readyMs })}\n`
 }
 
 export function banner(started: Started, style: Style): string {
-  const { kafka, http, registry, connect, shownData, readyMs, topic, command, memoryCommand } = started
+  const { kafka, http, registry, gateway, connect, shownData, readyMs, topic, command, memoryCommand } = started
   const cluster = kafka === DEFAULT_CLUSTER ? '' : ` -b ${kafka}`
   const where =
     shownData === null ? 'data in memory, lost at the end' : `data in ${shownData} (in memory: ${memoryCommand})`
@@ -57,6 +59,7 @@ export function banner(started: Started, style: Style): string {
     line('Kafka', kafka, ''),
     line('Console', http, 'see topics and consumers in your browser'),
     line('Schemas', registry, 'a registry for Avro, JSON Schema and Protobuf'),
+    line('Gateway', gateway, 'REST and live events for browsers and functions'),
     line('Connect', connect, 'brings data from other systems into topics, and out of them'),
     line('Metrics', `${http}/metrics`, 'also /healthz, /readyz'),
     '\n',

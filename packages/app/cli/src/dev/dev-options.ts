@@ -9,7 +9,10 @@ export interface DevOptions {
   readonly kafkaPort: number
   readonly httpPort: number
   readonly registryPort?: number
+  readonly gatewayPort?: number
   readonly connectPort?: number
+  /** Websites whose pages may use the gateway. */
+  readonly allowOrigin?: readonly string[]
   /** Files or packages with connectors of the user. */
   readonly connector: readonly string[]
   /** False after --no-connectors. */

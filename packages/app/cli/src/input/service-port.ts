@@ -1,4 +1,4 @@
-/** The options with which `ottla registry` and `ottla connect start` open their port to other machines. */
+/** The options with which the registry, the gateway and Connect open their port to other machines. */
 import { readFile } from 'node:fs/promises'
 import { CliError } from '@ottla/host/process'
 import { isLoopback } from '@ottla/server'

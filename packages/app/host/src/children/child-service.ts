@@ -65,7 +65,9 @@ export class ChildService {
   /** The child gets `sender` with the request. Rejects if it sends no response. */
   async serve(exchange: Exchange, sender: unknown = null): Promise<Response> {
     const { port, token } = this.#current()
-    return await proxy({ port: await port, token }, exchange, sender).catch((error: Error) => {
+    // Only the gateway itself can read its tokens.
+    const passesAuthorization = this.#options.name === 'gateway'
+    return await proxy({ port: await port, token }, exchange, sender, passesAuthorization).catch((error: Error) => {
       throw new CliError(`the process of the ${this.#options.name} service has not responded: ${error.message}`)
     })
   }

@@ -2,6 +2,7 @@
 import type { Address } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { DEV_CONNECT_PROPS, openConnect } from '../services/connect-service.ts'
+import { openGateway } from '../services/gateway-service.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { openRegistry } from '../services/registry-service.ts'
 import { withAudit } from '../services/with-audit.ts'
@@ -16,14 +17,21 @@ export interface DevChildSettings {
   /** Files or packages with connectors of the user. */
   readonly connectors: readonly string[]
   readonly runsConnectors: boolean
+  /** The URL of the schema registry. */
+  readonly registry: string
+  readonly allowedOrigins: readonly string[]
 }
 
 export async function openDevRegistry({ address, brokers }: DevChildSettings, parent: Parent): Promise<Service> {
   return reporting(await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address), parent)
 }
 
+export async function openDevGateway({ brokers, registry, allowedOrigins }: DevChildSettings): Promise<Service> {
+  return await openGateway({ cluster: { brokers, logger: 'error' }, registry, allowedOrigins })
+}
+
 export async function openDevConnect(
-  { address, brokers, ...rest }: DevChildSettings,
+  { address, brokers, connectors, runsConnectors }: DevChildSettings,
   parent: Parent,
 ): Promise<Service> {
   const connect = async (): Promise<Kafka> => {
@@ -32,7 +40,10 @@ export async function openDevConnect(
     kafka.engine.world.logger.levels?.set('kafka.connect', 'WARN')
     return kafka
   }
-  return reporting(await openConnect({ ...rest, connect, props: DEV_CONNECT_PROPS }, address), parent)
+  return reporting(
+    await openConnect({ connectors, runsConnectors, connect, props: DEV_CONNECT_PROPS }, address),
+    parent,
+  )
 }
 
 /** The changes at the service go to the audit log of a broker. */

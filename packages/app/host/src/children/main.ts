@@ -17,6 +17,7 @@ type Open = (settings: never, parent: ReturnType<typeof openChannel>) => Promise
 const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
   console: async () => (await import('../console/user-consoles.ts')).openConsoles,
   registry: async () => (await import('./dev-children.ts')).openDevRegistry,
+  gateway: async () => (await import('./dev-children.ts')).openDevGateway,
   connect: async () => (await import('./dev-children.ts')).openDevConnect,
 }
 /** The parent limits the headers of clients. It adds some of its own. */

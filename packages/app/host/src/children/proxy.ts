@@ -18,10 +18,12 @@ export function proxy(
   { port, token }: { readonly port: number; readonly token: string },
   { incoming, outgoing }: Exchange,
   sender: unknown,
+  passesAuthorization = false,
 ): Promise<Response> {
   if (outgoing.destroyed) return Promise.resolve(alreadySent())
   const headers = { ...incoming.headers }
   for (const name of NOT_PASSED) delete headers[name]
+  if (passesAuthorization && 'authorization' in incoming.headers) headers.authorization = incoming.headers.authorization
   headers[TOKEN_HEADER] = token
   headers[SENDER_HEADER] = Buffer.from(JSON.stringify(sender)).toString('base64')
   return new Promise((resolve, reject) => {

@@ -32,7 +32,7 @@ export function serverListener(options: HttpOptions): RequestListener {
   } else {
     for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, onlyGet)
     app.notFound(async ({ req, env }) => {
-      const refused = refusal(env.incoming, isOnlyHere)
+      const refused = refusal(env.incoming, isOnlyHere, options.allowedOrigins)
       return refused === null ? await (await others()).fetch(req.raw, env) : text(403, refused)
     })
   }

@@ -19,11 +19,11 @@ interface Connection {
  * so probes always get in. Instead, the address with the most connections loses one: the oldest that is not being
  * served, or else its oldest.
  */
-export function limitConnections(server: Server): void {
+export function limitConnections(server: Server, maxConnections: number = MAX_CONNECTIONS): void {
   const byAddress = new ByAddress<Connection>()
   const byKey = new Map<string, Connection>()
   server.prependListener('connection', (socket: Socket) => {
-    if (byAddress.size >= MAX_CONNECTIONS) {
+    if (byAddress.size >= maxConnections) {
       const busiest = [...byAddress.busiest()]
       const spare = busiest.slice(0, -NEWEST).find((one) => !isServed(one)) ?? busiest[0]!
       spare.forget()

@@ -13,11 +13,16 @@ const PRIVATE_HOST =
   /^(?:\d+(?:\.\d+){3}|\[[\da-f:.]+\]|[\w-]*|[\w.-]+\.(?:localhost|local|internal|svc)\.?)(?::\d+)?$/i
 
 /** Returns the reason why a request is refused, or null. `isOnlyHere` means that the port is only for this machine. */
-export function refusal({ headers }: IncomingMessage, isOnlyHere: boolean): string | null {
+export function refusal(
+  { headers }: IncomingMessage,
+  isOnlyHere: boolean,
+  allowedOrigins: readonly string[] = [],
+): string | null {
   const { host = '' } = headers
   if (isOnlyHere && !LOOPBACK.test(host)) {
     return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}. A broker with a login behind a proxy needs ottla.http.trusted.proxies`
   }
+  if (allowedOrigins.includes(headers.origin ?? '')) return null
   return isFromOtherSite({ headers }) ? 'Another website has sent this request' : null
 }
 

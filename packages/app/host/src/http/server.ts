@@ -14,8 +14,8 @@ const REQUEST_TIMEOUT_MS = 10_000
 /** How often Node looks for requests that are past their time, in ms. */
 const TIMEOUT_CHECK_MS = 5000
 /**
- * If the port is in use, the search for a free one begins here. 8081 and 8083 belong to the Schema Registry and
- * Connect.
+ * If the port is in use, the search for a free one begins here. 8081 to 8083 belong to the Schema Registry, the
+ * gateway and Connect.
  */
 const FIRST_OTHER_PORT = 8090
 const OTHER_PORTS = 100
@@ -42,6 +42,12 @@ export interface HttpOptions {
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer }
   /** False: each response closes its connection. Default: true. */
   readonly keepAlive?: boolean | undefined
+  /** Other websites whose pages may send requests, such as `https://shop.example`. Default: none. */
+  readonly allowedOrigins?: readonly string[]
+  /** Default 200. */
+  readonly maxConnections?: number
+  /** True if a request may take any time after its headers. Then the app must limit the time for a body. */
+  readonly hasLongRequests?: boolean
   /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
   readonly others?: () => Served | Promise<Served>
   /** Called once, when the first Kafka client connects to this port by mistake. */
@@ -58,7 +64,7 @@ export interface HttpServer {
 export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const limits = {
     maxHeaderSize: MAX_HEADER_BYTES,
-    requestTimeout: REQUEST_TIMEOUT_MS,
+    requestTimeout: options.hasLongRequests === true ? 0 : REQUEST_TIMEOUT_MS,
     headersTimeout: REQUEST_TIMEOUT_MS,
     connectionsCheckingInterval: TIMEOUT_CHECK_MS,
   }
@@ -73,7 +79,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       ? createServer(limits, onRequest)
       : createSecureServer({ ...limits, handshakeTimeout: REQUEST_TIMEOUT_MS, ...options.tls }, onRequest)
   if (options.keepAlive === false) server.maxRequestsPerSocket = 1
-  limitConnections(server)
+  limitConnections(server, options.maxConnections)
   let isKafkaClientKnown = false
   server.on('clientError', (error: ClientError, socket) => {
     if (isFromKafkaClient(error) && !isKafkaClientKnown) {

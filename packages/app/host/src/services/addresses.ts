@@ -2,6 +2,8 @@
 
 /** The port of Confluent's registry, which clients and tools try first. */
 export const REGISTRY_PORT = 8081
+/** The port of Confluent's REST Proxy. */
+export const GATEWAY_PORT = 8082
 /** The port of Kafka Connect, which tools try first. */
 export const CONNECT_PORT = 8083
 

@@ -1,22 +1,26 @@
 /**
- * The services that `ottla dev` runs beside its brokers: the schema registry and Kafka Connect. This process has their
- * ports, and passes the requests to a child process for each of them.
+ * The services that `ottla dev` runs beside its brokers: the schema registry, the gateway and Kafka Connect. This
+ * process has their ports, and passes the requests to a child process for each of them.
  */
 import type { Clock, Logger } from '@ottla/base'
 import type { AuditFacts, AuditLog } from '@ottla/dispatch'
 import type { DevChildSettings } from '../children/dev-children.ts'
 import { errorText } from '../process/cli-error.ts'
-import { CONNECT_PORT, REGISTRY_PORT } from './addresses.ts'
+import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT } from './addresses.ts'
+import { gatewayPort as portOfGateway } from './gateway-port.ts'
 import { LazyService } from './lazy-service.ts'
 
 const HOST = '127.0.0.1'
 /** The `error_code` of a service that does not respond. */
-const ERROR_CODES = { registry: 50_001, connect: 500 }
+const ERROR_CODES = { registry: 50_001, gateway: 500, connect: 500 }
 
 export interface DevServiceOptions {
   readonly httpPort: number
   readonly registryPort?: number
+  readonly gatewayPort?: number
   readonly connectPort?: number
+  /** Websites whose pages may use the gateway. */
+  readonly allowOrigin?: readonly string[]
   /** Files or packages with connectors of the user. */
   readonly connector: readonly string[]
   /** False: the stored connectors do not run, but users can change and delete them. */
@@ -25,26 +29,30 @@ export interface DevServiceOptions {
 
 export interface DevServices {
   readonly registry: LazyService
+  readonly gateway: LazyService
   readonly connect: LazyService
-  /** Gets the changes at both services. */
+  /** Gets the changes at the registry and at Connect. */
   audit: AuditLog | null
 }
 
 /** `brokers` is called when a service starts. */
 export async function startDevServices(
-  { httpPort, registryPort, connectPort, connector, connectors }: DevServiceOptions,
+  { httpPort, registryPort, gatewayPort, connectPort, connector, connectors, allowOrigin = [] }: DevServiceOptions,
   brokers: () => readonly string[],
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
   const functions = { record: (facts: AuditFacts) => services.audit?.record(facts) }
-  const start = (name: 'registry' | 'connect', port: number): Promise<LazyService> =>
-    LazyService.start({ host: HOST, port, errorCode: ERROR_CODES[name] }, async (address) => {
+  const ofGateway = portOfGateway(allowOrigin)
+  const start = (name: keyof typeof ERROR_CODES, port: number, more = {}): Promise<LazyService> =>
+    LazyService.start({ ...more, host: HOST, port, errorCode: ERROR_CODES[name] }, async (address) => {
       const { ChildService } = await import('../children/child-service.ts')
       const settings = (): DevChildSettings => ({
         address,
         brokers: brokers(),
         connectors: connector,
         runsConnectors: connectors,
+        registry: registry.url,
+        allowedOrigins: allowOrigin,
       })
       const child = new ChildService({ name, settings, functions, ...world })
       await child.open()
@@ -56,9 +64,10 @@ export async function startDevServices(
     })
   // With --http-port 0, the other services take any free port, too.
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
-  const registry = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
+  const registry: LazyService = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
   const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
-  const services: DevServices = { registry, connect, audit: null }
+  const gateway = await start('gateway', gatewayPort ?? defaultPort(GATEWAY_PORT), ofGateway)
+  const services: DevServices = { registry, gateway, connect, audit: null }
   return services
 }
 

@@ -17,7 +17,9 @@ export interface Service {
   close(): Promise<void>
 }
 
-export interface LazyServiceOptions {
+type PortOptions = 'allowedOrigins' | 'maxConnections' | 'hasLongRequests' | 'isBehindProxy' | 'checkReader'
+
+export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {
   readonly host: string
   /** If it is in use, the service takes another one. 0 takes any free port. */
   readonly port: number
@@ -52,11 +54,9 @@ export class LazyService<S extends Service = Service> {
     load: (address: Address) => Promise<S>,
   ): Promise<LazyService<S>> {
     const server = new LazyService(options, load)
-    const { host, port, tls, keepAlive } = options
+    const { tls, errorCode: _, ...port } = options
     server.#http = await startHttp({
-      host,
-      port,
-      keepAlive,
+      ...port,
       ...(tls === undefined ? {} : { tls }),
       metrics: new MetricRegistry(),
       notReady: () => server.#notReady(),

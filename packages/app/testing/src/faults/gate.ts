@@ -21,7 +21,12 @@ type Connection = ServerConnection<ConnectionContext>
 /** The machine of this package's own clients, in the network in memory. */
 export const OWN_HOST = 'test'
 /** Faults and cuts hit these clients only if they name them. */
-export const OWN_CLIENTS = { helpers: 'ottla-testing', registry: 'ottla-registry', connect: 'ottla-connect' } as const
+export const OWN_CLIENTS = {
+  helpers: 'ottla-testing',
+  registry: 'ottla-registry',
+  gateway: 'ottla-gateway',
+  connect: 'ottla-connect',
+} as const
 
 export interface GateOptions {
   readonly clock: Clock

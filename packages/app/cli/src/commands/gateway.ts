@@ -1,0 +1,68 @@
+/** `ottla gateway`: REST and server-sent events for any Kafka cluster. */
+import { startGateway } from '@ottla/host'
+import { GATEWAY_PORT } from '@ottla/host/addresses'
+import { StopWish } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { type ClusterOptions, clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
+import { port } from '../input/port.ts'
+import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
+
+interface GatewayOptions extends ClusterOptions, ServicePortOptions {
+  readonly port: number
+  readonly host: string
+  readonly registry?: string
+  readonly allowOrigin: readonly string[]
+  readonly trustedProxies?: string
+}
+
+export function gateway(command: Command): void {
+  withCluster(command)
+    .description('runs an HTTP gateway for a cluster: REST and server-sent events')
+    .option('--port <port>', 'port of the gateway; if it is in use, the next free one from 8090 on', port, GATEWAY_PORT)
+    .option('--host <address>', 'the address of the gateway; other machines need a cluster with SASL', '127.0.0.1')
+    .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then none)')
+    .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
+    .option('--certificate <file>', 'a PEM file with the certificate and its private key: the gateway has HTTPS')
+    .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
+    .option('--allow-plaintext', 'other machines may use the gateway without TLS')
+    .addHelpText(
+      'after',
+      `
+If the cluster has SASL, each caller logs in with its own credentials. Gateways with the same $OTTLA_GATEWAY_SECRET
+accept each other's tokens. \`ottla dev\` has its own gateway.
+
+Examples:
+  ottla gateway -b kafka-1:9092 --allow-origin http://localhost:3000
+  ottla gateway --config client.properties --host 0.0.0.0 --certificate node.pem`,
+    )
+    .action(run)
+}
+
+async function run(options: GatewayOptions): Promise<void> {
+  const { host } = options
+  const { options: cluster } = await clusterOf(options)
+  const server = await startGateway({
+    host,
+    port: options.port,
+    // Without SASL, a certificate does not help, so the other error is the better advice.
+    tls: await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options),
+    cluster,
+    registry: options.registry ?? process.env['OTTLA_REGISTRY'],
+    allowedOrigins: options.allowOrigin,
+    secret: process.env['OTTLA_GATEWAY_SECRET'],
+    trustedProxies: options.trustedProxies,
+  })
+  const stop = new StopWish()
+  try {
+    // A wrong address is an error now, and not only when the first caller comes.
+    await withKafka(options, async () => {})
+    await server.open()
+    const [bootstrap] = cluster.brokers as readonly [string]
+    const note = options.port === 0 || server.address.port === options.port ? '' : `   (port ${options.port} is in use)`
+    process.stdout.write(`gateway of ${bootstrap}: ${server.url}${note}\n`)
+    await stop.wanted
+  } finally {
+    stop.close()
+    await server.close()
+  }
+}

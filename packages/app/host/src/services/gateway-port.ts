@@ -1,0 +1,16 @@
+import { CliError } from '../process/cli-error.ts'
+import type { LazyServiceOptions } from './lazy-service.ts'
+
+/** Each listener has a connection. */
+const MAX_CONNECTIONS = 20_000
+
+/** How the port of a gateway differs from the others. Throws CliError if an origin is wrong. */
+export function gatewayPort(allowedOrigins: readonly string[] = []): Omit<LazyServiceOptions, 'host' | 'port'> {
+  for (const origin of allowedOrigins) {
+    if (origin !== 'null' && URL.parse(origin)?.origin === origin) continue
+    throw new CliError(`"${origin}" is no origin: write it like https://shop.example or http://localhost:3000`, {
+      exitCode: 2,
+    })
+  }
+  return { errorCode: 500, allowedOrigins, maxConnections: MAX_CONNECTIONS, hasLongRequests: true }
+}
