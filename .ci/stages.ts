@@ -102,6 +102,7 @@ export const stages: readonly Stage[] = [
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),
   interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
+  interop('gateway/mcp', 15, [...APP, 'packages/services/mcp/']),
   interop('operations/admin-tools', 50, BROKER),
   interop('operations/chart', 10, ['deploy/']),
   interop('operations/image', 90, [...PACKAGING, 'deploy/']),

@@ -117,6 +117,8 @@ export const layers: Readonly<Record<string, Layer>> = {
     imports: below('base', 'client', 'schema', 'streams'),
     tests: below('testing'),
   },
+  // Its tools call the API of the console, so they work with every Kafka cluster.
+  mcp: { level: 5, pure: false, imports: below('console') },
   controller: {
     level: 4,
     pure: true,
@@ -203,6 +205,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'connect',
       'console',
       'host',
+      'mcp',
       'object-store',
       'project',
       'schema',

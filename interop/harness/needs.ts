@@ -45,6 +45,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
   'connect/transforms': ['kafka-connect', 'debezium'],
   'console/console': ['kafka', 'npm', 'chromium'],
+  'gateway/mcp': ['npm-mcp'],
   'operations/admin-tools': ['kafka'],
   'registry/json-schema-suite': ['json-schema-suite'],
   'operations/chart': ['helm', 'python-kubernetes'],

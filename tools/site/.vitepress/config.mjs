@@ -73,6 +73,7 @@ export default {
         '/docs/sql': 'SQL',
         '/docs/connect': 'Connect and CDC',
         '/docs/connectors': 'Write a connector',
+        '/docs/mcp': 'AI agents (MCP)',
         '/docs/iceberg': 'Iceberg tables',
         '/packages/app/testing/': 'Testing',
       }),

@@ -105,6 +105,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/console.ts')).webConsole,
   },
   {
+    name: 'mcp',
+    description: 'lets an AI agent look at a cluster (Model Context Protocol)',
+    define: async () => (await import('./commands/mcp.ts')).mcp,
+  },
+  {
     name: 'watch',
     description: 'prints alerts about a cluster, and can send them to a webhook',
     define: async () => (await import('./commands/watch.ts')).watch,

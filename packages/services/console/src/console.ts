@@ -9,8 +9,9 @@ import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
 import { DeclaredTopics } from './flow/declared.ts'
 import { TaggedTopics } from './flow/tagged-topics.ts'
-import { type ConsoleApp, consoleApp } from './http/app.ts'
-import type { Call } from './http/route.ts'
+import { ALL_RIGHTS, type ConsoleApp, consoleApp, type Rights, type Surroundings } from './http/app.ts'
+import { groupPart } from './http/group-path.ts'
+import type { Call, Route } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
 import { Leaders } from './records/leaders.ts'
 import type { SearchLimit } from './records/search-limit.ts'
@@ -44,10 +45,20 @@ export interface ConsoleOptions {
   readonly own?: OwnBroker
 }
 
+/** The parts of a request to the API. */
+export interface ConsoleRequest {
+  /** The values for the parts of the route in braces. */
+  readonly path?: Readonly<Record<string, string>>
+  readonly query?: Readonly<Record<string, string>>
+  readonly body?: unknown
+  readonly signal: AbortSignal
+}
+
 /** Shows one cluster. It uses only a client, so it works with every Kafka cluster. */
 export class Console {
   /** The API and the pages. */
   readonly app: ConsoleApp
+  readonly #options: ConsoleOptions
   readonly #tools: Pick<
     Call,
     | 'kafka'
@@ -69,6 +80,7 @@ export class Console {
 
   constructor(options: ConsoleOptions) {
     const { connect, clock, logger, registry, worker, own } = options
+    this.#options = options
     const kafka = connect('ottla-console')
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
@@ -91,14 +103,32 @@ export class Console {
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
       mover: new Mover(kafka.admin(), clock, logger),
     }
-    this.app = consoleApp(routes, (rights) => ({
+    this.app = consoleApp(routes, (rights) => this.#surroundings(rights))
+  }
+
+  /**
+   * Calls the API without HTTP. `route` and the type of the result are those of /api/openapi.json, and a stream is an
+   * async iterable. Rejects with the message that the API would send.
+   */
+  async call<T>(method: Route['method'], route: string, request: ConsoleRequest): Promise<T> {
+    const { path = {}, query = {}, body, signal } = request
+    const found = routes.find((one) => one.method === method && one.path === route)
+    if (found === undefined) throw new Error(`the API has no ${method} ${route}`)
+    const named = 'group' in path ? { ...path, group: decodeURIComponent(groupPart(path['group'])) } : path
+    const call = { ...this.#surroundings(ALL_RIGHTS), path: named, query: new URLSearchParams(query), body, signal }
+    return (await found.run(call)) as T
+  }
+
+  #surroundings(rights: Rights): Surroundings {
+    const options = this.#options
+    return {
       ...options,
       ...this.#tools,
       isAdministrator: rights.isAdministrator,
       brokers: rights.maySeeCluster ? this.#tools.brokers : null,
       user: options.user ?? null,
       authorizer: options.authorizer ?? null,
-    }))
+    }
   }
 
   /** Resolves when no partitions are moving any more that a user of this console has started to move. */

@@ -9,7 +9,7 @@ import { ApiError, type Call, type Route } from './route.ts'
 
 const MAX_BODY_BYTES = 8 * 1024 * 1024
 
-type Surroundings = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
+export type Surroundings = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
 
 /** What the sender of a request may do with the things that no broker checks, because they are not Kafka's requests. */
 export interface Rights {
@@ -27,7 +27,7 @@ type Bindings = {
 }
 export type ConsoleApp = App<Bindings>
 
-const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
+export const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
 
 export function consoleApp(routes: readonly Route[], surroundings: (rights: Rights) => Surroundings): ConsoleApp {
   const app = createApp<Bindings>()

@@ -1,0 +1,130 @@
+/** `ottla mcp`: an MCP server for any Kafka cluster. */
+import { createHash, timingSafeEqual } from 'node:crypto'
+import { MetricRegistry } from '@ottla/base'
+import { Kafka } from '@ottla/client'
+import { Console, SearchLimit } from '@ottla/console'
+import { startHttp } from '@ottla/host'
+import { hasCredentials } from '@ottla/host/login'
+import { CliError, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
+import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
+import { RegistryClient } from '@ottla/schema'
+import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
+import type { Command } from 'commander'
+import { type ClusterOptions, clusterOf, withCluster } from '../client/cluster.ts'
+import { chosenClusters } from '../client/console-clusters.ts'
+import { durationOf } from '../client/offset-position.ts'
+import { note } from '../client/print.ts'
+import { withRegistry } from '../client/registry-options.ts'
+import { port } from '../input/port.ts'
+import { selectedRows } from '../sql/selected-rows.ts'
+
+interface Options extends ClusterOptions {
+  readonly registry?: string
+  readonly connect?: string
+  readonly port?: number
+  readonly allowWrites?: boolean
+  readonly maxResultBytes: string
+  readonly timeout: string
+}
+
+const HOST = '127.0.0.1'
+
+export function mcp(command: Command): void {
+  withRegistry(withCluster(command))
+    .description('lets an AI agent look at a cluster: an MCP server on standard input and output')
+    .option('--connect <url>', 'a worker of Kafka Connect (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
+    .option(
+      '--port <port>',
+      `serve HTTP at http://${HOST}:PORT/mcp instead. The bearer token is $OTTLA_MCP_TOKEN`,
+      port,
+    )
+    .option('--allow-writes', 'add tools that create topics, produce records, and pause or restart connectors')
+    .option('--max-result-bytes <bytes>', 'the limit for one result', '40000')
+    .option('--timeout <duration>', 'the deadline of one call', '20s')
+    .addHelpText(
+      'after',
+      `
+The agent has the permissions of this client. Tagged fields are always masked, and no tool deletes anything.
+
+Examples:
+  claude mcp add kafka -- npx ottla mcp
+  ottla mcp --profile prod --registry https://schemas.example.com`,
+    )
+    .action(serve)
+}
+
+async function serve(options: Options): Promise<void> {
+  const [maxResultBytes, timeoutMs] = [Number(options.maxResultBytes), durationOf(options.timeout)]
+  if (!Number.isInteger(maxResultBytes) || maxResultBytes < 1000 || maxResultBytes > 10_000_000)
+    throw new CliError('--max-result-bytes must be a number from 1000 to 10000000', { exitCode: 2 })
+  if (timeoutMs < 1 || timeoutMs > 3_600_000) throw new CliError('--timeout must be from 1ms to 1h', { exitCode: 2 })
+  const list = (one: string | undefined): string[] => (one === undefined ? [] : [one])
+  const [chosen] = await chosenClusters({
+    ...options,
+    brokers: list(options.brokers),
+    profile: list(options.profile),
+    registry: list(options.registry),
+    connect: list(options.connect),
+  })
+  const { registry, worker } = chosen!
+  const client = (await clusterOf(chosen!.options)).options
+  const token = process.env['OTTLA_MCP_TOKEN'] || null
+  if (options.port !== undefined && token === null && hasCredentials(client)) {
+    const problem = 'With --port, every user of this machine could use your login for Kafka'
+    throw new CliError(`${problem}. Set OTTLA_MCP_TOKEN to a secret, and give it to the agent as its bearer token`, {
+      exitCode: 2,
+    })
+  }
+  // The server also starts while the cluster is down. Then the agent gets the reason from each tool.
+  const clock = new NodeClock()
+  await using kafka = new Kafka({ ...client, clientId: 'ottla-mcp' })
+  const shown = new Console({
+    connect: () => kafka,
+    clock,
+    logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
+    bootstrap: (client.brokers as readonly [string])[0],
+    command: ottlaCommand(),
+    searchLimit: new SearchLimit(clock, searchLimitOf('the limit of searches', undefined)),
+    registry,
+    worker,
+  })
+  const server: McpOptions = {
+    console: shown,
+    sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), text, call),
+    version: VERSION,
+    allowWrites: options.allowWrites === true,
+    maxResultBytes,
+    timeoutMs,
+  }
+  using stop = new StopWish()
+  try {
+    await (options.port === undefined ? overStdio(server, stop) : overHttp(server, stop, options.port, token))
+  } finally {
+    await shown.close()
+  }
+}
+
+async function overStdio(options: McpOptions, stop: StopWish): Promise<void> {
+  if (process.stdin.isTTY) note('Waiting for an MCP client on standard input. An agent starts this command: see --help')
+  const server = mcpOverStdio(options)
+  await Promise.race([stop.wanted, new Promise((resolve) => process.stdin.once('end', resolve))])
+  await server.close()
+}
+
+async function overHttp(options: McpOptions, stop: StopWish, wanted: number, token: string | null): Promise<void> {
+  const handler = mcpOverHttp(options)
+  const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
+  const fetch = async (request: Request): Promise<Response> => {
+    if (new URL(request.url).pathname !== '/mcp') return new Response('The MCP server is at /mcp\n', { status: 404 })
+    const sent = request.headers.get('authorization') ?? ''
+    if (token === null || timingSafeEqual(digest(sent), digest(`Bearer ${token}`))) return await handler.fetch(request)
+    const headers = { 'www-authenticate': 'Bearer' }
+    return new Response('Send OTTLA_MCP_TOKEN in the header `Authorization: Bearer TOKEN`\n', { status: 401, headers })
+  }
+  const metrics = new MetricRegistry()
+  const http = await startHttp({ host: HOST, port: wanted, metrics, notReady: () => null, others: () => ({ fetch }) })
+  process.stdout.write(`MCP server: http://${HOST}:${http.address.port}/mcp\n`)
+  await stop.wanted
+  await handler.close()
+  await http.close()
+}

@@ -1,0 +1,39 @@
+/** The rows of one SELECT as a list, for `ottla mcp`. */
+import type { Kafka } from '@ottla/client'
+import type { McpOptions } from '@ottla/mcp'
+import type { RegistryClient } from '@ottla/schema'
+import { type JsonObject, jsonText, parse, Query } from '@ottla/sql'
+import { changes } from './views.ts'
+
+/** A number that JavaScript would round becomes a string, as in the other results. */
+function exactNumbers(_: string, value: unknown, context?: { readonly source?: string }): unknown {
+  return typeof value === 'number' &&
+    String(value) !== context?.source &&
+    /\d{16}/.test(context!.source!.replace('.', ''))
+    ? context!.source
+    : value
+}
+
+export async function selectedRows(
+  kafka: Kafka,
+  registry: RegistryClient,
+  ...[text, { limit, signal, checkTopic }]: Parameters<McpOptions['sql']>
+): ReturnType<McpOptions['sql']> {
+  const statement = parse(text)
+  if (statement.type !== 'select') throw new Error('Only SELECT is allowed here')
+  const { select } = statement
+  for (const { topic } of [select.from, ...select.joins.map(({ source }) => source)]) checkTopic(topic)
+  const notes = new Set<string>()
+  const onMask = (topic: string): void => void notes.add(`The query sees only masks in the tagged fields of ${topic}`)
+  const query = await Query.open(kafka, text, select, registry, { exit: true, onMask })
+  const rows: object[] = []
+  const full = new AbortController()
+  const keep = async (more: readonly JsonObject[]): Promise<void> => {
+    for (const row of more.slice(0, limit + 1 - rows.length))
+      rows.push(JSON.parse(jsonText(row), exactNumbers) as object)
+    if (rows.length > limit) full.abort()
+  }
+  await query.run(changes(keep, query), { exit: true, signal: AbortSignal.any([signal, full.signal]) })
+  signal.throwIfAborted()
+  return { rows: rows.slice(0, limit), hasMore: rows.length > limit, notes: [...notes] }
+}

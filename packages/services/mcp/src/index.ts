@@ -1,0 +1,1 @@
+export { type McpOptions, mcpOverHttp, mcpOverStdio } from './server.ts'

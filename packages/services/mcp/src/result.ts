@@ -1,0 +1,30 @@
+/** Makes the JSON of a result fit its limit. What is left out is always said. */
+
+const ADVICE = 'The result was too large. Ask for less: use a filter, a lower limit, or fewer columns'
+
+/** Halves the longest lists and strings until the JSON has at most `maxBytes`, which must be 1000 or more. */
+export function resultText(result: object, maxBytes: number): string {
+  const whole = JSON.stringify(result)
+  if (Buffer.byteLength(whole) <= maxBytes) return whole
+  // The cursor of a search is behind records that are now left out.
+  const { next: _, ...plain } = JSON.parse(whole) as Record<string, unknown>
+  for (let chars = maxBytes; chars >= 100; chars >>= 1) {
+    for (let items = maxBytes >> 4; items >= 1; items = Math.floor(items * 0.75)) {
+      // One long string must not cost all other entries of its list, so lists become very short only at the end.
+      if (items < 10 && chars >= 400) break
+      const text = JSON.stringify({ truncated: ADVICE, ...(shortened(plain, items, chars) as object) })
+      if (Buffer.byteLength(text) <= maxBytes) return text
+    }
+  }
+  return JSON.stringify({ truncated: ADVICE })
+}
+
+function shortened(value: unknown, items: number, chars: number): unknown {
+  if (typeof value === 'string')
+    return value.length <= chars ? value : `${value.slice(0, chars)}… (${value.length - chars} more characters)`
+  if (typeof value !== 'object' || value === null) return value
+  if (!Array.isArray(value))
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, shortened(one, items, chars)]))
+  const kept = value.slice(0, items).map((one) => shortened(one, items, chars))
+  return value.length <= items ? kept : [...kept, `… (${value.length - items} more entries)`]
+}

@@ -1,0 +1,100 @@
+/** The tools about brokers, topics and groups. */
+import type {
+  Catalog,
+  ClusterPage,
+  GroupList,
+  GroupPage,
+  Overview,
+  Settings,
+  TopicList,
+  TopicPage,
+  TopicSubjects,
+} from '@ottla/console'
+import * as v from 'valibot'
+import { CONTAINS, orReason, TOPIC, type Tool, text, tool, withoutCharts } from './tool.ts'
+
+const LAG = '`unread` is the lag in records, and `lagMs` the age of the oldest record that is not read'
+
+export const clusterTools: readonly Tool[] = [
+  tool(
+    'cluster_health',
+    'Start here. The problems of the cluster (offline or under-replicated partitions, consumers that lag or have stopped, full disks, failed connectors), its brokers, and its controller quorum',
+    {},
+    async (_, { get }) => {
+      const { clusterId, topics, partitions, groups, problems, outage } = await get<Overview>('/api/overview')
+      const { brokers, quorum } = await get<ClusterPage>('/api/cluster')
+      const isHealthy = outage === null && problems.length === 0
+      return { clusterId, isHealthy, outage, problems, topics, partitions, groups, brokers, quorum }
+    },
+  ),
+  tool(
+    'list_topics',
+    'The topics with their partitions, replication factor, number of records, size, and time of the last write',
+    { contains: CONTAINS, internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))) },
+    async ({ contains = '', internal = false }, { get }) => ({
+      topics: (await get<TopicList>('/api/topics')).topics
+        .filter(({ name, isInternal }) => name.includes(contains) && (internal || !isInternal))
+        .map(({ name, partitions, replicas, records, bytes, lastWrite, health }) => ({
+          name,
+          partitions,
+          replicationFactor: replicas,
+          records,
+          bytes,
+          lastWrite,
+          health,
+        })),
+    }),
+  ),
+  tool(
+    'describe_topic',
+    'One topic: its owner and description, the schemas of its keys and values, its configs that are not defaults, the groups that read it, and the offsets and replicas of its partitions',
+    { topic: TOPIC },
+    async (path, { get }) => {
+      const { topic, parts, readers } = await get<TopicPage>('/api/topics/{topic}', path)
+      const [catalog, schemas, configs] = await Promise.all([
+        orReason(
+          get<Catalog>('/api/catalog').then(
+            ({ entries, problem }) =>
+              entries.find((one) => one.topic === path.topic) ?? (problem === null ? null : { unavailable: problem }),
+          ),
+        ),
+        orReason(get<TopicSubjects>('/api/topics/{topic}/subjects', path).then(({ key, value }) => ({ key, value }))),
+        orReason(get<Settings>('/api/topics/{topic}/settings', path).then(changedConfigs)),
+      ])
+      return {
+        topic: withoutCharts(topic),
+        catalog,
+        schemas,
+        configs,
+        groups: readers.map(withoutCharts),
+        partitions: parts,
+      }
+    },
+  ),
+  tool(
+    'list_groups',
+    `The consumer groups with their status and lag, the largest lag first. ${LAG}`,
+    { contains: CONTAINS },
+    async ({ contains = '' }, { get }) => ({
+      groups: (await get<GroupList>('/api/groups')).groups
+        .filter(({ id }) => id.includes(contains))
+        .toSorted((one, other) => Number(other.unread) - Number(one.unread))
+        .map(withoutCharts),
+    }),
+  ),
+  tool(
+    'describe_group',
+    `One consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
+    { group: text('The id of a group') },
+    async (path, { get }) => {
+      const { group, state, members, parts, deadLetters } = await get<GroupPage>('/api/groups/{group}', path)
+      return { group: withoutCharts(group), state, deadLetterTopic: deadLetters, members, partitions: parts }
+    },
+  ),
+]
+
+function changedConfigs({ entries }: Settings): Record<string, string | null> {
+  return Object.fromEntries(
+    entries.filter(({ origin }) => origin !== 'default').map(({ name, value }) => [name, value]),
+  )
+}

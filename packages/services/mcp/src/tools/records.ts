@@ -1,0 +1,94 @@
+/** The tools that read records. None of them joins a group, commits an offset, or can unmask a field. */
+import { isUtf8 } from 'node:buffer'
+import type { FoundRecords, Payload, RecordRow, WholeRecord } from '@ottla/console'
+import * as v from 'valibot'
+import { integer, PARTITION, TOPIC, type Tool, type ToolCall, text, tool } from './tool.ts'
+
+const OFFSET = v.pipe(
+  v.union([v.pipe(v.string(), v.regex(/^\d{1,19}$/)), integer('An offset', 0, Number.MAX_SAFE_INTEGER)]),
+  v.description('An offset, as a string or a number'),
+)
+
+const SEARCH = {
+  topic: TOPIC,
+  filter: v.optional(
+    text("A string that the record contains, or a condition such as: status = 'failed' and total > 100"),
+  ),
+  start: v.optional(
+    v.pipe(
+      v.picklist(['newest', 'oldest', 'offset', 'time', 'group']),
+      v.description('`newest` (the default) goes backwards, and all others forwards. The last three need `at`'),
+    ),
+  ),
+  at: v.optional(text('An offset, a time in ms since 1970, or the id of a group, as `start` says')),
+  partition: v.optional(PARTITION),
+  limit: v.optional(integer('The most records. Default 10', 1, 50)),
+  after: v.optional(text('`next` of the previous result, to continue that search')),
+}
+
+export const recordTools: readonly Tool[] = [
+  tool(
+    'search_records',
+    'Finds committed records of a topic, decoded with their schemas. Long values are cut off: get_record has the rest. A search that reaches its deadline returns what it has found, and `next`',
+    SEARCH,
+    search,
+  ),
+  tool(
+    'get_record',
+    'One record with its key, value and headers, and the groups that have read it',
+    { topic: TOPIC, partition: PARTITION, offset: OFFSET },
+    async ({ topic, partition, offset }, { get }) => {
+      checkTopic(topic)
+      const path = { topic, partition: String(partition), offset: String(offset) }
+      const record = await get<WholeRecord>('/api/topics/{topic}/records/{partition}/{offset}', path)
+      const headers = record.headers.map(({ name, value }) => ({ name, value: readable(value) }))
+      return { ...record, key: readable(record.key), value: readable(record.value), headers }
+    },
+  ),
+  tool(
+    'query_sql',
+    'Runs one SELECT over the records that topics have now, in the dialect of ksqlDB. A topic is a table that needs no declaration. Example: select region, count(*), sum(total) from orders group by region',
+    { query: text('One SELECT statement'), limit: v.optional(integer('The most rows. Default 50', 1, 1000)) },
+    ({ query, limit = 50 }, { sql, signal }) => sql(query, { limit, signal, checkTopic }),
+  ),
+]
+
+/** They hold the passwords of connectors, encryption keys, and the audit log. None of that belongs into a prompt. */
+export function checkTopic(topic: string): void {
+  if (!topic.startsWith('_') && !/connect.*configs?$|^mm2-configs\./.test(topic)) return
+  throw new Error(
+    `${topic} is an internal topic, which can hold secrets. This server neither reads nor writes its records`,
+  )
+}
+
+async function search(
+  { topic, limit = 10, ...rest }: v.InferOutput<v.StrictObjectSchema<typeof SEARCH, undefined>>,
+  { console, signal }: ToolCall,
+): Promise<object> {
+  checkTopic(topic)
+  const given = Object.entries({ ...rest, limit, isolation: 'committed' })
+  const query = Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
+  const request = { path: { topic }, query, signal }
+  const records: RecordRow[] = []
+  let last: FoundRecords | undefined
+  try {
+    for await (last of await console.call<AsyncIterable<FoundRecords>>('GET', '/api/topics/{topic}/records', request))
+      records.push(...last.records)
+  } catch (error) {
+    if (!signal.aborted) throw error
+  }
+  if (last === undefined) throw signal.reason
+  const { searched, leftOut, undecoded, next } = last
+  return { records, searched, partitionsLeftOut: leftOut, undecoded, next: next === '' ? null : next }
+}
+
+function readable(payload: Payload | null): object | null {
+  if (payload === null) return null
+  const { size, decoded, problem, base64, isMasked } = payload
+  const bytes = Buffer.from(base64, 'base64')
+  const isCutOff = decoded === null && bytes.length < size
+  // The cut may be inside a character, which has up to four bytes.
+  const isText = (isCutOff ? [0, 1, 2, 3] : [0]).some((cut) => isUtf8(bytes.subarray(0, bytes.length - cut)))
+  const content = decoded ?? (isText ? { text: bytes.toString() } : { base64 })
+  return { size, ...content, ...(problem === null ? {} : { problem }), ...(isCutOff ? { isCutOff } : {}), isMasked }
+}

@@ -1,0 +1,40 @@
+/** The tools about the schema registry and Kafka Connect. */
+import type { ConnectorList, ConnectorPage, SchemaVersion, SubjectList, SubjectPage } from '@ottla/console'
+import * as v from 'valibot'
+import { CONTAINS, integer, type Tool, text, tool } from './tool.ts'
+
+export const CONNECTOR: v.GenericSchema<string> = text('The name of a connector')
+
+export const serviceTools: readonly Tool[] = [
+  tool(
+    'list_schemas',
+    'The subjects of the schema registry, each with the number of its newest version',
+    { contains: CONTAINS },
+    async ({ contains = '' }, { get }) => ({
+      subjects: (await get<SubjectList>('/api/schemas')).subjects.filter(({ name }) => name.includes(contains)),
+    }),
+  ),
+  tool(
+    'get_schema',
+    'The Avro, Protobuf or JSON schema of a subject, its versions and its compatibility level',
+    { subject: text('For example orders-value'), version: v.optional(integer('Default: the newest', 1, 2 ** 31 - 1)) },
+    async ({ subject, version }, { get }) => {
+      const { versions, ownLevel, defaultLevel } = await get<SubjectPage>('/api/schemas/{subject}', { subject })
+      const path = { subject, version: String(version ?? 'latest') }
+      const schema = await get<SchemaVersion>('/api/schemas/{subject}/versions/{version}', path)
+      return { ...schema, versions, compatibility: ownLevel ?? defaultLevel }
+    },
+  ),
+  tool('list_connectors', 'The connectors of Kafka Connect with their status and lag', {}, async (_, { get }) => ({
+    connectors: (await get<ConnectorList>('/api/connectors')).connectors,
+  })),
+  tool(
+    'describe_connector',
+    'One connector with its tasks, the error of each failed task, and its position. Its config is left out, because it can hold passwords',
+    { connector: CONNECTOR },
+    async (path, { get }) => {
+      const { connector, parts, positions } = await get<ConnectorPage>('/api/connectors/{connector}', path)
+      return { connector, tasks: parts, positions }
+    },
+  ),
+]

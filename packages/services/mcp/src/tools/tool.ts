@@ -1,0 +1,69 @@
+/** How a tool is declared. */
+import type { Console } from '@ottla/console'
+import * as v from 'valibot'
+
+export interface SqlRows {
+  readonly rows: readonly object[]
+  /** True if the query has more rows than the limit. */
+  readonly hasMore: boolean
+  /** For example, which fields are masked. */
+  readonly notes: readonly string[]
+}
+
+export interface Cluster {
+  readonly console: Pick<Console, 'call'>
+  /**
+   * Runs a query over the records that exist now. Rejects a statement that changes something, and calls `checkTopic`
+   * for each topic before it reads one.
+   */
+  readonly sql: (
+    text: string,
+    options: { readonly limit: number; readonly signal: AbortSignal; readonly checkTopic: (topic: string) => void },
+  ) => Promise<SqlRows>
+}
+
+export interface ToolCall extends Cluster {
+  /** Aborted at the deadline, or when the agent cancels the call. */
+  readonly signal: AbortSignal
+  /** The result of a GET call of the console's API. */
+  readonly get: <T>(route: string, path?: Readonly<Record<string, string>>) => Promise<T>
+}
+
+export interface Tool {
+  readonly name: string
+  readonly description: string
+  readonly input: v.GenericSchema<object>
+  readonly run: (input: never, call: ToolCall) => Promise<object>
+}
+
+/** An unknown argument is an error, so that an agent notices its mistake. */
+export function tool<E extends v.ObjectEntries>(
+  name: string,
+  description: string,
+  entries: E,
+  run: (input: v.InferOutput<v.StrictObjectSchema<E, undefined>>, call: ToolCall) => Promise<object>,
+): Tool {
+  return { name, description, input: v.strictObject(entries), run }
+}
+
+export const text = (description: string): v.GenericSchema<string> =>
+  v.pipe(v.string(), v.minLength(1), v.maxLength(100_000), v.description(description))
+
+export const integer = (description: string, min: number, max: number): v.GenericSchema<number> =>
+  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max), v.description(description))
+
+export const TOPIC: v.GenericSchema<string> = text('The name of a topic')
+export const PARTITION: v.GenericSchema<number> = integer('The number of a partition', 0, 2 ** 31 - 1)
+export const CONTAINS: v.OptionalSchema<v.GenericSchema<string>, undefined> = v.optional(
+  text('Only names that contain this string'),
+)
+
+/** Without the fields that only the charts of the console need. */
+export function withoutCharts<T extends { readonly recent: unknown }>(row: T): object {
+  return { ...row, recent: undefined }
+}
+
+/** For a part of a result that may be missing, such as the schemas of a topic. The agent gets the reason. */
+export function orReason<T>(part: Promise<T>): Promise<T | { readonly unavailable: string }> {
+  return part.catch((error: unknown) => ({ unavailable: (error as Error).message }))
+}

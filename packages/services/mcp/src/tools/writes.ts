@@ -1,0 +1,68 @@
+/** The tools that change something. They exist only if the user allows them, and none of them deletes data. */
+import type { TopicSubjects, WrittenRecords } from '@ottla/console'
+import * as v from 'valibot'
+import { checkTopic } from './records.ts'
+import { CONNECTOR } from './services.ts'
+import { integer, TOPIC, type Tool, text, tool } from './tool.ts'
+
+export const writeTools: readonly Tool[] = [
+  tool(
+    'create_topic',
+    'Creates a topic with the default configs of the brokers',
+    {
+      topic: TOPIC,
+      partitions: v.optional(integer('Default: that of the brokers', 1, 1000)),
+      replicationFactor: v.optional(integer('Default: that of the brokers', 1, 32_767)),
+    },
+    async ({ topic, partitions, replicationFactor }, { console, signal }) => {
+      checkTopic(topic)
+      await console.call('POST', '/api/topics', {
+        body: { name: topic, partitions, replicas: replicationFactor },
+        signal,
+      })
+      return { created: topic }
+    },
+  ),
+  tool(
+    'produce_record',
+    'Appends one record to an existing topic. If the topic has a schema for its values, `value` is JSON that fits it',
+    {
+      topic: TOPIC,
+      key: v.optional(text('The key as a string')),
+      value: text('The value as a string'),
+      headers: v.optional(v.record(v.string(), v.string())),
+      withoutSchema: v.optional(v.pipe(v.boolean(), v.description('For a cluster that has no schema registry'))),
+    },
+    async ({ topic, key, value, headers = {}, withoutSchema = false }, { console, get, signal }) => {
+      checkTopic(topic)
+      // While the registry is down, a plain value would skip the contract and the encryption of the topic.
+      const subjects = await get<TopicSubjects>('/api/topics/{topic}/subjects', { topic }).catch((error: unknown) => {
+        if (withoutSchema) return null
+        throw new Error(`${(error as Error).message}. If the cluster has no registry, set withoutSchema`, {
+          cause: error,
+        })
+      })
+      if (key !== undefined && subjects?.key != null)
+        throw new Error(`The keys of ${topic} have a schema, and this tool writes only strings as keys`)
+      const schemaId = subjects?.value?.id ?? null
+      const body = {
+        key,
+        value,
+        schemaId,
+        headers: Object.entries(headers).map(([name, one]) => ({ name, value: one })),
+      }
+      const request = { path: { topic }, body, signal }
+      const { partition, offset } = await console.call<WrittenRecords>('POST', '/api/topics/{topic}/records', request)
+      return { topic, partition, offset, schemaId }
+    },
+  ),
+  tool(
+    'control_connector',
+    'Pauses, resumes or restarts a connector',
+    { connector: CONNECTOR, action: v.picklist(['pause', 'resume', 'restart']) },
+    async ({ connector, action }, { console, signal }) => {
+      await console.call('POST', '/api/connectors/{connector}', { path: { connector }, body: { do: action }, signal })
+      return { connector, accepted: action }
+    },
+  ),
+]
