@@ -89,6 +89,7 @@ export const stages: readonly Stage[] = [
   interop('cluster/rolling-migration', 130, BROKER),
   interop('connect/databases', 70, CONNECT),
   interop('connect/debezium', 270, 'all'),
+  interop('connect/functions', 25, CONNECT),
   interop('connect/iceberg', 130, CONNECT),
   interop('connect/iceberg-spark', 70, 'all'),
   interop('connect/mirror-maker', 100, CONNECT),

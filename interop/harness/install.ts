@@ -159,6 +159,7 @@ const INSTALLERS = {
   'npm-asyncapi': (): void => npm('npm-asyncapi'),
   'npm-frameworks': (): void => npm('npm-frameworks'),
   'npm-mcp': (): void => npm('npm-mcp'),
+  'npm-functions': (): void => npm('npm-functions'),
   'npm-schemas': (): void => npm('npm-schemas'),
   python: (): void => pip('python', 'requirements.txt'),
   'python-schemas': (): void => pip('python-schemas', 'schemas.txt'),

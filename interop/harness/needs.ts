@@ -32,6 +32,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/rolling-migration': ['kafka', 'kafka-4.3.1', ...LOAD],
   'connect/databases': ['postgresql', 'mariadb'],
   'connect/debezium': ['postgresql', 'mariadb', 'kafka-connect', 'debezium', 'minio', 'python-files', 'python-schemas'],
+  'connect/functions': ['npm-functions'],
   'connect/iceberg': ['seaweedfs', 'python-iceberg'],
   'connect/iceberg-spark': ['seaweedfs', 'python-iceberg', 'spark-iceberg'],
   'connect/mirror-maker': ['kafka', 'mirror-maker'],

@@ -74,6 +74,7 @@ export default {
         '/docs/connect': 'Connect and CDC',
         '/docs/connectors': 'Write a connector',
         '/docs/mcp': 'AI agents (MCP)',
+        '/docs/functions': 'Functions and webhooks',
         '/docs/iceberg': 'Iceberg tables',
         '/packages/app/testing/': 'Testing',
       }),

@@ -1,5 +1,7 @@
 /** Live results from topics: `import { StreamsBuilder } from 'ottla/streams'`. */
 export {
+  type BatchMapper,
+  type BatchOptions,
   type Branch,
   type CogroupedKStream,
   type EmitStrategy,

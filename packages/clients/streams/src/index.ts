@@ -1,6 +1,7 @@
 export { KafkaStreams, type WindowResult } from './cluster/kafka-streams.ts'
 export type { KafkaStreamsOptions } from './cluster/options.ts'
 export type { ReadOnlyStore } from './cluster/read-only-store.ts'
+export type { BatchMapper } from './dsl/batches.ts'
 export { StreamsBuilder } from './dsl/builder.ts'
 export type {
   CogroupedKStream,
@@ -11,6 +12,7 @@ export type { GlobalKTable } from './dsl/global-table.ts'
 export type { KGroupedStream } from './dsl/grouped-stream.ts'
 export type { KGroupedTable } from './dsl/grouped-table.ts'
 export type {
+  BatchOptions,
   GlobalTableOptions,
   KeyOptions,
   KeyValueOptions,

@@ -24,6 +24,11 @@ export interface SourceRecord {
   readonly source: Fields
   /** Where the next record begins. After a restart, `offsetOf` returns it. */
   readonly offset: Fields
+  /**
+   * Called when Kafka has this record and all earlier ones, or when a transformation or `errors.tolerance` has dropped
+   * it. A source that reads a queue acknowledges its message here.
+   */
+  readonly acknowledge?: () => void
 }
 
 /**
@@ -98,6 +103,8 @@ export interface SinkRecord {
 export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
   /** Puts one bad record aside, and goes on. Rejects if the connector does not tolerate errors. */
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
+  /** Tells the group that a long `write` still works. Otherwise it must end within `max.poll.interval.ms`. */
+  readonly touch: () => void
 }
 
 export interface TopicOffset {
@@ -126,6 +133,8 @@ export interface SinkTask {
 /** Brings data out of topics. */
 export interface SinkConnector<D extends ConfigDef = ConfigDef> extends ConnectorBase<D> {
   readonly type: 'sink'
+  /** Settings of converters that replace those of the worker, unless the user gives them. */
+  readonly defaults?: Props
   readonly open: (context: SinkContext<D>) => SinkTask | Promise<SinkTask>
 }
 

@@ -3,8 +3,6 @@ import type { Task } from '../runtime/task.ts'
 import type { Input } from './input.ts'
 import { encodeMetadata } from './offset-metadata.ts'
 
-/** The number of records that may wait for async functions. */
-const MAX_OPEN = 1000
 /** A task waits for this time at most for a partition whose next records are on their way, in ms. */
 const MAX_IDLE_MS = 1000
 
@@ -34,7 +32,7 @@ export class ActiveTask {
   /** Processes up to `limit` records. Returns their number. */
   process(limit: number, consumer: Consumer, now: number): number {
     let count = 0
-    for (; count < limit && this.task.open < MAX_OPEN; count++) {
+    for (; count < limit && !this.task.isFull; count++) {
       const input = this.#next(consumer, now)
       if (input === null) break
       this.task.process(input.take())

@@ -339,12 +339,14 @@ export class StreamThread {
     const { kafka, topology, applicationId, handlers, metrics } = this.#options
     const saved = this.#saved
     const id = taskId(part.id, partition)
-    const task = new Task({
+    const task: Task = new Task({
       topology,
       nodes: part.nodes,
       applicationId,
       partition,
       now: () => this.#clock.now(),
+      clock: this.#clock,
+      hasMoved: () => this.tasks.get(id)?.task !== task,
       globalStores: this.#options.globals.stores,
       registry: this.#options.registry,
       logger: kafka.engine.world.logger,

@@ -17,6 +17,15 @@ export interface ValueOptions<V> extends StepOptions {
   readonly value?: Serde<V>
 }
 
+export interface BatchOptions<V> extends ValueOptions<V> {
+  /** The most records in one call, up to 1000. Default: 32. */
+  readonly maxBatchSize?: number
+  /** The most calls at the same time. All tasks of a thread share them. Default: 1. */
+  readonly concurrency?: number
+  /** The time for one call, in ms. After it, its signal is aborted, and its records fail. Default: 10,000. */
+  readonly timeoutMs?: number
+}
+
 export interface KeyValueOptions<K, V> extends KeyOptions<K>, ValueOptions<V> {}
 
 export interface GlobalTableOptions extends StepOptions {

@@ -6,12 +6,14 @@ import type { KeyValueSerdes } from '../serdes.ts'
 import { graceBuffer } from '../state/grace-buffer.ts'
 import type { Partitioner, TopicNameExtractor } from '../topology/topology.ts'
 import type { JoinWindows } from '../windows.ts'
+import { type BatchMapper, batchStep } from './batches.ts'
 import { GlobalKTable } from './global-table.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { KGroupedStream } from './grouped-stream.ts'
 import { joinStreams } from './join-streams.ts'
 import { joinTable } from './join-table.ts'
 import type {
+  BatchOptions,
   KeyOptions,
   KeyValueOptions,
   PrintOptions,
@@ -92,6 +94,18 @@ export class KStream<K, V> {
   mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: ValueOptions<V2> = {}): KStream<K, V2> {
     const form = { key: this.#form.key, value: this.#newForm(options).value }
     return this.#then('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), form)
+  }
+
+  /**
+   * Changes the values of many records with one call, for example of a model. The function returns one result for each
+   * value, in their order. A result that is an Error fails only its record. No key is in two calls at the same time, and
+   * the records keep their order.
+   *
+   *     texts.mapValuesInBatches((values, { signal }) => embed(values, signal), { maxBatchSize: 64, concurrency: 4 })
+   */
+  mapValuesInBatches<V2>(mapper: BatchMapper<K, V, V2>, options: BatchOptions<V2> = {}): KStream<K, V2> {
+    const form = { key: this.#form.key, value: this.#newForm(options).value }
+    return this.#then('KSTREAM-MAPVALUES-', options, batchStep(mapper as BatchMapper, options), form)
   }
 
   /** Makes any number of records with the same key: the function returns a list of values. */

@@ -1,3 +1,4 @@
+import type { Clock } from '@ottla/base'
 import type { StreamRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
 import type { CodecOf } from '../state/store-codec.ts'
@@ -38,6 +39,12 @@ export interface ProcessorContext {
   /** The time of the newest record of the task. -1 before the first one. */
   readonly streamTime: () => number
   readonly now: () => number
+  /** For work that waits outside of the task. undefined: the task runs without a cluster, and has no clock. */
+  readonly clock: Clock | undefined
+  /** True if the task has failed or moved away. Then nobody uses the results of its calls. */
+  readonly hasEnded: () => boolean
+  /** The task takes no more input while `limit()` records wait for async functions. */
+  readonly limitOpen: (limit: () => number) => void
   readonly offsetMetadata: OffsetMetadata
   /** Counts and logs a record that this step cannot use. */
   readonly drop: (record: StreamRecord, reason: string) => void

@@ -1,4 +1,4 @@
-import type { Logger, RegistryConnection } from '@ottla/base'
+import type { Clock, Logger, RegistryConnection } from '@ottla/base'
 import type { Spans } from '@ottla/client/internal'
 import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
@@ -18,6 +18,9 @@ import { Punctuations } from './punctuations.ts'
 import { TaskSpans } from './task-spans.ts'
 import { changelogTopic, sourceTopics, topicName } from './topic-names.ts'
 
+/** The number of records that may wait for async functions. */
+export const MAX_OPEN = 1000
+
 export interface TaskOptions {
   readonly topology: Topology
   /** The part of the topology that this task runs. */
@@ -32,6 +35,9 @@ export interface TaskOptions {
   readonly logger: Logger
   /** The wall clock, in ms since 1970. */
   readonly now: () => number
+  readonly clock?: Clock
+  /** True if the task has moved to another member. */
+  readonly hasMoved?: () => boolean
   readonly handlers: ExceptionHandlers
   readonly metrics: StreamsMetrics
   /** Gets the numbers of each step. Tasks can share it. */
@@ -93,6 +99,7 @@ export class Task {
   #open = 0
   #error: Error | null = null
   readonly #waiting: (() => void)[] = []
+  readonly #limits: (() => number)[] = []
   readonly #starts: (() => void)[] = []
 
   constructor(options: TaskOptions) {
@@ -116,9 +123,9 @@ export class Task {
     for (const run of this.#starts.splice(0)) run()
   }
 
-  /** The number of records that wait for an async function. */
-  get open(): number {
-    return this.#open
+  /** True if so many records wait for async functions that the task should get no more input. */
+  get isFull(): boolean {
+    return this.#open > 0 && (this.#open >= MAX_OPEN || this.#limits.some((limit) => this.#open >= limit()))
   }
 
   /** The topics that the sources have named. */
@@ -276,6 +283,9 @@ export class Task {
       streamTime: () => this.#streamTime,
       offsetMetadata: this.offsetMetadata,
       now: this.#options.now,
+      clock: this.#options.clock,
+      hasEnded: () => this.#error !== null || this.#options.hasMoved?.() === true,
+      limitOpen: (limit) => void this.#limits.push(limit),
       drop: ({ origin }, reason) => this.#drop(node, origin, reason),
     }
   }

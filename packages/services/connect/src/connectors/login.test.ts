@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { readConfig } from '../config/read.ts'
 import type { SinkConnector } from '../connector.ts'
 import { elasticsearchSink } from './elasticsearch/sink.ts'
-import { httpSink } from './http-sink.ts'
+import { httpSink } from './http/sink.ts'
 
 const record = {
   topic: 'orders',
@@ -38,6 +38,7 @@ it.each([
       signal: new AbortController().signal,
       props: {},
       reportRetry: () => {},
+      touch: () => {},
       logger: { log: () => {} } as never,
       reject: () => Promise.resolve(),
     })

@@ -29,15 +29,24 @@ export class OffsetsToStore {
 
   /**
    * `stored` resolves when the records in front of the offsets are stored. Waits if too many records are on their way.
+   * `onStored` is called when all earlier records are stored too.
    */
-  async add(stored: Promise<unknown>, offsets: readonly SourceOffset[], records: number, limit: number): Promise<void> {
+  async add(
+    stored: Promise<unknown>,
+    offsets: readonly SourceOffset[],
+    records: number,
+    limit: number,
+    onStored: () => void,
+  ): Promise<void> {
     this.#unstored += records
     const earlier = this.#records
     const finish = async (): Promise<void> => {
       try {
         await stored
         await earlier
-        if (this.#error === null) for (const one of offsets) this.#ready.set(JSON.stringify(one.partition), one)
+        if (this.#error !== null) return
+        for (const one of offsets) this.#ready.set(JSON.stringify(one.partition), one)
+        onStored()
       } catch (error) {
         this.#fail(error as Error)
       } finally {

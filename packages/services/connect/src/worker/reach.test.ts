@@ -89,8 +89,12 @@ it('S50: with authentication, connectors reach only the allowed addresses', asyn
   const avro = { 'value.converter': 'io.confluent.connect.avro.AvroConverter' }
   const users = { 'connector.class': 'DatagenConnector', quickstart: 'users', 'kafka.topic': 'users', ...avro }
   const configs = [
-    ...[`http://${inner}`, `https://${inner}`, `http://${allowed}/away`].map((url) => ({ ...sink, 'http.url': url })),
-    { 'connector.class': 'HttpSource', topic: 'a', 'http.url': `http://${inner}` },
+    ...[`http://${inner}`, `https://${inner}`].map((url) => ({ ...sink, 'http.url': url })),
+    ...[inner, `${allowed}/away`].map((to) => ({
+      'connector.class': 'HttpSource',
+      topic: 'a',
+      'http.url': `http://${to}`,
+    })),
     ...[`postgresql://${inner}/a`, `mysql://${inner}/a`].map((url) => ({
       'connector.class': 'JdbcSink',
       topics: 'lines',
@@ -99,6 +103,7 @@ it('S50: with authentication, connectors reach only the allowed addresses', asyn
     { ...users, 'value.converter.schema.registry.url': `http://${inner}` },
   ]
   await Promise.all(configs.map((config) => expectFailure(config, `may not reach ${inner}`)))
+  await expectFailure({ ...sink, 'http.url': `http://${allowed}/away` }, 'follows no redirect')
   await connectors.put('good', { ...sink, 'http.url': `http://${allowed}` }, null, true)
   await vi.waitFor(() => expect(seen).toEqual(['allowed']), WAIT)
 })

@@ -31,7 +31,7 @@ type Converted = SinkRecord | null | Promise<SinkRecord | null>
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
   await clients.using(async () => {
-    const run = new SinkRun(host, task, clients)
+    const run = new SinkRun(host, task, clients, connector.defaults)
     try {
       await run.read(connector)
     } finally {
@@ -51,19 +51,21 @@ class SinkRun {
   readonly #consumer: Consumer
   readonly #maxRecords: number
   #sink: SinkTask | null = null
+  /** The batch that the connector is writing. */
+  #batch: RecordBatch | null = null
   /** The offsets after the last written records. */
   readonly #written = new Map<string, TopicOffset>()
   #committedAt: number
   /** The connector does one thing at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(host: TaskHost, task: Task, clients: TaskClients) {
+  constructor(host: TaskHost, task: Task, clients: TaskClients, defaults: Props = {}) {
     const { kafka, worker, workerProps } = host
     this.#host = host
     this.#task = task
     this.#config = readConfig(sinkConfig, task.props)
     this.#transform = chainOf(task.props, host.logger)
-    this.#converters = convertersOf(task.props, worker, workerProps)
+    this.#converters = convertersOf({ ...defaults, ...task.props }, worker, workerProps)
     sendRuleDeadLetters(this.#converters, clients)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetters.of(clients, this.#config, task.task, {
@@ -100,6 +102,7 @@ class SinkRun {
       logger: this.#host.logger,
       reportRetry: this.#task.reportRetry,
       reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
+      touch: () => this.#batch?.touch(),
     })
     const ended = new AbortController()
     let failure: unknown = null
@@ -130,10 +133,12 @@ class SinkRun {
       const record = first instanceof Promise ? await this.#attempt(original, first) : first
       if (record !== null) records.push(record)
     }
+    this.#batch = batch
     for (let at = 0; at < records.length; at += this.#maxRecords) {
       await this.#write(records.slice(at, at + this.#maxRecords), batch)
       batch.touch()
     }
+    this.#batch = null
     const { topic, partition, offset } = batch.records.at(-1)!
     this.#written.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 })
     const { clock } = this.#host.kafka.engine.world

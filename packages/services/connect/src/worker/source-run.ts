@@ -26,6 +26,7 @@ const MAX_UNSTORED = 5000
 /** Raw records count by their size: so many bytes are like one record. */
 const BYTES_PER_RECORD = 2048
 const BYTES: Schema = { type: 'bytes', optional: true }
+const BAD_RECORD = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP'])
 
 interface Sent {
   readonly topic: string
@@ -140,10 +141,16 @@ class SourceRun {
     // Only the last offset of a part counts.
     const lasts = records.filter(({ source }, at) => source !== records[at + 1]?.source)
     const offsets = lasts.map(({ source, offset }) => ({ partition: source, offset }))
-    if (this.#isExactlyOnce) await this.#sendTogether(sent, offsets)
-    else {
-      const stored = Promise.all(sent.map((one) => this.#sendOne(one)))
-      await this.#offsets.add(stored, offsets, weight, MAX_UNSTORED)
+    const waiting = (records as readonly SourceRecord[]).filter((one) => one.acknowledge !== undefined)
+    const acknowledge = (): void => {
+      for (const one of waiting) one.acknowledge!()
+    }
+    if (this.#isExactlyOnce) {
+      await this.#sendTogether(sent, offsets)
+      acknowledge()
+    } else {
+      const stored = Promise.all(sent.map((one) => this.#sendOne(one, waiting.length > 0)))
+      await this.#offsets.add(stored, offsets, weight, MAX_UNSTORED, acknowledge)
     }
   }
 
@@ -162,11 +169,13 @@ class SourceRun {
     return this.#tolerance.attempt(() => this.#converted(record), { source }, this.#task.signal)
   }
 
-  async #sendOne({ topic, records, onPlaced }: Sent): Promise<void> {
+  async #sendOne({ topic, records, onPlaced }: Sent, isAcknowledged: boolean): Promise<void> {
     try {
       const placed = await this.#producer.sendBatch(topic, records)
       onPlaced?.(placed)
     } catch (error) {
+      // The other system keeps a good record while Kafka is away, but only if nobody acknowledges it.
+      if (isAcknowledged && !(error instanceof KafkaError && BAD_RECORD.has(error.code))) throw error
       this.#tolerance.drop(new StageError('KAFKA_PRODUCE', error as Error), { topic })
     }
   }

@@ -46,6 +46,7 @@ async function openSink(responses: readonly (readonly object[])[]) {
     signal: new AbortController().signal,
     props: {},
     reportRetry: () => {},
+    touch: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, { message }) => void rejected.push(message),
   })

@@ -88,6 +88,7 @@ export class Lake {
         signal: new AbortController().signal,
         logger: { log: (_level: string, _message: string, details: unknown) => this.warnings.push(details) } as never,
         reportRetry: () => {},
+        touch: () => {},
         reject: async ({ offset }, { message }) => void this.rejected.push(`${offset}: ${message}`),
       },
       async (_url, options) => {

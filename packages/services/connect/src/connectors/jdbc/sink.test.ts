@@ -32,6 +32,7 @@ async function openSink(props: Record<string, string>, tolerates = true, sink = 
     signal: new AbortController().signal,
     props: {},
     reportRetry: () => {},
+    touch: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       if (!tolerates) throw error

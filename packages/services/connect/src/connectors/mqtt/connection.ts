@@ -26,7 +26,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'mqtt.username': string('The name of the user.', { default: '' }),
   'mqtt.password': password('The password of the user.', { default: '' }),
   'mqtt.qos': int(
-    '0: messages may be lost. 1: they may be doubled. 2: neither, as far as the MQTT broker is concerned.',
+    '0: messages may be lost. 1: they may be doubled. 2, only for the sink: neither, as far as the MQTT broker is concerned.',
     {
       default: 0,
       oneOf: ['0', '1', '2'],
@@ -41,7 +41,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 
 export const otherMqttSettings: readonly OtherSettings[] = [
   noEffect('The connector needs no license.', ['confluent.license', 'confluent.topic', 'confluent.topic.*']),
-  noEffect('The connector takes one message at a time, and connects again until it succeeds.', [
+  noEffect('The connector has its own limit for waiting messages, and connects again until it succeeds.', [
     'records.buffer.queue.*',
     'max.retry.time.ms',
   ]),
@@ -59,7 +59,7 @@ type Context = Pick<TaskContext<ConfigDef>, 'name' | 'signal' | 'logger'>
 export async function connectMqtt(
   config: ConnectionConfig,
   { name, signal, logger }: Context,
-  onMessage: mqtt.MqttClient['handleMessage'] | null = null,
+  onMessage: ((client: mqtt.MqttClient, ...args: Parameters<mqtt.MqttClient['handleMessage']>) => void) | null = null,
 ): Promise<mqtt.MqttClient> {
   const { connect } = (await installed('mqtt', 'MQTT')) as typeof mqtt
   const client = connect({
@@ -71,7 +71,7 @@ export async function connectMqtt(
     ...(config['mqtt.username'] === '' ? {} : { username: config['mqtt.username'], password: config['mqtt.password'] }),
   })
   // The messages of an old session arrive together with the connection.
-  if (onMessage !== null) client.handleMessage = onMessage
+  if (onMessage !== null) client.handleMessage = (packet, done) => onMessage(client, packet, done)
   await new Promise<void>((resolve, reject) => {
     client.once('connect', () => resolve())
     signal.addEventListener('abort', () => resolve(), { once: true })

@@ -1,21 +1,17 @@
 /** Messages of MQTT as records. The settings are those of Confluent's connector. */
+import { setTimeout as pause } from 'node:timers/promises'
+import type { IPublishPacket, MqttClient } from 'mqtt'
 import { list, string } from '../../config/key.ts'
-import { type Connector, sourceConnector } from '../../connector.ts'
+import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
 import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
 
-interface Message {
-  readonly topic: string
-  readonly payload: string | Buffer
-  readonly qos: number
-  readonly retain: boolean
-  readonly dup: boolean
-}
-
-interface Arrival {
-  readonly message: Message
-  /** Acknowledges the message, and then the next one arrives. */
-  readonly taken: () => void
-}
+/** The connector reads no more from the socket while so many messages, or bytes, wait for the worker. */
+const MAX_WAITING = 1000
+const MAX_WAITING_BYTES = 4 * 2 ** 20
+/** A task that stops waits so long for its last acknowledgements. Without them, the messages come again. */
+const LAST_ACKS_MS = 2000
+/** With an error, the library goes on to the next message, and does not acknowledge this one. */
+const NOT_YET = new Error('the message is acknowledged later')
 
 export const mqttSource: Connector = sourceConnector({
   class: 'io.confluent.connect.mqtt.MqttSourceConnector',
@@ -26,49 +22,100 @@ export const mqttSource: Connector = sourceConnector({
     'mqtt.topics': list('The topics of MQTT to read. They may contain `+` and `#`.'),
     'kafka.topic': string('The topic for the records.', { default: 'mqtt' }),
   },
-  validate: (_config, { 'exactly.once.support': support }) =>
-    support === 'required' ? { 'exactly.once.support': 'MQTT cannot send a message again after a crash' } : {},
+  validate: (config, { 'exactly.once.support': support }) => ({
+    ...(support === 'required' && { 'exactly.once.support': 'MQTT sends a message again after a crash' }),
+    ...(config['mqtt.qos'] === 2 && {
+      'mqtt.qos':
+        'Use 1. With 2, a message would be acknowledged before Kafka has it. With 1, those of QoS 2 arrive too',
+    }),
+  }),
   async *read(context) {
     const { config, signal } = context
-    const arrivals: Arrival[] = []
-    let wake = (): void => {}
-    signal.addEventListener('abort', () => wake())
-    const client = await connectMqtt(config, context, (packet, taken) => {
-      arrivals.push({ message: packet as Message, taken })
-      wake()
-    })
+    const inbox = new Inbox(config['kafka.topic'])
+    signal.addEventListener('abort', () => inbox.wake())
+    const client = await connectMqtt(config, context, (...message) => inbox.add(...message))
     let failure: Error | null = null
     // The response can come after messages of an old session, and the client reads it only when they are taken.
     client.subscribe([...config['mqtt.topics']], { qos: config['mqtt.qos'] as 0 }, (error) => {
       failure = error
-      wake()
+      inbox.wake()
     })
+    let acknowledged: Promise<void> = Promise.resolve()
     try {
       while (!signal.aborted) {
         if (failure !== null) throw failure as Error
-        const arrival = arrivals.shift()
-        if (arrival === undefined) {
-          await new Promise<void>((resolve) => {
-            wake = resolve
-          })
+        const records = inbox.take()
+        const last = records.pop()
+        if (last === undefined) {
+          await new Promise<void>((resolve) => (inbox.wake = resolve))
           continue
         }
-        const { topic, payload, qos, retain, dup } = arrival.message
-        yield {
-          topic: config['kafka.topic'],
-          key: topic,
-          keySchema: { type: 'string' },
-          value: Buffer.from(payload),
-          valueSchema: { type: 'bytes' },
-          headers: { 'mqtt.qos': qos, 'mqtt.retained': retain, 'mqtt.duplicate': dup },
-          source: { topic },
-          offset: {},
+        let done = (): void => {}
+        const all = new Promise<void>((resolve) => (done = resolve))
+        const acknowledge = (): void => {
+          last.acknowledge?.()
+          done()
         }
-        arrival.taken()
+        yield [...records, { ...last, acknowledge }]
+        acknowledged = all
       }
     } finally {
-      // The last acknowledgements must still go out.
+      await Promise.race([acknowledged, pause(LAST_ACKS_MS, null, { ref: false })])
+      inbox.close()
       await client.endAsync(!client.connected)
     }
   },
 })
+
+/** The messages that the worker has not taken yet. */
+class Inbox {
+  wake: () => void = () => {}
+  readonly #topic: string
+  readonly #records: SourceRecord[] = []
+  #bytes = 0
+  #isClosed = false
+  /** Set while the inbox is full. */
+  #readOn: (() => void) | null = null
+
+  constructor(topic: string) {
+    this.#topic = topic
+  }
+
+  add({ stream }: MqttClient, message: IPublishPacket, done: (error?: Error) => void): void {
+    if (this.#isClosed) return done(NOT_YET)
+    const { topic, payload, qos, retain, dup, messageId = 0 } = message
+    // A PUBACK on the connection of the message. On a later one, the id could belong to another message.
+    const puback = (): void => void (stream.writable && stream.write(Buffer.of(0x40, 2, messageId >> 8, messageId)))
+    this.#records.push({
+      topic: this.#topic,
+      key: topic,
+      keySchema: { type: 'string' },
+      value: Buffer.from(payload),
+      valueSchema: { type: 'bytes' },
+      headers: { 'mqtt.qos': qos, 'mqtt.retained': retain, 'mqtt.duplicate': dup },
+      source: { topic },
+      offset: {},
+      // Only an old session has messages of QoS 2.
+      ...(qos > 0 && { acknowledge: qos === 1 ? puback : () => done() }),
+    })
+    this.#bytes += payload.length
+    this.wake()
+    if (qos === 2) return
+    if (this.#records.length < MAX_WAITING && this.#bytes < MAX_WAITING_BYTES) done(NOT_YET)
+    else this.#readOn = () => done(NOT_YET)
+  }
+
+  take(): SourceRecord[] {
+    const [records, readOn] = [this.#records.splice(0), this.#readOn]
+    this.#bytes = 0
+    this.#readOn = null
+    readOn?.()
+    return records
+  }
+
+  /** Drops all messages from now on. The MQTT broker sends them again. */
+  close(): void {
+    this.#isClosed = true
+    this.take()
+  }
+}

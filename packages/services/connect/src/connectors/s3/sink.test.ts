@@ -56,6 +56,7 @@ async function openSink(store: Store, props: Record<string, string>): Promise<Si
     signal: new AbortController().signal,
     props: {},
     reportRetry: () => {},
+    touch: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       throw error

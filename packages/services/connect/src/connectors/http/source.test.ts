@@ -1,9 +1,9 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
-import { readConfig } from '../config/read.ts'
-import type { SourceConnector, SourceRecord } from '../connector.ts'
-import { httpSource } from './http-source.ts'
+import { readConfig } from '../../config/read.ts'
+import type { SourceConnector, SourceRecord } from '../../connector.ts'
+import { httpSource } from './source.ts'
 
 it('goes on after the stored offset, waits for a busy server, and fails if the server refuses', async () => {
   const responses: [number, number[]][] = [

@@ -2,12 +2,12 @@
 
 import { setTimeout as pause } from 'node:timers/promises'
 import { Decimal, parseJson, responseText, webAddress } from '@ottla/base'
-import { int, long, password, string } from '../config/key.ts'
-import type { Config } from '../config/read.ts'
-import { type Connector, type SourceRecord, sourceConnector } from '../connector.ts'
-import { isFields, kindOf } from '../data/values.ts'
-import { DataError, RetriableError } from '../errors.ts'
-import { reconnecting } from './reconnect.ts'
+import { int, long, password, string } from '../../config/key.ts'
+import type { Config } from '../../config/read.ts'
+import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
+import { isFields, kindOf } from '../../data/values.ts'
+import { DataError, RetriableError } from '../../errors.ts'
+import { reconnecting } from '../reconnect.ts'
 
 const OFFSET = '${offset}'
 

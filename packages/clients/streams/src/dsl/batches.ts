@@ -1,0 +1,181 @@
+/**
+ * The step that calls a function for many records at once. For its task, each record is one async call. So the task
+ * keeps the order of the results, and commits no record before its result is sent.
+ */
+import type { Clock, Timer } from '@ottla/base'
+import { StreamsError } from '../errors.ts'
+import { identityOf } from '../runtime/ordered-calls.ts'
+import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
+import { MAX_OPEN } from '../runtime/task.ts'
+import type { BatchOptions } from './options.ts'
+import type { Awaitable } from './stream-steps.ts'
+
+/** Returns one result for each value. `keys` has the key of each value. `signal` is aborted after `timeoutMs`. */
+export type BatchMapper<K = unknown, V = unknown, R = unknown> = (
+  values: V[],
+  call: { readonly keys: readonly K[]; readonly signal: AbortSignal },
+) => Awaitable<readonly (R | Error)[]>
+
+type Limits = Required<Pick<BatchOptions<unknown>, 'maxBatchSize' | 'concurrency' | 'timeoutMs'>>
+
+interface Item {
+  readonly task: ProcessorContext
+  readonly key: unknown
+  /** The same for equal keys. Records without a key have nothing to do with each other. */
+  readonly identity: unknown
+  readonly value: unknown
+  readonly resolve: (result: unknown) => void
+  readonly reject: (error: unknown) => void
+}
+
+/** Throws StreamsError for a wrong option. */
+export function batchStep(mapper: BatchMapper, options: Partial<Limits>): ProcessorSupplier {
+  const { maxBatchSize = 32, concurrency = 1, timeoutMs = 10_000 } = options
+  const limits = { maxBatchSize, concurrency, timeoutMs }
+  for (const [name, value] of Object.entries(limits)) {
+    const max = name === 'timeoutMs' ? 2 ** 31 - 1 : MAX_OPEN
+    if (!Number.isInteger(value) || value < 1 || value > max) {
+      throw new StreamsError(`${name} must be a whole number from 1 to ${max}, and not ${value}`)
+    }
+  }
+  const batches = new Batches(mapper, limits)
+  return (task) => {
+    task.limitOpen(() => batches.share)
+    return (record) =>
+      task.call(
+        // With the real key, a batch could have only one record of each key.
+        { key: Symbol(), origin: record.origin },
+        () => batches.add(task, record.key, record.value),
+        (value) => task.forward({ ...record, value }),
+      )
+  }
+}
+
+/** The calls of one step, for all its tasks. */
+class Batches {
+  readonly #mapper: BatchMapper
+  readonly #limits: Limits
+  #waiting: Item[] = []
+  readonly #busyKeys = new Set<unknown>()
+  /** The number of records that wait or are in a call. */
+  readonly #open = new Map<ProcessorContext, number>()
+  #calls = 0
+  #isPlanned = false
+
+  constructor(mapper: BatchMapper, limits: Limits) {
+    this.#mapper = mapper
+    this.#limits = limits
+  }
+
+  /**
+   * The number of records that one task may have open. Together they fill the running calls and the next ones. With
+   * more, a commit could wait longer than its transaction may last.
+   */
+  get share(): number {
+    return Math.ceil((2 * this.#limits.maxBatchSize * this.#limits.concurrency) / Math.max(1, this.#open.size))
+  }
+
+  add(task: ProcessorContext, key: unknown, value: unknown): Promise<unknown> {
+    this.#open.set(task, (this.#open.get(task) ?? 0) + 1)
+    this.#plan(task.clock)
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ task, key, identity: identityOf(key) ?? Symbol(), value, resolve, reject })
+    })
+  }
+
+  /** Calls begin when the tasks have added what they have, and have seen the failures of earlier calls. */
+  #plan(clock: Clock | undefined): void {
+    if (this.#isPlanned) return
+    this.#isPlanned = true
+    const start = (): void => {
+      this.#isPlanned = false
+      while (this.#calls < this.#limits.concurrency) {
+        const batch = this.#take()
+        if (batch.length === 0) return
+        void this.#call(batch)
+      }
+    }
+    if (clock === undefined) void Promise.resolve().then(start)
+    else clock.defer(start)
+  }
+
+  /** The oldest records whose keys are in no call. */
+  #take(): Item[] {
+    const batch: Item[] = []
+    const rest: Item[] = []
+    for (const item of this.#waiting) {
+      if (item.task.hasEnded()) this.#release(item)
+      else if (batch.length < this.#limits.maxBatchSize && !this.#busyKeys.has(item.identity)) batch.push(item)
+      else rest.push(item)
+    }
+    this.#waiting = rest
+    return batch
+  }
+
+  async #call(batch: readonly Item[]): Promise<void> {
+    const { clock } = batch[0]!.task
+    this.#calls++
+    for (const { identity } of batch) this.#busyKeys.add(identity)
+    try {
+      for (const [at, result] of (await this.#resultsOf(batch, clock)).entries()) {
+        if (result instanceof Error) batch[at]!.reject(result)
+        else batch[at]!.resolve(result)
+      }
+    } catch (error) {
+      for (const { reject } of batch) reject(error)
+    }
+    for (const item of batch) {
+      this.#busyKeys.delete(item.identity)
+      this.#release(item)
+    }
+    this.#calls--
+    this.#plan(clock)
+  }
+
+  async #resultsOf(batch: readonly Item[], clock: Clock | undefined): Promise<readonly unknown[]> {
+    const { timeoutMs } = this.#limits
+    const late = new AbortController()
+    let timer: Timer | undefined
+    const deadline = new Promise<never>((_resolve, reject) => {
+      timer = (clock ?? realTime).schedule(timeoutMs, () => {
+        const error = new StreamsError(
+          `the call for ${batch.length} records took more than ${timeoutMs} ms (timeoutMs)`,
+        )
+        reject(error)
+        late.abort(error)
+      })
+    })
+    try {
+      const call = { keys: batch.map(({ key }) => key), signal: late.signal }
+      const results: unknown = await Promise.race([
+        this.#mapper(
+          batch.map(({ value }) => value),
+          call,
+        ),
+        deadline,
+      ])
+      if (Array.isArray(results) && results.length === batch.length) return results as unknown[]
+      const got = Array.isArray(results) ? `${results.length} results` : 'no array'
+      throw new StreamsError(
+        `the function must return one result for each of ${batch.length} values, but returned ${got}`,
+      )
+    } finally {
+      timer?.cancel()
+    }
+  }
+
+  #release({ task }: Item): void {
+    const left = this.#open.get(task)! - 1
+    if (left === 0) this.#open.delete(task)
+    else this.#open.set(task, left)
+  }
+}
+
+/** Outside of a cluster, nothing else moves a clock while the caller waits for a record. */
+const realTime: Pick<Clock, 'schedule'> = {
+  schedule: (delayMs, fire) => {
+    const signal = AbortSignal.timeout(delayMs)
+    signal.addEventListener('abort', fire)
+    return { cancel: () => signal.removeEventListener('abort', fire) }
+  },
+}

@@ -1,0 +1,115 @@
+/** Makes the requests of the HTTP sink, and repeats them. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { responseText, type WebAddress, webAddress } from '@ottla/base'
+import type { SinkRecord } from '../../connector.ts'
+import { ConfigError, DataError } from '../../errors.ts'
+import { formats, signed } from './formats.ts'
+import type { HttpSinkConfig } from './sink-config.ts'
+
+/** The limits for the pause that a server asks for. */
+const MIN_PAUSE_MS = 100
+const MAX_PAUSE_MS = 600_000
+
+/** The server has failed because of a record of the request. */
+export class RefusedError extends DataError {
+  readonly isTooLarge: boolean
+
+  constructor(message: string, isTooLarge = false) {
+    super(message)
+    this.isTooLarge = isTooLarge
+  }
+}
+
+export class Endpoint {
+  readonly #config: HttpSinkConfig
+  readonly #address: WebAddress
+  readonly #headers: Readonly<Record<string, string>>
+  readonly #reportRetry: (reason: string | null) => void
+  /** No request begins before this time of `performance.now`, because the server has asked for that. */
+  #busyUntil = 0
+
+  constructor(config: HttpSinkConfig, reportRetry: (reason: string | null) => void) {
+    this.#config = config
+    this.#reportRetry = reportRetry
+    this.#address = webAddress(config['http.url'])
+    const authorization = config['http.headers.authorization'] ?? this.#address.authorization
+    this.#headers = {
+      ...(authorization === null ? {} : { authorization }),
+      ...Object.fromEntries(config['http.headers.additional'].map(headerOf)),
+    }
+  }
+
+  /**
+   * Resolves when the server has taken the records. Rejects with a DataError if one of them is the reason.
+   * `retriesRefused`: whether a request is also repeated after such a failure.
+   */
+  async send(records: readonly SinkRecord[], retriesRefused: boolean, signal: AbortSignal): Promise<void> {
+    const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
+    const secret = this.#config['http.webhook.secret']
+    for (let left = this.#config['max.retries']; ; ) {
+      while (performance.now() < this.#busyUntil) await pause(this.#busyUntil - performance.now(), null, { signal })
+      const signature = secret === null ? {} : signed(secret, records, body, Date.now())
+      try {
+        if (await this.#post({ ...headers, ...this.#headers, ...signature }, body, signal)) return
+      } catch (error) {
+        const isFinal =
+          error instanceof RefusedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
+        if (isFinal || left-- <= 0 || signal.aborted) throw error
+        this.#reportRetry((error as Error).message)
+        await pause(this.#config['retry.backoff.ms'], null, { signal })
+      }
+    }
+  }
+
+  /** Returns false if the server is busy. That is no failure. */
+  async #post(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<boolean> {
+    const { host } = this.#address
+    const response = await this.#fetch(headers, body, signal)
+    const { status } = response
+    // The API of Lambda responds with 200 also if the function has thrown.
+    if (response.headers.has('x-amz-function-error')) throw new RefusedError(`the function at ${host} has failed`)
+    if (response.ok) return true
+    const message = `${host} responded with ${status}`
+    const retryAfter = response.headers.get('retry-after')
+    if (status === 429 || (status === 503 && retryAfter !== null)) {
+      const ms = pauseOf(retryAfter, Date.now()) ?? this.#config['retry.backoff.ms']
+      const until = performance.now() + Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, ms))
+      this.#busyUntil = Math.max(this.#busyUntil, until)
+      this.#reportRetry(message)
+      return false
+    }
+    if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)
+    const isOfRecord = this.#config['http.record.errors'].includes(String(status))
+    throw isOfRecord ? new RefusedError(message, status === 413) : new Error(message)
+  }
+
+  async #fetch(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<Response> {
+    const seconds = this.#config['http.timeout']
+    const timeout = AbortSignal.timeout(seconds * 1000)
+    try {
+      // A redirect could lead into the network of the worker. And after 301 or 302, the request would lose its body.
+      const options = { method: 'POST', headers, body, redirect: 'manual' } as const
+      const response = await fetch(this.#address.url, { ...options, signal: AbortSignal.any([signal, timeout]) })
+      // The connection is free for the next request when the response was read.
+      await responseText(response)
+      return response
+    } catch (error) {
+      if (!timeout.aborted) throw error
+      const message = `${this.#address.host} did not respond within ${seconds} s (http.timeout)`
+      throw this.#config['http.record.errors'].includes('timeout') ? new RefusedError(message) : new Error(message)
+    }
+  }
+}
+
+/** The ms that the header Retry-After asks for. It has seconds or a date. null if it has neither. */
+export function pauseOf(retryAfter: string | null, nowMs: number): number | null {
+  if (retryAfter === null) return null
+  if (/^\d+$/.test(retryAfter)) return Number(retryAfter) * 1000
+  const date = retryAfter.endsWith('GMT') ? Date.parse(retryAfter) : Number.NaN
+  return Number.isNaN(date) ? null : date - nowMs
+}
+
+function headerOf(line: string): [string, string] {
+  const at = line.indexOf(':')
+  return [line.slice(0, at).toLowerCase(), line.slice(at + 1).trim()]
+}

@@ -1,0 +1,85 @@
+/** The settings of Aiven's HTTP sink, and ours for functions. */
+import { boolean, int, list, long, password, string } from '../../config/key.ts'
+import type { ConfigDefOf } from '../../config/read.ts'
+
+export interface HttpSinkConfig {
+  readonly 'http.url': string
+  readonly 'http.format': string
+  readonly 'http.headers.content.type': string
+  readonly 'http.headers.authorization': string | null
+  readonly 'http.headers.additional': readonly string[]
+  readonly 'http.webhook.secret': string | null
+  readonly 'http.timeout': number
+  readonly 'http.concurrency': number
+  readonly 'http.record.errors': readonly string[]
+  readonly 'cloudevents.type': string
+  readonly 'decimal.format': string
+  readonly 'batching.enabled': boolean
+  readonly 'batch.max.size': number
+  readonly 'batch.prefix': string
+  readonly 'batch.separator': string
+  readonly 'batch.suffix': string
+  readonly 'max.retries': number
+  readonly 'retry.backoff.ms': number
+}
+
+const MAX_CONCURRENCY = 500
+
+export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
+  'http.url': string('The address that gets the records with POST.', {
+    check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
+  }),
+  'http.format': string("What a request has: only values, Lambda's Kafka event, or CloudEvents.", {
+    default: 'value',
+    oneOf: ['value', 'lambda', 'cloudevents-binary', 'cloudevents-structured'],
+  }),
+  'http.headers.content.type': string('The content type of the values.', { default: 'application/json' }),
+  'http.headers.authorization': password('The header `authorization`.', { default: null }),
+  'http.headers.additional': list('More headers, each as `NAME:VALUE`.', {
+    default: [],
+    check: (all: readonly string[]) => (all.every((one) => /^[\w-]+:/.test(one)) ? null : 'Write NAME:VALUE'),
+  }),
+  'http.webhook.secret': password(
+    'Signs each request as Standard Webhooks does. To change the secret, give both for a while, with a space between them.',
+    {
+      default: null,
+      check: (text: string) =>
+        text.split(' ').every((one) => /^whsec_[A-Za-z\d+/]{32,}={0,2}$/.test(one))
+          ? null
+          : 'Write whsec_ and at least 24 random bytes as base64',
+    },
+  ),
+  'http.timeout': int('The time for a response, in seconds.', { default: 30 }),
+  'http.concurrency': int('The requests that a task makes at the same time. The records of a key keep their order.', {
+    default: 1,
+    check: (count: number) => (count >= 1 && count <= MAX_CONCURRENCY ? null : `Write 1 to ${MAX_CONCURRENCY}`),
+  }),
+  'http.record.errors': list(
+    'The statuses which say that a record is bad, and `timeout` if that does. `errors.tolerance` applies only to them.',
+    {
+      default: ['400', '413', '422', '500'],
+      check: (all: readonly string[]) =>
+        all.every((one) => /^(?:[45]\d\d|timeout)$/.test(one) && one !== '429')
+          ? null
+          : 'Write statuses from 400 to 599 other than 429, or timeout',
+    },
+  ),
+  'cloudevents.type': string('The type of a CloudEvent, unless the record has the header `ce_type`.', {
+    default: 'kafka.record',
+    check: (type: string) => (type === '' ? 'Must not be empty' : null),
+  }),
+  'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+    default: 'BASE64',
+    oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
+  }),
+  'batching.enabled': boolean('Whether one request has many records.', { default: false }),
+  'batch.max.size': int('The largest number of records in a request.', {
+    default: 500,
+    check: (size: number) => (size > 0 ? null : 'Value must be at least 1'),
+  }),
+  'batch.prefix': string('The string before the records, in the format `value`.', { default: '' }),
+  'batch.separator': string('The string between two records, in the format `value`.', { default: '\n' }),
+  'batch.suffix': string('The string after the records, in the format `value`.', { default: '\n' }),
+  'max.retries': int('The number of new attempts if a request fails.', { default: 1 }),
+  'retry.backoff.ms': long('The pause before a new attempt.', { default: 3000 }),
+}

@@ -1,0 +1,87 @@
+/** Sends records to an HTTP address, such as a function or a webhook. */
+import { noEffect, refused } from '../../config/other-settings.ts'
+import { type Connector, type SinkContext, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
+import { DataError } from '../../errors.ts'
+import { Endpoint, RefusedError } from './endpoint.ts'
+import { bytesOf } from './formats.ts'
+import { type HttpSinkConfig, httpSinkConfig } from './sink-config.ts'
+
+const TOUCH_MS = 250
+
+export const httpSink: Connector = sinkConnector({
+  class: 'io.aiven.kafka.connect.http.HttpSinkConnector',
+  version: '1.0.0',
+  config: httpSinkConfig,
+  // The usual converter guesses types, and would make "1" of the version "1.0".
+  defaults: { 'header.converter': 'org.apache.kafka.connect.converters.ByteArrayConverter' },
+  otherSettings: [
+    noEffect('`retry.backoff.ms` is the pause before each new attempt.', ['kafka.retry.backoff.ms']),
+    noEffect('They belong to features that are refused.', [
+      'oauth2.*',
+      'http.proxy.port',
+      'http.ssl.truststore.password',
+    ]),
+    refused('Put a token into http.headers.authorization.', ['http.authorization.type'], ['none', 'static']),
+    refused('The worker connects directly.', ['http.proxy.host']),
+    refused(
+      'Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',
+      ['http.ssl.trust.all.certs', 'http.ssl.truststore.location'],
+      ['false'],
+    ),
+  ],
+  validate: (config) =>
+    config['http.format'] === 'cloudevents-binary' && config['batching.enabled']
+      ? { 'batching.enabled': 'The binary mode has one event in a request. Use http.format=cloudevents-structured' }
+      : {},
+  open,
+})
+
+function open({ config, props, signal, reject, reportRetry, touch }: SinkContext<typeof httpSinkConfig>): SinkTask {
+  const endpoint = new Endpoint(config, reportRetry)
+  const isTolerant = props['errors.tolerance'] === 'all'
+  const size = config['batching.enabled'] ? config['batch.max.size'] : 1
+  /** Halves a failed batch until the bad records are alone. Only whole batches and single records are repeated. */
+  const deliver = async (records: readonly SinkRecord[], isWhole: boolean, stop: AbortSignal): Promise<void> => {
+    try {
+      await endpoint.send(records, isWhole || records.length === 1, stop)
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error
+      if (records.length === 1 && isTolerant) return await reject(records[0]!, error)
+      if (records.length === 1 || !(isTolerant || (error instanceof RefusedError && error.isTooLarge))) throw error
+      const half = Math.ceil(records.length / 2)
+      for (const part of [records.slice(0, half), records.slice(half)]) await deliver(part, !isTolerant, stop)
+    }
+  }
+  return {
+    write: async (records) => {
+      const failed = new AbortController()
+      const stop = AbortSignal.any([signal, failed.signal])
+      const run = async (lane: readonly SinkRecord[]): Promise<void> => {
+        for (let at = 0; at < lane.length; at += size) await deliver(lane.slice(at, at + size), true, stop)
+      }
+      // Each request has a time limit, but together they may take longer than max.poll.interval.ms.
+      const timer = setInterval(touch, TOUCH_MS)
+      try {
+        await Promise.all(lanesOf(records, config).map((lane) => run(lane).catch((error) => failed.abort(error))))
+      } finally {
+        clearInterval(timer)
+      }
+      failed.signal.throwIfAborted()
+    },
+  }
+}
+
+/** Divides the records into lists that can be sent at the same time. All records of a key are in one list. */
+function lanesOf(records: readonly SinkRecord[], config: HttpSinkConfig): (readonly SinkRecord[])[] {
+  const count = config['http.concurrency']
+  if (count === 1) return [records]
+  const lanes: SinkRecord[][] = []
+  const byKey = new Map<unknown, SinkRecord[]>()
+  for (const record of records) {
+    const key = bytesOf(record.keySchema, record.key, config)?.toString('latin1') ?? record
+    const lane = byKey.get(key) ?? (lanes[byKey.size % count] ??= [])
+    byKey.set(key, lane)
+    lane.push(record)
+  }
+  return lanes
+}
