@@ -98,8 +98,8 @@ export class KStream<K, V> {
 
   /**
    * Changes the values of many records with one call, for example of a model. The function returns one result for each
-   * value, in their order. A result that is an Error fails only its record. No key is in two calls at the same time, and
-   * the records keep their order.
+   * value, in their order. A result that is an Error fails only its record. No key is in two calls at the same time,
+   * and the records keep their order.
    *
    *     texts.mapValuesInBatches((values, { signal }) => embed(values, signal), { maxBatchSize: 64, concurrency: 4 })
    */

@@ -62,7 +62,10 @@ export const mqttSource: Connector = sourceConnector({
     } finally {
       await Promise.race([acknowledged, pause(LAST_ACKS_MS, null, { ref: false })])
       inbox.close()
-      await client.endAsync(!client.connected)
+      // The library waits for open responses without a limit.
+      await Promise.race([client.endAsync(!client.connected), pause(LAST_ACKS_MS, null, { ref: false })])
+      client.stream.destroy()
+      client.emit('outgoingEmpty')
     }
   },
 })
