@@ -104,6 +104,7 @@ export const stages: readonly Stage[] = [
   interop('connect/transforms', 10, CONNECT),
   interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
   interop('gateway/mcp', 15, [...APP, 'packages/services/mcp/']),
+  interop('gateway/playground', 70, [...CLUSTER, 'packages/app/playground/', 'tools/site/']),
   interop('operations/admin-tools', 50, BROKER),
   interop('operations/chart', 10, ['deploy/']),
   interop('operations/image', 90, [...PACKAGING, 'deploy/']),

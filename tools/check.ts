@@ -23,6 +23,7 @@ const isLong = process.argv[2] === '--long'
 
 const checks: readonly Step[] = [
   { name: 'types', command: bin('.bin', 'tsc'), args: ['-p', '.'] },
+  { name: 'types of the playground', command: bin('.bin', 'tsc'), args: ['-p', 'packages/app/playground/page'] },
   { name: 'types of pages', command: bin('.bin', 'tsc'), args: ['-p', 'packages/services/console/app'] },
   { name: 'format', command: bin('.bin', 'biome'), args: ['check', '.'] },
   { name: 'lint', command: bin('.bin', 'oxlint'), args: ['--type-aware', '--quiet'] },

@@ -156,6 +156,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below(...nodeParts, 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
     tests: below('backup', 'registry', 'streams'),
+    entryPoints: ['/portable'],
   },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
   project: {
@@ -215,6 +216,11 @@ export const layers: Readonly<Record<string, Layer>> = {
       'testing',
     ),
     tests: below('http', 'registry', 'streams'),
+  },
+  playground: {
+    level: 7,
+    pure: false,
+    imports: below('base', 'client', 'io-node', 'io-sim', 'metadata', 'raft', 'server'),
   },
   kafkajs: { level: 7, pure: false, imports: below('client') },
   ottla: {

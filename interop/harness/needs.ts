@@ -47,6 +47,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/transforms': ['kafka-connect', 'debezium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/mcp': ['npm-mcp'],
+  'gateway/playground': ['npm', 'chromium'],
   'operations/admin-tools': ['kafka'],
   'registry/json-schema-suite': ['json-schema-suite'],
   'operations/chart': ['helm', 'python-kubernetes'],

@@ -9,6 +9,7 @@ import { copyDeclarations, emitDeclarations } from '../build/declarations.ts'
 import { readPackages, root } from '../build/packages.ts'
 import { readFiles } from '../tidy/files.ts'
 import { sitePage } from './pages.ts'
+import { buildPlayground } from './playground.ts'
 
 const here = import.meta.dirname
 /** Below this folder, so that the pages find the site's packages. */
@@ -56,6 +57,7 @@ function writeReference(): void {
 install()
 rmSync(work, { recursive: true, force: true })
 copyPages()
+await buildPlayground(join(pages, 'public', 'playground'))
 console.log('Writing the API reference ...')
 writeReference()
 const vitepress = 'node_modules/vitepress/bin/vitepress.js'

@@ -45,6 +45,7 @@ export default {
     outline: [2, 3],
     nav: [
       { text: 'Guide', link: '/' },
+      { text: 'Playground', link: '/playground/index.html', target: '_self' },
       { text: 'API reference', link: '/reference/' },
       { text: 'Changelog', link: '/CHANGELOG' },
     ],
@@ -53,6 +54,7 @@ export default {
         '/': 'What is Ottla?',
         '/docs/getting-started': 'Getting started',
         '/docs/tutorial': 'Tutorial: build a shop',
+        '/docs/playground': 'Playground',
         '/docs/commands': 'Command line',
         '/docs/console': 'Console',
         '/docs/glossary': 'Glossary',

@@ -1,0 +1,37 @@
+/** The connection to the worker. */
+import { type Signal, signal } from '@preact/signals'
+import type { Snapshot, ToWorker } from '../src/messages.ts'
+
+const SILENT_AFTER_MS = 5000
+
+export const snapshot: Signal<Snapshot | null> = signal(null)
+/** Why the worker sends nothing. */
+export const trouble: Signal<string | null> = signal(null)
+
+let worker: Worker | undefined
+let watchdog = 0
+
+/** Starts a new cluster with empty disks. */
+export function reset(): void {
+  worker?.terminate()
+  clearTimeout(watchdog)
+  snapshot.value = null
+  trouble.value = null
+  worker = new Worker('worker.js')
+  worker.onerror = (event) => {
+    trouble.value = `The cluster has failed: ${event.message || 'worker.js cannot be loaded'}`
+  }
+  worker.onmessage = ({ data }: MessageEvent<Snapshot>) => {
+    snapshot.value = data
+    trouble.value = null
+    clearTimeout(watchdog)
+    watchdog = setTimeout(() => {
+      trouble.value =
+        'The cluster does not respond. If your code has an endless loop without await, fix it and press Reset.'
+    }, SILENT_AFTER_MS)
+  }
+}
+
+export function tell(message: ToWorker): void {
+  worker!.postMessage(message)
+}

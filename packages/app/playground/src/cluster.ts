@@ -1,0 +1,107 @@
+/** Three nodes. Each is a broker and a controller, so a kill can also cause an election in the quorum. */
+import { MetricRegistry, randomUuid, silentLogger } from '@ottla/base'
+import { NodeClock, NodeRandom } from '@ottla/io-node'
+import { MemoryDisk, ProcessNetwork, SimNetwork } from '@ottla/io-sim'
+import { BrokerConfig } from '@ottla/metadata'
+import { formatStorage } from '@ottla/raft'
+import { formatRecords, KafkaNode } from '@ottla/server/portable'
+
+const DATA = '/data'
+const IDS = [1, 2, 3]
+export const BOOTSTRAP: readonly string[] = IDS.map((id) => `broker-${id}:9092`)
+
+function configOf(id: number): BrokerConfig {
+  const properties = {
+    'node.id': id,
+    'process.roles': 'broker,controller',
+    listeners: `PLAINTEXT://broker-${id}:9092,CONTROLLER://broker-${id}:9093`,
+    'controller.listener.names': 'CONTROLLER',
+    'controller.quorum.voters': IDS.map((one) => `${one}@broker-${one}:9093`).join(','),
+    'log.dirs': DATA,
+    'ottla.allow.remote.plaintext': true,
+    'default.replication.factor': 3,
+    'min.insync.replicas': 2,
+    'offsets.topic.num.partitions': 3,
+    'transaction.state.log.num.partitions': 3,
+    'group.initial.rebalance.delay.ms': 0,
+    'leader.imbalance.check.interval.seconds': 15,
+    // The disks are in memory, and a tab may stay open for days.
+    'log.segment.bytes': 1024 * 1024,
+    'log.retention.bytes': 4 * 1024 * 1024,
+    'log.retention.check.interval.ms': 10_000,
+  }
+  return new BrokerConfig(new Map(Object.entries(properties).map(([name, value]) => [name, String(value)])))
+}
+
+const NO_RULES = {
+  topic: '_schemas',
+  marker: 'ottla',
+  configuredBy: () => null,
+  open: () => Promise.reject(new Error('the playground has no schema registry')),
+}
+
+export class PlayBroker {
+  readonly id: number
+  /** null while the broker is dead or starts. */
+  node: KafkaNode | null = null
+  readonly #cluster: Cluster
+  readonly #disk = new MemoryDisk(new NodeClock())
+  #process: { readonly clock: NodeClock; readonly network: ProcessNetwork } | null = null
+
+  constructor(id: number, cluster: Cluster) {
+    this.id = id
+    this.#cluster = cluster
+  }
+
+  get isDead(): boolean {
+    return this.#process === null
+  }
+
+  async format(): Promise<void> {
+    await formatStorage({
+      disk: this.#disk,
+      clock: new NodeClock(),
+      random: new NodeRandom(),
+      logDirs: [DATA],
+      metadataLogDir: DATA,
+      nodeId: this.id,
+      clusterId: this.#cluster.id,
+      controllerEndpoints: null,
+      bootstrapRecords: formatRecords()!,
+    })
+  }
+
+  /** Resolves when the broker serves clients, which needs a majority of the controllers. */
+  async start(): Promise<void> {
+    if (this.#process !== null) return
+    const own = { clock: new NodeClock(), network: new ProcessNetwork(this.#cluster.network.host(`broker-${this.id}`)) }
+    this.#process = own
+    this.#disk.releaseLocks()
+    try {
+      const node = await KafkaNode.start({
+        config: configOf(this.id),
+        world: { ...own, disk: this.#disk, random: new NodeRandom(), logger: silentLogger },
+        metrics: new MetricRegistry(),
+        recordRules: NO_RULES,
+      })
+      if (this.#process === own) this.node = node
+    } catch (error) {
+      if (this.#process === own) this.kill()
+      throw error
+    }
+  }
+
+  /** As `kill -9` does: the connections break, and nothing of the broker runs any more. Its disk stays. */
+  kill(): void {
+    this.#process?.network.kill()
+    this.#process?.clock.stop()
+    this.#process = null
+    this.node = null
+  }
+}
+
+export class Cluster {
+  readonly id: string = randomUuid(new NodeRandom())
+  readonly network: SimNetwork = new SimNetwork({ clock: new NodeClock() })
+  readonly brokers: readonly PlayBroker[] = IDS.map((id) => new PlayBroker(id, this))
+}

@@ -1,0 +1,51 @@
+/** The Web Worker. It starts the cluster, carries out what the page says, and sends snapshots. */
+import { silentLogger } from '@ottla/base'
+import { BOOTSTRAP, Cluster } from './cluster.ts'
+import type { ProgramName, ProgramView, Snapshot, ToWorker } from './messages.ts'
+import { LOOK_EVERY_MS, Observer } from './observer.ts'
+import { kafkaOn, Program } from './program.ts'
+
+declare const self: {
+  onmessage: (event: { readonly data: ToWorker }) => void
+  onunhandledrejection: (event: { readonly reason: unknown }) => void
+  postMessage(snapshot: Snapshot): void
+}
+
+const cluster = new Cluster()
+const observer = new Observer(cluster)
+const clients = cluster.network.host('clients')
+const programs = new Map<ProgramName, Program>()
+
+async function start(): Promise<void> {
+  for (const broker of cluster.brokers) await broker.format()
+  await Promise.all(cluster.brokers.map((broker) => broker.start()))
+  const kafka = kafkaOn(clients, silentLogger, { brokers: BOOTSTRAP })
+  await kafka.admin().topics.create({ name: 'orders', partitions: 3 })
+  await kafka.close()
+  observer.note('The topic orders has 3 partitions, each with 3 replicas')
+}
+
+async function carryOut(message: ToWorker): Promise<void> {
+  await started
+  if ('program' in message) {
+    programs.get(message.program)?.stop()
+    if (message.type === 'run') programs.set(message.program, new Program(clients, message.code))
+    return
+  }
+  const broker = cluster.brokers[message.broker - 1]!
+  observer.note(`You have ${message.type === 'kill' ? 'killed' : 'restarted'} broker ${broker.id}`)
+  if (message.type === 'kill') broker.kill()
+  else await broker.start()
+}
+
+function viewOf(name: ProgramName): ProgramView {
+  const { isRunning = false, lines = [] } = programs.get(name) ?? {}
+  return { isRunning, lines }
+}
+
+const started = start()
+self.onmessage = ({ data }) => void carryOut(data)
+self.onunhandledrejection = ({ reason }) => observer.note(`Not handled: ${String(reason)}`)
+setInterval(() => {
+  self.postMessage({ ...observer.look(), programs: { producer: viewOf('producer'), consumer: viewOf('consumer') } })
+}, LOOK_EVERY_MS)

@@ -1,0 +1,45 @@
+/** What the page and the worker tell each other. This file must not import anything, because both use it. */
+
+export type ProgramName = 'producer' | 'consumer'
+
+export type ToWorker =
+  | { readonly type: 'kill' | 'restart'; readonly broker: number }
+  | { readonly type: 'run'; readonly program: ProgramName; readonly code: string }
+  | { readonly type: 'stop'; readonly program: ProgramName }
+
+export interface ReplicaView {
+  /** For example `orders-0`. */
+  readonly partition: string
+  /** As the controller sees it. A dead broker stays the leader until it is fenced. */
+  readonly role: 'leader' | 'in sync' | 'out of sync'
+  /** The log end offset. Of a dead broker, the last one that it had. */
+  readonly endOffset: number
+}
+
+export interface BrokerView {
+  readonly id: number
+  readonly state: 'starting' | 'running' | 'dead'
+  readonly isActiveController: boolean
+  readonly replicas: readonly ReplicaView[]
+}
+
+export interface Line {
+  readonly text: string
+  readonly isError: boolean
+}
+
+export interface ProgramView {
+  readonly isRunning: boolean
+  /** The newest lines of its output. */
+  readonly lines: readonly Line[]
+}
+
+/** The worker sends this several times each second. */
+export interface Snapshot {
+  readonly brokers: readonly BrokerView[]
+  readonly programs: Readonly<Record<ProgramName, ProgramView>>
+  /** What has happened to the cluster, the newest first. `atMs` counts from the start. */
+  readonly events: readonly { readonly atMs: number; readonly text: string }[]
+  /** The records that were committed in each of the last intervals of 250 ms, the newest last. */
+  readonly committed: readonly number[]
+}

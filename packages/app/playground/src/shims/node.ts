@@ -1,0 +1,35 @@
+/** The functions of Node's modules that the clock and the random numbers need. */
+import { Buffer } from './buffer.ts'
+
+const channel = new MessageChannel()
+const waiting: (() => void)[] = []
+channel.port1.addEventListener('message', () => waiting.shift()!())
+channel.port1.start()
+
+export const shims: Readonly<Record<string, unknown>> = {
+  performance,
+  setTimeout: setTimeout.bind(globalThis),
+  clearTimeout: clearTimeout.bind(globalThis),
+  // A timer of 0 ms would wait for 4 ms.
+  setImmediate: (run: () => void): void => {
+    waiting.push(run)
+    channel.port2.postMessage(null)
+  },
+  randomFillSync: (array: Uint32Array<ArrayBuffer>) => crypto.getRandomValues(array),
+  randomBytes: (length: number) => Buffer.from(crypto.getRandomValues(new Uint8Array(length))),
+  constants: {},
+}
+
+/** What each module of Node is in the bundle. A function without a shim throws when it is called. */
+export function nodeModule(module: string): object {
+  const missing = (name: string) =>
+    function (): never {
+      throw new Error(`the playground has no ${name} of ${module}`)
+    }
+  // The bundler copies the own properties of a module, and keeps its prototype.
+  const all = new Proxy(
+    {},
+    { get: (_, name) => (name === '__esModule' ? false : (shims[String(name)] ?? missing(String(name)))) },
+  )
+  return Object.create(all) as object
+}
