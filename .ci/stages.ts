@@ -105,6 +105,7 @@ export const stages: readonly Stage[] = [
   interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
   interop('gateway/mcp', 15, [...APP, 'packages/services/mcp/']),
   interop('gateway/playground', 70, [...CLUSTER, 'packages/app/playground/', 'tools/site/']),
+  interop('gateway/mqtt', 20, [...CLIENT, ...APP, 'packages/services/gateway/']),
   interop('operations/admin-tools', 50, BROKER),
   interop('operations/chart', 10, ['deploy/']),
   interop('operations/image', 90, [...PACKAGING, 'deploy/']),

@@ -48,6 +48,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/mcp': ['npm-mcp'],
   'gateway/playground': ['npm', 'chromium'],
+  'gateway/mqtt': ['mosquitto'],
   'operations/admin-tools': ['kafka'],
   'registry/json-schema-suite': ['json-schema-suite'],
   'operations/chart': ['helm', 'python-kubernetes'],

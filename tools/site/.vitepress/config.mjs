@@ -77,6 +77,7 @@ export default {
         '/docs/connectors': 'Write a connector',
         '/docs/mcp': 'AI agents (MCP)',
         '/docs/functions': 'Functions and webhooks',
+        '/docs/mqtt': 'Devices (MQTT)',
         '/docs/iceberg': 'Iceberg tables',
         '/packages/app/testing/': 'Testing',
       }),

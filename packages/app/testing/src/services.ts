@@ -12,12 +12,14 @@ const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
 interface Wanted {
   readonly registry: boolean
   readonly connect: boolean
+  readonly mqtt: boolean | { readonly routes?: readonly string[] }
   readonly gateway: boolean | { readonly allowedOrigins?: readonly string[] }
 }
 
 export class Services {
   registry: LazyService | null = null
   gateway: LazyService | null = null
+  mqtt: { readonly url: string } | null = null
   connect: LazyService | null = null
   readonly #cluster: TestCluster
   readonly #clock: NodeClock
@@ -34,11 +36,14 @@ export class Services {
       this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(OWN_CLIENTS.registry) })
       await this.registry.open()
     }
-    if (wanted.gateway !== false) {
-      const { allowedOrigins } = wanted.gateway === true ? {} : wanted.gateway
+    if (wanted.gateway !== false || wanted.mqtt !== false) {
+      const { allowedOrigins } = typeof wanted.gateway === 'boolean' ? {} : wanted.gateway
       const cluster = this.#clientOptions(OWN_CLIENTS.gateway)
-      this.gateway = await startGateway({ ...HTTP, cluster, registry: this.registry?.url, allowedOrigins })
-      await this.gateway.open()
+      const gateway = await startGateway({ ...HTTP, cluster, registry: this.registry?.url, allowedOrigins })
+      this.gateway = gateway
+      const opened = await gateway.open()
+      const { routes } = typeof wanted.mqtt === 'boolean' ? {} : wanted.mqtt
+      if (wanted.mqtt !== false) this.mqtt = { url: await opened.listenMqtt({ host: HTTP.host, port: 0, routes }) }
     }
     if (wanted.connect) {
       const connect = async (): Promise<Kafka> => this.client(OWN_CLIENTS.connect)

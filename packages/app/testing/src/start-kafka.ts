@@ -39,6 +39,8 @@ export interface StartKafkaOptions {
   readonly registry?: boolean
   /** Starts a gateway without a login at `gatewayUrl`. It uses the registry, if there is one. */
   readonly gateway?: boolean | { readonly allowedOrigins?: readonly string[] }
+  /** Starts a gateway that takes MQTT at `mqttUrl`. A route is `FILTER=TOPIC`. */
+  readonly mqtt?: boolean | { readonly routes?: readonly string[] }
   /** Starts a worker of Kafka Connect at `connectUrl`. */
   readonly connect?: boolean
   /** The path of a project file, which is applied as by `ottla apply`. The services that it needs are started. */
@@ -67,6 +69,8 @@ export interface RunningKafka extends AsyncDisposable {
   readonly registryUrl: string
   /** `http://127.0.0.1:port`. Throws an error if no gateway was started. */
   readonly gatewayUrl: string
+  /** `mqtt://127.0.0.1:port`. Throws an error without the option `mqtt`. */
+  readonly mqttUrl: string
   /** `http://127.0.0.1:port`. Throws an error if Connect was not started. */
   readonly connectUrl: string
   readonly clock: TestClock
@@ -97,7 +101,7 @@ export interface RunningKafka extends AsyncDisposable {
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   const { brokers = 1, config = {}, port = 0, log } = options
-  const names = ['brokers', 'topics', 'config', 'registry', 'gateway', 'connect', 'project', 'port', 'log']
+  const names = ['brokers', 'topics', 'config', 'registry', 'gateway', 'mqtt', 'connect', 'project', 'port', 'log']
   const unknown = Object.keys(options).find((name) => !names.includes(name))
   if (unknown !== undefined) throw new RangeError(`startKafka has no option "${unknown}", only ${names.join(', ')}`)
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
@@ -126,17 +130,19 @@ class Run {
   }
 
   async start(options: StartKafkaOptions): Promise<void> {
-    const { topics = [], registry = false, gateway = false, connect = false, project: path } = options
+    const { topics = [], registry = false, gateway = false, mqtt = false, connect = false, project: path } = options
     const projects = path === undefined ? null : await import('@ottla/project')
     const project = await projects?.readProject(path!, process.env)
     await this.cluster.start()
     await this.createTopics(topics)
     const wanted = {
       gateway,
+      mqtt,
       registry: registry || project?.needsRegistry === true,
       connect: connect || (project?.connectors.length ?? 0) > 0,
     }
-    if (wanted.registry || wanted.connect || gateway !== false) await (await this.loadServices()).start(wanted)
+    if (wanted.registry || wanted.connect || gateway !== false || mqtt !== false)
+      await (await this.loadServices()).start(wanted)
     if (projects === null || project === undefined) return
     const services = await this.loadServices()
     await using kafka = services.client()
@@ -187,12 +193,12 @@ class Run {
 function runningKafka(run: Run): RunningKafka {
   const { brokers, faults, cuts } = run.cluster
   const first = brokers[0]!
-  const urlOf = (service: 'registry' | 'gateway' | 'connect'): string => {
+  const urlOf = (service: 'registry' | 'gateway' | 'mqtt' | 'connect'): string => {
     const url = run.services?.[service]?.url
     if (url === undefined) throw new Error(`there is no ${service}Url. Use startKafka({ ${service}: true })`)
     return url
   }
-  const running: Omit<RunningKafka, 'registryUrl' | 'gatewayUrl' | 'connectUrl'> = {
+  const running: Omit<RunningKafka, 'registryUrl' | 'gatewayUrl' | 'mqttUrl' | 'connectUrl'> = {
     bootstrapServers: brokers.map(({ address }) => address).join(','),
     brokers: brokers.map(({ address }) => address),
     host: '127.0.0.1',
@@ -224,6 +230,7 @@ function runningKafka(run: Run): RunningKafka {
   return Object.defineProperties(running, {
     registryUrl: { get: () => urlOf('registry'), enumerable: run.services?.registry != null },
     gatewayUrl: { get: () => urlOf('gateway'), enumerable: run.services?.gateway != null },
+    mqttUrl: { get: () => urlOf('mqtt'), enumerable: run.services?.mqtt != null },
     connectUrl: { get: () => urlOf('connect'), enumerable: run.services?.connect != null },
   }) as RunningKafka
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { type App, createApi, respond } from '@ottla/http'
 import { Callers, type CallersOptions } from './callers.ts'
 import { gatewayError } from './errors.ts'
+import type { MqttOptions, MqttServer } from './mqtt/server.ts'
 
 export interface GatewayOptions extends CallersOptions {
   /** Websites whose pages may use the gateway, such as `https://shop.example`. */
@@ -15,8 +16,11 @@ export interface GatewayOptions extends CallersOptions {
 export class Gateway {
   readonly app: App
   readonly callers: Callers
+  readonly #clock: GatewayOptions['clock']
+  readonly #mqtt: MqttServer[] = []
 
   constructor(options: GatewayOptions) {
+    this.#clock = options.clock
     this.callers = new Callers(options)
     this.app = createApi({
       onError: (error) => {
@@ -26,7 +30,16 @@ export class Gateway {
     })
   }
 
+  /** Opens a port for MQTT, and resolves to its URL. Rejects for a wrong option, or if the port is in use. */
+  async listenMqtt(options: MqttOptions): Promise<string> {
+    const { MqttServer: Server } = await import('./mqtt/server.ts')
+    const server = await Server.start(this.callers, this.#clock, options)
+    this.#mqtt.push(server)
+    return server.url
+  }
+
   async close(): Promise<void> {
+    await Promise.all(this.#mqtt.map((server) => server.close()))
     await this.callers.close()
   }
 }

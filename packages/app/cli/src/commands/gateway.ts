@@ -1,7 +1,7 @@
 /** `ottla gateway`: REST and server-sent events for any Kafka cluster. */
 import { startGateway } from '@ottla/host'
 import { GATEWAY_PORT } from '@ottla/host/addresses'
-import { StopWish } from '@ottla/host/process'
+import { CliError, StopWish } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../input/port.ts'
@@ -13,6 +13,9 @@ interface GatewayOptions extends ClusterOptions, ServicePortOptions {
   readonly registry?: string
   readonly allowOrigin: readonly string[]
   readonly trustedProxies?: string
+  readonly mqttPort?: number
+  readonly mqttRoute: readonly string[]
+  readonly mqttMaxPacket?: number
 }
 
 export function gateway(command: Command): void {
@@ -25,6 +28,9 @@ export function gateway(command: Command): void {
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the gateway has HTTPS')
     .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
     .option('--allow-plaintext', 'other machines may use the gateway without TLS')
+    .option('--mqtt-port <port>', 'devices may publish with MQTT on this port, usually 1883, or 8883 with TLS', port)
+    .option('--mqtt-route <filter=topic>', 'the topic for messages of MQTT; may be repeated', collect, [])
+    .option('--mqtt-max-packet <bytes>', 'the largest packet of MQTT (default: 262144)', Number)
     .addHelpText(
       'after',
       `
@@ -33,19 +39,24 @@ accept each other's tokens. \`ottla dev\` has its own gateway.
 
 Examples:
   ottla gateway -b kafka-1:9092 --allow-origin http://localhost:3000
+  ottla gateway --mqtt-port 1883 --mqtt-route 'rooms/+/heat=heat'
   ottla gateway --config client.properties --host 0.0.0.0 --certificate node.pem`,
     )
     .action(run)
 }
 
 async function run(options: GatewayOptions): Promise<void> {
-  const { host } = options
+  const { host, mqttPort, mqttRoute: routes, mqttMaxPacket: maxPacketBytes } = options
+  if (mqttPort === undefined && (routes.length > 0 || maxPacketBytes !== undefined)) {
+    throw new CliError('the options for MQTT need a port: add --mqtt-port 1883', { exitCode: 2 })
+  }
   const { options: cluster } = await clusterOf(options)
+  // Without SASL, a certificate does not help, so the other error is the better advice.
+  const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
   const server = await startGateway({
     host,
     port: options.port,
-    // Without SASL, a certificate does not help, so the other error is the better advice.
-    tls: await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options),
+    tls,
     cluster,
     registry: options.registry ?? process.env['OTTLA_REGISTRY'],
     allowedOrigins: options.allowOrigin,
@@ -56,10 +67,15 @@ async function run(options: GatewayOptions): Promise<void> {
   try {
     // A wrong address is an error now, and not only when the first caller comes.
     await withKafka(options, async () => {})
-    await server.open()
+    const opened = await server.open()
+    const listen = (on: number): Promise<string> =>
+      opened.listenMqtt({ host, port: on, tls, routes, maxPacketBytes }).catch((error: Error) => {
+        throw new CliError(`MQTT cannot start: ${error.message}`, { cause: error, exitCode: 2 })
+      })
+    const devices = mqttPort === undefined ? '' : `devices: ${await listen(mqttPort)}\n`
     const [bootstrap] = cluster.brokers as readonly [string]
     const note = options.port === 0 || server.address.port === options.port ? '' : `   (port ${options.port} is in use)`
-    process.stdout.write(`gateway of ${bootstrap}: ${server.url}${note}\n`)
+    process.stdout.write(`gateway of ${bootstrap}: ${server.url}${note}\n${devices}`)
     await stop.wanted
   } finally {
     stop.close()

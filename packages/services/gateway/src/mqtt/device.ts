@@ -1,0 +1,230 @@
+/** The connection of one device, from CONNECT to its end. */
+import { randomUUID } from 'node:crypto'
+import type { Clock } from '@ottla/base'
+import type { ProducerRecord } from '@ottla/client'
+import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
+import type { Caller, Callers } from '../callers.ts'
+import { type GatewayError, gatewayError } from '../errors.ts'
+import { Budget } from './budget.ts'
+import { type Message, recordOf } from './record.ts'
+import { Reason, Refusal, refusalOf } from './refusal.ts'
+import type { Routes } from './routes.ts'
+import { Gone, type Wire } from './wire.ts'
+
+/** For TLS and CONNECT, in ms. */
+const CONNECT_MS = 10_000
+/** For the rest of a packet that has begun, in ms. */
+const PACKET_MS = 60_000
+/** It can have a will and a long password. */
+const MAX_CONNECT_BYTES = 16 * 1024
+/** The unacknowledged bytes of one connection. A message counts with OVERHEAD_BYTES more. */
+const DEVICE_BYTES = 1024 * 1024
+const OVERHEAD_BYTES = 2048
+const MAX_REASON_LENGTH = 200
+
+export interface DeviceHost {
+  readonly callers: Callers
+  readonly clock: Clock
+  readonly routes: Routes
+  readonly maxPacketBytes: number
+  /** Ends an older connection of this user with the same client id. Returns the budget of the user. */
+  readonly enter: (device: Device, caller: Caller, clientId: string) => Budget
+}
+
+interface Outgoing {
+  readonly topic: string
+  readonly record: ProducerRecord
+}
+
+export class Device {
+  readonly #wire: Wire
+  readonly #host: DeviceHost
+  #caller: Caller | null = null
+  #clientId = ''
+  #will: Outgoing | null = null
+  #wantsReasons = true
+  #isAccepted = false
+  #isEnded = false
+  /** Resolves when all messages so far have their response. MQTT wants responses in the order of the messages. */
+  #responses: Promise<void> = Promise.resolve()
+
+  constructor(wire: Wire, host: DeviceHost) {
+    this.#wire = wire
+    this.#host = host
+  }
+
+  /** Resolves when the connection has ended, and Kafka has responded to its messages. `address` is the device's. */
+  async run(address: string): Promise<void> {
+    let refusal: Refusal | null = null
+    try {
+      const connect = await this.#within(CONNECT_MS, this.#readConnect())
+      const budget = new Budget(DEVICE_BYTES, await this.#accept(connect, address))
+      while (!this.#isEnded && (await this.#next(budget, (connect.keepalive ?? 0) * 1500)));
+    } catch (error) {
+      if (!(error instanceof Gone)) refusal = refusalOf(error)
+    }
+    await this.#responses
+    this.end(refusal)
+    await this.#responses
+    this.#caller?.onEnd.delete(this.#onCallerEnd)
+    this.#caller?.release()
+  }
+
+  /** Tells the device the reason if its version of MQTT can, and writes its will. Later calls do nothing. */
+  end(refusal: Refusal | null): void {
+    if (this.#isEnded) return
+    this.#isEnded = true
+    if (refusal !== null) this.#tell(refusal)
+    this.#wire.close()
+    if (this.#will === null || refusal?.reason === Reason.stopping) return
+    const written = this.#write(this.#will).then((failure) => this.#log('the will of a device is lost', failure))
+    this.#responses = this.#responses.then(() => written)
+  }
+
+  readonly #onCallerEnd = (reason: GatewayError): void => this.end(refusalOf(reason))
+
+  async #readConnect(): Promise<IConnectPacket> {
+    const size = await this.#wire.nextSize()
+    const packet = size > MAX_CONNECT_BYTES ? null : await this.#wire.packet(size)
+    if (packet?.cmd !== 'connect') throw new Gone()
+    this.#wire.version = packet.protocolVersion ?? 4
+    return packet
+  }
+
+  /** Logs in, and resolves to the budget of the user. */
+  async #accept(connect: IConnectPacket, address: string): Promise<Budget> {
+    const { clientId, username: name, password = '', will, properties = {} } = connect
+    this.#wantsReasons =
+      properties.requestProblemInformation !== false && (properties.maximumPacketSize ?? 1024) >= 1024
+    if (properties.authenticationMethod !== undefined) {
+      throw new Refusal(Reason.badAuthenticationMethod, 'Log in with a user name and a password')
+    }
+    if (clientId === '' && connect.clean !== true && this.#wire.version !== 5) {
+      throw new Refusal(Reason.badClientId, 'A session needs a client id')
+    }
+    this.#clientId = clientId === '' ? randomUUID() : clientId
+    const credentials = name === undefined ? null : { name, password: password.toString() }
+    const caller = await this.#host.callers.acquire(credentials, address).catch((error: unknown) => {
+      const { status, message } = gatewayError(error)
+      throw new Refusal(status === 401 ? Reason.badLogin : Reason.busy, message)
+    })
+    this.#caller = caller
+    caller.onEnd.add(this.#onCallerEnd)
+    const last = will === undefined ? null : await this.#outgoing(will)
+    if (this.#isEnded) throw new Gone()
+    const budget = this.#host.enter(this, caller, this.#clientId)
+    this.#will = last
+    this.#isAccepted = true
+    const limits = { maximumQoS: 1, maximumPacketSize: this.#host.maxPacketBytes, sessionExpiryInterval: 0 }
+    const assigned = clientId === '' && { assignedClientIdentifier: this.#clientId }
+    const codes = { returnCode: 0, reasonCode: 0 }
+    this.#wire.send({ cmd: 'connack', sessionPresent: false, ...codes, properties: { ...limits, ...assigned } })
+    return budget
+  }
+
+  /** Handles one packet. Resolves to false after DISCONNECT. While the budget is used up, nothing is read. */
+  async #next(budget: Budget, silenceMs: number): Promise<boolean> {
+    const { maxPacketBytes } = this.#host
+    const size = await this.#within(silenceMs, this.#wire.nextSize())
+    if (size > maxPacketBytes) throw new Refusal(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
+    // A ping must not wait for the messages of others.
+    const cost = size <= 2 ? 0 : size + OVERHEAD_BYTES
+    if (cost > 0) await budget.take(cost)
+    try {
+      const packet = await this.#within(PACKET_MS, this.#wire.packet(size))
+      if (packet.cmd !== 'publish') return this.#respond(packet)
+      await this.#publish(packet)
+      return true
+    } finally {
+      void this.#responses.then(() => budget.give(cost))
+    }
+  }
+
+  #respond(packet: Packet): boolean {
+    const { messageId = 0 } = packet
+    if (packet.cmd === 'disconnect') {
+      // Any other reason asks for the will.
+      if ((packet.reasonCode ?? 0) === 0) this.#will = null
+      return false
+    }
+    if (packet.cmd === 'pingreq') this.#wire.send({ cmd: 'pingresp' })
+    else if (packet.cmd === 'subscribe') {
+      const granted = packet.subscriptions.map(() => (this.#wire.version === 5 ? Reason.notPossible : 0x80))
+      const properties = this.#reasonOf('This gateway only takes messages. Read them from Kafka')
+      this.#wire.send({ cmd: 'suback', messageId, granted, properties })
+    } else if (packet.cmd === 'unsubscribe') {
+      this.#wire.send({ cmd: 'unsuback', messageId, granted: packet.unsubscriptions.map(() => Reason.noSubscription) })
+    } else throw new Refusal(Reason.protocolError, `The packet ${packet.cmd} is not expected`)
+    return true
+  }
+
+  /** Resolves when the producer has the message, so the next one cannot overtake it. */
+  async #publish(packet: IPublishPacket): Promise<void> {
+    const { qos, messageId = 0 } = packet
+    if (qos === 2) throw new Refusal(Reason.badQos, 'Use QoS 1. The gateway keeps no sessions, which QoS 2 needs')
+    if (packet.properties?.topicAlias !== undefined) throw new Refusal(Reason.badAlias, 'Use no topic alias')
+    if (qos === 1 && messageId === 0) throw new Refusal(Reason.protocolError, 'QoS 1 needs a packet id')
+    // With a PUBACK, the device forgets the message. So it gets one only if sending again cannot help.
+    const isTold = ({ reason }: Refusal): boolean => qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
+    const outgoing = await this.#outgoing(packet).catch(refusalOf)
+    if (this.#isEnded) return
+    if (outgoing instanceof Refusal && !isTold(outgoing)) throw outgoing
+    const written = outgoing instanceof Refusal ? outgoing : this.#write(outgoing)
+    this.#responses = this.#responses.then(async () => {
+      const failure = await written
+      if (failure !== null && !isTold(failure)) this.end(failure)
+      else if (qos === 1) {
+        const refused = failure !== null && { properties: this.#reasonOf(failure.message) }
+        this.#wire.send({ cmd: 'puback', messageId, reasonCode: failure?.reason ?? 0, ...refused })
+      }
+    })
+  }
+
+  /** The topic must exist. Otherwise each typing error in a device would create one. */
+  async #outgoing(message: Message): Promise<Outgoing> {
+    const topic = this.#host.routes.topicOf(message.topic)
+    const { engine } = this.#caller!.kafka
+    if (engine.metadata.topic(topic) === null) await engine.topics([topic])
+    return { topic, record: recordOf(message, this.#clientId) }
+  }
+
+  /** Resolves to null when Kafka has the record. */
+  async #write({ topic, record }: Outgoing): Promise<Refusal | null> {
+    try {
+      await this.#caller!.producer.send(topic, record)
+      return null
+    } catch (error) {
+      return refusalOf(error)
+    }
+  }
+
+  #tell(refusal: Refusal): void {
+    const { reason: reasonCode, returnCode, message } = refusal
+    const told = { reasonCode, properties: this.#reasonOf(message) }
+    if (this.#wire.version === null) return
+    if (!this.#isAccepted) this.#wire.send({ cmd: 'connack', sessionPresent: false, returnCode, ...told })
+    else if (this.#wire.version === 5) this.#wire.send({ cmd: 'disconnect', ...told })
+    // MQTT 3.1.1 cannot tell the reason, so the log must.
+    if (reasonCode !== Reason.stopping) this.#log('the gateway ends the connection of a device', refusal)
+  }
+
+  #reasonOf(message: string): { readonly reasonString?: string } {
+    return this.#wantsReasons ? { reasonString: message.slice(0, MAX_REASON_LENGTH) } : {}
+  }
+
+  #log(message: string, refusal: Refusal | null): void {
+    const details = { clientId: this.#clientId.slice(0, MAX_REASON_LENGTH), reason: refusal?.message }
+    if (refusal !== null) this.#caller?.kafka.engine.world.logger.log('warn', message, details)
+  }
+
+  /** Ends the connection if a read takes longer than `ms`. 0: no limit. */
+  async #within<T>(ms: number, read: Promise<T>): Promise<T> {
+    const late = (): void => this.end(new Refusal(Reason.keepAlive, `No packet has arrived for ${ms} ms`))
+    const timer = ms === 0 ? null : this.#host.clock.schedule(ms, late)
+    try {
+      return await read
+    } finally {
+      timer?.cancel()
+    }
+  }
+}

@@ -1,0 +1,39 @@
+import type { ProducerRecord } from '@ottla/client'
+import type { IPublishPacket } from 'mqtt-packet'
+import { Reason, Refusal } from './refusal.ts'
+
+const MAX_USER_PROPERTIES = 100
+/** The properties of MQTT 5 that become headers. */
+const HEADERS = [
+  ['contentType', 'content-type'],
+  ['responseTopic', 'mqtt.response.topic'],
+  ['correlationData', 'mqtt.correlation.data'],
+  ['messageExpiryInterval', 'mqtt.message.expiry'],
+] as const
+
+/** A publish or a will. */
+export type Message = Pick<IPublishPacket, 'topic' | 'payload' | 'properties'> &
+  Partial<Pick<IPublishPacket, 'qos' | 'retain' | 'dup'>>
+
+/** The key, the value and the first three headers are those of the MQTT source connector. Throws a Refusal. */
+export function recordOf(message: Message, clientId: string): ProducerRecord {
+  const { topic, payload, qos = 0, retain = false, dup = false, properties = {} } = message
+  const own = Object.entries(properties.userProperties ?? {})
+  const values: unknown[] = own.flatMap(([, value]) => value)
+  if (values.length > MAX_USER_PROPERTIES || own.some(([name]) => name.startsWith('mqtt.'))) {
+    throw new Refusal(Reason.notPossible, `Use at most ${MAX_USER_PROPERTIES} user properties, and none named mqtt.*`)
+  }
+  const known = HEADERS.filter(([name]) => properties[name] !== undefined).map(([name, header]) => {
+    const value = properties[name]
+    return [header, typeof value === 'number' ? String(value) : value!] as const
+  })
+  // The library returns null for a property that is cut off, and a list for one that is repeated.
+  if (
+    ![...values, ...known.map(([, value]) => value)].every((one) => typeof one === 'string' || Buffer.isBuffer(one))
+  ) {
+    throw new Refusal(Reason.notPossible, 'A property is malformed')
+  }
+  const facts = { 'mqtt.qos': `${qos}`, 'mqtt.retained': `${retain}`, 'mqtt.duplicate': `${dup}` }
+  const headers = { ...Object.fromEntries([...own, ...known]), ...facts, 'mqtt.client.id': clientId }
+  return { key: topic, value: payload, headers }
+}

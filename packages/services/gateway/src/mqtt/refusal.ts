@@ -1,0 +1,60 @@
+/** Why the gateway refuses a packet or ends a connection. */
+import { gatewayError } from '../errors.ts'
+
+/** The reason codes of MQTT 5 that the gateway sends. */
+export const Reason = {
+  noSubscription: 0x11,
+  malformed: 0x81,
+  protocolError: 0x82,
+  notPossible: 0x83,
+  badClientId: 0x85,
+  badLogin: 0x86,
+  notAuthorized: 0x87,
+  busy: 0x89,
+  stopping: 0x8b,
+  badAuthenticationMethod: 0x8c,
+  keepAlive: 0x8d,
+  takenOver: 0x8e,
+  badTopic: 0x90,
+  badAlias: 0x94,
+  tooLarge: 0x95,
+  badPayload: 0x99,
+  badQos: 0x9b,
+} as const
+
+export class Refusal extends Error {
+  override name = 'Refusal'
+  readonly reason: number
+
+  constructor(reason: number, message: string) {
+    super(message)
+    this.reason = reason
+  }
+
+  /** The code of a CONNACK of MQTT 3.1.1. */
+  get returnCode(): number {
+    return RETURN_CODES[this.reason] ?? 5
+  }
+}
+
+const RETURN_CODES: Readonly<Record<number, number>> = {
+  [Reason.badClientId]: 2,
+  [Reason.busy]: 3,
+  [Reason.stopping]: 3,
+  [Reason.badLogin]: 4,
+}
+
+const BY_STATUS: Readonly<Record<number, number>> = {
+  401: Reason.notAuthorized,
+  403: Reason.notAuthorized,
+  404: Reason.badTopic,
+  413: Reason.notPossible,
+  422: Reason.badPayload,
+}
+
+/** Any error that does not blame the message means `busy`, so that the device sends it again. */
+export function refusalOf(error: unknown): Refusal {
+  if (error instanceof Refusal) return error
+  const { status, message } = gatewayError(error)
+  return new Refusal(BY_STATUS[status] ?? Reason.busy, message)
+}

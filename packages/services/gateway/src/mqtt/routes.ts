@@ -1,0 +1,47 @@
+/** Chooses the topic of Kafka for a topic of MQTT. */
+import { GatewayError } from '../errors.ts'
+import { Reason, Refusal } from './refusal.ts'
+
+const KAFKA_TOPIC = /^(?!\.\.?$)[\w.-]{1,249}$/
+
+export class Routes {
+  readonly #routes: readonly { readonly filter: readonly string[]; readonly topic: string }[]
+
+  /** Each route is `FILTER=TOPIC`. Throws GatewayError for a wrong one. */
+  constructor(routes: readonly string[]) {
+    this.#routes = routes.map((route) => {
+      const at = route.lastIndexOf('=')
+      const [filter, topic] = [route.slice(0, at).split('/'), route.slice(at + 1)]
+      const isLevel = (level: string, index: number): boolean =>
+        level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
+      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) return { filter, topic }
+      throw new GatewayError(400, `"${route}" is no route: write a filter of MQTT and a topic, like rooms/+/heat=heat`)
+    })
+  }
+
+  /** The first route that matches decides. Without routes, the first level of the name does. Throws a Refusal. */
+  topicOf(name: string): string {
+    // The last character stands for bytes that are not UTF-8.
+    if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {
+      throw new Refusal(Reason.badTopic, 'A topic of MQTT is UTF-8, is not empty, and has no + or #')
+    }
+    const levels = name.split('/')
+    if (this.#routes.length === 0) {
+      if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
+      throw new Refusal(Reason.badTopic, 'Begin the topic with a topic of Kafka, or give the gateway a route')
+    }
+    const route = this.#routes.find(({ filter }) => matches(filter, levels))
+    if (route === undefined) throw new Refusal(Reason.badTopic, 'No route of the gateway matches this topic')
+    return route.topic
+  }
+}
+
+function matches(filter: readonly string[], levels: readonly string[]): boolean {
+  // MQTT keeps wildcards away from names such as `$SYS`.
+  if (levels[0]!.startsWith('$') && filter[0] !== levels[0]) return false
+  for (const [at, wanted] of filter.entries()) {
+    if (wanted === '#') return true
+    if (at >= levels.length || (wanted !== '+' && wanted !== levels[at])) return false
+  }
+  return filter.length === levels.length
+}

@@ -1,0 +1,136 @@
+/** The port for MQTT. Devices only publish, so it has no subscriptions and no sessions. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
+import { ByAddress, type Clock, formatAddress } from '@ottla/base'
+import type { Caller, Callers } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { Budget } from './budget.ts'
+import { Device, type DeviceHost } from './device.ts'
+import { Reason, Refusal } from './refusal.ts'
+import { Routes } from './routes.ts'
+import { Wire } from './wire.ts'
+
+const MIB = 1024 * 1024
+/** The unacknowledged bytes of all devices, and of those of one user. */
+const TOTAL_BYTES = 64 * MIB
+const USER_BYTES = 16 * MIB
+/** The system finds a device that has vanished, also if the device has switched off the keep alive of MQTT. */
+const TCP_KEEP_ALIVE_MS = 300_000
+const BACKLOG = 4096
+
+export interface MqttOptions {
+  readonly host: string
+  /** 0 takes any free port. */
+  readonly port: number
+  /** The certificate and its private key as PEM. Missing: no TLS. */
+  readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer } | undefined
+  /** Each is `FILTER=TOPIC`. Default: the first level of a topic of MQTT names the topic of Kafka. */
+  readonly routes?: readonly string[] | undefined
+  /** Default 256 KiB. */
+  readonly maxPacketBytes?: number | undefined
+  /** Default 10,000. */
+  readonly maxConnections?: number | undefined
+}
+
+interface User {
+  readonly budget: Budget
+  /** By client id. Each user has its own ids, so nobody can end the connection of another. */
+  readonly devices: Map<string, Device>
+}
+
+export class MqttServer {
+  readonly #server: Server
+  readonly #host: Omit<DeviceHost, 'enter'>
+  readonly #tls: SecureContext | null
+  readonly #maxConnections: number
+  readonly #budget = new Budget(TOTAL_BYTES)
+  readonly #users = new Map<string, User>()
+  /** With the address of each. */
+  readonly #sockets = new Map<Socket, string>()
+  /** The sockets that have not logged in, oldest first. */
+  readonly #strangers = new ByAddress<Socket>()
+  readonly #devices = new Set<Device>()
+
+  private constructor(callers: Callers, clock: Clock, options: MqttOptions) {
+    if (!callers.needsLogin && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
+      throw new GatewayError(400, `without authentication, MQTT listens only on loopback, not on ${options.host}`)
+    }
+    const { tls, routes = [], maxPacketBytes = 256 * 1024, maxConnections = 10_000 } = options
+    if (!Number.isInteger(maxPacketBytes) || maxPacketBytes < 128 || maxPacketBytes > USER_BYTES / 2) {
+      throw new GatewayError(400, `the largest packet of MQTT must have 128 to ${USER_BYTES / 2} bytes`)
+    }
+    this.#host = { callers, clock, routes: new Routes(routes), maxPacketBytes }
+    this.#tls = tls === undefined ? null : createSecureContext(tls)
+    this.#maxConnections = maxConnections
+    const settings = { noDelay: true, keepAlive: true, keepAliveInitialDelay: TCP_KEEP_ALIVE_MS }
+    this.#server = createServer(settings, (socket) => this.#accept(socket))
+  }
+
+  /** Rejects with GatewayError for a wrong option, or with the error of the system if the port is in use. */
+  static async start(callers: Callers, clock: Clock, options: MqttOptions): Promise<MqttServer> {
+    const started = new MqttServer(callers, clock, options)
+    await once(started.#server.listen({ host: options.host, port: options.port, backlog: BACKLOG }), 'listening')
+    // A connection that cannot be accepted, for example for lack of file descriptors, must not end the process.
+    started.#server.on('error', () => {})
+    return started
+  }
+
+  get url(): string {
+    const { address: host, port } = this.#server.address() as AddressInfo
+    return `${this.#tls === null ? 'mqtt' : 'mqtts'}://${formatAddress({ host, port })}`
+  }
+
+  /** Devices send their unacknowledged messages again, to this gateway or to another. */
+  async close(): Promise<void> {
+    const closed = new Promise((resolve) => this.#server.close(resolve))
+    for (const device of this.#devices) device.end(new Refusal(Reason.stopping, 'This gateway stops'))
+    for (const socket of this.#sockets.keys()) socket.destroy()
+    await closed
+  }
+
+  #accept(plain: Socket): void {
+    if (this.#sockets.size >= this.#maxConnections && !this.#makeRoom()) return void plain.destroy()
+    const address = plain.remoteAddress ?? ''
+    plain.on('error', () => {})
+    const socket = this.#tls === null ? plain : new TLSSocket(plain, { isServer: true, secureContext: this.#tls })
+    this.#sockets.set(socket, address)
+    this.#strangers.add(address, socket)
+    socket.once('close', () => this.#forget(socket))
+    let leave = (): void => {}
+    const enter = (entering: Device, caller: Caller, clientId: string): Budget => {
+      this.#strangers.delete(address, socket)
+      const user = this.#users.get(caller.id) ?? { budget: new Budget(USER_BYTES, this.#budget), devices: new Map() }
+      this.#users.set(caller.id, user)
+      const { devices }: User = user
+      devices.get(clientId)?.end(new Refusal(Reason.takenOver, 'Another connection has the same client id'))
+      devices.set(clientId, entering)
+      leave = (): void => {
+        if (devices.get(clientId) !== entering) return
+        devices.delete(clientId)
+        if (devices.size === 0) this.#users.delete(caller.id)
+      }
+      return user.budget
+    }
+    const device = new Device(new Wire(socket, this.#host.clock), { ...this.#host, enter })
+    this.#devices.add(device)
+    void device.run(address).finally(() => {
+      leave()
+      this.#devices.delete(device)
+    })
+  }
+
+  /** Strangers cannot keep devices out: the address with the most of them loses its oldest. */
+  #makeRoom(): boolean {
+    if (this.#strangers.size === 0) return false
+    const [oldest] = this.#strangers.busiest()
+    this.#forget(oldest!)
+    oldest!.destroy()
+    return true
+  }
+
+  #forget(socket: Socket): void {
+    this.#strangers.delete(this.#sockets.get(socket) ?? '', socket)
+    this.#sockets.delete(socket)
+  }
+}
