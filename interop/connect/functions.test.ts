@@ -1,5 +1,6 @@
 // The libraries that functions use read the requests of the HTTP sink.
 
+import { createHash, createHmac, type Hash, type Hmac } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import { createRequire } from 'node:module'
@@ -28,6 +29,9 @@ const { kafkaConsumer } = load('@aws-lambda-powertools/kafka') as {
 const { HTTP } = load('cloudevents') as { HTTP: { toEvent(call: Call): { validate(): boolean }[] } }
 const { Webhook } = load('standardwebhooks') as {
   Webhook: new (secret: string) => { verify(body: string, headers: object): unknown }
+}
+const { SignatureV4 } = load('@smithy/signature-v4') as {
+  SignatureV4: new (options: object) => { sign(request: object, options: object): Promise<Call> }
 }
 
 const broker = await freshStart(SHORT_GROUP_SESSIONS)
@@ -103,4 +107,17 @@ test('the library of Standard Webhooks accepts the old and the new secret, and n
     calls.map(({ body, headers }) => new Webhook(secret).verify(body, headers))
   for (const secret of [old!, next!]) expect(read(secret)).toEqual([{ city: 'Zürich' }, { total: 2 }])
   expect(() => read(other!)).toThrow('No matching signature')
+})
+
+test("a request for Lambda has the signature that AWS's SDK makes", async () => {
+  const keys = { 'aws.lambda.region': 'eu-west-1', 'aws.access.key.id': 'AKID', 'aws.secret.access.key': 'secret' }
+  const [{ headers, body }] = (await callsOf('signed', 1, { 'http.format': 'lambda', ...keys })) as [Call]
+  const sha256 = function (key?: Buffer): Hash | Hmac {
+    return key === undefined ? createHash('sha256') : createHmac('sha256', key)
+  }
+  const credentials = { accessKeyId: 'AKID', secretAccessKey: 'secret' }
+  const signer = new SignatureV4({ service: 'lambda', region: 'eu-west-1', credentials, sha256 })
+  const request = { method: 'POST', path: '/', headers: { host: headers.host }, body }
+  const signingDate = new Date(String(headers['x-amz-date']).replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'))
+  expect(headers.authorization).toBe((await signer.sign(request, { signingDate })).headers.authorization)
 })

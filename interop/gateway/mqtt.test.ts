@@ -28,11 +28,10 @@ const dir = mkdtempSync(join(tmpdir(), 'interop-mqtt-'))
 const config = join(dir, 'client.properties')
 const login = `sasl.jaas.config=${JAAS} username="bob" password="secret";`
 writeFileSync(config, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n${login}\n`)
-const gateway = startChild(nodeBinary, [
-  join(await currentBundle(), 'command.js'),
-  ...['gateway', '-b', cluster.bootstrapServers, '--config', config, '--port', '0', '--mqtt-port', '0'],
-  ...['--certificate', join(TLS, 'node.pem'), ...VERSIONS.flatMap((one) => ['--mqtt-route', `rooms/+/${one}=${one}`])],
-])
+const routes = VERSIONS.map((one) => `--mqtt-route rooms/+/${one}=${one}`).join(' ')
+const flags = `gateway -b ${cluster.bootstrapServers} --port 0 --mqtt-port 0 ${routes}`.split(' ')
+const files = ['--config', config, '--certificate', join(TLS, 'node.pem')]
+const gateway = startChild(nodeBinary, [join(await currentBundle(), 'command.js'), ...flags, ...files])
 const portOf = (): string | undefined => /devices: mqtts:.*:(\d+)/.exec(gateway.output())?.[1]
 const port = await until('the gateway', 60_000, portOf, () => gateway.output())
 const kafka = new Kafka({

@@ -34,6 +34,6 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
     throw new Refusal(Reason.notPossible, 'A property is malformed')
   }
   const facts = { 'mqtt.qos': `${qos}`, 'mqtt.retained': `${retain}`, 'mqtt.duplicate': `${dup}` }
-  const headers = { ...Object.fromEntries([...own, ...known]), ...facts, 'mqtt.client.id': clientId }
+  const headers = { ...Object.fromEntries(own), ...Object.fromEntries(known), ...facts, 'mqtt.client.id': clientId }
   return { key: topic, value: payload, headers }
 }

@@ -1,6 +1,8 @@
 /** Makes the requests of the HTTP sink, and repeats them. */
+import { createHash } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { responseText, type WebAddress, webAddress } from '@ottla/base'
+import type { AwsSigner } from '@ottla/object-store/aws'
 import type { SinkRecord } from '../../connector.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { formats, signed } from './formats.ts'
@@ -27,6 +29,7 @@ export class Endpoint {
   readonly #reportRetry: (reason: string | null) => void
   /** No request begins before this time of `performance.now`, because the server has asked for that. */
   #busyUntil = 0
+  #awsSigner: AwsSigner | null = null
 
   constructor(config: HttpSinkConfig, reportRetry: (reason: string | null) => void) {
     this.#config = config
@@ -64,7 +67,7 @@ export class Endpoint {
   /** Returns false if the server is busy. That is no failure. */
   async #post(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<boolean> {
     const { host } = this.#address
-    const response = await this.#fetch(headers, body, signal)
+    const response = await this.#fetch(await this.#forAws(headers, body), body, signal)
     const { status } = response
     // The API of Lambda responds with 200 also if the function has thrown.
     if (response.headers.has('x-amz-function-error')) throw new RefusedError(`the function at ${host} has failed`)
@@ -81,6 +84,17 @@ export class Endpoint {
     if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)
     const isOfRecord = this.#config['http.record.errors'].includes(String(status))
     throw isOfRecord ? new RefusedError(message, status === 413) : new Error(message)
+  }
+
+  async #forAws(given: Record<string, string>, body: string | Buffer): Promise<Record<string, string>> {
+    const region = this.#config['aws.lambda.region']
+    if (region === null) return given
+    this.#awsSigner ??= (await import('@ottla/object-store/aws')).awsSigner({
+      accessKeyId: this.#config['aws.access.key.id'] ?? undefined,
+      secretAccessKey: this.#config['aws.secret.access.key'] ?? undefined,
+    })
+    const headers = { ...given, 'x-amz-content-sha256': createHash('sha256').update(body).digest('hex') }
+    return await this.#awsSigner({ method: 'POST', url: this.#address.url, region, service: 'lambda', headers })
   }
 
   async #fetch(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<Response> {

@@ -13,6 +13,9 @@ export interface HttpSinkConfig {
   readonly 'http.concurrency': number
   readonly 'http.record.errors': readonly string[]
   readonly 'cloudevents.type': string
+  readonly 'aws.lambda.region': string | null
+  readonly 'aws.access.key.id': string | null
+  readonly 'aws.secret.access.key': string | null
   readonly 'decimal.format': string
   readonly 'batching.enabled': boolean
   readonly 'batch.max.size': number
@@ -68,6 +71,11 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
     default: 'kafka.record',
     check: (type: string) => (type === '' ? 'Must not be empty' : null),
   }),
+  'aws.lambda.region': string('Signs each request for AWS Lambda in this region.', { default: null }),
+  'aws.access.key.id': string('The access key. Default: the environment variables, profiles and roles of AWS.', {
+    default: null,
+  }),
+  'aws.secret.access.key': password('The secret that belongs to the access key.', { default: null }),
   'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],

@@ -29,12 +29,23 @@ export const httpSink: Connector = sinkConnector({
       ['false'],
     ),
   ],
-  validate: (config) =>
-    config['http.format'] === 'cloudevents-binary' && config['batching.enabled']
-      ? { 'batching.enabled': 'The binary mode has one event in a request. Use http.format=cloudevents-structured' }
-      : {},
+  validate,
   open,
 })
+
+function validate(config: HttpSinkConfig): Record<string, string> {
+  const problems: Record<string, string> = {}
+  if (config['http.format'] === 'cloudevents-binary' && config['batching.enabled']) {
+    problems['batching.enabled'] = 'The binary mode has one event in a request. Use http.format=cloudevents-structured'
+  }
+  if (config['aws.lambda.region'] === null) {
+    const key = config['aws.access.key.id'] ?? config['aws.secret.access.key']
+    if (key !== null) problems['aws.lambda.region'] = 'An access key needs the region of the function'
+  } else if (config['http.headers.authorization'] !== null) {
+    problems['http.headers.authorization'] = 'The signature for AWS needs this header. Remove one of them'
+  }
+  return problems
+}
 
 function open({ config, props, signal, reject, reportRetry, touch }: SinkContext<typeof httpSinkConfig>): SinkTask {
   const endpoint = new Endpoint(config, reportRetry)
