@@ -103,6 +103,13 @@ export const stages: readonly Stage[] = [
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),
   interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
+  interop('gateway/browser', 30, [
+    ...APP,
+    'packages/services/gateway/',
+    'packages/clients/web/',
+    'examples/live-page/',
+  ]),
+  interop('gateway/karapace-rest', 5, 'all'),
   interop('gateway/mcp', 15, [...APP, 'packages/services/mcp/']),
   interop('gateway/playground', 70, [...CLUSTER, 'packages/app/playground/', 'tools/site/']),
   interop('gateway/mqtt', 20, [...CLIENT, ...APP, 'packages/services/gateway/']),

@@ -1,12 +1,14 @@
 /**
  * Sends small inputs with a large effect to one node, while a quiet client writes and reads:
  * `npm run fuzz:hostile -- [--seed N] [--inputs N]`. An input depends only on its seed, but its effect may depend on
- * what earlier inputs have stored. Fails if the broker ends or the quiet client gets an error. Linux only.
+ * what earlier inputs have stored. Fails if the broker or the gateway ends, or the quiet client gets an error. Linux
+ * only.
  */
 import { parseArgs } from 'node:util'
 import { SimRandom } from '@ottla/io-sim'
 import { sleep } from '../interop/harness/process.ts'
 import { compressedBatch, readOfStoredBatches } from './hostile/batches.ts'
+import { gatewayRead, gatewayWrite } from './hostile/gateway.ts'
 import { hostileDocument, hostileSchema, unfinished } from './hostile/http.ts'
 import type { Generator } from './hostile/input.ts'
 import { WatchedNode } from './hostile/node.ts'
@@ -18,11 +20,13 @@ const QUIET_MS = 5000
 const PROGRESS_EVERY = 500
 /** Each generator with its share of 100 inputs. */
 const SHARES: readonly (readonly [Generator, number])[] = [
-  [wideRequest, 66],
+  [wideRequest, 58],
   [compressedBatch, 12],
   [readOfStoredBatches, 6],
   [hostileSchema, 6],
   [hostileDocument, 8],
+  [gatewayWrite, 4],
+  [gatewayRead, 4],
   [unfinished, 2],
 ]
 
@@ -53,6 +57,11 @@ for (let seed = first; seed < first + count; seed++) {
   await sleep(3)
   if (node.lastWords !== null) {
     console.log(`seed ${seed}: the broker has ended after ${description}\n${node.lastWords}`)
+    await node.stop()
+    process.exit(1)
+  }
+  if (!(await node.isGatewayIntact())) {
+    console.log(`seed ${seed}: the gateway has ended or hangs after ${description}`)
     await node.stop()
     process.exit(1)
   }

@@ -18,6 +18,7 @@ import { connect as measureConnect } from './connect.ts'
 import { manyConnections } from './connections.ts'
 import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
+import { gateway } from './gateway.ts'
 import { inTurn } from './in-turn.ts'
 import { latency } from './latency.ts'
 import { mirror } from './mirror.ts'
@@ -142,6 +143,7 @@ async function main(): Promise<void> {
   if (wanted('mirror')) await mirror(work, PAIRS, options.out)
   if (wanted('tiering')) await tiering(work, PAIRS, drive, driver, options.out)
   if (wanted('audit')) await audit(work, PAIRS, drive, options.out)
+  if (wanted('gateway')) await gateway(work, PAIRS, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
   writeSummary(options.out)
   rmSync(work, { recursive: true, force: true })

@@ -96,12 +96,14 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'streams'),
     entryPoints: ['/compatibility', '/enforcement'],
   },
+  // It runs in browsers, so it imports nothing.
+  web: { level: 0, pure: false, imports: [], tests: below('testing') },
   // The gateway acts as its callers, with a client for each, so it works with every Kafka cluster.
   gateway: {
     level: 4,
     pure: false,
     imports: below('base', 'http', 'protocol', 'client', 'schema'),
-    tests: below('testing', 'host'),
+    tests: below('testing', 'host', 'web'),
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: {
@@ -226,7 +228,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   ottla: {
     level: 7,
     pure: false,
-    imports: below('cli', 'testing', 'server', 'client', 'connect', 'schema', 'streams'),
+    imports: below('cli', 'testing', 'server', 'client', 'connect', 'schema', 'streams', 'web'),
   },
 }
 

@@ -1,15 +1,15 @@
-/** Deep and wide documents for the registry, Connect and the console, and connections that never finish. */
+/** Deep and wide documents for the HTTP services, and connections that never finish. */
 import type { SimRandom } from '@ottla/io-sim'
 import { type Input, sizeUpTo, type Target } from './input.ts'
 import { sendBytes } from './sockets.ts'
 
-const WAIT_MS = 10_000
+export const WAIT_MS = 10_000
 
-const list = (count: number, item: (at: number) => string, separator = ','): string =>
+export const list = (count: number, item: (at: number) => string, separator = ','): string =>
   Array.from({ length: count }, (_, at) => item(at)).join(separator)
 
 /** By name: the type of the schema, the largest size, and the schema of a size. */
-const SCHEMAS: Readonly<Record<string, readonly [string, number, (size: number) => string]>> = {
+export const SCHEMAS: Readonly<Record<string, readonly [string, number, (size: number) => string]>> = {
   'nested arrays': ['AVRO', 20_000, (n) => `${'{"type":"array","items":'.repeat(n)}"int"${'}'.repeat(n)}`],
   'enum symbols': ['AVRO', 200_000, (n) => `{"type":"enum","name":"E","symbols":[${list(n, (at) => `"s${at}"`)}]}`],
   'union branches': ['AVRO', 20_000, (n) => `[${list(n, (at) => `{"type":"fixed","name":"F${at}","size":1}`)}]`],
@@ -31,24 +31,27 @@ const SCHEMAS: Readonly<Record<string, readonly [string, number, (size: number) 
   ],
 }
 
-const DOCUMENTS: Readonly<Record<string, (size: number) => string>> = {
+export const DOCUMENTS: Readonly<Record<string, (size: number) => string>> = {
   'nested arrays': (n) => `${'['.repeat(n)}${']'.repeat(n)}`,
   'nested objects': (n) => `${'{"config":'.repeat(n)}1${'}'.repeat(n)}`,
   properties: (n) => `{${list(n, (at) => `"k${at}":""`)}}`,
   digits: (n) => `{"version":${'9'.repeat(n)}}`,
 }
 
-const ROUTES: readonly (readonly [keyof Target, string, string])[] = [
+const ROUTES: readonly (readonly [Exclude<keyof Target, 'clusterId'>, string, string])[] = [
   ['http', 'POST', '/api/topics'],
   ['http', 'POST', '/api/topics/plain/records'],
   ['registry', 'PUT', '/config/hostile'],
   ['registry', 'POST', '/subjects/hostile'],
+  ['gateway', 'POST', '/tokens'],
+  ['gateway', 'POST', '/consumers/hostile'],
+  ['gateway', 'POST', '/share-groups/hostile/acknowledge'],
   ['connect', 'POST', '/connectors'],
   ['connect', 'PUT', '/connector-plugins/FileStreamSink/config/validate'],
 ]
 
-function requestOf(method: string, path: string, body: string): Buffer {
-  const head = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}`
+export function requestOf(method: string, path: string, body: string, type = 'application/json'): Buffer {
+  const head = `Host: localhost\r\nContent-Type: ${type}\r\nContent-Length: ${Buffer.byteLength(body)}`
   return Buffer.from(`${method} ${path} HTTP/1.1\r\n${head}\r\n\r\n${body}`)
 }
 
@@ -78,12 +81,12 @@ export function hostileDocument(random: SimRandom): Input {
 
 /** Many connections send nothing, or only the beginning of a large request. */
 export function unfinished(random: SimRandom): Input {
-  const service = random.pick(['kafka', 'kafka', 'http', 'registry', 'connect'] as const)
+  const service = random.pick(['kafka', 'kafka', 'http', 'registry', 'gateway', 'connect'] as const)
   const [count, declared] = [sizeUpTo(random, 400), 100 + sizeUpTo(random, 100_000_000)]
   // The length and the header of a Produce request.
   const frame = Buffer.from('000000000000000900000001ffff00', 'hex')
   frame.writeInt32BE(declared)
-  const head = `POST /api/topics HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${declared}\r\n\r\n`
+  const head = `POST ${service === 'gateway' ? '/topics/plain' : '/api/topics'} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${declared}\r\n\r\n`
   const whole = Buffer.concat([service === 'kafka' ? frame : Buffer.from(head), Buffer.alloc(100_000)])
   const sent = whole.subarray(0, Math.min(sizeUpTo(random, whole.length), declared) - 1)
   return {

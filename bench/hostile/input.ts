@@ -6,7 +6,9 @@ export interface Target {
   readonly kafka: string
   readonly http: string
   readonly registry: string
+  readonly gateway: string
   readonly connect: string
+  readonly clusterId: string
 }
 
 export interface Input {

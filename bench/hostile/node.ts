@@ -41,7 +41,7 @@ export class WatchedNode {
   static async start(): Promise<WatchedNode> {
     const dir = mkdtempSync(join(tmpdir(), 'ottla-hostile-'))
     const program = ['--import', join(import.meta.dirname, 'probe.mjs'), join(await currentBundle(), 'command.js')]
-    const ports = ['kafka', 'http', 'registry', 'connect'].flatMap((name) => [`--${name}-port`, '0'])
+    const ports = ['kafka', 'http', 'registry', 'gateway', 'connect'].flatMap((name) => [`--${name}-port`, '0'])
     const child = startChild(process.execPath, [...program, 'dev', '--json', ...ports], {}, dir)
     const line = await until('ottla dev', START_MS, () => /^.*"kafka":.*$/m.exec(child.output())?.[0])
     const node = new WatchedNode(child, dir, JSON.parse(line) as Target)
@@ -57,6 +57,14 @@ export class WatchedNode {
   /** The highest resident memory of the broker's process so far. */
   get peakMegabytes(): number {
     return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.#child.process.pid}/status`, 'utf8'))![1]) / 1024
+  }
+
+  /** False if the gateway does not respond, or has lost its consumer, because its process has started again. */
+  async isGatewayIntact(): Promise<boolean> {
+    const url = `${this.target.gateway}/consumers/quiet/instances/quiet/subscription`
+    const response = await fetch(url, { signal: AbortSignal.timeout(START_MS) }).catch(() => null)
+    await response?.arrayBuffer()
+    return response?.ok === true
   }
 
   take(): Worst {
@@ -88,6 +96,7 @@ export class WatchedNode {
       body: JSON.stringify(rule),
     })
     if (!response.ok) throw new Error(`the registry refuses the schema: ${await response.text()}`)
+    await fetch(`${this.target.gateway}/consumers/quiet`, { method: 'POST', body: '{"name":"quiet"}' })
     const failed = (error: Error): void => void (this.#isStopping || this.errors.push(error.message))
     const consumer = this.#kafka.consumer({ topics: ['quiet'], autoOffsetReset: 'earliest' })
     const eachRecord = ({ value }: { value: unknown }): void =>

@@ -1,7 +1,6 @@
 // Finds cards that pay in several countries within a minute.
 import { json, string, type Topic, topic } from 'ottla/client'
-import { type KafkaStreams, SessionWindows, StreamsBuilder, type Topology } from 'ottla/streams'
-import type { Row } from '../live-page/page.ts'
+import { SessionWindows, StreamsBuilder, type Topology } from 'ottla/streams'
 
 export interface Payment {
   readonly country: string
@@ -38,16 +37,5 @@ export function findFraud(): Topology {
     .filter((_session, activity) => activity !== null && activity.countries.length > 1)
     .selectKey(({ key }) => key, { key: string() })
     .to(suspicions)
-  builder.table(suspicions, { store: 'suspicions' })
   return builder.build()
-}
-
-export function fraudRows(streams: KafkaStreams): Row[] {
-  const cards = streams.store<string, Activity>('suspicions').all()
-  return Array.from(cards, ({ key, value: { countries, amount } }) => ({
-    name: `Card ${key}`,
-    size: amount,
-    text: `€ ${amount} in ${countries.join(', ')}`,
-    isAlarm: true,
-  }))
 }

@@ -1,15 +1,14 @@
 // Sends payments, finds suspicious cards, and shows them on a page. Ends with ctrl-c.
-import { showPage } from '../live-page/page.ts'
 import { runExample } from '../live-page/run.ts'
-import { findFraud, fraudRows, payments, suspicions } from './fraud.ts'
+import { findFraud, payments, suspicions } from './fraud.ts'
 
 const countries = ['France', 'Germany', 'Japan', 'Spain']
 
 await runExample({
   applicationId: 'fraud-detection',
   topology: findFraud(),
-  topics: [payments.name, suspicions.name],
-  page: (streams, port) => showPage('Suspicious cards', port, () => fraudRows(streams)),
+  input: payments.name,
+  page: { title: 'Suspicious cards', topic: suspicions.name, rowFile: new URL('row.ts', import.meta.url) },
   everyMs: 50,
   send: (producer) => {
     const card = Math.floor(1000 * Math.random())

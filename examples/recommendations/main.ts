@@ -1,7 +1,6 @@
 // Sends purchases, finds out what people buy together, and shows it on a page. Ends with ctrl-c.
-import { showPage } from '../live-page/page.ts'
 import { runExample } from '../live-page/run.ts'
-import { findRecommendations, purchases, recommendationRows, together } from './recommendations.ts'
+import { findRecommendations, purchases, together } from './recommendations.ts'
 
 /** The first customers like to travel, the next ones to cook, and the last ones to read. */
 const tastes = [
@@ -13,8 +12,8 @@ const tastes = [
 await runExample({
   applicationId: 'recommendations',
   topology: findRecommendations(),
-  topics: [purchases.name, together.name],
-  page: (streams, port) => showPage('Bought together', port, () => recommendationRows(streams)),
+  input: purchases.name,
+  page: { title: 'Bought together', topic: together.name, rowFile: new URL('row.ts', import.meta.url) },
   everyMs: 50,
   send: (producer) => {
     const customer = Math.floor(300 * Math.random())

@@ -1,6 +1,7 @@
 import { TopologyTestDriver } from 'ottla/streams/testing'
 import { expect, it } from 'vitest'
-import { findRecommendations, purchases, recommended, together } from './recommendations.ts'
+import { findRecommendations, purchases, together } from './recommendations.ts'
+import { recommended } from './row.ts'
 
 it('recommends products that people buy together', async () => {
   const driver = new TopologyTestDriver(findRecommendations())

@@ -1,13 +1,11 @@
 // Finds out which products people buy together, to recommend them.
 import { json, string, type Topic, topic } from 'ottla/client'
-import { type KafkaStreams, StreamsBuilder, type Topology } from 'ottla/streams'
-import type { Row } from '../live-page/page.ts'
+import { StreamsBuilder, type Topology } from 'ottla/streams'
 
 /** How many people have bought each other product, too. */
 export type BoughtTogether = Readonly<Record<string, number>>
 
 const REMEMBERED = 10
-const RECOMMENDED = 2
 
 /** The key is the customer, and the value the product. */
 export const purchases: Topic<string, string> = topic('purchases', { key: string(), value: string() })
@@ -44,19 +42,4 @@ export function findRecommendations(): Topology {
     .toStream()
     .to(together)
   return builder.build()
-}
-
-/** The products that people buy most often together with this one. */
-export function recommended(counts: BoughtTogether): string[] {
-  const byCount = Object.entries(counts).sort(([, one], [, other]) => other - one)
-  return byCount.slice(0, RECOMMENDED).map(([product]) => product)
-}
-
-export function recommendationRows(streams: KafkaStreams): Row[] {
-  const products = streams.store<string, BoughtTogether>('bought-together').all()
-  return Array.from(products, ({ key: name, value }) => ({
-    name,
-    size: Object.values(value).reduce((sum, count) => sum + count, 0),
-    text: `with ${recommended(value).join(' and ')}`,
-  }))
 }

@@ -1,15 +1,14 @@
 // Sends orders, adds them up, and shows the sums on a page. Ends with ctrl-c.
-import { showPage } from '../live-page/page.ts'
 import { runExample } from '../live-page/run.ts'
-import { orders, sales, salesByRegion, salesRows } from './sales.ts'
+import { orders, sales, salesByRegion } from './sales.ts'
 
 const regions = ['Africa', 'America', 'Asia', 'Europe', 'Oceania']
 
 await runExample({
   applicationId: 'sales-by-region',
   topology: salesByRegion(),
-  topics: [orders.name, sales.name],
-  page: (streams, port) => showPage('Sales by region', port, () => salesRows(streams)),
+  input: orders.name,
+  page: { title: 'Sales by region', topic: sales.name, rowFile: new URL('row.ts', import.meta.url) },
   everyMs: 50,
   send: (producer) => {
     const region = regions[Math.floor(regions.length * Math.random() ** 1.5)]!

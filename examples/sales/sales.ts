@@ -1,7 +1,6 @@
 // Adds up the orders of each region.
 import { json, string, type Topic, topic } from 'ottla/client'
-import { type KafkaStreams, StreamsBuilder, type Topology } from 'ottla/streams'
-import type { Row } from '../live-page/page.ts'
+import { StreamsBuilder, type Topology } from 'ottla/streams'
 
 export interface Order {
   readonly region: string
@@ -29,13 +28,4 @@ export function salesByRegion(): Topology {
     .toStream()
     .to(sales)
   return builder.build()
-}
-
-export function salesRows(streams: KafkaStreams): Row[] {
-  const regions = streams.store<string, Sales>('sales-by-region').all()
-  return Array.from(regions, ({ key: name, value }) => ({
-    name,
-    size: value.total,
-    text: `€ ${value.total} from ${value.orders} orders`,
-  }))
 }

@@ -1,15 +1,14 @@
 // Sends temperatures, watches them, and shows the averages on a page. Ends with ctrl-c.
-import { showPage } from '../live-page/page.ts'
 import { runExample } from '../live-page/run.ts'
-import { averages, temperatureRows, temperatures, watchTemperatures } from './sensors.ts'
+import { averages, temperatures, watchTemperatures } from './sensors.ts'
 
 const machines = ['Boiler', 'Oven', 'Press', 'Pump']
 
 await runExample({
   applicationId: 'temperature-alerts',
   topology: watchTemperatures(),
-  topics: [temperatures.name, averages.name],
-  page: (streams, port) => showPage('Temperatures', port, () => temperatureRows(streams)),
+  input: temperatures.name,
+  page: { title: 'Temperatures', topic: averages.name, rowFile: new URL('row.ts', import.meta.url) },
   everyMs: 100,
   send: (producer) => {
     const machine = Math.floor(machines.length * Math.random())

@@ -1,7 +1,6 @@
 // Warns if a machine is too hot for ten seconds. A single wrong measurement does not count.
 import { json, string, type Topic, topic } from 'ottla/client'
-import { type KafkaStreams, StreamsBuilder, TimeWindows, type Topology, untilWindowCloses } from 'ottla/streams'
-import type { Row } from '../live-page/page.ts'
+import { StreamsBuilder, TimeWindows, type Topology, untilWindowCloses } from 'ottla/streams'
 
 export interface Average {
   readonly degrees: number
@@ -35,16 +34,5 @@ export function watchTemperatures(): Topology {
       key: string(),
     })
     .to(averages)
-  builder.table(averages, { store: 'averages' })
   return builder.build()
-}
-
-export function temperatureRows(streams: KafkaStreams): Row[] {
-  const machines = streams.store<string, Average>('averages').all()
-  return Array.from(machines, ({ key: name, value: { degrees, isTooHot } }) => ({
-    name,
-    size: degrees,
-    text: `${degrees.toFixed(1)} °C${isTooHot ? ': too hot' : ''}`,
-    isAlarm: isTooHot,
-  }))
 }

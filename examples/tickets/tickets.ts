@@ -33,6 +33,5 @@ export async function sortTickets(embed: Embed): Promise<Topology> {
       { maxBatchSize: 32, timeoutMs: 20_000 },
     )
     .to(sorted)
-  builder.table(sorted, { store: 'latest' })
   return builder.build()
 }

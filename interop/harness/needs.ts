@@ -46,6 +46,8 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
   'connect/transforms': ['kafka-connect', 'debezium'],
   'console/console': ['kafka', 'npm', 'chromium'],
+  'gateway/browser': ['npm', 'chromium'],
+  'gateway/karapace-rest': [],
   'gateway/mcp': ['npm-mcp'],
   'gateway/playground': ['npm', 'chromium'],
   'gateway/mqtt': ['mosquitto'],

@@ -46,7 +46,18 @@ function startReceiver(port: number): Child {
 /** Starts a broker with these variables, and sends it three records. */
 async function startBroker(env: Record<string, string>): Promise<{ broker: Child; http: string }> {
   const [kafkaPort, httpPort] = [await freePort(), await freePort()]
-  const ports = ['--kafka-port', kafkaPort, '--http-port', httpPort, '--registry-port', 0, '--connect-port', 0]
+  const ports = [
+    '--kafka-port',
+    kafkaPort,
+    '--http-port',
+    httpPort,
+    '--registry-port',
+    0,
+    '--gateway-port',
+    0,
+    '--connect-port',
+    0,
+  ]
   const args = [join(rootDir, 'packages', 'app', 'ottla', 'workspace.mjs'), 'dev', '--memory', ...ports.map(String)]
   const broker = startChild(nodeBinary, args, { OTEL_METRIC_EXPORT_INTERVAL: '200', ...env })
   children.push(broker)

@@ -1,9 +1,5 @@
-// The tests of Karapace that Ottla fails on purpose. A name without brackets stands for all cases of a test.
-
-interface Difference {
-  readonly reason: string
-  readonly tests: readonly string[]
-}
+// The tests of Karapace that Ottla fails on purpose.
+import type { Difference } from './karapace.ts'
 
 export const DIFFERENCES: readonly Difference[] = [
   {

@@ -10,13 +10,13 @@ import type { AddressInfo } from 'node:net'
 import { join, resolve } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
-import { expect, test } from 'vitest'
+import { test } from 'vitest'
 import type { LazyService } from '../../packages/app/host/src/services/lazy-service.ts'
 import { startRegistry } from '../../packages/app/host/src/services/registry-service.ts'
-import { runCommand } from '../harness/process.ts'
+import { checkKarapace } from './karapace.ts'
 import { DIFFERENCES } from './karapace-differences.ts'
 
-/** The other files test the insides of Karapace, its logins and its REST proxy. */
+/** The other files test the insides of Karapace, and its logins. `gateway/` has those of its REST proxy. */
 const FILES = [
   'schema',
   'schema_avro_references',
@@ -25,9 +25,6 @@ const FILES = [
   'dependencies_compatibility_protobuf',
   'jsonschema',
 ]
-
-const PYTEST =
-  '-m pytest -p karapace_fixtures --noconftest -o addopts= --import-mode=importlib -q --tb=short --show-capture=no'
 
 test("Karapace's own tests pass, except for the known differences", { timeout: 2_000_000 }, async ({ skip }) => {
   const folder = process.env['KARAPACE_CHECKOUT']
@@ -48,33 +45,13 @@ test("Karapace's own tests pass, except for the known differences", { timeout: 2
 
   const control = createServer((_, response) => void newRegistry().then((text) => response.end(text)))
   await once(control.listen(0, '127.0.0.1'), 'listening')
-  const { stdout, stderr } = await runCommand(
-    process.env['PYTHON'] ?? 'python3',
-    [...PYTEST.split(' '), ...FILES.map((name) => join(checkout, 'tests', 'integration', `test_${name}.py`))],
-    {
-      timeoutMs: 1_800_000,
-      env: {
-        PYTHONPATH: [import.meta.dirname, join(checkout, 'src'), checkout].join(':'),
-        NEW_REGISTRY: `http://127.0.0.1:${(control.address() as AddressInfo).port}`,
-      },
-    },
-  )
+  await checkKarapace(checkout, {
+    files: FILES.map((name) => `test_${name}.py`),
+    plugin: join(import.meta.dirname, 'karapace_fixtures.py'),
+    env: { NEW_REGISTRY: `http://127.0.0.1:${(control.address() as AddressInfo).port}` },
+    differences: DIFFERENCES,
+  })
   control.close()
   await registry?.close()
   await broker.stop()
-
-  const results = Array.from(
-    stdout.matchAll(/^RESULT (.*)$/gm),
-    ([, line]) => JSON.parse(line!) as [string, 'passed' | 'failed' | 'skipped', string],
-  )
-  expect(
-    results.map(([, outcome]) => outcome),
-    stdout + stderr,
-  ).toContain('passed')
-  for (const [id, outcome, text] of results) {
-    const name = id.split('::')[1]!
-    const isKnown = DIFFERENCES.some(({ tests }) => tests.includes(name) || tests.includes(name.split('[')[0]!))
-    if (isKnown) expect.soft(outcome, `${name} is listed as a difference`).toBe('failed')
-    else expect.soft(outcome, `${name}\n${text}`).not.toBe('failed')
-  }
 })

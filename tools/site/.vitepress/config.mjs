@@ -75,6 +75,7 @@ export default {
         '/docs/sql': 'SQL',
         '/docs/connect': 'Connect and CDC',
         '/docs/connectors': 'Write a connector',
+        '/docs/gateway': 'Gateway: REST and browsers',
         '/docs/mcp': 'AI agents (MCP)',
         '/docs/functions': 'Functions and webhooks',
         '/docs/mqtt': 'Devices (MQTT)',
@@ -101,9 +102,17 @@ export default {
       section(
         'API reference',
         Object.fromEntries(
-          ['client', 'schema', 'streams', 'streams/testing', 'connect', 'mirror-maker', 'testing', 'kafkajs'].map(
-            (name) => [`/reference/${name}`, `ottla/${name}`],
-          ),
+          [
+            'client',
+            'web',
+            'schema',
+            'streams',
+            'streams/testing',
+            'connect',
+            'mirror-maker',
+            'testing',
+            'kafkajs',
+          ].map((name) => [`/reference/${name}`, `ottla/${name}`]),
         ),
       ),
       section('Contribute', {

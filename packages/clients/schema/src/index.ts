@@ -1,3 +1,4 @@
+export { fromAvroJson, toAvroJson } from './avro/json-encoding.ts'
 export type { RuleContext } from './contract/actions.ts'
 export { allFields, checkContract, evasionOf } from './contract/check.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'

@@ -10,6 +10,7 @@ import { GatewayError } from './errors.ts'
 const MAX_CALLERS = 1000
 /** A client that nobody has used for this time in ms is closed. */
 const IDLE_MS = 5 * 60_000
+const REGISTRY_MS = 60_000
 
 /** A name with a password, or a token for OAUTHBEARER. */
 export type Credentials = { readonly name: string; readonly password: string } | { readonly bearer: string }
@@ -42,21 +43,31 @@ export class Caller {
   /** The same for the same user on each gateway, also after a change of the password. Each bearer token has its own. */
   readonly id: string
   readonly kafka: Kafka
-  /** null if the gateway knows no registry. */
-  readonly registry: RegistryClient | null
   /** Each is called once, when the cluster no longer accepts the credentials, or when the gateway stops. */
   readonly onEnd: Set<(reason: GatewayError) => void> = new Set()
   /** The number of `hold` calls without a `release`. */
   holds = 0
   usedAtMs = 0
+  /** Why the caller has ended. null until then. */
+  reason: GatewayError | null = null
   #producer: Producer | null = null
+  #registry: { readonly client: RegistryClient; readonly untilMs: number } | null = null
 
   constructor(credentials: Credentials | null, kafka: Kafka) {
     this.credentials = credentials
     this.id = idOf(credentials)
     this.kafka = kafka
-    const { registry } = kafka.engine.options
-    this.registry = registry === undefined ? null : new RegistryClient(registry)
+  }
+
+  /** null if the gateway knows no registry. A client keeps the rules of a subject, so it is replaced each minute. */
+  get registry(): RegistryClient | null {
+    const { options, world } = this.kafka.engine
+    if (options.registry === undefined) return null
+    const nowMs = world.clock.monotonic()
+    if (this.#registry === null || nowMs > this.#registry.untilMs) {
+      this.#registry = { client: new RegistryClient(options.registry), untilMs: nowMs + REGISTRY_MS }
+    }
+    return this.#registry.client
   }
 
   /** All requests of the caller share it. */
@@ -175,6 +186,7 @@ export class Callers {
   #end(key: string, reason: GatewayError): void {
     const caller = this.#pool.get(key)!
     this.#pool.delete(key)
+    caller.reason = reason
     for (const end of [...caller.onEnd]) end(reason)
     // Those who have sent records get the errors of the producer.
     const closing = caller.kafka.close().catch(() => {})

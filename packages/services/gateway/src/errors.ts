@@ -12,6 +12,11 @@ export class GatewayError extends Error {
     this.code = code
   }
 
+  /** The body of a response. */
+  get json(): string {
+    return JSON.stringify({ error_code: this.code, message: this.message })
+  }
+
   get status(): number {
     return Number(String(this.code).slice(0, 3))
   }
@@ -50,5 +55,6 @@ function codeOf(error: unknown): number {
   if (!(error instanceof SchemaError)) return 500
   if (error.retriable) return 50_302
   if (error instanceof RuleError) return 42_203
+  if (error.status === 409) return 409
   return error.status === 401 || error.status === 403 ? 40_301 : 42_205
 }

@@ -1,14 +1,28 @@
 import type { IncomingMessage } from 'node:http'
-import { type App, createApi, respond } from '@ottla/http'
+import type { App } from '@ottla/http'
 import { Callers, type CallersOptions } from './callers.ts'
-import { gatewayError } from './errors.ts'
+import { gatewayApp } from './http/app.ts'
+import { eventRoutes } from './http/event-routes.ts'
+import { queueRoutes } from './http/queue-routes.ts'
+import { recordRoutes } from './http/record-routes.ts'
+import { Live } from './live/live.ts'
 import type { MqttOptions, MqttServer } from './mqtt/server.ts'
+import { Queues } from './queue/queues.ts'
+import { consumerRoutes } from './rest/consumer-routes.ts'
+import { Instances } from './rest/instances.ts'
+import { inVersion2 } from './rest/media-types.ts'
+import { metadataRoutes } from './rest/metadata-routes.ts'
+import { produceRoutes } from './rest/produce-v2.ts'
+import { version3Routes } from './rest/produce-v3.ts'
+import { Tokens } from './tokens.ts'
 
 export interface GatewayOptions extends CallersOptions {
   /** Websites whose pages may use the gateway, such as `https://shop.example`. */
   readonly allowedOrigins: readonly string[]
   /** Gateways with the same secret accept each other's tokens. null: tokens are valid only in this process. */
   readonly secret: string | null
+  /** The URL that reaches this gateway and no other, without a slash at its end. null: the one that a caller uses. */
+  readonly ownUrl: string | null
   /** Returns the address of the sender. */
   readonly hostOf: (request: IncomingMessage) => string
 }
@@ -21,13 +35,17 @@ export class Gateway {
 
   constructor(options: GatewayOptions) {
     this.#clock = options.clock
-    this.callers = new Callers(options)
-    this.app = createApi({
-      onError: (error) => {
-        const { status, code, message } = gatewayError(error)
-        return respond(status, 'application/json', JSON.stringify({ error_code: code, message }))
-      },
-    })
+    const callers = new Callers(options)
+    const tokens = new Tokens(options.secret)
+    const routes = [
+      ...recordRoutes,
+      ...eventRoutes(new Live(options.checkMs), tokens),
+      ...queueRoutes(new Queues()),
+      ...inVersion2([...metadataRoutes, ...produceRoutes, ...consumerRoutes(new Instances(), options.ownUrl)]),
+      ...version3Routes,
+    ]
+    this.callers = callers
+    this.app = gatewayApp(routes, { ...options, callers, tokens })
   }
 
   /** Opens a port for MQTT, and resolves to its URL. Rejects for a wrong option, or if the port is in use. */
@@ -38,6 +56,7 @@ export class Gateway {
     return server.url
   }
 
+  /** Streams, consumers and queues end with their callers. */
   async close(): Promise<void> {
     await Promise.all(this.#mqtt.map((server) => server.close()))
     await this.callers.close()

@@ -11,6 +11,7 @@ interface GatewayOptions extends ClusterOptions, ServicePortOptions {
   readonly port: number
   readonly host: string
   readonly registry?: string
+  readonly advertisedUrl?: string
   readonly allowOrigin: readonly string[]
   readonly trustedProxies?: string
   readonly mqttPort?: number
@@ -25,6 +26,7 @@ export function gateway(command: Command): void {
     .option('--host <address>', 'the address of the gateway; other machines need a cluster with SASL', '127.0.0.1')
     .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then none)')
     .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
+    .option('--advertised-url <url>', 'behind a load balancer: the URL of this one gateway, for its consumers')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the gateway has HTTPS')
     .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
     .option('--allow-plaintext', 'other machines may use the gateway without TLS')
@@ -59,6 +61,7 @@ async function run(options: GatewayOptions): Promise<void> {
     tls,
     cluster,
     registry: options.registry ?? process.env['OTTLA_REGISTRY'],
+    ownUrl: options.advertisedUrl,
     allowedOrigins: options.allowOrigin,
     secret: process.env['OTTLA_GATEWAY_SECRET'],
     trustedProxies: options.trustedProxies,

@@ -25,6 +25,8 @@ export interface GatewaySettings {
   readonly allowedOrigins?: readonly string[] | undefined
   /** For tokens. Default: a random one. */
   readonly secret?: string | undefined
+  /** The URL that reaches this gateway and no other. Default: the one that a caller uses. */
+  readonly ownUrl?: string | undefined
   /** Networks, separated by commas. */
   readonly trustedProxies?: string | undefined
   /** Credentials and rights that are in use are checked again after this time, in ms. Default 30 s. */
@@ -49,6 +51,10 @@ export async function startGateway(options: GatewayServerOptions): Promise<LazyS
   }
   if (secret !== undefined && secret.length < MIN_SECRET_LENGTH) {
     throw wrong(`the secret for tokens needs ${MIN_SECRET_LENGTH} characters or more: try \`openssl rand -hex 32\``)
+  }
+  for (const url of [options.registry, options.ownUrl]) {
+    if (url === undefined || /^https?:$/.test(URL.parse(url)?.protocol ?? '')) continue
+    throw wrong('a URL must begin with http:// or https://')
   }
   const isBehindProxy = hasLogin && options.trustedProxies !== undefined
   const served = { ...gatewayPort(options.allowedOrigins), host, port, keepAlive, ...(tls && { tls }) }
@@ -78,6 +84,7 @@ export async function openGateway(settings: GatewaySettings): Promise<Gateway> {
     checkMs,
     allowedOrigins,
     secret,
+    ownUrl: settings.ownUrl?.replace(/\/$/, '') ?? null,
   })
 }
 

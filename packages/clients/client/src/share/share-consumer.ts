@@ -8,8 +8,9 @@ import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
+import { Acknowledge } from './acquired.ts'
 import { ShareMember } from './share-member.ts'
-import { Acknowledge, type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
+import { type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
 
 export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = string> {
   readonly groupId: string

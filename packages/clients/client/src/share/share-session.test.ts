@@ -12,7 +12,8 @@ import { expect, it } from 'vitest'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError } from '../errors.ts'
 import { nodeWorld } from '../node-world.ts'
-import { Acknowledge, type AcquiredRecord, ShareSession } from './share-session.ts'
+import { Acknowledge } from './acquired.ts'
+import { type AcquiredRecord, ShareSession } from './share-session.ts'
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
 

@@ -1,23 +1,18 @@
 import { sleep, type Uuid } from '@ottla/base'
 import {
   ErrorCode,
-  inOnePiece,
   type ShareAcknowledgeRequest,
   ShareAcknowledgeRequestType,
   type ShareAcknowledgeResponse,
   ShareFetchRequestType,
   type ShareFetchResponsePartitionData,
 } from '@ottla/protocol'
-import { BatchReader } from '../consumer/batch-reader.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { Acknowledge, acquiredIn } from './acquired.ts'
 import { ShareLocks } from './share-locks.ts'
-
-/** The types of acknowledgement, with their numbers in the protocol. */
-export const Acknowledge = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const
-export type Acknowledge = (typeof Acknowledge)[keyof typeof Acknowledge]
 
 export interface SharePartition {
   readonly topic: string
@@ -158,43 +153,21 @@ export class ShareSession {
     }
   }
 
-  /** The broker sends whole batches. Only the records in `acquiredRecords` are for this member. */
   #take(partition: SharePartition, data: ShareFetchResponsePartitionData): void {
     if (data.acquiredRecords.length === 0) return
-    const reader = new BatchReader(partition.topic, partition.partition, true)
-    const records: ConsumerRecord[] = []
-    reader.position = data.acquiredRecords[0]!.firstOffset
-    reader.start({ bytes: inOnePiece(data.records ?? []), aborted: null })
-    const oversized: (readonly [from: number, to: number])[] = []
-    let hasMore = reader.read(records, Infinity)
-    for (; reader.exceedsLimit; hasMore = reader.read(records, Infinity)) {
-      oversized.push([reader.position, reader.batchEnd])
-      reader.skipBatch()
-    }
-    // Only an offset that was read can be a gap. The broker delivers released records again.
-    const readUntil = hasMore || reader.error !== null ? reader.position : Infinity
-    const missing = (offset: number): Acknowledge => {
-      if (offset >= readUntil) return Acknowledge.release
-      return oversized.some(([from, to]) => offset >= from && offset < to) ? Acknowledge.reject : Acknowledge.gap
-    }
-    const byOffset = new Map(records.map((record) => [record.offset, record]))
     const acquired: AcquiredRecord[] = []
     const now = this.#engine.world.clock.monotonic()
-    for (const { firstOffset, lastOffset, deliveryCount } of data.acquiredRecords) {
-      for (let offset = firstOffset; offset <= lastOffset; offset++) {
-        const at = offset
-        const record = byOffset.get(at)
-        if (record === undefined) {
-          this.#note(partition, { offset: at, how: missing(at) })
-          continue
-        }
-        const unlock = this.#locks.add(partition, at, now)
-        const acknowledge = (how: Acknowledge): void => {
-          unlock()
-          this.#note(partition, { offset: at, how })
-        }
-        acquired.push({ record, deliveryCount, acknowledge })
+    for (const { offset, deliveryCount, found } of acquiredIn(partition.topic, data)) {
+      if (typeof found === 'number') {
+        this.#note(partition, { offset, how: found })
+        continue
       }
+      const unlock = this.#locks.add(partition, offset, now)
+      const acknowledge = (how: Acknowledge): void => {
+        unlock()
+        this.#note(partition, { offset, how })
+      }
+      acquired.push({ record: found, deliveryCount, acknowledge })
     }
     this.#options.onRecords(acquired)
   }

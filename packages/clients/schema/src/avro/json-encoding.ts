@@ -1,0 +1,102 @@
+/**
+ * Avro's own JSON encoding, which Confluent's REST Proxy uses. Bytes are strings with one character for each, a value
+ * of a union names its branch, and logical types have their stored form.
+ */
+import { ByteReader } from '../bytes.ts'
+import type { Schema } from '../format.ts'
+import { isPlainObject } from '../plain-object.ts'
+import { isAvro } from './avro.ts'
+import { decodeAvroRecord } from './decode.ts'
+import { type Avro, isNamed, type Union } from './types.ts'
+import { inUnion, unwrapped } from './unions.ts'
+
+/** Returns the JSON text of encoded data, or null for another kind of schema. Throws RangeError. */
+export function toAvroJson(schema: Schema, data: Buffer): string | null {
+  if (!isAvro(schema)) return null
+  // The decoder has the limits for hostile data.
+  decodeAvroRecord(data, schema.type, schema.type)
+  return schema.type.kind === 'bytes'
+    ? JSON.stringify(data.toString('latin1'))
+    : text(schema.type, new ByteReader(data))
+}
+
+function text(type: Avro, from: ByteReader): string {
+  const string = (encoding: BufferEncoding, size = Number(from.long())): string =>
+    JSON.stringify(from.raw(size).toString(encoding))
+  switch (type.kind) {
+    case 'null':
+      return 'null'
+    case 'boolean':
+      return String(from.byte() !== 0)
+    case 'int':
+    case 'long':
+      return String(from.long())
+    case 'float':
+    case 'double': {
+      const number = type.kind === 'float' ? from.raw(4).readFloatLE() : from.raw(8).readDoubleLE()
+      return Number.isFinite(number) ? String(number) : `"${number}"`
+    }
+    case 'string':
+      return string('utf8')
+    case 'bytes':
+      return string('latin1')
+    case 'fixed':
+      return string('latin1', type.size)
+    case 'enum':
+      return JSON.stringify(type.symbols[Number(from.long())])
+    case 'array':
+      return `[${blocks(from, () => text(type.items, from))}]`
+    case 'map':
+      return `{${blocks(from, () => `${string('utf8')}:${text(type.values, from)}`)}}`
+    case 'record':
+      return `{${type.fields.map((field) => `${JSON.stringify(field.name)}:${text(field.type, from)}`).join()}}`
+    case 'union': {
+      const branch = type.branches[Number(from.long())]!
+      if (branch.kind === 'null') return 'null'
+      return `{${JSON.stringify(isNamed(branch) ? branch.name : branch.kind)}:${text(branch, from)}}`
+    }
+  }
+}
+
+function blocks(from: ByteReader, item: () => string): string {
+  const items: string[] = []
+  for (let count = Number(from.long()); count !== 0; count = Number(from.long())) {
+    // The size of the block follows a negative count.
+    if (count < 0) from.long()
+    for (let left = Math.abs(count); left > 0; left--) items.push(item())
+  }
+  return items.join()
+}
+
+/**
+ * Returns the value in the form that `parsedText` takes. What is in that form already, or does not fit, stays as it is.
+ * Throws TypeError for a character that is no byte.
+ */
+export function fromAvroJson(schema: Schema, value: unknown): unknown {
+  return isAvro(schema) ? converted(schema.type, value) : value
+}
+
+function converted(type: Avro, value: unknown): unknown {
+  if (type.kind === 'union') return ofUnion(type, value)
+  if ((type.kind === 'bytes' || type.kind === 'fixed') && typeof value === 'string') {
+    const bytes = Buffer.from(value, 'latin1')
+    if (bytes.toString('latin1') !== value) throw new TypeError('bytes have only characters from \\u0000 to \\u00ff')
+    return { base64: bytes.toString('base64') }
+  }
+  if (type.kind === 'array' && Array.isArray(value)) return value.map((item) => converted(type.items, item))
+  if ((type.kind !== 'map' && type.kind !== 'record') || !isPlainObject(value)) return value
+  const fields = type.kind === 'record' ? new Map(type.fields.map((field) => [field.name, field.type])) : null
+  return Object.fromEntries(
+    Object.entries(value).map(([name, one]) => {
+      const inner = type.kind === 'map' ? type.values : fields!.get(name)
+      return [name, inner === undefined ? one : converted(inner, one)]
+    }),
+  )
+}
+
+function ofUnion(union: Union, value: unknown): unknown {
+  const named = unwrapped(union, value)
+  if (named !== null) return inUnion(union, named[0], converted(named[0], named[1]))
+  const others = union.branches.filter(({ kind }) => kind !== 'null')
+  return others.length === 1 ? converted(others[0]!, value) : value
+}

@@ -1,0 +1,149 @@
+import { parse, stringify, toBase64 } from './json.ts'
+
+/** For a response or an event. */
+export const MAX_LENGTH = 200_000_000
+
+export interface GatewayOptions {
+  /** For example `http://127.0.0.1:8082`. */
+  readonly url: string | URL
+  /**
+   * A token of the gateway, or one for OAUTHBEARER. A function is called for the first request, and again when the
+   * gateway refuses its last token.
+   */
+  readonly token?: string | (() => string | Promise<string>)
+  /** The credentials of a Kafka client. They are for servers: give a page a token. */
+  readonly username?: string
+  readonly password?: string
+  /** Default: the global one. */
+  readonly fetch?: typeof fetch
+}
+
+/** The gateway has refused a call, or has not responded. */
+export class GatewayError extends Error {
+  override readonly name = 'GatewayError'
+  /** The `error_code` of the gateway. 0 if there was no response. */
+  readonly code: number
+  /** The HTTP status. 0 if there was no response. */
+  readonly status: number
+  /** True if the same call may succeed later. */
+  readonly retriable: boolean
+  /** If only some records of a `sendBatch` have failed: the result of each. */
+  results?: readonly ({ readonly partition: number; readonly offset: number } | GatewayError)[]
+
+  /** `code` begins with the three digits of the status. */
+  constructor(code: number, message: string, cause?: unknown) {
+    super(message, { cause })
+    this.code = code
+    this.status = Number(String(code).slice(0, 3))
+    this.retriable = [0, 408, 429, 502, 503, 504].includes(this.status)
+  }
+}
+
+export interface Refusal {
+  readonly error_code: number
+  readonly message: string
+}
+
+export interface Call {
+  readonly query?: readonly (readonly [name: string, value: string | number | undefined])[]
+  /** With a body, it is a POST. */
+  readonly body?: unknown
+  readonly headers?: Readonly<Record<string, string>>
+  readonly signal?: AbortSignal | undefined
+}
+
+export class Connection {
+  readonly #options: GatewayOptions
+  #token: Promise<string> | undefined
+
+  constructor(options: GatewayOptions) {
+    this.#options = options
+  }
+
+  /** Forgets the token. Returns true if another one can be had. */
+  renew(): boolean {
+    this.#token = undefined
+    return typeof this.#options.token === 'function'
+  }
+
+  async json<T>(path: string, call: Call): Promise<T> {
+    const response = await this.request(path, call)
+    return parse((await textOf(response, call.signal)) || 'null') as T
+  }
+
+  /** Rejects with GatewayError, or with the reason of the signal. */
+  async request(path: string, call: Call, mayRenew = true): Promise<Response> {
+    const { query = [], body, signal } = call
+    const url = new URL(String(this.#options.url).replace(/\/$/, '') + path)
+    for (const [name, value] of query) if (value !== undefined) url.searchParams.append(name, String(value))
+    const headers = { ...call.headers, ...(await this.#authorization()) }
+    const sent = body === undefined ? {} : { method: 'POST', body: stringify(body) }
+    const type = body === undefined ? {} : { 'content-type': 'application/json' }
+    const send = this.#options.fetch ?? fetch
+    const response = await orNoResponse(
+      send(url, { ...sent, headers: { ...headers, ...type }, signal: signal ?? null }),
+      signal,
+    )
+    if (response.ok) return response
+    const text = await textOf(response, signal)
+    if (response.status === 401 && this.renew() && mayRenew) return await this.request(path, call, false)
+    // A proxy responds in its own words.
+    const refusal = text.startsWith('{"error_code"') ? (JSON.parse(text) as Refusal) : null
+    throw new GatewayError(refusal?.error_code ?? response.status, refusal?.message ?? text.slice(0, 200))
+  }
+
+  async #authorization(): Promise<{ authorization?: string }> {
+    const { token, username, password = '' } = this.#options
+    if (username !== undefined) {
+      return { authorization: `Basic ${toBase64(new TextEncoder().encode(`${username}:${password}`))}` }
+    }
+    if (token === undefined) return {}
+    this.#token ??= (async () => (typeof token === 'string' ? token : await token()))()
+    try {
+      return { authorization: `Bearer ${await this.#token}` }
+    } catch (error) {
+      this.renew()
+      throw new GatewayError(0, `the function for the token has failed: ${String(error)}`, error)
+    }
+  }
+}
+
+/** Rejects with GatewayError. */
+async function textOf({ body }: Response, signal: AbortSignal | undefined): Promise<string> {
+  const [reader, decoder] = [(body as ReadableStream<Uint8Array> | null)?.getReader(), new TextDecoder()]
+  let text = ''
+  while (reader !== undefined) {
+    const { done, value } = await orNoResponse(reader.read(), signal)
+    if (done) break
+    text += decoder.decode(value, { stream: true })
+    if (text.length > MAX_LENGTH) await reader.cancel().then(tooLong)
+  }
+  return text
+}
+
+export function tooLong(): never {
+  throw new GatewayError(413, `the gateway has sent more than ${MAX_LENGTH} characters at once`)
+}
+
+export async function orNoResponse<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  try {
+    return await work
+  } catch (error) {
+    signal?.throwIfAborted()
+    const message = 'the gateway does not respond. A page needs its origin in --allow-origin of the gateway'
+    throw new GatewayError(0, message, error)
+  }
+}
+
+/** Waits longer after each failure, at most 10 s. The time varies, so that clients do not all come back at once. */
+export function backOff(failures: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', done)
+      resolve()
+    }
+    const timer = setTimeout(done, Math.min(10_000, 250 * 2 ** failures) * (0.5 + Math.random() / 2))
+    signal?.addEventListener('abort', done)
+  })
+}

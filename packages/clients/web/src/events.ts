@@ -1,0 +1,138 @@
+/** Server-sent events with `fetch`. `EventSource` cannot send a token, and gives up after an error of a proxy. */
+import {
+  backOff,
+  type Call,
+  type Connection,
+  GatewayError,
+  MAX_LENGTH,
+  orNoResponse,
+  type Refusal,
+  tooLong,
+} from './connection.ts'
+import { parse } from './json.ts'
+
+/** The gateway sends something every 15 s. */
+const SILENCE_MS = 45_000
+
+/** Offsets whose records cannot be had, for example because retention has deleted them. `to` is exclusive. */
+export interface Gap {
+  readonly topic: string
+  readonly partition: number
+  readonly from: number
+  readonly to: number
+  readonly reason: string
+}
+
+export interface EventOptions {
+  /** Default `latest`. `state` begins with the last record of each key. */
+  readonly from?: 'latest' | 'earliest' | 'state' | Date
+  /** Goes on after the record with this `cursor`. It counts before `from`. */
+  readonly cursor?: string
+  /** Only records with these keys. */
+  readonly keys?: readonly string[]
+  /** Ends the stream without an error. */
+  readonly signal?: AbortSignal
+  /** Called for each connection. From then on, no new record is missed. */
+  readonly onOpen?: () => void
+  /** With `state`: called when the state is complete. */
+  readonly onReady?: () => void
+  /** Without it, a gap ends the stream with GatewayError 410. */
+  readonly onGap?: (gap: Gap) => void
+  /** Called with the reason before each new attempt to connect. */
+  readonly onRetry?: (error: GatewayError) => void
+}
+
+interface Place {
+  readonly partition: number
+  readonly offset: number
+}
+
+/** Yields the records with their cursors. */
+export async function* follow<R extends Place>(
+  connection: Connection,
+  path: string,
+  query: NonNullable<Call['query']>,
+  options: EventOptions,
+): AsyncGenerator<R & { readonly cursor: string }, void> {
+  const { from, keys = [], signal } = options
+  if (options.keys?.length === 0) throw new RangeError('`keys` is empty. For all keys, leave it out')
+  let { cursor } = options
+  /** With many partitions, not each record has an id, and some can come twice. */
+  const offsets: number[] = []
+  const start = from instanceof Date ? from.toISOString() : from
+  for (let failures = 0; signal?.aborted !== true; failures++) {
+    const all = [...query, ['from', start], ['cursor', cursor], ...keys.map((key) => ['key', key])] as typeof query
+    try {
+      let isOpen = false
+      for await (const { event, id, data } of eventsOf(connection, path, all, signal)) {
+        cursor = id ?? cursor
+        if (!isOpen) options.onOpen?.()
+        else if (event !== 'end') failures = 0
+        isOpen = true
+        const value = data === undefined ? null : parse(data)
+        if (event !== undefined) notice(connection, event, value, options)
+        const record = event === undefined ? (value as R | null) : null
+        if (record === null || record.offset <= (offsets[record.partition] ?? -1)) continue
+        offsets[record.partition] = record.offset
+        yield { ...record, cursor: cursor! }
+        if (signal?.aborted as boolean) return
+      }
+    } catch (error) {
+      if (signal?.aborted as boolean) return
+      if (!(error instanceof GatewayError && error.retriable)) throw error
+      options.onRetry?.(error)
+      await backOff(failures, signal)
+    }
+  }
+}
+
+function notice(connection: Connection, event: string, value: unknown, { onReady, onGap }: EventOptions): void {
+  if (event === 'ready') onReady?.()
+  if (event === 'gap') {
+    if (onGap === undefined) throw new GatewayError(410, `records are missing: ${JSON.stringify(value)}`)
+    onGap(value as Gap)
+  }
+  if (event === 'end') {
+    const error = new GatewayError((value as Refusal).error_code, (value as Refusal).message)
+    throw error.status === 401 && connection.renew() ? new GatewayError(0, error.message, error) : error
+  }
+}
+
+/** The events of one connection. It always ends with an error. The gateway has one line for each field. */
+async function* eventsOf(
+  connection: Connection,
+  path: string,
+  query: NonNullable<Call['query']>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Partial<Record<string, string>>> {
+  const own = new AbortController()
+  const abort = (): void => own.abort(new GatewayError(0, 'the gateway is silent'))
+  const inTime = <T>(work: Promise<T>): Promise<T> => {
+    const timer = setTimeout(abort, SILENCE_MS)
+    return work.finally(() => clearTimeout(timer))
+  }
+  signal?.addEventListener('abort', abort)
+  try {
+    const response = await inTime(connection.request(path, { query, signal: own.signal }))
+    if (response.headers.get('content-type')?.startsWith('text/event-stream') !== true) {
+      throw new GatewayError(404, `${response.url} is not a gateway`)
+    }
+    const reader = (response.body as ReadableStream<Uint8Array>).getReader()
+    const decoder = new TextDecoder()
+    for (let rest = ''; ; ) {
+      const { done, value } = await inTime(orNoResponse(reader.read(), own.signal))
+      if (done) throw new GatewayError(0, 'the stream has ended')
+      const blocks = (rest + decoder.decode(value, { stream: true })).split('\n\n')
+      rest = blocks.pop()!
+      if (rest.length > MAX_LENGTH) tooLong()
+      for (const block of blocks) {
+        yield Object.fromEntries(
+          block.split('\n').map((line) => [line.split(':', 1)[0], line.slice(line.indexOf(':') + 2)]),
+        )
+      }
+    }
+  } finally {
+    signal?.removeEventListener('abort', abort)
+    abort()
+  }
+}

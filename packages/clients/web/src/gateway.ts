@@ -1,0 +1,42 @@
+import { Connection, type GatewayOptions } from './connection.ts'
+import { type TopicOptions, WebTopic } from './topic.ts'
+
+export interface TokenOptions {
+  /** The topics that the holder may read. */
+  readonly read?: readonly string[]
+  /** The topics that the holder may write. */
+  readonly write?: readonly string[]
+  /** Limits both to records with these keys. */
+  readonly keys?: readonly unknown[]
+  /** Default 300, at most 3600. */
+  readonly ttlSeconds?: number
+}
+
+/**
+ * A client of `ottla gateway`. It needs only `fetch`, and has nothing to close.
+ *
+ *     const orders = new Gateway({ url: 'http://127.0.0.1:8082' }).topic<string, Order>('orders')
+ *     await orders.send({ key: 'alice', value: { total: 12 } })
+ *     for await (const { value } of orders.events({ from: 'earliest' })) console.log(value)
+ */
+export class Gateway {
+  readonly #connection: Connection
+
+  /** Sends nothing yet. */
+  constructor(options: GatewayOptions) {
+    this.#connection = new Connection(options)
+  }
+
+  /** `K` and `V` are the types of keys and values. The gateway checks them only if the topic has schemas. */
+  topic<K = string, V = unknown>(name: string, options: TopicOptions = {}): WebTopic<K, V> {
+    return new WebTopic(this.#connection, name, options)
+  }
+
+  /**
+   * Makes a token with a part of your rights. Call it on your server, for a page. `expiresAt` is in ms since 1970.
+   * Rejects with GatewayError.
+   */
+  createToken(options: TokenOptions): Promise<{ readonly token: string; readonly expiresAt: number }> {
+    return this.#connection.json('/tokens', { body: options })
+  }
+}

@@ -1,0 +1,42 @@
+/** JSON in which integers keep all their digits. Not every browser has `JSON.rawJSON` yet. */
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
+
+/** Stands in front of the digits of a bigint. Data cannot have it by chance, and nobody can guess it. */
+const mark = (): string => `${crypto.getRandomValues(new Uint32Array(4)).join('n')}n`
+
+/** An integer that a number cannot hold becomes a bigint. */
+export function parse(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text)
+  const marker = mark()
+  const marked = text.replace(STRING_OR_NUMBER, (token) =>
+    /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${marker}${token}"` : token,
+  )
+  return JSON.parse(marked, (_, value: unknown) =>
+    typeof value === 'string' && value.startsWith(marker) ? BigInt(value.slice(marker.length)) : value,
+  )
+}
+
+/** Bytes become `{"base64":"AP8="}`. Throws RangeError for NaN and Infinity, which JSON does not have. */
+export function stringify(whole: unknown): string {
+  const marker = mark()
+  const text = JSON.stringify(whole, function (this: Record<string, unknown>, name, value: unknown) {
+    // A Buffer has turned itself into an object already.
+    const original = this[name]
+    if (original instanceof Uint8Array) return { base64: toBase64(original) }
+    if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`JSON has no ${value}`)
+    return typeof value === 'bigint' ? marker + String(value) : value
+  })
+  return text
+    .split(`"${marker}`)
+    .map((part, at) => (at === 0 ? part : part.replace('"', '')))
+    .join('')
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
+}
+
+export function fromBase64(text: string): Uint8Array {
+  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
+}

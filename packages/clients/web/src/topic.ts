@@ -1,0 +1,197 @@
+import { backOff, type Call, type Connection, GatewayError, type Refusal } from './connection.ts'
+import { type EventOptions, follow, type Gap } from './events.ts'
+import { fromBase64, stringify } from './json.ts'
+
+const SEND_ATTEMPTS = 6
+
+/**
+ * `auto` uses the schema of a record. Without one, a key is a string, and a value is JSON if it is valid and otherwise
+ * a string. With `binary`, it is a Uint8Array.
+ */
+export type Format = 'auto' | 'string' | 'json' | 'binary'
+
+export interface TopicOptions {
+  /** Default `auto`. */
+  readonly keyFormat?: Format
+  /** Default `auto`. */
+  readonly valueFormat?: Format
+}
+
+type Header<Bytes> = string | Bytes | null
+
+/** An integer above 2^53 is a bigint. Bytes inside a value, and those of a header, are `{ base64: 'AP8=' }`. */
+export interface WebRecord<K, V> {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** In ms since 1970. */
+  readonly timestamp: number
+  readonly key: K | null
+  /** null deletes the key from a compacted topic. */
+  readonly value: V | null
+  /** Several headers with the same name are an array. */
+  readonly headers: Readonly<Record<string, Header<{ base64: string }> | readonly Header<{ base64: string }>[]>>
+  /** Why the key or the value cannot be decoded. That one is `{ base64 }` then, and does not have its type. */
+  readonly error?: string
+}
+
+export interface NewRecord<K, V> {
+  readonly key?: K | null
+  readonly value: V | null
+  readonly headers?: Readonly<Record<string, Header<Uint8Array> | readonly Header<Uint8Array>[]>>
+  readonly partition?: number
+  /** In ms since 1970. Default: now. */
+  readonly timestamp?: number
+}
+
+export interface SendOptions {
+  /** The same records with the same key are written only once. With it, the client repeats a call that fails. */
+  readonly idempotencyKey?: string
+  readonly signal?: AbortSignal
+}
+
+export interface ReadOptions {
+  readonly partition: number
+  /** Default `earliest`. */
+  readonly offset?: number | 'earliest' | 'latest'
+  /** The maximum number of records. Default 100. */
+  readonly limit?: number
+  /** How long to wait for a first record. Default 0. */
+  readonly waitMs?: number
+  readonly signal?: AbortSignal
+}
+
+export interface ReceiveOptions {
+  /** Default 10. */
+  readonly maxRecords?: number
+  /** How long to wait for a first record. Default 10 s. */
+  readonly waitMs?: number
+  readonly signal?: AbortSignal
+}
+
+type Action = 'accept' | 'release' | 'reject'
+
+/** Records of a share group. Others get them again unless they are acknowledged in time, by default within 30 s. */
+export interface Delivery<K, V> {
+  readonly records: readonly (WebRecord<K, V> & { readonly deliveryCount: number })[]
+  /** Call it once. Default: `accept` for all records. Rejects with GatewayError 409 if it is too late. */
+  acknowledge(action?: Action | ((record: Delivery<K, V>['records'][number]) => Action)): Promise<void>
+}
+
+type Sent = { readonly partition: number; readonly offset: number }
+
+/** A topic behind a gateway. All calls reject with GatewayError. */
+export class WebTopic<K, V> {
+  readonly name: string
+  readonly #connection: Connection
+  readonly #options: TopicOptions
+  readonly #path: string
+  readonly #formats: NonNullable<Call['query']>
+
+  /** @internal */
+  constructor(connection: Connection, name: string, options: TopicOptions) {
+    this.name = name
+    this.#connection = connection
+    this.#options = options
+    this.#path = `/topics/${encodeURIComponent(name)}`
+    this.#formats = Object.entries(options)
+  }
+
+  /** Resolves when Kafka has stored the record. */
+  async send(record: NewRecord<K, V>, options?: SendOptions): Promise<Sent> {
+    return (await this.sendBatch([record], options))[0]!
+  }
+
+  /** If only some records fail, the error has `results`. */
+  async sendBatch(records: readonly NewRecord<K, V>[], { idempotencyKey, signal }: SendOptions = {}): Promise<Sent[]> {
+    const headers = idempotencyKey === undefined ? {} : { 'idempotency-key': idempotencyKey }
+    const call = { query: this.#formats, body: { records }, headers, signal }
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const answer = await this.#connection.json<{ results: (Sent | Refusal)[] }>(`${this.#path}/records`, call)
+        const results = answer.results.map((one) =>
+          'offset' in one ? one : new GatewayError(one.error_code, one.message),
+        )
+        const failed = results.find((one) => one instanceof GatewayError)
+        if (failed === undefined) return results as Sent[]
+        throw Object.assign(new GatewayError(failed.code, failed.message), { results })
+      } catch (error) {
+        const isHarmless = idempotencyKey !== undefined && error instanceof GatewayError && error.retriable
+        if (!isHarmless || attempt === SEND_ATTEMPTS) throw error
+        await backOff(attempt, signal)
+      }
+    }
+  }
+
+  /**
+   * The records as they arrive. After a lost connection, it goes on where it was, on any gateway. It ends with the
+   * loop or with `signal`, and throws when the token or the right has ended.
+   */
+  async *events(options: EventOptions = {}): AsyncGenerator<WebRecord<K, V> & { readonly cursor: string }, void> {
+    const records = follow<WebRecord<K, V>>(this.#connection, `${this.#path}/events`, this.#formats, options)
+    for await (const record of records) yield this.#typed(record)
+  }
+
+  /**
+   * Keeps the last value of each key in a map. Calls `onChange` when that is complete, and after each change. Resolves
+   * when `signal` aborts. A key that is no string or number is in the map as JSON. Records with an `error` are left
+   * out, and `onChange` gets them beside the unchanged map.
+   */
+  async table(
+    onChange: (table: ReadonlyMap<K extends object ? string : K, V>, record?: WebRecord<K, V>) => void,
+    options: Pick<EventOptions, 'keys' | 'signal' | 'onGap' | 'onRetry'> = {},
+  ): Promise<void> {
+    const table = new Map<never, V>()
+    let isReady = false
+    const onReady = (): void => {
+      isReady = true
+      onChange(table)
+    }
+    for await (const record of this.events({ ...options, from: 'state', onReady })) {
+      const { key, value, error } = record
+      const name = (typeof key === 'object' ? stringify(key) : key) as never
+      if (error === undefined && value === null) table.delete(name)
+      else if (error === undefined) table.set(name, value!)
+      if (isReady || error !== undefined) onChange(table, record)
+    }
+  }
+
+  /** Reads one partition. Go on at `next`. With `gap`, the records before `next` are lost. */
+  async read({ partition, signal, ...rest }: ReadOptions): Promise<{
+    readonly records: readonly WebRecord<K, V>[]
+    readonly next: number
+    readonly gap?: Pick<Gap, 'from' | 'to' | 'reason'>
+  }> {
+    const answer = await this.#connection.json<{ records: WebRecord<K, V>[]; next: number }>(
+      `${this.#path}/partitions/${partition}/records`,
+      { query: [...this.#formats, ...Object.entries(rest)], signal },
+    )
+    return { ...answer, records: answer.records.map((record) => this.#typed(record)) }
+  }
+
+  /** Takes records of a share group, which works like a queue. There may be none. */
+  async receive(group: string, { signal, ...rest }: ReceiveOptions = {}): Promise<Delivery<K, V>> {
+    const path = `/share-groups/${encodeURIComponent(group)}`
+    const answer = await this.#connection.json<Pick<Delivery<K, V>, 'records'> & { receipt: string | null }>(
+      `${path}/receive`,
+      { query: this.#formats, body: { topic: this.name, ...rest }, signal },
+    )
+    const { receipt } = answer
+    const records = answer.records.map((record) => this.#typed(record))
+    const acknowledge: Delivery<K, V>['acknowledge'] = async (action = 'accept') => {
+      const choice =
+        typeof action === 'string'
+          ? { action }
+          : { except: records.map((one) => ({ partition: one.partition, offset: one.offset, action: action(one) })) }
+      if (receipt !== null) await this.#connection.json(`${path}/acknowledge`, { body: { receipt, ...choice } })
+    }
+    return { records, acknowledge }
+  }
+
+  #typed<R extends WebRecord<K, V>>(record: R): R {
+    const bytes = (part: unknown, format: Format | undefined): unknown =>
+      format === 'binary' && part !== null ? fromBase64((part as { base64: string }).base64) : part
+    const { keyFormat, valueFormat } = this.#options
+    return { ...record, key: bytes(record.key, keyFormat), value: bytes(record.value, valueFormat) }
+  }
+}

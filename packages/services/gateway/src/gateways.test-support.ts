@@ -1,0 +1,117 @@
+/** Clusters with real gateways in front of them. */
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import { startGateway } from '@ottla/host/services'
+import { type RunningKafka, type StartKafkaOptions, startKafka } from '@ottla/testing'
+import { onTestFinished } from 'vitest'
+
+export const SECURED: NonNullable<StartKafkaOptions['config']> = {
+  listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+  'sasl.enabled.mechanisms': 'SCRAM-SHA-256,PLAIN',
+  'listener.name.sasl_plaintext.plain.sasl.jaas.config':
+    'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="secret" user_bob="secret";',
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:admin',
+}
+
+type Served = Awaited<ReturnType<typeof startGateway>>
+
+export interface Setup {
+  readonly cluster: RunningKafka
+  /** It may do everything. */
+  readonly kafka: Kafka
+  /** The first gateway. */
+  readonly url: string
+  /** Starts one more, with the same secret. */
+  readonly another: (more?: Partial<Parameters<typeof startGateway>[0]>) => Promise<Served>
+}
+
+export async function setUp(options: StartKafkaOptions = {}): Promise<Setup> {
+  const cluster = await startKafka(options)
+  const isSecured = options.config?.['listeners'] !== undefined
+  const client: KafkaOptions = {
+    brokers: cluster.brokers,
+    logger: 'error',
+    ...(isSecured && { sasl: { mechanism: 'plain', username: 'admin', password: 'secret' } }),
+  }
+  const registry = options.registry === true ? cluster.registryUrl : undefined
+  const kafka = new Kafka({ ...client, registry })
+  const gateways: Served[] = []
+  onTestFinished(async () => {
+    await Promise.all(gateways.map((gateway) => gateway.close()))
+    await kafka.close()
+    await cluster.stop()
+  })
+  const common = { host: '127.0.0.1', port: 0, cluster: client, registry, secret: 's'.repeat(32), checkMs: 200 }
+  const another: Setup['another'] = async (more) =>
+    gateways[gateways.push(await startGateway({ ...common, ...more })) - 1]!
+  return { cluster, kafka, url: (await another()).url, another }
+}
+
+export function basic(name: string, password = 'secret'): { authorization: string } {
+  return { authorization: `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}` }
+}
+
+export interface Answer {
+  readonly status: number
+  readonly text: string
+  // biome-ignore lint/suspicious/noExplicitAny: tests look into any JSON
+  readonly json: any
+}
+
+/** `request` is like `POST http://…`. A string as `body` is sent as it is. */
+export async function ask(request: string, body?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
+  const [method, url] = request.split(' ') as [string, string]
+  const sent = body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }
+  const response = await fetch(url, { method, headers: { 'content-type': 'application/json', ...headers }, ...sent })
+  const text = await response.text()
+  const isJson = response.headers.get('content-type')?.includes('json') === true && !text.includes('}\r\n{')
+  return { status: response.status, text, json: isJson ? (JSON.parse(text) as unknown) : null }
+}
+
+export interface Sent {
+  readonly event?: string
+  readonly id?: string
+  readonly data?: string
+}
+
+export interface Stream {
+  /** The id before the first event. */
+  readonly firstId: string
+  /** The next events with data. Fewer if the stream ends. */
+  take(count: number): Promise<Sent[]>
+  close(): void
+}
+
+export async function listen(url: string, headers: Record<string, string> = {}): Promise<Stream> {
+  const response = await fetch(url, { headers })
+  if (!response.ok) throw new Error(await response.text())
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
+  const close = (): void => void reader.cancel().catch(() => {})
+  onTestFinished(close)
+  let [blocks, rest] = [[] as string[], '']
+  const next = async (): Promise<Sent | null> => {
+    while (blocks.length === 0) {
+      const { done, value } = await reader.read()
+      if (done) return null
+      blocks = (rest + value).split('\n\n')
+      rest = blocks.pop()!
+    }
+    const lines = blocks.shift()!.split(/\r|\n/)
+    return Object.fromEntries(lines.map((line) => [line.split(':', 1)[0], line.slice(line.indexOf(':') + 2)])) as Sent
+  }
+  const take = async (count: number): Promise<Sent[]> => {
+    const taken: Sent[] = []
+    while (taken.length < count) {
+      const one = await next()
+      if (one === null) break
+      if (one.data !== undefined) taken.push(one)
+    }
+    return taken
+  }
+  return { firstId: (await next())!.id!, take, close }
+}
+
+/** The value of each record, and the type of each other event. */
+export function valuesOf(events: readonly Sent[]): unknown[] {
+  return events.map(({ event, data }) => event ?? (JSON.parse(data!) as { value: unknown }).value)
+}

@@ -1,0 +1,114 @@
+import { get, type IncomingMessage } from 'node:http'
+import { expect, it } from 'vitest'
+import { ask, basic, SECURED, setUp } from '../gateways.test-support.ts'
+
+it('refuses other websites unless they are allowed, and other names of the host', async () => {
+  const { url } = await (await setUp({ topics: ['a'] })).another({ allowedOrigins: ['https://shop.example'] })
+  for (const method of ['GET', 'OPTIONS', 'POST']) {
+    const refused = await fetch(`${url}/topics/a/events`, { method, headers: { origin: 'https://evil.example' } })
+    expect([refused.status, refused.headers.get('access-control-allow-origin')]).toEqual([403, null])
+  }
+  const origin = 'https://shop.example'
+  for (const [request, status] of [
+    ['OPTIONS /topics/a/records', 204],
+    ['GET /topics/a/events', 200],
+    ['GET /topics/b', 404],
+  ] as const) {
+    const [method, path] = request.split(' ') as [string, string]
+    const response = await fetch(url + path, { method, headers: { origin } })
+    expect([response.status, response.headers.get('access-control-allow-origin')]).toEqual([status, origin])
+    if (status === 200) expect(response.headers.get('x-accel-buffering')).toBe('no')
+    await response.body?.cancel()
+  }
+  const rebound = await new Promise<IncomingMessage>((done) =>
+    get(`${url}/topics`, { headers: { host: 'evil.example' } }, done),
+  )
+  expect(rebound.resume().statusCode).toBe(403)
+})
+
+it('does not start with settings that would let strangers in', async () => {
+  const { cluster, another } = await setUp()
+  await expect(another({ host: '0.0.0.0' })).rejects.toThrow('only on loopback')
+  await expect(another({ cluster: { brokers: cluster.brokers, tls: { cert: 'x' } } })).rejects.toThrow('certificate')
+  await expect(another({ secret: 'short' })).rejects.toThrow('32 characters')
+  for (const origin of ['*', 'null', 'https://shop.example/']) {
+    await expect(another({ allowedOrigins: [origin] })).rejects.toThrow('is no origin')
+  }
+})
+
+it('acts with the credentials of the caller, and never with its own', async () => {
+  const { url } = await setUp({ topics: ['a'], config: SECURED })
+  const post = async (headers: Record<string, string>): Promise<number> =>
+    (await ask(`POST ${url}/topics/a/records`, { records: [{ value: 1 }] }, headers)).status
+  const all = [
+    {},
+    basic('bob'),
+    basic('admin', 'x'),
+    { authorization: 'Bearer x' },
+    { authorization: 'x' },
+    basic('admin'),
+  ]
+  expect(await Promise.all(all.map(post))).toEqual([401, 403, 401, 401, 401, 200])
+})
+
+it('takes a bearer token for OAUTHBEARER', async () => {
+  const config = {
+    ...SECURED,
+    'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+    'listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class':
+      'org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler',
+  }
+  const { url } = await setUp({ topics: ['a'], config })
+  const topicsOf = async (sub: string, exp = 4e9): Promise<unknown> => {
+    const parts = [{ alg: 'none' }, { sub, iat: 1, exp }].map((one) =>
+      Buffer.from(JSON.stringify(one)).toString('base64url'),
+    )
+    return (await ask(`GET ${url}/topics`, undefined, { authorization: `Bearer ${parts.join('.')}.` })).json
+  }
+  expect([await topicsOf('admin'), await topicsOf('bob'), await topicsOf('admin', 2)]).toMatchObject([
+    ['a'],
+    [],
+    { error_code: 40_101 },
+  ])
+})
+
+it('names what is wrong with a request', async () => {
+  const { url } = await setUp({ topics: ['a'] })
+  const cases: [string, unknown, number, string][] = [
+    ['POST /topics/a/records', '{', 400, 'not JSON'],
+    ['POST /topics/a/records', [], 422, '`records` must be there'],
+    ['POST /topics/a/records', { records: [{ value: 1, keys: 1 }] }, 422, '`records.0.keys` must be left out'],
+    ['POST /topics/a/records', { records: [{}] }, 422, '`records.0.value` must be there'],
+    ['POST /topics/a/records', { records: [{ value: 1, partition: 1 }] }, 40_402, 'no partition 1'],
+    [
+      'POST /topics/a/records',
+      `{"records":[{"value":${'['.repeat(1e5)}${']'.repeat(1e5)}}]}`,
+      42_203,
+      'cannot be written',
+    ],
+    ['POST /topics/a/records', `[${'1,'.repeat(3e5)}1]`, 413, 'JSON values'],
+    ['POST /topics/a/records', JSON.stringify('x'.repeat(9e6)), 413, 'more than 8388608 bytes'],
+    ['POST /topics/a', { records: [{ value: 'a b' }] }, 400, 'must be base64'],
+    ['POST /consumers/g', { format: 'xml' }, 42_204, '`format`'],
+    ['GET /topics/a/events?form=earliest', undefined, 400, '"form" is unknown'],
+    ['GET /topics/a/events?from=5', undefined, 400, '`from`'],
+    ['GET /topics/b/events', undefined, 40_401, 'does not exist'],
+    ['GET /topics/a%22/events', undefined, 40_401, 'name of a topic'],
+    ['GET /topics/a/partitions/0/records?offset=1', undefined, 416, 'ends before'],
+    ['PUT /topics/a', {}, 405, 'Not Allowed'],
+  ]
+  for (const [request, body, code, message] of cases) {
+    const { json } = await ask(request.replace(' ', ` ${url}`), body)
+    expect(json, request).toEqual({ error_code: code, message: expect.stringContaining(message) as string })
+  }
+})
+
+it('serves its OpenAPI document', async () => {
+  const { paths } = (await ask(`GET ${(await setUp()).url}/openapi.json`)).json as { paths: Record<string, object> }
+  expect(Object.keys(paths)).toContain('/topics/{topic}/events')
+  const maxRecords = { type: 'integer', minimum: 1, maximum: 500 }
+  const schema = { required: ['topic'], properties: { maxRecords } }
+  expect(paths['/share-groups/{group}/receive']).toMatchObject({
+    post: { requestBody: { content: { 'application/json': { schema } } } },
+  })
+})

@@ -1,0 +1,101 @@
+/** What happens to each request: CORS, the login, its route, and the response. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Clock } from '@ottla/base'
+import { type App, type Context, createApi, respond } from '@ottla/http'
+import { alreadySent } from '@ottla/http/light'
+import type { Callers, Credentials } from '../callers.ts'
+import { GatewayError, gatewayError } from '../errors.ts'
+import { TOKEN_PREFIX, type Tokens } from '../tokens.ts'
+import { Budget, Exchange, SAFE_HEADERS } from './exchange.ts'
+import { openApi } from './openapi.ts'
+import type { Route } from './route.ts'
+
+const PREFLIGHT = {
+  'access-control-allow-methods': 'GET, POST, DELETE',
+  'access-control-allow-headers': 'authorization, content-type, idempotency-key, last-event-id',
+  'access-control-max-age': '600',
+}
+/** Kafka's strings have a length of 16 bits. */
+const MAX_PARAMETER_LENGTH = 2500
+
+export interface AppOptions {
+  readonly callers: Callers
+  readonly tokens: Tokens
+  readonly clock: Clock
+  readonly allowedOrigins: readonly string[]
+  readonly hostOf: (request: IncomingMessage) => string
+}
+
+export function gatewayApp(routes: readonly Route[], options: AppOptions): App {
+  const app = createApi({ onError: errorResponse })
+  const budget = new Budget()
+  // It has no body, so all requests can share it.
+  const sent = alreadySent()
+  // The guard of the port has refused the other origins.
+  app.use(async ({ env: { incoming, outgoing } }, next) => {
+    const { origin } = incoming.headers
+    if (origin === undefined || !options.allowedOrigins.includes(origin)) return await next()
+    outgoing.setHeader('access-control-allow-origin', origin).setHeader('vary', 'origin')
+    return incoming.method === 'OPTIONS' ? new Response(null, { status: 204, headers: PREFLIGHT }) : await next()
+  })
+  app.get('/openapi.json', () => respond(200, 'application/json', JSON.stringify(openApi(routes))))
+  for (const route of routes) {
+    app.on(route.method, route.path, async (c) => {
+      if (c.env.incoming.method === 'HEAD') throw new GatewayError(405, 'Use GET. HEAD would lose the records')
+      using exchange = await exchangeOf(c, route, options, budget)
+      const reply = await route.handle(exchange)
+      const { outgoing } = exchange
+      if (reply !== null) send(outgoing, reply.status ?? 200, reply.type ?? route.type, reply.json)
+      else if (!outgoing.headersSent) outgoing.writeHead(204, SAFE_HEADERS).end()
+      return sent
+    })
+  }
+  return app
+}
+
+async function exchangeOf(c: Context, route: Route, options: AppOptions, budget: Budget): Promise<Exchange> {
+  const { callers, tokens, clock, hostOf } = options
+  const { incoming, outgoing } = c.env
+  const url = incoming.url!
+  const query = new URLSearchParams(url.includes('?') ? url.slice(url.indexOf('?')) : '')
+  const params = c.req.param() as Record<string, string>
+  if (Object.values(params).some((text) => text.length > MAX_PARAMETER_LENGTH)) {
+    throw new GatewayError(414, 'A name in the path is too long')
+  }
+  for (const name of query.keys()) {
+    if (name === 'token' || Object.hasOwn(route.query ?? {}, name)) continue
+    const known = Object.keys(route.query ?? {}).join(', ') || 'none'
+    throw new GatewayError(400, `The parameter "${name.slice(0, 100)}" is unknown. This call has: ${known}`)
+  }
+  const given = credentialsOf(incoming)
+  const inHeader = given !== null && 'bearer' in given && given.bearer.startsWith(TOKEN_PREFIX) ? given.bearer : null
+  const token = query.get('token') ?? inHeader
+  const grant = token === null ? null : tokens.open(token, clock.now())
+  if (grant !== null && route.takesTokens !== true) throw new GatewayError(40_301, 'A token does not allow this call')
+  // The holder of a token must not get a window for a password, and neither must the visitor of a page.
+  if (callers.needsLogin && given === null && grant === null && incoming.headers.origin === undefined) {
+    outgoing.setHeader('www-authenticate', 'Basic realm="Ottla"')
+  }
+  const caller = await callers.acquire(grant === null ? given : grant.credentials, hostOf(incoming))
+  return new Exchange({ incoming, outgoing, caller, grant, params, query, clock, budget })
+}
+
+function credentialsOf({ headers: { authorization } }: IncomingMessage): Credentials | null {
+  if (authorization === undefined) return null
+  const [, scheme = '', value = ''] = /^(\w+) +(\S+)$/.exec(authorization) ?? []
+  if (scheme.toLowerCase() === 'bearer') return { bearer: value }
+  const text = scheme.toLowerCase() === 'basic' ? Buffer.from(value, 'base64').toString() : ''
+  const colon = text.indexOf(':')
+  if (colon > 0 && !text.includes('\0')) return { name: text.slice(0, colon), password: text.slice(colon + 1) }
+  throw new GatewayError(40_101, 'Authorization must be Basic with a name and a password, or Bearer with a token')
+}
+
+function send(outgoing: ServerResponse, status: number, type = 'application/json', json: string): void {
+  outgoing.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(json), ...SAFE_HEADERS })
+  outgoing.end(json)
+}
+
+function errorResponse(error: Error): Response {
+  const { status, json } = gatewayError(error)
+  return respond(status, 'application/json', json)
+}

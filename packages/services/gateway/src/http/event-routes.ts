@@ -1,0 +1,133 @@
+/** Server-sent events, and the tokens for them. */
+import type { ServerResponse } from 'node:http'
+import { type Clock, stringifyJson, type Timer } from '@ottla/base'
+import { rightsOfTopics } from '@ottla/client/internal'
+import * as v from 'valibot'
+import { GatewayError } from '../errors.ts'
+import type { Listener, LiveEvent } from '../live/listener.ts'
+import type { ListenOptions, Live } from '../live/live.ts'
+import { checkGrant, expired, grantedKeys, type Tokens } from '../tokens.ts'
+import { drained, type Exchange, SAFE_HEADERS, topicName } from './exchange.ts'
+import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
+import { fields, list, type Reply, type Route, reply, topicField, whole } from './route.ts'
+
+/** Proxies close connections that are silent for long. */
+const HEARTBEAT_MS = 15_000
+/** A listener that takes no bytes for so many heartbeats loses its connection. */
+const MAX_STALLED = 4
+const STREAM_HEADERS = {
+  ...SAFE_HEADERS,
+  'content-type': 'text/event-stream',
+  // These ask proxies not to collect or compress the events.
+  'cache-control': 'no-store, no-transform',
+  'x-accel-buffering': 'no',
+}
+
+const NewToken = fields({
+  read: v.optional(list(topicField, 0, 100), []),
+  write: v.optional(list(topicField, 0, 100), []),
+  keys: v.optional(list(v.unknown(), 1, 100)),
+  ttlSeconds: v.optional(whole(1, 3600), 300),
+})
+
+export function eventRoutes(live: Live, tokens: Tokens): Route[] {
+  return [
+    {
+      method: 'GET',
+      path: '/topics/:topic/events',
+      summary: 'Sends the records of one topic, or of several with commas between them, as server-sent events',
+      query: {
+        from: 'latest (default), earliest, state, or a time such as 2026-01-31T12:00:00Z.',
+        cursor: 'The id of an event. The stream goes on after it.',
+        key: 'Only records with this key. May be repeated.',
+        ...FORMAT_QUERY,
+      },
+      headers: { 'Last-Event-ID': 'As `cursor`, and counts before it.' },
+      type: 'text/event-stream',
+      example: `id: orders~Ab3xQ9:8\ndata: ${JSON.stringify(RECORD_EXAMPLE)}\n\n`,
+      takesTokens: true,
+      handle: (exchange) => stream(exchange, live),
+    },
+    {
+      method: 'POST',
+      path: '/tokens',
+      summary: 'Makes a token with a part of your rights: some topics and keys, for a short time',
+      body: NewToken,
+      example: { token: 'ottla_…', expiresAt: 1_700_000_300_000 },
+      handle: (exchange) => newToken(exchange, tokens),
+    },
+  ]
+}
+
+async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
+  const { caller, clock } = exchange
+  const { read, write, keys, ttlSeconds } = await exchange.json(NewToken)
+  const names = [...new Set([...read, ...write])]
+  if (names.length === 0) throw new GatewayError(422, 'Name the topics of the token in `read` or `write`')
+  const rights = await rightsOfTopics(caller.kafka.engine, names)
+  for (const [at, { mayRead, mayWrite, isMissing }] of rights.entries()) {
+    const name = names[at]!
+    if (isMissing) throw new GatewayError(40_401, `The topic ${name} does not exist`)
+    const lacking = read.includes(name) && !mayRead ? 'READ' : write.includes(name) && !mayWrite ? 'WRITE' : null
+    if (lacking !== null) throw new GatewayError(40_301, `This needs the permission ${lacking} for the topic ${name}`)
+  }
+  const expiresAt = clock.now() + 1000 * ttlSeconds
+  const grant = { credentials: caller.credentials, read, write, keys: keys?.map(stringifyJson) ?? null, expiresAt }
+  return reply({ token: tokens.seal(grant), expiresAt })
+}
+
+async function stream(exchange: Exchange, live: Live): Promise<null> {
+  const { incoming, outgoing, caller, grant, query, params, clock } = exchange
+  const topics = params['topic']!.split(',').map(topicName)
+  for (const topic of topics) checkGrant(grant, 'read', topic)
+  const listener = await live.listen(caller, {
+    topics,
+    from: startOf(query.get('from') ?? 'latest'),
+    cursor: (incoming.headers['last-event-id'] as string | undefined) || query.get('cursor'),
+    keys: grantedKeys(grant, keysOf(exchange)),
+    ...formatsOf(exchange),
+  })
+  // A listener that loses its connection before the first record goes on at this id.
+  outgoing.writeHead(200, STREAM_HEADERS).write(`retry: 1000\nid: ${listener.cursor}\n\n`)
+  // The request ends here, so that an open stream keeps less memory.
+  void send(listener, outgoing, clock, grant?.expiresAt ?? null)
+  return null
+}
+
+async function send(listener: Listener, outgoing: ServerResponse, clock: Clock, endMs: number | null): Promise<void> {
+  let stalled = 0
+  const beat = (): void => {
+    stalled = outgoing.writableNeedDrain ? stalled + 1 : 0
+    heartbeat = clock.schedule(HEARTBEAT_MS, beat)
+    if (stalled >= MAX_STALLED) outgoing.destroy()
+    // With a filter, the cursor moves on without events.
+    else if (stalled === 0) outgoing.write(`: still here\nid: ${listener.cursor}\n\n`)
+  }
+  let heartbeat: Timer = clock.schedule(HEARTBEAT_MS, beat)
+  const expiry = endMs === null ? null : clock.schedule(Math.max(0, endMs - clock.now()), () => listener.end(expired()))
+  listener.onEnd = ({ json }) => {
+    heartbeat.cancel()
+    expiry?.cancel()
+    if (outgoing.writableNeedDrain) outgoing.destroy()
+    else outgoing.end(`event: end\ndata: ${json}\n\n`)
+  }
+  outgoing.on('close', () => listener.end())
+  if (outgoing.destroyed) listener.end()
+  for (let events = await listener.next(); events !== null; events = await listener.next()) {
+    if (outgoing.writableEnded) return
+    if (outgoing.write(events.map(eventText).join(''))) continue
+    await drained(outgoing)
+    stalled = 0
+  }
+}
+
+function eventText({ type, json, cursor }: LiveEvent): string {
+  return `${type === 'record' ? '' : `event: ${type}\n`}${cursor === null ? '' : `id: ${cursor}\n`}data: ${json}\n\n`
+}
+
+function startOf(from: string): ListenOptions['from'] {
+  if (from === 'earliest' || from === 'latest' || from === 'state') return from
+  const time = new Date(/^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(from) ? from : Number.NaN)
+  if (time.getTime() >= 0) return time
+  throw new GatewayError(400, '`from` must be earliest, latest, state, or a time such as 2026-01-31T12:00:00Z')
+}

@@ -1,0 +1,185 @@
+/**
+ * One request with its caller. It uses Node's request and response itself: a GET of Confluent's API can have a body,
+ * and the streams of `Request` and `Response` take longer than the rest of a produce.
+ */
+import { isUtf8 } from 'node:buffer'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { type Clock, hasMoreJsonValues, parseJson } from '@ottla/base'
+import { checked } from '@ottla/http'
+import type * as v from 'valibot'
+import type { Caller } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { fingerprintOf } from '../records/write.ts'
+import type { Grant } from '../tokens.ts'
+
+export const MAX_BODY_BYTES: number = 8 * 1024 * 1024
+export const MAX_VALUES = 250_000
+const BODY_TIMEOUT_MS = 30_000
+/** The memory for the bodies of all open requests. */
+const MAX_HELD_BYTES = 128 * 1024 * 1024
+const MAX_IDEMPOTENCY_KEY = 255
+const NO_BODY = Buffer.alloc(0)
+
+/** What all requests of a gateway share. */
+export class Budget {
+  #bytes = 0
+
+  /** Throws GatewayError 503. */
+  take(bytes: number): void {
+    if (this.#bytes + bytes > MAX_HELD_BYTES) throw new GatewayError(503, 'The gateway is busy. Try again soon')
+    this.#bytes += bytes
+  }
+
+  give(bytes: number): void {
+    this.#bytes -= bytes
+  }
+}
+
+export interface ExchangeFacts {
+  readonly incoming: IncomingMessage
+  readonly outgoing: ServerResponse
+  readonly caller: Caller
+  /** null if the request has no token. */
+  readonly grant: Grant | null
+  readonly params: Readonly<Record<string, string>>
+  readonly query: URLSearchParams
+  readonly clock: Clock
+  readonly budget: Budget
+}
+
+export interface Exchange extends ExchangeFacts {}
+
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the constructor copies all facts
+export class Exchange {
+  #held = 0
+  #body: Buffer = NO_BODY
+
+  constructor(facts: ExchangeFacts) {
+    Object.assign(this, facts)
+  }
+
+  get isGone(): boolean {
+    return this.outgoing.destroyed
+  }
+
+  /** Counts bytes of this request until it ends. A negative number gives them back. Throws GatewayError 503. */
+  hold(bytes: number): void {
+    this.budget.take(bytes)
+    this.#held += bytes
+  }
+
+  [Symbol.dispose](): void {
+    this.budget.give(this.#held)
+    this.caller.release()
+  }
+
+  /** An empty body is `{}`. `code` is for JSON with wrong fields. Rejects with GatewayError. */
+  async json<T>(schema: v.GenericSchema<unknown, T>, code = 422): Promise<T> {
+    this.#body = await this.#read()
+    const value = this.#body.length === 0 ? {} : jsonOf(this.#body)
+    return checked(schema, value, (message) => new GatewayError(code, message))
+  }
+
+  /** null without `Idempotency-Key`. By default, it is for the body that `json` has read. */
+  fingerprint(body: Buffer = this.#body, index = 0): Buffer | null {
+    const { headers } = this.incoming
+    const key = headers['idempotency-key'] as string | undefined
+    if (key === undefined) return null
+    if (key === '' || key.length > MAX_IDEMPOTENCY_KEY) {
+      throw new GatewayError(400, `Idempotency-Key must have 1 to ${MAX_IDEMPOTENCY_KEY} characters`)
+    }
+    return fingerprintOf(this.caller, key, JSON.stringify([this.params, index]), body)
+  }
+
+  /** A parameter of the query. Throws GatewayError 400. */
+  integer(name: string, fallback: number, [min, max]: readonly [number, number]): number {
+    const text = this.query.get(name)
+    if (text === null) return fallback
+    if (/^-?\d{1,16}$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
+    throw new GatewayError(400, `\`${name}\` must be an integer from ${min} to ${max}`)
+  }
+
+  /** The partition in the path. Throws GatewayError 404. */
+  get partition(): number {
+    const text = this.params['partition']!
+    if (/^\d{1,9}$/.test(text)) return Number(text)
+    throw new GatewayError(404, 'The partition must be a number')
+  }
+
+  /** The topic in the path. Throws GatewayError 404. */
+  get topic(): string {
+    return topicName(this.params['topic']!)
+  }
+
+  #read(): Promise<Buffer> {
+    const { incoming } = this
+    return new Promise((resolve, reject) => {
+      const chunks: Buffer[] = []
+      let size = 0
+      const timer = this.clock.schedule(BODY_TIMEOUT_MS, () => fail(new GatewayError(408, 'The body is too slow')))
+      const fail = (error: unknown): void => {
+        timer.cancel()
+        incoming.off('data', onData).off('end', onEnd).off('close', onClose)
+        reject(error as Error)
+      }
+      const onData = (chunk: Buffer): void => {
+        size += chunk.length
+        try {
+          if (size > MAX_BODY_BYTES) throw tooLarge()
+          this.hold(chunk.length)
+          chunks.push(chunk)
+        } catch (error) {
+          fail(error)
+        }
+      }
+      const onClose = (): void => fail(new GatewayError(400, 'The body is incomplete'))
+      const onEnd = (): void => {
+        timer.cancel()
+        incoming.off('close', onClose)
+        resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks))
+      }
+      if (incoming.destroyed) onClose()
+      else incoming.on('data', onData).on('end', onEnd).on('close', onClose)
+    })
+  }
+}
+
+export function tooLarge(): GatewayError {
+  return new GatewayError(413, `The request has more than ${MAX_BODY_BYTES} bytes`)
+}
+
+/** Numbers keep all their digits. Throws GatewayError. */
+export function jsonOf(bytes: Buffer): unknown {
+  if (hasMoreJsonValues(bytes, MAX_VALUES)) {
+    throw new GatewayError(413, `The request has more than ${MAX_VALUES} JSON values`)
+  }
+  try {
+    if (isUtf8(bytes)) return parseJson(bytes.toString())
+  } catch {}
+  throw new GatewayError(400, 'The body is not JSON')
+}
+
+export const TOPIC_NAME: RegExp = /^[\w.-]{1,249}$/
+
+/** Throws GatewayError 404. */
+export function topicName(text: string): string {
+  if (TOPIC_NAME.test(text)) return text
+  throw new GatewayError(40_401, 'The name of a topic has 1 to 249 letters, digits, dots, hyphens and underscores')
+}
+
+/** Resolves when the client has taken what was written, or has gone. */
+export function drained(outgoing: ServerResponse): Promise<void> {
+  if (outgoing.destroyed || !outgoing.writableNeedDrain) return Promise.resolve()
+  return new Promise((resolve) => {
+    const done = (): void => {
+      outgoing.off('drain', done).off('close', done)
+      resolve()
+    }
+    outgoing.on('drain', done).on('close', done)
+  })
+}
+
+export const SAFE_HEADERS: Readonly<Record<string, string>> = {
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+}

@@ -1,0 +1,70 @@
+/** A topic as a queue. */
+import * as v from 'valibot'
+import type { Queues } from '../queue/queues.ts'
+import { decided, parseReceipt, receiptText } from '../queue/receipt.ts'
+import { mayDecrypt, recordJson } from '../records/to-json.ts'
+import type { Exchange } from './exchange.ts'
+import { FORMAT_QUERY, formatsOf, RECORD_EXAMPLE } from './formats.ts'
+import { fields, int32, list, MAX_RECORDS, type Reply, type Route, topicField, whole } from './route.ts'
+
+const action = v.picklist(['accept', 'release', 'reject'])
+const Receive = fields({
+  topic: topicField,
+  maxRecords: v.optional(whole(1, 500), 10),
+  waitMs: v.optional(whole(0, 30_000), 10_000),
+})
+const Acknowledgement = fields({
+  receipt: v.string(),
+  action: v.optional(action, 'accept'),
+  except: v.optional(list(fields({ partition: int32, offset: whole(0), action }), 0, MAX_RECORDS), []),
+})
+
+export function queueRoutes(queues: Queues): Route[] {
+  return [
+    {
+      method: 'POST',
+      path: '/share-groups/:group/receive',
+      summary: 'Takes records of a share group. Others get them again unless they are acknowledged within `lockMs`',
+      query: FORMAT_QUERY,
+      body: Receive,
+      example: { records: [{ ...RECORD_EXAMPLE, deliveryCount: 1 }], receipt: 'eyJicm9r…', lockMs: 30_000 },
+      handle: (exchange) => receive(exchange, queues),
+    },
+    {
+      method: 'POST',
+      path: '/share-groups/:group/acknowledge',
+      summary: 'Accepts, releases or rejects all records of one receive, on any gateway',
+      body: Acknowledgement,
+      handle: async (exchange) => {
+        const body = await exchange.json(Acknowledgement)
+        const receipt = decided(parseReceipt(body.receipt), body.action, body.except)
+        await queues.acknowledge(exchange.caller, exchange.params['group']!, receipt)
+        return null
+      },
+    },
+  ]
+}
+
+async function receive(exchange: Exchange, queues: Queues): Promise<Reply> {
+  const { caller } = exchange
+  const group = exchange.params['group']!
+  const body = await exchange.json(Receive)
+  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, body.topic) }
+  const received = await queues.receive(caller, { ...body, group, isGone: () => exchange.isGone })
+  if (received === null) return { json: '{"records":[],"receipt":null}' }
+  // Others need not wait for the end of the locks if the records do not reach this caller.
+  const release = (): void =>
+    void queues.acknowledge(caller, group, decided(received.receipt, 'release', [])).catch(() => {})
+  const records: string[] = []
+  try {
+    for (const { record, deliveryCount } of received.records) {
+      records.push((await recordJson(caller, record, view, `,"deliveryCount":${deliveryCount}`)).json)
+    }
+  } catch (error) {
+    release()
+    throw error
+  }
+  if (exchange.isGone) release()
+  const receipt = receiptText(received.receipt)
+  return { json: `{"records":[${records.join()}],"receipt":"${receipt}","lockMs":${received.lockMs}}` }
+}

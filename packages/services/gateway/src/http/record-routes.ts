@@ -1,0 +1,151 @@
+/** Write records, and read them by offset. Each gateway can answer each of these calls. */
+import { sleep, stringifyJson } from '@ottla/base'
+import { anyObject } from '@ottla/http'
+import * as v from 'valibot'
+import { GatewayError } from '../errors.ts'
+import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
+import { readAt, topicWith } from '../records/read.ts'
+import { mayDecrypt, type Part, partJson, recordJson } from '../records/to-json.ts'
+import { type Outgoing, write } from '../records/write.ts'
+import { checkGrant, expired, grantedKeys } from '../tokens.ts'
+import type { Exchange } from './exchange.ts'
+import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
+import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route, whole } from './route.ts'
+
+const FETCH_BYTES = 1024 * 1024
+/** A response gets no more records after so many characters. */
+const MAX_LENGTH = 4 * 1024 * 1024
+const POLL_MS = 200
+
+const NewRecords = fields({
+  records: list(
+    fields({
+      key: v.optional(v.unknown()),
+      value: v.unknown(),
+      headers: v.optional(anyObject),
+      partition: v.optional(int32),
+      timestamp: v.optional(whole(0)),
+    }),
+    1,
+    MAX_RECORDS,
+  ),
+})
+
+export const recordRoutes: readonly Route[] = [
+  {
+    method: 'POST',
+    path: '/topics/:topic/records',
+    summary: 'Writes records, with the latest schemas of the topic if it has some. 207 means that some have failed',
+    query: FORMAT_QUERY,
+    headers: IDEMPOTENCY,
+    body: NewRecords,
+    example: { results: [{ partition: 0, offset: 7 }] },
+    takesTokens: true,
+    handle: produce,
+  },
+  {
+    method: 'GET',
+    path: '/topics/:topic/partitions/:partition/records',
+    summary: 'Reads committed records from an offset on',
+    query: {
+      offset: 'A number, earliest (default) or latest. Go on with `next` of the response.',
+      limit: 'The maximum number of records. Default 100.',
+      waitMs: 'How long to wait for a first record. Default 0.',
+      key: 'Only records with this key. May be repeated.',
+      ...FORMAT_QUERY,
+    },
+    example: { records: [RECORD_EXAMPLE], next: 8 },
+    takesTokens: true,
+    handle: read,
+  },
+]
+
+async function produce(exchange: Exchange): Promise<Reply> {
+  const { caller, grant, topic } = exchange
+  checkGrant(grant, 'write', topic)
+  const formats = formatsOf(exchange)
+  const { records } = await exchange.json(NewRecords)
+  if (grant?.keys != null) {
+    // Another format would make other bytes of the same JSON.
+    if (formats.key === 'json' || records.some(({ partition }) => partition !== undefined)) {
+      throw new GatewayError(40_301, 'A token with keys allows neither `partition` nor keyFormat=json')
+    }
+    grantedKeys(
+      grant,
+      records.map(({ key = null }) => stringifyJson(key)),
+    )
+  }
+  const writers = { key: await writerOfTopic(caller, topic, 'key'), value: await writerOfTopic(caller, topic, 'value') }
+  const bytesOf = (value: unknown, part: Part, at: number): Buffer | null | Promise<Buffer> => {
+    if (value === undefined || value === null) return null
+    const writer = writers[part]
+    if (writer !== null) return encodeWith(caller, writer, value, { topic, part })
+    return plainBytes(value, formats[part], `\`records.${at}.${part}\``)
+  }
+  const outgoing: Outgoing[] = []
+  for (const [at, { key, value, headers, partition, timestamp }] of records.entries()) {
+    outgoing.push({
+      key: await bytesOf(key, 'key', at),
+      value: await bytesOf(value, 'value', at),
+      ...(headers !== undefined && { headers: headersOf(headers, at) }),
+      ...(partition !== undefined && { partition }),
+      ...(timestamp !== undefined && { timestamp }),
+    })
+  }
+  const results = await write(caller, topic, outgoing, exchange.fingerprint())
+  const failed = results.filter((one) => one instanceof GatewayError)
+  if (failed.length === results.length) throw failed[0]!
+  const json = results.map((one) => (one instanceof GatewayError ? one.json : JSON.stringify(one)))
+  return { status: failed.length === 0 ? 200 : 207, json: `{"results":[${json.join()}]}` }
+}
+
+function headersOf(headers: Readonly<Record<string, unknown>>, at: number): NonNullable<Outgoing['headers']> {
+  const bytesOf = (one: unknown): Buffer | null =>
+    one === null ? null : plainBytes(one, 'string', `A header of \`records.${at}\``)
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value].flat().map(bytesOf)]))
+}
+
+async function read(exchange: Exchange): Promise<Reply> {
+  const { caller, grant, topic, partition, query, clock } = exchange
+  checkGrant(grant, 'read', topic)
+  const keys = grantedKeys(grant, keysOf(exchange))
+  const limit = exchange.integer('limit', 100, [1, MAX_RECORDS])
+  const untilMs = clock.monotonic() + exchange.integer('waitMs', 0, [0, 30_000])
+  const place = { topic, partition }
+  await topicWith(caller.kafka, topic, partition)
+  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic) }
+  const from = query.get('offset') ?? 'earliest'
+  let next =
+    from === 'earliest' || from === 'latest'
+      ? (
+          await caller.kafka
+            .admin()
+            .offsets.list(place, from === 'latest' ? 'end' : 'start', { isolation: 'committed' })
+        )[0]!.offset
+      : exchange.integer('offset', 0, [0, Number.MAX_SAFE_INTEGER])
+  const shown: string[] = []
+  for (let length = 0; ; ) {
+    const offset = next
+    exchange.hold(FETCH_BYTES)
+    const found = await readAt(caller.kafka, place, offset, FETCH_BYTES)
+    if (grant !== null && clock.now() >= grant.expiresAt) throw expired()
+    next = found.next
+    if (found.gap !== null) {
+      return { json: JSON.stringify({ records: [], next, gap: { from: offset, to: next, reason: found.gap } }) }
+    }
+    for (const record of found.records) {
+      if (shown.length === limit || length > MAX_LENGTH) {
+        next = record.offset
+        break
+      }
+      if (keys !== null && !keys.has((await partJson(caller, record, 'key', { ...view, key: 'auto' })).json)) continue
+      const { json } = await recordJson(caller, record, view)
+      shown.push(json)
+      length += json.length
+    }
+    exchange.hold(-FETCH_BYTES)
+    if (shown.length > 0 || clock.monotonic() >= untilMs || exchange.isGone) break
+    if (next === offset) await sleep(clock, Math.min(POLL_MS, untilMs - clock.monotonic()))
+  }
+  return { json: `{"records":[${shown.join()}],"next":${next}}` }
+}

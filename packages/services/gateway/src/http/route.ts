@@ -1,0 +1,69 @@
+/** A route has its code and its description in one place, so the OpenAPI document cannot miss one. */
+import * as v from 'valibot'
+import { type Exchange, TOPIC_NAME } from './exchange.ts'
+
+/** JSON text with its status and media type. */
+export interface Reply {
+  readonly json: string
+  readonly status?: number
+  readonly type?: string
+}
+
+export interface Route {
+  readonly method: 'GET' | 'POST' | 'DELETE'
+  /** With parameters such as `:topic`. */
+  readonly path: string
+  readonly summary: string
+  /** The parameters of the query, with their descriptions. Others are refused. */
+  readonly query?: Readonly<Record<string, string>>
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: v.GenericSchema
+  /** The media types of the body. Default: `application/json`. */
+  readonly accepts?: readonly string[]
+  /** A response as an example. Missing: 204. */
+  readonly example?: unknown
+  /** The media type of the response. Default: `application/json`. */
+  readonly type?: string
+  /** True if the holder of a token may call it. Then the route must check the grant. */
+  readonly takesTokens?: boolean
+  /** Resolves to null for 204, or if it has responded itself. */
+  readonly handle: (exchange: Exchange) => Promise<Reply | null>
+}
+
+export function reply(value: unknown): Reply {
+  return { json: JSON.stringify(value) }
+}
+
+/** A JSON object. An unknown field is an error. */
+export function fields<const E extends v.ObjectEntries>(
+  entries: E,
+): v.GenericSchema<unknown, v.InferOutput<v.StrictObjectSchema<E, undefined>>> {
+  return v.strictObject(entries, ({ expected }) => {
+    if (expected === 'Object') return 'must be a JSON object'
+    return expected === 'never'
+      ? `must be left out. The fields are ${Object.keys(entries).join(', ')}`
+      : 'must be there'
+  }) as never
+}
+
+export function whole(min: number, max: number = Number.MAX_SAFE_INTEGER): v.GenericSchema<unknown, number> {
+  const message = `must be an integer from ${min} to ${max}`
+  return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
+}
+
+export function list<T>(item: v.GenericSchema<unknown, T>, min: number, max: number): v.GenericSchema<unknown, T[]> {
+  const message = `must have ${min} to ${max} entries`
+  return v.pipe(v.array(item), v.minLength(min, message), v.maxLength(max, message))
+}
+
+export const int32: v.GenericSchema<unknown, number> = whole(0, 2 ** 31 - 1)
+export const topicField: v.GenericSchema<unknown, string> = v.pipe(
+  v.string(),
+  v.regex(TOPIC_NAME, 'must be the name of a topic'),
+)
+
+export const MAX_RECORDS = 10_000
+export const IDEMPOTENCY: Readonly<Record<string, string>> = {
+  'Idempotency-Key':
+    'With the same key and the same body, a repeated request writes nothing and gets the same offsets.',
+}

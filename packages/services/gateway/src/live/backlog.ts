@@ -1,0 +1,100 @@
+/** The reads of listeners that are behind the shared records. Each reads with its own client. */
+import type { TopicPartition } from '@ottla/client'
+import type { Caller } from '../callers.ts'
+import { readAt } from '../records/read.ts'
+import { Entry } from './entry.ts'
+
+const FETCH_BYTES = 512 * 1024
+/** The state has each key only once in a piece of this size. */
+const STATE_BYTES = 16 * 1024 * 1024
+/** The memory for all pieces. The oldest one is dropped for a new one, and its listener reads it again. */
+const MAX_BYTES = 128 * 1024 * 1024
+const READS_PER_CALLER = 4
+
+/** Records of one partition that a listener has read, but not sent yet. */
+export interface Piece {
+  /** null after it was dropped. */
+  entries: readonly Entry[] | null
+  /** The offset after the piece. */
+  readonly next: number
+  readonly gap: string | null
+  readonly size: number
+}
+
+/** For the state of a compacted topic. */
+export interface StateRange {
+  readonly until: number
+  /** False if the listener cannot have the keys that they delete. */
+  readonly needsTombstones: boolean
+}
+
+export class Backlog {
+  readonly #pieces = new Set<Piece>()
+  #size = 0
+  readonly #lanes = new WeakMap<Caller, Promise<unknown>[]>()
+
+  /** Call `drop` after its use. If `isWanted` is false at its turn, the piece is empty. */
+  read(
+    caller: Caller,
+    place: TopicPartition & { readonly offset: number },
+    state: StateRange | null,
+    isWanted: () => boolean,
+  ): Promise<Piece> {
+    const lanes = this.#lanes.get(caller) ?? Array.from({ length: READS_PER_CALLER }, () => Promise.resolve())
+    this.#lanes.set(caller, lanes)
+    const reading = lanes.shift()!.then(async () => {
+      if (!isWanted()) return { entries: null, next: place.offset, gap: null, size: 0 }
+      return this.#keep(await (state === null ? readPiece(caller, place) : readState(caller, place, state)))
+    })
+    lanes.push(reading.then(nothing, nothing))
+    return reading
+  }
+
+  drop(piece: Piece): void {
+    if (this.#pieces.delete(piece)) this.#size -= piece.size
+    piece.entries = null
+  }
+
+  #keep(piece: Piece): Piece {
+    for (const oldest of this.#pieces) {
+      if (this.#size + piece.size <= MAX_BYTES) break
+      this.drop(oldest)
+    }
+    this.#pieces.add(piece)
+    this.#size += piece.size
+    return piece
+  }
+}
+
+function nothing(): void {}
+
+async function readPiece({ kafka }: Caller, place: TopicPartition & { readonly offset: number }): Promise<Piece> {
+  const { records, next, gap } = await readAt(kafka, place, place.offset, FETCH_BYTES)
+  const entries = records.map((record) => new Entry(record))
+  return { entries, next, gap, size: entries.reduce((sum, { size }) => sum + size, 0) }
+}
+
+/** Keeps the last record of each key, in the order of the offsets. So a cursor can point into the state. */
+async function readState(
+  caller: Caller,
+  place: TopicPartition & { readonly offset: number },
+  { until, needsTombstones }: StateRange,
+): Promise<Piece> {
+  const latest = new Map<string | number, Entry>()
+  let [next, size] = [place.offset, 0]
+  while (next < until && size < STATE_BYTES) {
+    const piece = await readPiece(caller, { ...place, offset: next })
+    if (piece.gap !== null && next === place.offset) return piece
+    if (piece.gap !== null || piece.next === next) break
+    for (const entry of piece.entries!) {
+      const { key, value, offset } = entry.record
+      if (offset >= until) break
+      const name = key?.toString('latin1') ?? offset
+      latest.delete(name)
+      if (value !== null || needsTombstones) latest.set(name, entry)
+    }
+    next = Math.min(piece.next, until)
+    size += piece.size
+  }
+  return { entries: [...latest.values()], next, gap: null, size }
+}

@@ -1,0 +1,50 @@
+import type { ConsumerRecord } from '@ottla/client'
+import type { Caller } from '../callers.ts'
+import { sizeOf } from '../records/read.ts'
+import { partJson, recordJson, type Shown, type View } from '../records/to-json.ts'
+
+/** A record with its JSON. All listeners with the same view share one encoding. */
+export class Entry {
+  readonly record: ConsumerRecord
+  /** About its memory with one encoding, in bytes. */
+  readonly size: number
+  readonly #shown = new Map<string, Shown | Promise<Shown>>()
+
+  constructor(record: ConsumerRecord) {
+    this.record = record
+    this.size = 2 * sizeOf(record)
+  }
+
+  /** The JSON of the record. Rejects if the registry is away. */
+  json(caller: Caller, view: View): string | Promise<string> {
+    return this.#shared(`${view.key} ${view.value} ${view.decrypts}`, () => recordJson(caller, this.record, view))
+  }
+
+  /** The JSON of the key in the format `auto`. Filters compare it. */
+  key(caller: Caller, { decrypts }: View): string | Promise<string> {
+    return this.#shared(decrypts ? 'plain key' : 'key', () =>
+      partJson(caller, this.record, 'key', { key: 'auto', value: 'auto', decrypts }),
+    )
+  }
+
+  #shared(name: string, show: () => Promise<Shown>): string | Promise<string> {
+    const known = this.#shown.get(name)
+    if (known === undefined) {
+      const showing = show()
+      this.#shown.set(name, showing)
+      return showing.then(
+        (shown) => {
+          if (shown.isPersonal === true) this.#shown.delete(name)
+          else this.#shown.set(name, shown)
+          return shown.json
+        },
+        (error: unknown) => {
+          this.#shown.delete(name)
+          throw error
+        },
+      )
+    }
+    if (!(known instanceof Promise)) return known.json
+    return known.then(async (shown) => (shown.isPersonal === true ? await show() : shown).json)
+  }
+}

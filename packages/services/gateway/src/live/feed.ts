@@ -1,0 +1,184 @@
+/** One consumer for all listeners of a topic. It keeps the newest records, and never waits for a listener. */
+import type { Timer } from '@ottla/base'
+import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
+import { topicRights } from '@ottla/client/internal'
+import type { Caller } from '../callers.ts'
+import { GatewayError, gatewayError } from '../errors.ts'
+import { topicNow } from '../records/read.ts'
+import { mayDecrypt } from '../records/to-json.ts'
+import { Entry } from './entry.ts'
+
+/** The memory for the newest records of a topic. */
+const TAIL_BYTES = 8 * 1024 * 1024
+const MIB = 1024 * 1024
+
+/** The records of a partition from offset `from` until before `to`, as they were fetched. */
+export interface Tail {
+  from: number
+  to: number
+  readonly batches: (readonly Entry[])[]
+}
+
+export interface Follower {
+  readonly caller: Caller
+  wake(): void
+  end(reason: GatewayError): void
+}
+
+interface Audience {
+  readonly followers: Set<Follower>
+  decrypts: boolean
+}
+
+/** Resolves to true if the caller also sees encrypted fields. Rejects with GatewayError or a KafkaError. */
+export async function checkReader(caller: Caller, topic: string): Promise<boolean> {
+  const { mayRead, isMissing } = await topicRights(caller.kafka.engine, topic)
+  if (isMissing) throw new GatewayError(40_401, `The topic ${topic} does not exist`)
+  if (!mayRead) throw new GatewayError(40_301, `This needs the permission READ for the topic ${topic}`)
+  return await mayDecrypt(caller, topic)
+}
+
+export class Feed {
+  /** By partition. */
+  readonly tails: Tail[]
+  readonly #topic: TopicInfo
+  readonly #checkMs: number
+  readonly #onEmpty: () => void
+  readonly #audiences = new Map<Caller, Audience>()
+  /** The batches of all tails, oldest first. */
+  readonly #order: { readonly tail: Tail; readonly size: number }[] = []
+  #size = 0
+  /** The gateway has no rights of its own, so the consumer belongs to one of the listeners. */
+  #reader: { readonly caller: Caller; readonly consumer: Consumer } | null = null
+  #timer: Timer | null = null
+  #checkAtMs: number | null = null
+
+  constructor(topic: TopicInfo, ends: readonly number[], checkMs: number, onEmpty: () => void) {
+    this.tails = ends.map((end) => ({ from: end, to: end, batches: [] }))
+    this.#topic = topic
+    this.#checkMs = checkMs
+    this.#onEmpty = onEmpty
+  }
+
+  /** The caller has passed `checkReader`. */
+  join(follower: Follower, decrypts: boolean, partitionCount: number): void {
+    const audience = this.#audiences.get(follower.caller) ?? { followers: new Set(), decrypts }
+    this.#audiences.set(follower.caller, audience)
+    audience.decrypts = decrypts
+    audience.followers.add(follower)
+    if (this.#reader === null) this.#read(follower.caller)
+    this.#grow(partitionCount)
+  }
+
+  leave(follower: Follower): void {
+    const { caller } = follower
+    const followers = this.#audiences.get(caller)?.followers
+    if (followers?.delete(follower) !== true || followers.size > 0) return
+    this.#audiences.delete(caller)
+    if (this.#reader?.caller !== caller) return
+    this.#reader.consumer.close().catch(() => {})
+    this.#reader = null
+    this.#timer?.cancel()
+    const [other] = this.#audiences.keys()
+    if (other === undefined) this.#onEmpty()
+    else this.#read(other)
+  }
+
+  decrypts(caller: Caller): boolean {
+    return this.#audiences.get(caller)?.decrypts === true
+  }
+
+  #read(caller: Caller): void {
+    const consumer = caller.kafka.consumer({
+      isolationLevel: 'read_committed',
+      autoOffsetReset: 'none',
+      fetchMaxBytes: MIB,
+      bufferBytes: 4 * MIB,
+      isTraced: false,
+      // Listeners that read this place themselves report the gap.
+      onOversizedBatch: ({ partition, nextOffset }) => this.#skip(partition, nextOffset),
+    })
+    this.#reader = { caller, consumer }
+    consumer.assign(this.tails.map(({ to }, partition) => ({ topic: this.#topic.name, partition, offset: to })))
+    consumer
+      .run({ eachBatch: ({ records }) => this.#reader?.consumer === consumer && this.#add(records) })
+      .catch((error: unknown) => {
+        if (this.#reader?.consumer !== consumer) return
+        // When the listeners come back, each finds out what has become of its own offsets.
+        const isLost = error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE'
+        this.#end(caller, isLost ? new GatewayError(503, error.message) : gatewayError(error))
+      })
+    this.#checkLater(caller)
+  }
+
+  #add(records: readonly ConsumerRecord[]): void {
+    while (this.#size > TAIL_BYTES) {
+      const { tail, size } = this.#order.shift()!
+      tail.from = Math.max(tail.from, tail.batches.shift()!.at(-1)!.record.offset + 1)
+      this.#size -= size
+    }
+    const entries = records.map((record) => new Entry(record))
+    const { partition, offset } = records.at(-1)!
+    const tail = this.tails[partition]!
+    const size = entries.reduce((sum, entry) => sum + entry.size, 0)
+    tail.batches.push(entries)
+    tail.to = Math.max(tail.to, offset + 1)
+    this.#order.push({ tail, size })
+    this.#size += size
+    this.#wake()
+  }
+
+  #skip(partition: number, nextOffset: number): void {
+    const tail = this.tails[partition]!
+    tail.from = nextOffset
+    tail.to = nextOffset
+    this.#wake()
+  }
+
+  #wake(): void {
+    for (const { followers } of this.#audiences.values()) for (const follower of followers) follower.wake()
+  }
+
+  #grow(partitionCount: number): void {
+    if (partitionCount <= this.tails.length || this.#reader === null) return
+    const known = this.tails.length
+    while (this.tails.length < partitionCount) this.tails.push({ from: 0, to: 0, batches: [] })
+    const topic = this.#topic.name
+    this.#reader.consumer.assign(
+      this.tails.map((_, partition) => (partition < known ? { topic, partition } : { topic, partition, offset: 0 })),
+    )
+  }
+
+  /** The time counts from the last check, also if the reader has changed since. */
+  #checkLater({ kafka }: Caller): void {
+    const { clock } = kafka.engine.world
+    this.#checkAtMs ??= clock.monotonic() + this.#checkMs
+    this.#timer = clock.schedule(Math.max(0, this.#checkAtMs - clock.monotonic()), () => {
+      this.#checkAtMs = null
+      this.#checkLater(this.#reader!.caller)
+      for (const [caller, audience] of this.#audiences) void this.#check(caller, audience)
+    })
+  }
+
+  async #check(caller: Caller, audience: Audience): Promise<void> {
+    const { name, id } = this.#topic
+    try {
+      audience.decrypts = await checkReader(caller, name)
+      if (caller !== this.#reader?.caller) return
+      const now = await topicNow(caller.kafka, name)
+      if (now.id === id) return this.#grow(now.partitions.length)
+      for (const one of [...this.#audiences.keys()]) this.#end(one, madeAgain(name))
+    } catch (error) {
+      // Also if no broker responds: the records of others must not reach a caller whose rights are unknown.
+      this.#end(caller, gatewayError(error))
+    }
+  }
+
+  #end(caller: Caller, reason: GatewayError): void {
+    for (const follower of [...(this.#audiences.get(caller)?.followers ?? [])]) follower.end(reason)
+  }
+}
+
+export function madeAgain(topic: string): GatewayError {
+  return new GatewayError(416, `The topic ${topic} was deleted and created again. Begin without a cursor`)
+}

@@ -1,0 +1,199 @@
+import { sleep } from '@ottla/base'
+import type { Caller } from '../callers.ts'
+import { GatewayError, gatewayError } from '../errors.ts'
+import type { View } from '../records/to-json.ts'
+import type { Backlog, Piece } from './backlog.ts'
+import { cursorText, type TopicCursor } from './cursor.ts'
+import type { Entry } from './entry.ts'
+import type { Feed, Follower, Tail } from './feed.ts'
+
+/** One call of `next` returns about so many characters, and looks at so many records. */
+const TURN_LENGTH = 32 * 1024
+const TURN_RECORDS = 1000
+/** With more partitions, only the last event of a turn has a cursor, because it is longer than most records. */
+const FEW_PARTITIONS = 64
+const RETRY_MS = 200
+
+export interface LiveEvent {
+  /** `ready` follows the state of a compacted topic. `gap` has `topic`, `partition`, `from`, `to` and `reason`. */
+  readonly type: 'record' | 'ready' | 'gap'
+  readonly json: string
+  /** The place after this event. */
+  readonly cursor: string | null
+}
+
+export interface Followed extends TopicCursor {
+  readonly feed: Feed
+  /** Where the state ends, by partition. Empty if the listener wants none. */
+  readonly stateEnds: readonly number[]
+  /** The offsets of a listener that has nothing yet. Empty after a cursor. */
+  readonly starts: readonly number[]
+}
+
+export interface Wish extends Pick<View, 'key' | 'value'> {
+  /** Only records with these keys, as JSON. null: all. */
+  readonly keys: ReadonlySet<string> | null
+}
+
+/** Follows topics from its own offsets. It has no queue, so one that is not asked for events costs no memory. */
+export class Listener implements Follower {
+  readonly caller: Caller
+  /** Called once, also if nobody waits for `next`. */
+  onEnd: ((reason: GatewayError) => void) | null = null
+  readonly #topics: readonly Followed[]
+  readonly #wish: Wish
+  readonly #backlog: Backlog
+  #isInState: boolean
+  #piece: { readonly piece: Piece; readonly topic: Followed; readonly partition: number } | null = null
+  /** Partitions take turns. */
+  #turn = 0
+  #wake: (() => void) | null = null
+  #reason: GatewayError | null = null
+
+  constructor(caller: Caller, topics: readonly Followed[], isInState: boolean, wish: Wish, backlog: Backlog) {
+    this.caller = caller.hold()
+    this.#topics = topics
+    this.#isInState = isInState
+    this.#wish = wish
+    this.#backlog = backlog
+    caller.onEnd.add(this.end)
+  }
+
+  /** The place after the events that `next` has returned. */
+  get cursor(): string {
+    return cursorText({ isInState: this.#isInState, topics: this.#topics })
+  }
+
+  /** Resolves to one or more events, or to null after the end. Call it again only after that. */
+  async next(): Promise<LiveEvent[] | null> {
+    try {
+      while (this.#reason === null) {
+        const events = await this.#step()
+        if (events.length > 0 && this.#reason === null) return events
+      }
+    } catch (error) {
+      this.end(gatewayError(error))
+    }
+    return null
+  }
+
+  wake(): void {
+    this.#wake?.()
+    this.#wake = null
+  }
+
+  readonly end = (reason: GatewayError = CLOSED): void => {
+    if (this.#reason !== null) return
+    this.#reason = reason
+    this.caller.onEnd.delete(this.end)
+    for (const { feed } of this.#topics) feed.leave(this)
+    this.#dropPiece()
+    this.caller.release()
+    this.wake()
+    this.onEnd?.(reason)
+  }
+
+  /** Looks for work and begins to wait in the same turn of the event loop, so it misses no `wake`. */
+  #step(): Promise<LiveEvent[]> {
+    if (this.#piece !== null) return this.#fromPiece()
+    const count = this.#topics.reduce((sum, { feed }) => sum + feed.tails.length, 0)
+    for (let left = count; left > 0; left--) {
+      this.#turn = (this.#turn + 1) % count
+      let [at, partition] = [0, this.#turn]
+      while (partition >= this.#topics[at]!.feed.tails.length) partition -= this.#topics[at++]!.feed.tails.length
+      const topic = this.#topics[at]!
+      const tail = topic.feed.tails[partition]!
+      // All records of a new partition are new.
+      while (topic.offsets.length <= partition) topic.offsets.push(0)
+      const offset = topic.offsets[partition]!
+      if (offset < (this.#isInState ? (topic.stateEnds[partition] ?? 0) : tail.from))
+        return this.#read(topic, partition)
+      if (!this.#isInState && offset < tail.to) return this.#show(topic, partition, batchAt(tail, offset), null)
+    }
+    if (!this.#isInState) return new Promise((resolve) => (this.#wake = () => resolve([])))
+    this.#isInState = false
+    return Promise.resolve([{ type: 'ready', json: '{}', cursor: this.cursor }])
+  }
+
+  async #read(topic: Followed, partition: number): Promise<LiveEvent[]> {
+    const offset = topic.offsets[partition]!
+    const needsTombstones = offset !== topic.starts[partition]
+    const state = this.#isInState ? { until: topic.stateEnds[partition]!, needsTombstones } : null
+    const place = { topic: topic.name, partition, offset }
+    const piece = await this.#backlog.read(this.caller, place, state, () => this.#reason === null)
+    this.#piece = { piece, topic, partition }
+    if (this.#reason !== null) this.#dropPiece()
+    // A new leader may not know yet how far the records are committed.
+    else if (piece.next === offset) await sleep(this.caller.kafka.engine.world.clock, RETRY_MS)
+    return this.#piece === null ? [] : await this.#fromPiece()
+  }
+
+  async #fromPiece(): Promise<LiveEvent[]> {
+    const { piece, topic, partition } = this.#piece!
+    const from = topic.offsets[partition]!
+    if (piece.gap !== null) {
+      topic.offsets[partition] = piece.next
+      this.#dropPiece()
+      const json = JSON.stringify({ topic: topic.name, partition, from, to: piece.next, reason: piece.gap })
+      return [{ type: 'gap', json, cursor: this.cursor }]
+    }
+    const events = piece.entries === null ? [] : await this.#show(topic, partition, piece.entries, piece.next)
+    if (piece.entries === null || topic.offsets[partition]! >= piece.next) this.#dropPiece()
+    return events
+  }
+
+  /** The offsets change only at the end, so `cursor` is never ahead of the events. */
+  async #show(
+    topic: Followed,
+    partition: number,
+    entries: readonly Entry[],
+    next: number | null,
+  ): Promise<LiveEvent[]> {
+    const { caller } = this
+    const { key, value, keys } = this.#wish
+    const view = { key, value, decrypts: topic.feed.decrypts(caller) }
+    const first = firstAt(entries, topic.offsets[partition]!, (entry) => entry)
+    const shown: (readonly [offset: number, json: string])[] = []
+    let at = first
+    for (let length = 0; at < entries.length && at < first + TURN_RECORDS && length < TURN_LENGTH; at++) {
+      const entry = entries[at]!
+      if (keys !== null) {
+        const name = entry.key(caller, view)
+        if (!keys.has(typeof name === 'string' ? name : await name)) continue
+      }
+      const made = entry.json(caller, view)
+      const json = typeof made === 'string' ? made : await made
+      shown.push([entry.record.offset, json])
+      length += json.length
+    }
+    const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= FEW_PARTITIONS
+    const events = shown.map(([offset, json], index): LiveEvent => {
+      topic.offsets[partition] = offset + 1
+      return { type: 'record', json, cursor: isShort || index === shown.length - 1 ? this.cursor : null }
+    })
+    topic.offsets[partition] = entries[at]?.record.offset ?? next ?? entries.at(-1)!.record.offset + 1
+    return events
+  }
+
+  #dropPiece(): void {
+    if (this.#piece !== null) this.#backlog.drop(this.#piece.piece)
+    this.#piece = null
+  }
+}
+
+const CLOSED: GatewayError = new GatewayError(499, 'The listener has gone')
+
+function batchAt({ batches }: Tail, offset: number): readonly Entry[] {
+  return batches[firstAt(batches, offset, (batch) => batch.at(-1)!)]!
+}
+
+/** The index of the first item at or after an offset. */
+function firstAt<T>(items: readonly T[], offset: number, entryOf: (item: T) => Entry): number {
+  let [low, high] = [0, items.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (entryOf(items[middle]!).record.offset < offset) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -1,0 +1,108 @@
+/** Live records for many listeners. It knows nothing of HTTP. */
+import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
+import type { Caller } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { topicNow } from '../records/read.ts'
+import { Backlog } from './backlog.ts'
+import { type Cursor, parseCursor, shortId } from './cursor.ts'
+import { checkReader, Feed, madeAgain } from './feed.ts'
+import { type Followed, Listener, type Wish } from './listener.ts'
+
+const MAX_TOPICS = 10
+/** The cursor must fit into a header. */
+const MAX_PARTITIONS = 500
+/** Each has its own connections and memory. */
+const MAX_FEEDS = 200
+
+export interface ListenOptions extends Wish {
+  readonly topics: readonly string[]
+  /** `state`: the last record of each key, then `ready`, then the changes. */
+  readonly from: 'earliest' | 'latest' | 'state' | Date
+  /** It takes the place of `from`. */
+  readonly cursor: string | null
+}
+
+interface Start extends Omit<Followed, 'feed'> {
+  readonly info: TopicInfo
+  readonly decrypts: boolean
+  readonly ends: readonly number[]
+}
+
+export class Live {
+  /** By name and id of the topic. */
+  readonly #feeds = new Map<string, Feed>()
+  readonly #backlog = new Backlog()
+  readonly #checkMs: number
+
+  /** The rights of each listener are checked again after `checkMs`. */
+  constructor(checkMs: number) {
+    this.#checkMs = checkMs
+  }
+
+  /** Call `end` of the listener after its use. Rejects with GatewayError or a KafkaError. */
+  async listen(caller: Caller, options: ListenOptions): Promise<Listener> {
+    const names = [...new Set(options.topics)]
+    if (names.length > MAX_TOPICS) throw new GatewayError(400, `One stream has at most ${MAX_TOPICS} topics`)
+    const cursor = options.cursor === null ? null : parseCursor(options.cursor)
+    if (cursor !== null && String(cursor.topics.map(({ name }) => name).sort()) !== String(names.toSorted())) {
+      throw new GatewayError(400, 'The cursor is for other topics. Begin without it')
+    }
+    const isInState = cursor?.isInState ?? options.from === 'state'
+    const starts = await Promise.all(names.map((name) => startOf(caller, name, options.from, cursor, isInState)))
+    if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
+      throw new GatewayError(400, `One stream has at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
+    }
+    if (this.#feeds.size + starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length > MAX_FEEDS) {
+      throw new GatewayError(503, `This gateway streams ${MAX_FEEDS} topics already. Use another one`)
+    }
+    if (caller.reason !== null) throw caller.reason
+    const topics = starts.map(({ info, ends, name, id, offsets, stateEnds, starts: first }) => {
+      return { name, id, offsets, stateEnds, starts: first, feed: this.#feedOf(info, ends) }
+    })
+    const listener = new Listener(caller, topics, isInState, options, this.#backlog)
+    for (const [at, { decrypts, ends }] of starts.entries()) topics[at]!.feed.join(listener, decrypts, ends.length)
+    return listener
+  }
+
+  #feedOf(topic: TopicInfo, ends: readonly number[]): Feed {
+    const key = keyOf(topic)
+    const feed = this.#feeds.get(key) ?? new Feed(topic, ends, this.#checkMs, () => this.#feeds.delete(key))
+    this.#feeds.set(key, feed)
+    return feed
+  }
+}
+
+function keyOf({ name, id }: TopicInfo): string {
+  return `${name} ${id}`
+}
+
+async function startOf(
+  caller: Caller,
+  name: string,
+  from: ListenOptions['from'],
+  cursor: Cursor | null,
+  isInState: boolean,
+): Promise<Start> {
+  const { kafka } = caller
+  const decrypts = await checkReader(caller, name)
+  const info = await topicNow(kafka, name)
+  const ends = await offsetsOf(kafka, info, 'end')
+  const common = { name, id: shortId(info), info, decrypts, ends, stateEnds: isInState ? ends : [] }
+  if (cursor === null) {
+    const found = from === 'latest' ? ends : await offsetsOf(kafka, info, from instanceof Date ? from : 'start')
+    const offsets = found.map((offset, partition) => (offset < 0 ? ends[partition]! : offset))
+    return { ...common, offsets, starts: isInState ? [...offsets] : [] }
+  }
+  const { id, offsets } = cursor.topics.find((topic) => topic.name === name)!
+  if (id !== common.id) throw madeAgain(name)
+  if (offsets.some((offset, partition) => offset > (ends[partition] ?? -1))) {
+    throw new GatewayError(416, `The cursor is after the end of ${name}. Begin without it`)
+  }
+  return { ...common, offsets, starts: [] }
+}
+
+async function offsetsOf(kafka: Kafka, topic: TopicInfo, position: OffsetPosition): Promise<number[]> {
+  const places = topic.partitions.map(({ index }) => ({ topic: topic.name, partition: index }))
+  const listed = await kafka.admin().offsets.list(places, position, { isolation: 'committed' })
+  return listed.sort((a, b) => a.partition - b.partition).map(({ offset }) => offset)
+}

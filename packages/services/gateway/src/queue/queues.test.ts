@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest'
+import { ask, setUp } from '../gateways.test-support.ts'
+
+interface Received {
+  readonly records: { value: number; partition: number; offset: number; deliveryCount: number }[]
+  readonly receipt: string
+}
+
+it('receives on one gateway, acknowledges on another, and delivers again after the first has died', async () => {
+  const { kafka, url, another } = await setUp({ brokers: 3, topics: [{ name: 'a', partitions: 3 }] })
+  await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  const other = await another()
+  const receive = async (at: string, waitMs = 20_000): Promise<Received> =>
+    (await ask(`POST ${at}/share-groups/g/receive`, { topic: 'a', waitMs })).json as Received
+  const acknowledge = async (body: object): Promise<number> =>
+    (await ask(`POST ${url}/share-groups/g/acknowledge`, body)).status
+  const producer = kafka.producer()
+  await producer.sendBatch(
+    'a',
+    [0, 1, 2].map((n) => ({ value: `${n}`, partition: 1 })),
+  )
+  const { records, receipt } = await receive(other.url)
+  expect(records).toMatchObject([0, 1, 2].map((value) => ({ value, deliveryCount: 1 })))
+  // The receiving gateway looks at the session meanwhile.
+  expect((await receive(url, 1500)).records).toEqual([])
+  expect(await acknowledge({ receipt, except: [{ partition: 1, offset: 9, action: 'reject' }] })).toBe(400)
+  expect(await acknowledge({ receipt: 'x' })).toBe(400)
+  const except = [
+    { partition: 1, offset: 1, action: 'release' },
+    { partition: 1, offset: 2, action: 'reject' },
+  ]
+  expect(await acknowledge({ receipt, except })).toBe(204)
+  expect(await acknowledge({ receipt })).toBe(409)
+  const again = await receive(other.url)
+  expect(again.records).toMatchObject([{ value: 1, deliveryCount: 2 }])
+  await other.close()
+  const last = await receive(url)
+  expect(last.records).toMatchObject([{ value: 1 }])
+  expect(await acknowledge({ receipt: again.receipt })).toBe(409)
+  expect(await acknowledge({ receipt: last.receipt })).toBe(204)
+  for (const partition of [0, 2]) {
+    await producer.send('a', { value: '7', partition })
+    expect((await receive(url)).records).toMatchObject([{ value: 7, partition }])
+  }
+})

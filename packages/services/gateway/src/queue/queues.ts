@@ -1,0 +1,232 @@
+/**
+ * Receive and acknowledge on a share group (KIP-932). Each receive is a member with a session of its own at one broker.
+ * The receipt names that session, so any gateway can acknowledge. But a session ends with the connection that has begun
+ * it. So the receiving gateway keeps that open, and if it dies, the broker delivers the records again.
+ */
+import { randomUuid, sleep, type Timer, type Uuid } from '@ottla/base'
+import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
+import { Acknowledge, acquiredIn, broker, brokerError, ShareMember } from '@ottla/client/internal'
+import { ErrorCode, ShareAcknowledgeRequestType, ShareFetchRequestType, type ShareFetchResponse } from '@ottla/protocol'
+import type { Caller } from '../callers.ts'
+import { GatewayError, gatewayError } from '../errors.ts'
+import { topicNow } from '../records/read.ts'
+import { addOffset, endSession, type Receipt } from './receipt.ts'
+
+/** Each has a connection to a broker. */
+const MAX_SESSIONS = 500
+const MAX_MEMBERS = 1000
+const MEMBER_IDLE_MS = 60_000
+const MAX_BYTES = 4 * 1024 * 1024
+/** The wait at one broker, before the next one has its turn. */
+const TURN_MS = 250
+/** How often to ask whether another gateway has ended a session. */
+const WATCH_MS = 1000
+const FIRST_EPOCH = 0
+/** No session gets so far. The broker's error shows whether the session exists, and changes nothing. */
+const WRONG_EPOCH = 1_000_000
+/** The broker must not send more than `maxRecords` (KIP-1206). */
+const STRICT = 1
+
+export interface Received {
+  readonly records: readonly { readonly record: ConsumerRecord; readonly deliveryCount: number }[]
+  readonly receipt: Receipt
+  /** The time for the acknowledgement, in ms. */
+  readonly lockMs: number
+}
+
+export interface ReceiveOptions {
+  readonly group: string
+  readonly topic: string
+  readonly maxRecords: number
+  readonly waitMs: number
+  readonly isGone: () => boolean
+}
+
+interface Membership {
+  error: GatewayError | null
+  idle: Timer | null
+  readonly leave: () => void
+}
+
+export class Queues {
+  readonly #memberships = new Map<Caller, Map<string, Membership>>()
+  #members = 0
+  #sessions = 0
+  /** By member: ends the wait for its acknowledgement. */
+  readonly #watched = new Map<string, () => void>()
+  #turn = 0
+
+  /** Resolves to null if there is no record within `waitMs`. Rejects with GatewayError or a KafkaError. */
+  async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
+    const { engine } = caller.kafka
+    if (this.#sessions >= MAX_SESSIONS) {
+      throw new GatewayError(429, `${MAX_SESSIONS} receives are open here. Acknowledge sooner, or use more gateways`)
+    }
+    const memberId = randomUuid(engine.world.random)
+    const end = (): void => {
+      engine.closeLane(memberId)
+      this.#sessions--
+      caller.release()
+    }
+    this.#sessions++
+    caller.hold()
+    try {
+      const received = await this.#poll(caller, memberId, options)
+      if (received === null) end()
+      else void this.#watch(caller, options.group, received).finally(end)
+      return received
+    } catch (error) {
+      end()
+      throw error
+    }
+  }
+
+  /** Ends the session. Rejects with GatewayError 409 if it has ended before, or with a KafkaError. */
+  async acknowledge({ kafka: { engine } }: Caller, groupId: string, receipt: Receipt): Promise<void> {
+    try {
+      await endSession(engine, groupId, receipt)
+      this.#watched.get(receipt.memberId)?.()
+    } catch (error) {
+      if (!(error instanceof KafkaError) || !TOO_LATE.includes(error.errorCode)) throw error
+      const message = 'The receipt is used or has expired. Records that were not acknowledged are delivered again'
+      throw new GatewayError(40_904, message)
+    }
+  }
+
+  async #poll(caller: Caller, memberId: Uuid, options: ReceiveOptions): Promise<Received | null> {
+    const { engine } = caller.kafka
+    const { clock } = engine.world
+    const untilMs = clock.monotonic() + options.waitMs
+    for (;;) {
+      const topic = await topicNow(caller.kafka, options.topic)
+      const membership = this.#join(caller, options)
+      const leaders = [...new Set(topic.partitions.map(({ leader }) => leader))].filter((id) => id >= 0)
+      const [first, beganMs] = [this.#turn++, clock.monotonic()]
+      for (const at of leaders.keys()) {
+        const brokerId = leaders[(first + at) % leaders.length]!
+        const waitMs = Math.ceil(Math.max(0, Math.min(TURN_MS, untilMs - clock.monotonic())))
+        const received = await fetchFrom(caller, { brokerId, memberId, topic }, { ...options, waitMs })
+        if (received !== null) return received
+      }
+      if (membership.error !== null) throw membership.error
+      if (clock.monotonic() >= untilMs || options.isGone()) return null
+      // A partition that the group has not begun yet responds at once.
+      if (clock.monotonic() - beganMs < TURN_MS / 2) await sleep(clock, TURN_MS / 2)
+    }
+  }
+
+  /** A group begins to read a topic only when a member subscribes to it. */
+  #join(caller: Caller, { group, topic }: ReceiveOptions): Membership {
+    const { engine } = caller.kafka
+    const all = this.#memberships.get(caller) ?? new Map<string, Membership>()
+    const key = `${topic} ${group}`
+    let membership = all.get(key)
+    if (membership === undefined) {
+      if (caller.reason !== null) throw caller.reason
+      if (this.#members >= MAX_MEMBERS) throw new GatewayError(429, `This gateway serves ${MAX_MEMBERS} queues already`)
+      const member = new ShareMember(engine, group, [topic], () => {})
+      const leave = (): void => {
+        if (!caller.onEnd.delete(leave)) return
+        joined.idle?.cancel()
+        all.delete(key)
+        if (all.size === 0) this.#memberships.delete(caller)
+        this.#members--
+        void member.leave()
+      }
+      const joined: Membership = { error: null, idle: null, leave }
+      member.run().catch((error: unknown) => {
+        joined.error = gatewayError(error)
+        leave()
+      })
+      caller.onEnd.add(leave)
+      this.#members++
+      this.#memberships.set(caller, all.set(key, joined))
+      membership = joined
+    }
+    membership.idle?.cancel()
+    membership.idle = engine.world.clock.schedule(MEMBER_IDLE_MS, membership.leave)
+    return membership
+  }
+
+  /** Resolves when the session has ended, or when its locks have. */
+  async #watch(caller: Caller, groupId: string, { receipt, lockMs }: Received): Promise<void> {
+    const { engine } = caller.kafka
+    const { clock } = engine.world
+    const { memberId, brokerId } = receipt
+    const body = ShareAcknowledgeRequestType.create({ groupId, memberId, shareSessionEpoch: WRONG_EPOCH })
+    const exists = (): Promise<boolean> =>
+      engine.attempt(ShareAcknowledgeRequestType, body, broker(brokerId), { lane: memberId, errorOf: () => 0 }).then(
+        ({ errorCode }) => errorCode !== ErrorCode.SHARE_SESSION_NOT_FOUND,
+        () => false,
+      )
+    const untilMs = clock.monotonic() + lockMs
+    const isAcknowledgedHere = (): Promise<boolean> =>
+      new Promise((resolve) => {
+        const timer = clock.schedule(WATCH_MS, () => resolve(false))
+        this.#watched.set(memberId, () => {
+          timer.cancel()
+          resolve(true)
+        })
+      })
+    while (!(await isAcknowledgedHere()) && clock.monotonic() < untilMs && (await exists()));
+    this.#watched.delete(memberId)
+  }
+}
+
+const TOO_LATE: readonly number[] = [
+  ErrorCode.SHARE_SESSION_NOT_FOUND,
+  ErrorCode.INVALID_RECORD_STATE,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+]
+
+async function fetchFrom(
+  { kafka: { engine } }: Caller,
+  { brokerId, memberId, topic }: { readonly brokerId: number; readonly memberId: Uuid; readonly topic: TopicInfo },
+  { group: groupId, maxRecords, waitMs }: ReceiveOptions,
+): Promise<Received | null> {
+  const partitions = topic.partitions
+    .filter(({ leader }) => leader === brokerId)
+    .map(({ index }) => ({
+      partitionIndex: index,
+      partitionMaxBytes: 0,
+      acknowledgementBatches: [],
+      unknownTags: null,
+    }))
+  const body = ShareFetchRequestType.create({
+    groupId,
+    memberId,
+    shareSessionEpoch: FIRST_EPOCH,
+    maxWaitMs: waitMs,
+    minBytes: 1,
+    maxBytes: MAX_BYTES,
+    maxRecords,
+    batchSize: maxRecords,
+    shareAcquireMode: STRICT,
+    topics: [{ topicId: topic.id, partitions, unknownTags: null }],
+  })
+  let response: ShareFetchResponse
+  try {
+    response = await engine.attempt(ShareFetchRequestType, body, broker(brokerId), { lane: memberId })
+  } catch (error) {
+    // The other brokers may have records.
+    if (error instanceof KafkaError && error.code === 'NETWORK_EXCEPTION' && error.retriable) return null
+    throw error
+  }
+  const records: Received['records'][number][] = []
+  const ranges: Receipt['ranges'] = []
+  for (const data of response.responses[0]?.partitions ?? []) {
+    const { errorCode, errorMessage, partitionIndex: partition } = data
+    if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+      throw brokerError(errorCode, errorMessage, { request: 'ShareFetch', topic: topic.name })
+    }
+    for (const one of errorCode === ErrorCode.NONE ? acquiredIn(topic.name, data) : []) {
+      if (typeof one.found !== 'number') records.push({ record: one.found, deliveryCount: one.deliveryCount })
+      const how = typeof one.found === 'number' ? one.found : Acknowledge.accept
+      addOffset(ranges, partition, one.offset, how)
+    }
+  }
+  const receipt = { brokerId, memberId, topicId: topic.id, ranges }
+  if (records.length > 0) return { records, receipt, lockMs: response.acquisitionLockTimeoutMs }
+  await endSession(engine, groupId, receipt, memberId)
+  return null
+}

@@ -1,0 +1,88 @@
+/** A receipt needs no signature: nobody can guess its member, and the broker checks the rights of its user. */
+import { parseUuid, type Uuid } from '@ottla/base'
+import type { AcknowledgeType } from '@ottla/client'
+import { Acknowledge, broker, brokerError, type Engine } from '@ottla/client/internal'
+import { ErrorCode, ShareAcknowledgeRequestType } from '@ottla/protocol'
+import * as v from 'valibot'
+import { GatewayError } from '../errors.ts'
+
+const FINAL_EPOCH = -1
+const MAX_OFFSETS = 100_000
+
+export interface Receipt {
+  readonly brokerId: number
+  readonly memberId: Uuid
+  readonly topicId: Uuid
+  /** The offsets that the member has acquired. Those with a record begin as `accept`. */
+  readonly ranges: [partition: number, first: number, last: number, how: Acknowledge][]
+}
+
+const offset = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const int32 = v.pipe(offset, v.maxValue(2 ** 31 - 1))
+const uuid = v.custom<Uuid>((text) => typeof text === 'string' && parseUuid(text) !== null)
+const Sent = v.object({
+  brokerId: int32,
+  memberId: uuid,
+  topicId: uuid,
+  ranges: v.array(v.tuple([int32, offset, offset, v.picklist([0, 1, 2, 3])])),
+})
+
+export function receiptText(receipt: Receipt): string {
+  return Buffer.from(JSON.stringify(receipt)).toString('base64url')
+}
+
+/** Throws GatewayError 400. */
+export function parseReceipt(text: string): Receipt {
+  try {
+    const receipt = v.parse(Sent, JSON.parse(Buffer.from(text, 'base64url').toString()))
+    const offsets = receipt.ranges.reduce((sum, [, first, last]) => sum + Math.abs(last - first) + 1, 0)
+    if (offsets <= MAX_OFFSETS && receipt.ranges.every(([, first, last]) => first <= last)) return receipt
+  } catch {}
+  throw new GatewayError(400, '`receipt` must be the one that came with the records')
+}
+
+export interface Verdict {
+  readonly partition: number
+  readonly offset: number
+  readonly action: AcknowledgeType
+}
+
+/** Returns the receipt with what is to happen to each record. Throws GatewayError 400 for a record that it lacks. */
+export function decided(receipt: Receipt, action: AcknowledgeType, exceptions: readonly Verdict[]): Receipt {
+  const left = new Map(exceptions.map((one) => [`${one.partition}-${one.offset}`, one.action]))
+  const ranges: Receipt['ranges'] = []
+  for (const [partition, first, last, how] of receipt.ranges) {
+    if (how !== Acknowledge.accept) ranges.push([partition, first, last, how])
+    for (let at = first; at <= last && how === Acknowledge.accept; at++) {
+      addOffset(ranges, partition, at, Acknowledge[left.get(`${partition}-${at}`) ?? action])
+      left.delete(`${partition}-${at}`)
+    }
+  }
+  const [unknown] = left.keys()
+  if (unknown !== undefined) throw new GatewayError(400, `The receipt has no record at partition and offset ${unknown}`)
+  return { ...receipt, ranges }
+}
+
+export function addOffset(ranges: Receipt['ranges'], partition: number, at: number, how: Acknowledge): void {
+  const last = ranges.at(-1)
+  if (last?.[0] === partition && last[2] === at - 1 && last[3] === how) last[2] = at
+  else ranges.push([partition, at, at, how])
+}
+
+/** Sends the acknowledgements of a receipt, and ends its session. Rejects with a KafkaError. */
+export async function endSession(engine: Engine, groupId: string, receipt: Receipt, lane?: string): Promise<void> {
+  const { memberId, topicId, brokerId } = receipt
+  const byPartition = Map.groupBy(receipt.ranges, ([partition]) => partition)
+  const partitions = Array.from(byPartition, ([partitionIndex, ranges]) => ({
+    partitionIndex,
+    acknowledgementBatches: ranges.map(([, firstOffset, lastOffset, how]) => {
+      return { firstOffset, lastOffset, acknowledgeTypes: [how], unknownTags: null }
+    }),
+    unknownTags: null,
+  }))
+  const topics = partitions.length === 0 ? [] : [{ topicId, partitions, unknownTags: null }]
+  const body = ShareAcknowledgeRequestType.create({ groupId, memberId, shareSessionEpoch: FINAL_EPOCH, topics })
+  const { responses } = await engine.attempt(ShareAcknowledgeRequestType, body, broker(brokerId), lane ? { lane } : {})
+  const failed = responses.flatMap((one) => one.partitions).find(({ errorCode }) => errorCode !== ErrorCode.NONE)
+  if (failed !== undefined) throw brokerError(failed.errorCode, failed.errorMessage, { request: 'ShareAcknowledge' })
+}

@@ -1,0 +1,137 @@
+/** Makes the bytes of keys and values from the JSON of a request. */
+import { hash } from 'node:crypto'
+import { stringifyJson } from '@ottla/base'
+import {
+  bytesToSend,
+  formats,
+  fromAvroJson,
+  isObject,
+  type KnownSchema,
+  parsedText,
+  type RegistryClient,
+  type Schema,
+  SchemaError,
+  schemaForWriter,
+  withBudget,
+  writerVersion,
+} from '@ottla/schema'
+import type { Caller } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { remembered } from './remembered.ts'
+import { type Format, type Part, reasonOf } from './to-json.ts'
+
+const MAX_SCHEMA_LENGTH = 256 * 1024
+
+/** A schema with which a caller may write. */
+export interface Writer {
+  readonly subject: string
+  readonly id: number
+  readonly known: KnownSchema
+}
+
+/** Without any of the last three, it is the latest version. */
+export interface SchemaChoice {
+  readonly subject: string
+  /** As the registry calls it. Only `text` needs it. */
+  readonly type?: string | undefined
+  readonly text?: string | undefined
+  readonly id?: number | undefined
+  readonly version?: number | undefined
+}
+
+/** Registers a `text` that is new. Rejects with GatewayError 42205, or with SchemaError. */
+export async function writerOf(caller: Caller, choice: SchemaChoice): Promise<Writer> {
+  const { subject, type, text, id, version } = choice
+  const registry = registryOf(caller)
+  const question = `${id} ${version} ${JSON.stringify(subject)} ${text && hash('sha256', type + text)}`
+  const writer = await remembered(caller, question, async (): Promise<Writer> => {
+    if (text !== undefined) {
+      const own = { schemaType: type!, schema: parsedSchema(type!, text) }
+      return { ...(await writerVersion(registry, subject, own, true)), subject }
+    }
+    const path = `/subjects/${encodeURIComponent(subject)}/versions/${version ?? 'latest'}`
+    const found = id ?? (await registry.call<{ id: number }>('GET', path)).id
+    const known = await schemaForWriter(registry, subject, found)
+    // Otherwise a caller could avoid the compatibility rules of the subject.
+    if (id !== undefined && (await registry.find(subject, known)) === null) {
+      throw wrongSchema(`${id} is no version of the subject ${subject}`)
+    }
+    return { subject, id: found, known }
+  })
+  const actual = writer.known.schemaType
+  if (type !== undefined && type !== actual) throw wrongSchema(`${writer.id} has the type ${actual}, not ${type}`)
+  return writer
+}
+
+/** Throws GatewayError or SchemaError. */
+export function parsedSchema(type: string, text: string): Schema {
+  if (text.length > MAX_SCHEMA_LENGTH) throw wrongSchema(`has more than ${MAX_SCHEMA_LENGTH} characters`)
+  return withBudget('parsing the schema', () => formats[type]!.parse(text, []))
+}
+
+export async function versionOf(caller: Caller, { subject, id, known }: Writer): Promise<number | undefined> {
+  return (await remembered(caller, `version ${id} ${subject}`, () => registryOf(caller).find(subject, known)))?.version
+}
+
+/** The latest version of the subject `TOPIC-PART`. null if there is none. */
+export async function writerOfTopic(caller: Caller, topic: string, part: Part): Promise<Writer | null> {
+  if (caller.registry === null) return null
+  return await writerOf(caller, { subject: `${topic}-${part}` }).catch((error: unknown) => {
+    if (error instanceof SchemaError && error.status === 404) return null
+    throw error
+  })
+}
+
+/**
+ * Encodes a value and executes the rules for writers. With `isAvroJson`, Avro's bytes may be strings, as in its own
+ * JSON encoding. Rejects with GatewayError 42203 if the value does not fit, or with SchemaError.
+ */
+export async function encodeWith(
+  caller: Caller,
+  { subject, id, known }: Writer,
+  value: unknown,
+  { topic, part, isAvroJson = false }: { readonly topic: string; readonly part: Part; readonly isAvroJson?: boolean },
+): Promise<Buffer> {
+  let unsent: ReturnType<typeof parsedText>
+  try {
+    unsent = parsedText(stringifyJson(isAvroJson ? fromAvroJson(known.schema, value) : value), id, known)
+  } catch (error) {
+    throw new GatewayError(42_203, `The ${part} does not fit the schema ${id}: ${reasonOf(error)}`)
+  }
+  const { sendDeadLetter } = caller.kafka.engine.options.registry!
+  return await bytesToSend(registryOf(caller), unsent, { topic, part, subject, sendDeadLetter })
+}
+
+/** The opposite of `partJson` for a part without a schema. `name` is for the error. Throws GatewayError. */
+export function plainBytes(value: unknown, format: Format, name: string): Buffer {
+  if (format === 'json') return jsonBytes(value)
+  if (isObject(value) && Object.keys(value).length === 1 && 'base64' in value) return base64Bytes(value['base64'], name)
+  if (typeof value === 'string' && format !== 'binary') return Buffer.from(value)
+  if (format === 'auto') return jsonBytes(value)
+  throw new GatewayError(42_203, `${name} must be ${format === 'string' ? 'a string or ' : ''}like {"base64":"AP8="}`)
+}
+
+export function jsonBytes(value: unknown): Buffer {
+  try {
+    return Buffer.from(stringifyJson(value))
+  } catch (error) {
+    throw new GatewayError(42_203, `The JSON cannot be written: ${reasonOf(error)}`)
+  }
+}
+
+/** Node would skip the characters that base64 does not have. Throws GatewayError 400. */
+export function base64Bytes(value: unknown, name: string): Buffer {
+  if (typeof value === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0) {
+    return Buffer.from(value, 'base64')
+  }
+  throw new GatewayError(400, `${name} must be base64. For JSON, use another format`)
+}
+
+export function registryOf({ registry }: Caller): RegistryClient {
+  if (registry !== null) return registry
+  throw new GatewayError(501, 'This gateway knows no schema registry. Start it with --registry URL')
+}
+
+function wrongSchema(what: string): GatewayError {
+  return new GatewayError(42_205, `The schema ${what}`)
+}

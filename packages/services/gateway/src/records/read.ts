@@ -1,0 +1,69 @@
+/** Reads one partition at an offset, with no state between two calls. */
+import { type ConsumerRecord, type Kafka, KafkaError, type TopicInfo, type TopicPartition } from '@ottla/client'
+import { BatchReader, fetchBatches } from '@ottla/client/internal'
+import { GatewayError } from '../errors.ts'
+
+const MAX_RECORDS = 10_000
+/** The memory for a record besides its bytes. */
+const RECORD_BYTES = 200
+
+export interface Read {
+  readonly records: readonly ConsumerRecord[]
+  /** Where to go on. */
+  readonly next: number
+  /** Why the offsets before `next` have no records, although they once had some. */
+  readonly gap: string | null
+}
+
+/**
+ * Returns committed records from `offset` on. It does not wait for new ones. Rejects with GatewayError 416 for an
+ * offset after the end, or with a KafkaError.
+ */
+export async function readAt(kafka: Kafka, place: TopicPartition, offset: number, maxBytes: number): Promise<Read> {
+  const { topic, partition } = place
+  const fetched = await fetchBatches(kafka.engine, place, offset, maxBytes, { isCommitted: true }).catch(
+    (error: unknown) => {
+      if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') return null
+      throw error
+    },
+  )
+  if (fetched === null) {
+    const [start] = await kafka.admin().offsets.list({ topic, partition }, 'start')
+    if (offset < start!.offset) return { records: [], next: start!.offset, gap: 'the records were deleted' }
+    throw new GatewayError(416, `Partition ${partition} of ${topic} ends before offset ${offset}`)
+  }
+  if (fetched.bytes.length === 0) return { records: [], next: Math.max(offset, fetched.end), gap: null }
+  const reader = new BatchReader(topic, partition, true)
+  const records: ConsumerRecord[] = []
+  reader.position = offset
+  reader.start(fetched)
+  reader.read(records, MAX_RECORDS)
+  const { error } = reader
+  if (error === null || reader.position > offset) return { records, next: reader.position, gap: null }
+  if (!reader.exceedsLimit) throw new GatewayError(50_002, `Offset ${offset} of ${topic}-${partition}: ${error}`)
+  reader.skipBatch()
+  return { records, next: reader.position, gap: error }
+}
+
+/** Asks a broker, so it knows new partitions. Rejects with a KafkaError. */
+export async function topicNow(kafka: Kafka, name: string): Promise<TopicInfo> {
+  await kafka.engine.refresh([name])
+  return (await kafka.engine.topics([name]))[0]!
+}
+
+/** The same from the client's cache, unless that lacks the partition. Also rejects with GatewayError 40402. */
+export async function topicWith(kafka: Kafka, name: string, partition: number): Promise<TopicInfo> {
+  const known = kafka.engine.metadata.topic(name)
+  const topic = known !== null && partition < known.partitions.length ? known : await topicNow(kafka, name)
+  if (partition < topic.partitions.length) return topic
+  throw new GatewayError(40_402, `The topic ${name} has no partition ${partition}`)
+}
+
+/** About the memory of a record, in bytes. */
+export function sizeOf({ key, value, headers }: ConsumerRecord): number {
+  let size = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  for (const name in headers) {
+    for (const one of [headers[name]].flat()) size += RECORD_BYTES + name.length + (one?.length ?? 0)
+  }
+  return size
+}

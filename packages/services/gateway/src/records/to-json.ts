@@ -1,0 +1,140 @@
+/** Records as JSON text. It is put together from strings, so that numbers keep all their digits. */
+import { isUtf8 } from 'node:buffer'
+import { checkJsonSize } from '@ottla/base'
+import type { ConsumerRecord } from '@ottla/client'
+import { unmaskRefusal } from '@ottla/client/internal'
+import {
+  decoded,
+  type Framed,
+  framed,
+  headerName,
+  namedSchema,
+  readableText,
+  SchemaError,
+  withBudget,
+} from '@ottla/schema'
+import type { Caller } from '../callers.ts'
+import { remembered } from './remembered.ts'
+
+export type Part = 'key' | 'value'
+
+/**
+ * - `auto`: with its schema if it names one. Otherwise a key is a string, and a value is JSON if it is valid.
+ * - `string`, `json`: only that.
+ * - `binary`: `{"base64":"AP8="}`. Each format uses this form for bytes that do not fit it.
+ */
+export const FORMATS = ['auto', 'string', 'json', 'binary'] as const
+export type Format = (typeof FORMATS)[number]
+
+/** How a caller sees records. */
+export interface View {
+  readonly key: Format
+  readonly value: Format
+  /** If false, encrypted fields stay encrypted. */
+  readonly decrypts: boolean
+}
+
+export interface Shown {
+  readonly json: string
+  /** Why the bytes are shown as they are. */
+  readonly error?: string
+  /** True if the registry has refused this caller, so that others may see more. */
+  readonly isPersonal?: boolean
+}
+
+/** The gateway may have the keys for all callers. So decryption needs the same permission as in the console. */
+export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Promise<boolean> {
+  return registry !== null && (await unmaskRefusal(kafka.engine, topic)) === null
+}
+
+/** `more` is JSON for more fields, with a comma in front. Rejects only if the registry or a KMS is away. */
+export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Shown> {
+  const { topic, partition, offset, timestamp } = record
+  const key = await partJson(caller, record, 'key', view)
+  const value = await partJson(caller, record, 'value', view)
+  const error = value.error ?? key.error
+  const rest = error === undefined ? more : `${more},"error":${JSON.stringify(error)}`
+  return {
+    json: `{"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp},"key":${key.json},"value":${value.json},"headers":${headersJson(record)}${rest}}`,
+    isPersonal: key.isPersonal === true || value.isPersonal === true,
+  }
+}
+
+export async function partJson(caller: Caller, record: ConsumerRecord, part: Part, view: View): Promise<Shown> {
+  const [bytes, format] = [record[part], view[part]]
+  if (bytes === null) return { json: 'null' }
+  if (format === 'binary') return { json: binaryJson(bytes) }
+  if (format === 'string') return { json: textJson(bytes) }
+  if (format === 'json') {
+    const json = validJson(bytes)
+    return json === null ? { json: binaryJson(bytes), error: `the ${part} is not JSON` } : { json }
+  }
+  try {
+    const plain = await withSchema(caller, record, part, view.decrypts)
+    if (plain !== null) return { json: decodedJson(plain) }
+  } catch (error) {
+    if (error instanceof SchemaError && error.retriable) throw error
+    const isPersonal = error instanceof SchemaError && (error.status === 401 || error.status === 403)
+    return { json: binaryJson(bytes), error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isPersonal }
+  }
+  const json = part === 'value' ? validJson(bytes) : null
+  // Only a tombstone is null.
+  return { json: json === null || json.trim() === 'null' ? textJson(bytes) : json }
+}
+
+/** Executes the rules for readers. Resolves to null if the part names no schema, or if there is no registry. */
+export async function withSchema(
+  caller: Caller,
+  record: ConsumerRecord,
+  part: Part,
+  decrypts: boolean,
+): Promise<Framed | null> {
+  const { registry } = caller
+  const named = registry && namedSchema(record[part]!, record.headers[headerName(part)])
+  if (registry === null || named === null) return null
+  const name = named.frame.schema
+  const known = await remembered(caller, `schema ${JSON.stringify(name)}`, () => registry.schema(name))
+  return await registry.contracts.read(framed(named, known), { topic: record.topic, part, keepsCiphertext: !decrypts })
+}
+
+export function decodedJson(plain: Framed): string {
+  const value = withBudget('decoding', () => decoded(plain))
+  return typeof value === 'string' ? JSON.stringify(value) : readableText(value)
+}
+
+/** The message of a SchemaError has the address of the registry. */
+export function reasonOf(error: unknown): string {
+  return error instanceof SchemaError ? error.reason : (error as Error).message
+}
+
+/** The same JSON in one line, or null if the bytes are not JSON. */
+export function validJson(bytes: Buffer): string | null {
+  if (!isUtf8(bytes)) return null
+  const text = bytes.toString()
+  try {
+    checkJsonSize(text)
+    JSON.parse(text)
+  } catch {
+    return null
+  }
+  // JSON has line breaks only between its tokens.
+  return text.replace(/[\r\n]/g, ' ')
+}
+
+function binaryJson(bytes: Buffer): string {
+  return `{"base64":"${bytes.toString('base64')}"}`
+}
+
+function textJson(bytes: Buffer | null): string {
+  if (bytes === null) return 'null'
+  // Text has no byte 0, but numbers and the ids of schemas do.
+  return isUtf8(bytes) && bytes[0] !== 0 ? JSON.stringify(bytes.toString()) : binaryJson(bytes)
+}
+
+function headersJson({ headers }: ConsumerRecord): string {
+  const fields = Object.entries(headers).map(([name, value]) => {
+    const json = value === null || Buffer.isBuffer(value) ? textJson(value) : `[${value.map(textJson).join()}]`
+    return `${JSON.stringify(name)}:${json}`
+  })
+  return `{${fields.join()}}`
+}

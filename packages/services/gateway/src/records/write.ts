@@ -1,0 +1,115 @@
+/** Sends records, with or without an idempotency key. */
+import { createHash } from 'node:crypto'
+import { sleep } from '@ottla/base'
+import { partitionOfKey, type TopicInfo } from '@ottla/client'
+import { leaderOf } from '@ottla/client/internal'
+import { BatchBuilder, ErrorCode, ProduceRequestType } from '@ottla/protocol'
+import type { Caller } from '../callers.ts'
+import { type GatewayError, gatewayError } from '../errors.ts'
+import { topicWith } from './read.ts'
+
+const TIMEOUT_MS = 15_000
+const CREATION_LOOKS = 10
+const CREATION_LOOK_MS = 100
+/** Brokers count their producer ids up from 0, and those of a mirror from at most 2^52. */
+const FIRST_PRODUCER_ID = 3n * 2n ** 51n
+const PRODUCER_IDS = 2n ** 51n
+
+export interface Outgoing {
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers?: Readonly<Record<string, readonly (Buffer | null)[]>>
+  readonly partition?: number
+  /** In ms since 1970. */
+  readonly timestamp?: number
+}
+
+export type Written = { readonly partition: number; readonly offset: number } | GatewayError
+
+/** The same for the same request of the same user, on each gateway. */
+export function fingerprintOf(caller: Caller, idempotencyKey: string, request: string, body: Buffer): Buffer {
+  return createHash('sha256')
+    .update(JSON.stringify([caller.id, idempotencyKey, request]))
+    .update(body)
+    .digest()
+}
+
+/** Has one result for each record. Rejects before it sends any if the topic or a partition is missing. */
+export async function write(
+  caller: Caller,
+  topic: string,
+  records: readonly Outgoing[],
+  fingerprint: Buffer | null,
+): Promise<Written[]> {
+  const { kafka } = caller
+  await ensureTopic(caller, topic)
+  const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0)
+  const info = await topicWith(kafka, topic, highest)
+  if (fingerprint !== null) return await writeOnce(caller, info, records, fingerprint)
+  const { producer } = caller
+  return await Promise.all(
+    records.map((record) =>
+      producer.send(topic, record).then(({ partition, offset }) => ({ partition, offset: offset! }), gatewayError),
+    ),
+  )
+}
+
+/** As for each producer, the broker decides whether a missing topic is created. */
+export async function ensureTopic({ kafka: { engine } }: Caller, topic: string): Promise<void> {
+  await engine.topics([topic], { create: true }).catch(async (error: unknown) => {
+    if (gatewayError(error).code !== 40_401) throw error
+    // A topic that is being created is unknown at first, too.
+    for (let left = CREATION_LOOKS; left > 0 && engine.metadata.topic(topic) === null; left--) {
+      await sleep(engine.world.clock, CREATION_LOOK_MS)
+      await engine.refresh([topic])
+    }
+    await engine.topics([topic])
+  })
+}
+
+/**
+ * The request becomes a producer of its own, whose id follows from the fingerprint, and sends one batch with sequence
+ * 0 to each partition. A broker that knows this batch returns its first offsets and stores nothing. So no gateway has
+ * to remember the key. The epoch has 14 more bits of the fingerprint, in case two requests get the same id.
+ */
+async function writeOnce(
+  { kafka: { engine } }: Caller,
+  { name: topic, id, partitions: { length: partitionCount } }: TopicInfo,
+  records: readonly Outgoing[],
+  fingerprint: Buffer,
+): Promise<Written[]> {
+  const producer = {
+    producerId: FIRST_PRODUCER_ID + (fingerprint.readBigUInt64BE(0) % PRODUCER_IDS),
+    producerEpoch: fingerprint.readUInt16BE(8) >> 2,
+    baseSequence: 0,
+  }
+  const withoutKey = fingerprint.readUInt32BE(10) % partitionCount
+  const partitionOf = ({ partition, key }: Outgoing): number =>
+    partition ?? (key === null ? withoutKey : partitionOfKey(key, partitionCount))
+  const results: Written[] = []
+  const send = async ([partition, entries]: [number, [number, Outgoing][]]): Promise<void> => {
+    const batch = new BatchBuilder(producer)
+    for (const [, { timestamp = engine.world.clock.now(), key, value, headers = {} }] of entries) {
+      const list = Object.entries(headers).flatMap(([name, all]) => all.map((one) => ({ key: name, value: one })))
+      batch.append(timestamp, key, value, list)
+    }
+    const partitionData = [{ index: partition, records: batch.build(), unknownTags: null }]
+    const topicData = [{ name: topic, topicId: id, partitionData, unknownTags: null }]
+    const body = ProduceRequestType.create({ acks: -1, timeoutMs: TIMEOUT_MS, topicData })
+    const first = await engine
+      .call(ProduceRequestType, body, leaderOf(topic, partition), {
+        errorOf: ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+      })
+      .then(({ responses }) => Number(responses[0]!.partitionResponses[0]!.baseOffset), gatewayError)
+    for (const [delta, [at]] of entries.entries()) {
+      results[at] = typeof first === 'number' ? { partition, offset: first + delta } : first
+    }
+  }
+  await Promise.all(
+    Array.from(
+      Map.groupBy(records.entries(), ([, record]) => partitionOf(record)),
+      send,
+    ),
+  )
+  return results
+}

@@ -1,0 +1,100 @@
+/** The records of a consumer instance. */
+import { isUtf8 } from 'node:buffer'
+import { finished } from 'node:stream/promises'
+import type { ConsumerRecord } from '@ottla/client'
+import { SchemaError, toAvroJson, withBudget } from '@ottla/schema'
+import type { Caller } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { type Exchange, SAFE_HEADERS } from '../http/exchange.ts'
+import { registryOf } from '../records/from-json.ts'
+import { decodedJson, mayDecrypt, type Part, reasonOf, validJson, withSchema } from '../records/to-json.ts'
+import type { Instance } from './instance.ts'
+import { checkAccept, type Embedded, SCHEMA_TYPES, typeOf } from './media-types.ts'
+
+export const MAX_TIMEOUT_MS = 60_000
+/** A response gets no more records after so many characters. */
+const MAX_LENGTH = 16 * 1024 * 1024
+const SEND_MS = 30_000
+
+/** Records count as delivered only when their response has left. */
+export async function consume(exchange: Exchange, instance: Instance): Promise<null> {
+  const { format, timeoutMs } = instance.settings
+  const { outgoing, caller, clock } = exchange
+  checkAccept(exchange, format)
+  if (format in SCHEMA_TYPES) registryOf(caller)
+  const all: readonly [number, number] = [-1, Number.MAX_SAFE_INTEGER]
+  const [timeout, maxBytes] = [exchange.integer('timeout', -1, all), exchange.integer('max_bytes', -1, all)]
+  const waitMs = timeout < 0 ? timeoutMs : Math.min(timeout, MAX_TIMEOUT_MS)
+  const records = await instance.take(waitMs, maxBytes < 0 ? Infinity : maxBytes, () => exchange.isGone)
+  let count = 0
+  try {
+    const { shown, error } = await show(caller, records, format)
+    // The error is the response for that one record, so it does not block its partition.
+    const isError = error !== null && shown.length === 0
+    const headers = { ...SAFE_HEADERS, 'content-type': isError ? 'application/json' : typeOf(format) }
+    if (exchange.isGone) return null
+    outgoing.writeHead(isError ? error.status : 200, headers).end(isError ? error.json : `[${shown.join()}]`)
+    const timer = clock.schedule(SEND_MS, () => outgoing.destroy())
+    await finished(outgoing).then(
+      () => (count = isError ? 1 : shown.length),
+      () => {},
+    )
+    timer.cancel()
+    return null
+  } finally {
+    instance.settle(records, count)
+  }
+}
+
+/** Stops before the first value that does not have the format. Rejects if the registry is away. */
+async function show(
+  caller: Caller,
+  records: readonly ConsumerRecord[],
+  format: Embedded,
+): Promise<{ readonly shown: string[]; readonly error: GatewayError | null }> {
+  const shown: string[] = []
+  const decrypts = new Map<string, boolean>()
+  let length = 0
+  for (const record of records) {
+    const { topic, partition, offset, timestamp } = record
+    if (!decrypts.has(topic)) decrypts.set(topic, format in SCHEMA_TYPES && (await mayDecrypt(caller, topic)))
+    const key = await jsonOf(caller, record, 'key', format, decrypts.get(topic)!)
+    const value = await jsonOf(caller, record, 'value', format, decrypts.get(topic)!)
+    if (typeof value !== 'string') {
+      const message = `Offset ${offset} of ${topic}-${partition} is skipped, because ${value.problem}. The format binary can read it`
+      return { shown, error: new GatewayError(42_203, message) }
+    }
+    // Many topics have a schema only for their values.
+    const keyJson = typeof key === 'string' ? key : `"${record.key!.toString('base64')}","key_format":"binary"`
+    const json = `{"topic":"${topic}","key":${keyJson},"value":${value},"partition":${partition},"offset":${offset},"timestamp":${timestamp}}`
+    shown.push(json)
+    length += json.length
+    if (length > MAX_LENGTH) break
+  }
+  return { shown, error: null }
+}
+
+async function jsonOf(
+  caller: Caller,
+  record: ConsumerRecord,
+  part: Part,
+  format: Embedded,
+  decrypts: boolean,
+): Promise<string | { readonly problem: string }> {
+  const bytes = record[part]
+  if (bytes === null) return 'null'
+  if (format === 'binary') return `"${bytes.toString('base64')}"`
+  if (format === 'json') return validJson(bytes) ?? { problem: `its ${part} is not JSON` }
+  if (format === 'string') return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not UTF-8' }
+  try {
+    const plain = await withSchema(caller, record, part, decrypts)
+    if (plain === null || plain.known.schemaType !== SCHEMA_TYPES[format]) {
+      return { problem: `its ${part} has no schema of the format ${format}` }
+    }
+    return withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain)
+  } catch (error) {
+    // A login that the registry refuses would skip all records.
+    if (error instanceof SchemaError && (error.retriable || error.status === 401)) throw error
+    return { problem: `its ${part} cannot be decoded: ${reasonOf(error)}` }
+  }
+}

@@ -1,0 +1,187 @@
+/** Consumers, as in version 2 of the REST Proxy. */
+import { randomUUID } from 'node:crypto'
+import type { TLSSocket } from 'node:tls'
+import * as v from 'valibot'
+import { GatewayError } from '../errors.ts'
+import type { Exchange } from '../http/exchange.ts'
+import { fields, int32, list, type Reply, type Route, reply, topicField, whole } from '../http/route.ts'
+import { consume, MAX_TIMEOUT_MS } from './consume.ts'
+import { exclusive, type Instance } from './instance.ts'
+import type { Instances } from './instances.ts'
+import { EMBEDDED } from './media-types.ts'
+
+const PATH = '/consumers/:group/instances/:instance'
+const MAX_PARTITIONS = 10_000
+
+/** Java's parser takes a number in a string, too. */
+const setting = (min: number, max: number): v.GenericSchema<unknown, number> =>
+  v.pipe(
+    v.union([v.number(), v.string()]),
+    v.transform((given): unknown => Number(given)),
+    whole(min, max),
+  )
+const name = v.nullish(v.pipe(v.string(), v.regex(/^.{1,255}$/, 'must have 1 to 255 characters')))
+const NewConsumer = fields({
+  name,
+  id: name,
+  format: v.nullish(v.picklist([...EMBEDDED, ...EMBEDDED.map((one) => one.toUpperCase())]), 'binary'),
+  'auto.offset.reset': v.nullish(v.picklist(['earliest', 'latest', 'none']), 'latest'),
+  'auto.commit.enable': v.nullish(v.union([v.boolean(), v.picklist(['true', 'false'])]), true),
+  'fetch.min.bytes': v.nullish(setting(-1, 2 ** 31 - 1), -1),
+  'consumer.request.timeout.ms': v.nullish(setting(0, MAX_TIMEOUT_MS), 1000),
+})
+const Subscribe = fields({
+  topics: v.nullish(list(topicField, 1, 1000)),
+  topic_pattern: v.nullish(v.string()),
+})
+const place = { topic: topicField, partition: int32 }
+const Partitions = fields({ partitions: list(fields(place), 0, MAX_PARTITIONS) })
+const offsets = list(fields({ ...place, offset: whole(0), metadata: v.nullish(v.string()) }), 0, MAX_PARTITIONS)
+const Commit = fields({ offsets: v.nullish(offsets) })
+const Seek = fields({ offsets })
+const PLACE = { topic: 'orders', partition: 0 }
+
+type InstanceRoute = Omit<Route, 'handle'> & {
+  readonly handle: (exchange: Exchange, instance: Instance) => Promise<Reply | null | undefined>
+}
+
+const seekTo = (to: 'earliest' | 'latest', end: string): InstanceRoute => ({
+  method: 'POST',
+  path: `/positions/${end}`,
+  summary: `Moves a consumer to the ${end} of partitions`,
+  body: Partitions,
+  handle: async (exchange, instance) => {
+    for (const one of (await exchange.json(Partitions)).partitions) instance.seek(one, to)
+  },
+})
+
+const INSTANCE_ROUTES: readonly InstanceRoute[] = [
+  {
+    method: 'POST',
+    path: '/subscription',
+    summary: 'Subscribes to topics, and waits for the first assignment',
+    body: Subscribe,
+    handle: async (exchange, instance) => {
+      const { topics, topic_pattern: pattern } = await exchange.json(Subscribe)
+      if (topics != null && pattern != null) throw exclusive()
+      if (topics == null && pattern == null) throw new GatewayError(422, 'Send `topics` or `topic_pattern`')
+      await instance.subscribe(topics == null ? { pattern: pattern! } : { topics })
+    },
+  },
+  {
+    method: 'GET',
+    path: '/subscription',
+    summary: 'Lists the topics of the subscription',
+    example: { topics: ['orders'] },
+    handle: async (_, instance) => reply({ topics: await instance.topics() }),
+  },
+  {
+    method: 'DELETE',
+    path: '/subscription',
+    summary: 'Ends the subscription or the assignment',
+    handle: async (_, instance) => void (await instance.stop()),
+  },
+  {
+    method: 'POST',
+    path: '/assignments',
+    summary: 'Assigns partitions',
+    body: Partitions,
+    handle: async (exchange, instance) => void (await instance.assign((await exchange.json(Partitions)).partitions)),
+  },
+  {
+    method: 'GET',
+    path: '/assignments',
+    summary: 'Lists the partitions of a consumer',
+    example: { partitions: [PLACE] },
+    handle: (_, instance) => Promise.resolve(reply({ partitions: instance.assignment })),
+  },
+  {
+    method: 'POST',
+    path: '/offsets',
+    summary: 'Commits all delivered records, or these. The group stores each offset plus 1',
+    query: { async: 'It has no effect: the response always waits for the commit.' },
+    body: Commit,
+    example: [],
+    handle: async (exchange, instance) => {
+      const given = (await exchange.json(Commit)).offsets ?? null
+      await instance.commit(given?.map((one) => ({ ...one, offset: one.offset + 1, metadata: one.metadata ?? '' })))
+      return reply([])
+    },
+  },
+  {
+    method: 'GET',
+    path: '/offsets',
+    summary: 'Returns the committed offsets of the partitions in the body',
+    body: Partitions,
+    example: { offsets: [{ ...PLACE, offset: 8, metadata: '' }] },
+    handle: async (exchange, instance) =>
+      reply({ offsets: await instance.committed((await exchange.json(Partitions)).partitions) }),
+  },
+  {
+    method: 'POST',
+    path: '/positions',
+    summary: 'Moves a consumer to offsets',
+    body: Seek,
+    handle: async (exchange, instance) => {
+      for (const one of (await exchange.json(Seek)).offsets) instance.seek(one, one.offset)
+    },
+  },
+  seekTo('earliest', 'beginning'),
+  seekTo('latest', 'end'),
+  {
+    method: 'GET',
+    path: '/records',
+    summary: 'Returns the next records, in the format of the consumer',
+    query: { timeout: 'How long to wait for records, in ms.', max_bytes: 'The maximum for keys and values.' },
+    example: [{ ...PLACE, key: 'YQ==', value: 'aGk=', offset: 7, timestamp: 1_700_000_000_000 }],
+    handle: consume,
+  },
+]
+
+/** `ownUrl` reaches this gateway and no other. null: the address that the caller has used. */
+export function consumerRoutes(instances: Instances, ownUrl: string | null): Route[] {
+  const ofInstance = ({ path, handle, ...described }: InstanceRoute): Route => ({
+    ...described,
+    path: PATH + path,
+    handle: async (exchange) => {
+      const { caller, params } = exchange
+      return (
+        (await instances.use(caller, params['group']!, params['instance']!, (one) => handle(exchange, one))) ?? null
+      )
+    },
+  })
+  return [
+    {
+      method: 'POST',
+      path: '/consumers/:group',
+      summary: 'Creates a consumer. It lives in the gateway at `base_uri`',
+      body: NewConsumer,
+      example: { instance_id: 'a', base_uri: 'http://127.0.0.1:8082/consumers/billing/instances/a' },
+      handle: (exchange) => create(exchange, instances, ownUrl),
+    },
+    {
+      method: 'DELETE',
+      path: PATH,
+      summary: 'Deletes a consumer',
+      handle: ({ caller, params }) => instances.delete(caller, params['group']!, params['instance']!).then(() => null),
+    },
+    ...INSTANCE_ROUTES.map(ofInstance),
+  ]
+}
+
+async function create(exchange: Exchange, instances: Instances, ownUrl: string | null): Promise<Reply> {
+  const { incoming, caller } = exchange
+  const body = await exchange.json(NewConsumer, 42_204)
+  const [group, id] = [exchange.params['group']!, body.id ?? body.name ?? `rest-consumer-${randomUUID()}`]
+  const path = `/consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(id.toWellFormed())}`
+  instances.create(caller, group, id, {
+    format: body.format.toLowerCase() as (typeof EMBEDDED)[number],
+    autoOffsetReset: body['auto.offset.reset'],
+    autoCommit: String(body['auto.commit.enable']) === 'true',
+    minBytes: body['fetch.min.bytes'],
+    timeoutMs: body['consumer.request.timeout.ms'],
+  })
+  const isSecure = (incoming.socket as TLSSocket).encrypted || incoming.headers['x-forwarded-proto'] === 'https'
+  const origin = ownUrl ?? `${isSecure ? 'https' : 'http'}://${incoming.headers.host}`
+  return reply({ instance_id: id, base_uri: origin + path })
+}

@@ -1,0 +1,252 @@
+/** A consumer instance of the REST Proxy. It lives in one gateway. */
+import { type Clock, settledWithin } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
+import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
+import type { Caller } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { sizeOf, topicWith } from '../records/read.ts'
+import type { Embedded } from './media-types.ts'
+
+const MIB = 1024 * 1024
+/** The memory for records that wait for a read. */
+const WAITING_BYTES = 4 * MIB
+/** `subscribe` waits so long for the first assignment, so that the first read is not empty. */
+const JOIN_MS = 10_000
+
+export interface InstanceSettings {
+  readonly format: Embedded
+  readonly autoOffsetReset: 'earliest' | 'latest' | 'none'
+  readonly autoCommit: boolean
+  /** A read waits for so many bytes of keys and values. */
+  readonly minBytes: number
+  /** The default for the time of a read. */
+  readonly timeoutMs: number
+}
+
+export type Subscription = { readonly topics: readonly string[] } | { readonly pattern: string }
+
+export class Instance {
+  readonly settings: InstanceSettings
+  readonly caller: Caller
+  readonly #groupId: string
+  readonly #clock: Clock
+  #consumer: Consumer | null = null
+  #subscription: Subscription | null = null
+  #failure: Error | null = null
+  /** At most one batch of each partition. The partition is paused until it is taken. */
+  readonly #waiting = new Map<string, { readonly records: readonly ConsumerRecord[]; at: number; size: number }>()
+  /** The places after the records that the caller has got, and that are not committed. */
+  readonly #delivered = new Map<string, OffsetAndMetadata>()
+  #wake: (() => void) | null = null
+  #turn: Promise<unknown> = Promise.resolve()
+
+  constructor(caller: Caller, groupId: string, settings: InstanceSettings) {
+    this.caller = caller
+    this.settings = settings
+    this.#groupId = groupId
+    this.#clock = caller.kafka.engine.world.clock
+  }
+
+  /** Runs the calls of an instance one after the other. */
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work)
+    this.#turn = done.catch(() => {})
+    return done
+  }
+
+  get assignment(): TopicPartition[] {
+    return this.#consumer?.assignment ?? []
+  }
+
+  async topics(): Promise<readonly string[]> {
+    const subscription = this.#subscription
+    if (subscription === null || 'topics' in subscription) return subscription?.topics ?? []
+    const pattern = new Pattern(subscription.pattern)
+    const all = await this.caller.kafka.engine.allTopics()
+    return all.filter(({ name, isInternal }) => !isInternal && pattern.matches(name)).map(({ name }) => name)
+  }
+
+  async subscribe(subscription: Subscription): Promise<void> {
+    if (this.#subscription === null && this.assignment.length > 0) throw exclusive()
+    const topics = 'topics' in subscription ? subscription.topics : [new LinearRegExp(subscription.pattern)]
+    await this.stop()
+    this.#subscription = subscription
+    const joined = Promise.withResolvers<void>()
+    const running = this.#start(topics, () => joined.resolve())
+    await settledWithin(this.#clock, JOIN_MS, Promise.race([joined.promise, running]))
+    const failure = this.#failure
+    if (failure === null) return
+    await this.stop()
+    throw failure
+  }
+
+  async assign(partitions: readonly TopicPartition[]): Promise<void> {
+    if (this.#subscription !== null) throw exclusive()
+    for (const { topic, partition } of partitions) await topicWith(this.caller.kafka, topic, partition)
+    await this.stop()
+    void this.#start([], () => {})
+    const consumer = this.#consumer!
+    const committed = await consumer.committed(partitions)
+    const { autoOffsetReset: reset } = this.settings
+    // With a known start, a seek can follow at once.
+    const start = (at: number): StartOffset | undefined =>
+      committed[at]?.offset ?? (reset === 'none' ? undefined : reset)
+    consumer.assign(partitions.map((one, at) => (start(at) === undefined ? one : { ...one, offset: start(at)! })))
+  }
+
+  seek(place: TopicPartition, to: StartOffset): void {
+    if (!this.#isAssigned(place)) {
+      throw new GatewayError(40_903, `This consumer does not have partition ${place.partition} of ${place.topic}`)
+    }
+    this.#waiting.delete(keyOf(place))
+    this.#delivered.delete(keyOf(place))
+    this.#consumer!.seek(place, to)
+  }
+
+  /** Waits for records until the time is over, also during a rebalance. Call `settle` with them. */
+  async take(timeoutMs: number, maxBytes: number, isGone: () => boolean): Promise<ConsumerRecord[]> {
+    if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
+    const untilMs = this.#clock.monotonic() + timeoutMs
+    // This call shows that the caller is done with the last one. A later commit covers one that fails.
+    if (this.settings.autoCommit)
+      await settledWithin(
+        this.#clock,
+        timeoutMs,
+        this.commit().catch(() => {}),
+      )
+    const taken: ConsumerRecord[] = []
+    let [bytes, memory] = [0, 0]
+    for (;;) {
+      for (const [key, batch] of this.#waiting) {
+        for (; batch.at < batch.records.length; batch.at++) {
+          const record = batch.records[batch.at]!
+          bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
+          memory += sizeOf(record)
+          if (taken.length > 0 && (bytes > maxBytes || memory > 2 * WAITING_BYTES)) return taken
+          taken.push(record)
+        }
+        this.#waiting.delete(key)
+      }
+      if (this.#failure !== null && taken.length === 0) throw this.#failure
+      this.#consumer.resume(this.assignment)
+      const leftMs = untilMs - this.#clock.monotonic()
+      if (leftMs <= 0 || isGone() || (taken.length > 0 && bytes >= this.settings.minBytes)) return taken
+      await settledWithin(this.#clock, Math.min(leftMs, 500), new Promise<void>((resolve) => (this.#wake = resolve)))
+    }
+  }
+
+  /** The first `count` records have reached the caller. The others are read again. */
+  settle(records: readonly ConsumerRecord[], count: number): void {
+    const assigned = new Set(this.assignment.map(keyOf))
+    for (const [at, { topic, partition, offset }] of records.entries()) {
+      const key = keyOf({ topic, partition })
+      if (!assigned.has(key)) continue
+      if (at < count) this.#delivered.set(key, { topic, partition, offset: offset + 1 })
+      else {
+        assigned.delete(key)
+        this.#waiting.delete(key)
+        this.#consumer!.seek({ topic, partition }, offset)
+      }
+    }
+  }
+
+  /** By default, it commits what the caller has got. */
+  async commit(offsets: readonly OffsetAndMetadata[] | null = null): Promise<void> {
+    const chosen = offsets ?? [...this.#delivered.values()]
+    if (chosen.length === 0) return
+    if (this.#consumer === null) await this.caller.kafka.admin().groups.commit(this.#groupId, chosen)
+    else await this.#consumer.commit(chosen)
+    if (offsets === null)
+      for (const one of chosen) if (this.#delivered.get(keyOf(one)) === one) this.#delivered.delete(keyOf(one))
+  }
+
+  async committed(places: readonly TopicPartition[]): Promise<OffsetAndMetadata[]> {
+    const wanted = new Set(places.map(keyOf))
+    return (await this.caller.kafka.admin().groups.committed(this.#groupId)).filter((one) => wanted.has(keyOf(one)))
+  }
+
+  /** Leaves the group. `isAsked` is false if the caller may have died with its last records. */
+  async stop(isAsked = true): Promise<void> {
+    try {
+      if (isAsked && this.settings.autoCommit) await this.commit()
+    } finally {
+      const consumer = this.#consumer
+      this.#consumer = null
+      this.#subscription = null
+      this.#failure = null
+      this.#waiting.clear()
+      this.#delivered.clear()
+      await consumer?.close()
+    }
+  }
+
+  #start(topics: readonly (string | RegExp)[], onPartitionsAssigned: () => void): Promise<void> {
+    const forget = (places: readonly TopicPartition[]): void => {
+      for (const place of places) {
+        this.#waiting.delete(keyOf(place))
+        this.#delivered.delete(keyOf(place))
+      }
+    }
+    const consumer = this.caller.kafka.consumer({
+      groupId: this.#groupId,
+      topics,
+      autoCommit: false,
+      autoOffsetReset: this.settings.autoOffsetReset,
+      fetchMaxBytes: MIB,
+      bufferBytes: 2 * MIB,
+      isTraced: false,
+      onPartitionsAssigned,
+      onPartitionsRevoked: forget,
+      onPartitionsLost: forget,
+    })
+    this.#consumer = consumer
+    return consumer
+      .run({
+        eachBatch: (batch) => {
+          if (this.#consumer !== consumer) return
+          const { records } = batch
+          const key = keyOf(batch)
+          const held = [...this.#waiting.values()].reduce((sum, { size }) => sum + size, 0)
+          batch.resolve(records.at(-1)!)
+          consumer.pause([batch])
+          if (held > WAITING_BYTES || this.#waiting.has(key)) consumer.seek(batch, records[0]!.offset)
+          else this.#waiting.set(key, { records, at: 0, size: records.reduce((sum, one) => sum + sizeOf(one), 0) })
+          this.#wake?.()
+        },
+      })
+      .catch((error: unknown) => {
+        if (this.#consumer === consumer) this.#failure = error as Error
+        this.#wake?.()
+      })
+  }
+
+  #isAssigned(place: TopicPartition): boolean {
+    return this.assignment.some((one) => keyOf(one) === keyOf(place))
+  }
+}
+
+/** The consumer takes a RegExp. But a caller's pattern must run in linear time, and match whole names as in Java. */
+class LinearRegExp extends RegExp {
+  readonly #pattern: Pattern
+
+  constructor(source: string) {
+    super('')
+    try {
+      this.#pattern = Pattern.ofConfig(source)
+    } catch (error) {
+      throw new GatewayError(422, `\`topic_pattern\` is not valid: ${(error as Error).message}`)
+    }
+  }
+
+  override [Symbol.search](name: string): number {
+    return this.#pattern.matches(name) ? 0 : -1
+  }
+}
+
+function keyOf({ topic, partition }: TopicPartition): string {
+  return `${partition} ${topic}`
+}
+
+export function exclusive(): GatewayError {
+  return new GatewayError(40_903, 'A consumer has only one of topics, a pattern and assigned partitions')
+}

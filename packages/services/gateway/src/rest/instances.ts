@@ -1,0 +1,82 @@
+/** The consumer instances of a gateway. Each belongs to the user who has created it. */
+import type { Timer } from '@ottla/base'
+import type { Caller } from '../callers.ts'
+import { GatewayError } from '../errors.ts'
+import { Instance, type InstanceSettings } from './instance.ts'
+
+const MAX_INSTANCES = 500
+/** With a login, one user cannot take all of them. */
+const MAX_OF_USER = 100
+const IDLE_MS = 5 * 60_000
+const MAX_WAITING_CALLS = 16
+
+interface Kept {
+  readonly instance: Instance
+  readonly drop: () => void
+  idle: Timer | null
+  calls: number
+}
+
+export class Instances {
+  readonly #kept = new Map<string, Kept>()
+
+  /** Throws GatewayError. */
+  create(caller: Caller, group: string, name: string, settings: InstanceSettings): void {
+    const key = keyOf(caller, group, name)
+    if (caller.reason !== null) throw caller.reason
+    if (this.#kept.has(key)) throw new GatewayError(40_902, 'This group has a consumer with this name already')
+    const own = caller.id === '' ? [] : [...this.#kept.values()].filter((one) => one.instance.caller.id === caller.id)
+    if (this.#kept.size >= MAX_INSTANCES || own.length >= MAX_OF_USER) {
+      throw new GatewayError(429, 'There are too many consumers. Delete those that you do not need')
+    }
+    const instance = new Instance(caller.hold(), group, settings)
+    const drop = (): void => {
+      if (!caller.onEnd.delete(drop)) return
+      this.#kept.delete(key)
+      kept.idle?.cancel()
+      void instance
+        .inTurn(() => instance.stop(false))
+        .catch(() => {})
+        .then(() => caller.release())
+    }
+    const kept: Kept = { instance, drop, idle: caller.kafka.engine.world.clock.schedule(IDLE_MS, drop), calls: 0 }
+    caller.onEnd.add(drop)
+    this.#kept.set(key, kept)
+  }
+
+  /** Waits for the earlier calls of the instance. Rejects with GatewayError 40403. */
+  async use<T>(caller: Caller, group: string, name: string, work: (instance: Instance) => Promise<T>): Promise<T> {
+    const key = keyOf(caller, group, name)
+    const kept = this.#kept.get(key)
+    if (kept === undefined) throw notFound()
+    if (kept.calls >= MAX_WAITING_CALLS) throw new GatewayError(429, 'A consumer answers one call at a time')
+    kept.calls++
+    kept.idle?.cancel()
+    try {
+      return await kept.instance.inTurn(() => {
+        if (this.#kept.get(key) !== kept) throw notFound()
+        return work(kept.instance)
+      })
+    } finally {
+      const isIdle = --kept.calls === 0 && this.#kept.get(key) === kept
+      if (isIdle) kept.idle = caller.kafka.engine.world.clock.schedule(IDLE_MS, kept.drop)
+    }
+  }
+
+  async delete(caller: Caller, group: string, name: string): Promise<void> {
+    await this.use(caller, group, name, (instance) =>
+      instance.stop().finally(() => this.#kept.get(keyOf(caller, group, name))?.drop()),
+    )
+  }
+}
+
+function keyOf({ id }: Caller, group: string, name: string): string {
+  return JSON.stringify([id, group, name])
+}
+
+function notFound(): GatewayError {
+  return new GatewayError(
+    40_403,
+    'Consumer instance not found. It lives in the gateway of its `base_uri`, until that stops or it is idle for 5 minutes',
+  )
+}

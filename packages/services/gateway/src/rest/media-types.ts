@@ -1,0 +1,58 @@
+/** The media types of the REST Proxy. Those for records name their format. */
+import { GatewayError } from '../errors.ts'
+import type { Exchange } from '../http/exchange.ts'
+import type { Route } from '../http/route.ts'
+
+export const V2 = 'application/vnd.kafka.v2+json'
+export const EMBEDDED = ['binary', 'json', 'string', 'avro', 'jsonschema', 'protobuf'] as const
+export type Embedded = (typeof EMBEDDED)[number]
+
+/** The registry's names for the formats with a schema. */
+export const SCHEMA_TYPES: Readonly<Record<string, string | undefined>> = {
+  avro: 'AVRO',
+  jsonschema: 'JSON',
+  protobuf: 'PROTOBUF',
+}
+
+const KAFKA_TYPE = /^application\/vnd\.kafka(?:\.(binary|json|string|avro|jsonschema|protobuf))?(?:\.v[12])?\+json$/
+const ANY_JSON = /^(?:application|\*)\/(?:json|\*)$/
+
+export function typeOf(format: Embedded): string {
+  return `application/vnd.kafka.${format}.v2+json`
+}
+
+/** Without a format, it is `binary`. Throws GatewayError 415. */
+export function sentFormat({ incoming }: Exchange): Embedded {
+  const type = bare(incoming.headers['content-type'] ?? 'application/json')
+  if (type === 'application/json' || type === 'application/octet-stream') return 'binary'
+  const match = KAFKA_TYPE.exec(type)
+  if (match === null) throw new GatewayError(415, `Content-Type must be like ${typeOf('json')}`)
+  return (match[1] ?? 'binary') as Embedded
+}
+
+/** Throws GatewayError 406 unless the caller takes JSON, and records in this format if one is given. */
+export function checkAccept({ incoming }: Exchange, format: Embedded | null): void {
+  const types = (incoming.headers.accept ?? '*/*').split(',').map(bare)
+  if (types.some((type) => ANY_JSON.test(type))) return
+  const formats = types.map((type) => KAFKA_TYPE.exec(type)).filter((match) => match !== null)
+  if (formats.length === 0) throw new GatewayError(406, `Accept must have ${V2} or application/json`)
+  if (format === null || formats.some(([, named = format]) => named === format)) return
+  throw new GatewayError(40_601, `This consumer has the format ${format}. Accept must have ${typeOf(format)}`)
+}
+
+/** Gives routes the media type of version 2. */
+export function inVersion2(routes: readonly Route[]): Route[] {
+  return routes.map((route) => ({
+    type: V2,
+    accepts: [V2],
+    ...route,
+    handle: (exchange) => {
+      checkAccept(exchange, null)
+      return route.handle(exchange)
+    },
+  }))
+}
+
+function bare(type: string): string {
+  return type.split(';', 1)[0]!.trim().toLowerCase()
+}

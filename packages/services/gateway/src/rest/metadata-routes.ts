@@ -1,0 +1,77 @@
+/** Brokers, topics and partitions, as in version 2 of the REST Proxy. */
+import { type PartitionInfo, partial } from '@ottla/client'
+import type { Exchange } from '../http/exchange.ts'
+import { type Reply, type Route, reply } from '../http/route.ts'
+import { topicNow, topicWith } from '../records/read.ts'
+
+const PARTITION = { partition: 0, leader: 1, replicas: [{ broker: 1, leader: true, in_sync: true }] }
+
+export const metadataRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/brokers',
+    summary: 'Lists the ids of the brokers',
+    example: { brokers: [1] },
+    handle: async ({ caller }) =>
+      reply({ brokers: (await caller.kafka.admin().cluster.describe()).brokers.map(({ id }) => id) }),
+  },
+  {
+    method: 'GET',
+    path: '/topics',
+    summary: 'Lists the topics',
+    example: ['orders'],
+    handle: async ({ caller }) => {
+      const topics = await caller.kafka.engine.allTopics()
+      return reply(topics.flatMap(({ name, isInternal }) => (isInternal ? [] : name)).sort())
+    },
+  },
+  {
+    method: 'GET',
+    path: '/topics/:topic',
+    summary: 'Describes a topic. `configs` is empty without the permission DESCRIBE_CONFIGS',
+    example: { name: 'orders', configs: { 'cleanup.policy': 'delete' }, partitions: [PARTITION] },
+    handle: describeTopic,
+  },
+  {
+    method: 'GET',
+    path: '/topics/:topic/partitions',
+    summary: 'Lists the partitions of a topic',
+    example: [PARTITION],
+    handle: async ({ caller, topic }) => reply((await topicNow(caller.kafka, topic)).partitions.map(shown)),
+  },
+  {
+    method: 'GET',
+    path: '/topics/:topic/partitions/:partition',
+    summary: 'Describes a partition',
+    example: PARTITION,
+    handle: async ({ caller: { kafka }, topic, partition }) => {
+      await topicNow(kafka, topic)
+      return reply(shown((await topicWith(kafka, topic, partition)).partitions[partition]!))
+    },
+  },
+  {
+    method: 'GET',
+    path: '/topics/:topic/partitions/:partition/offsets',
+    summary: 'Returns the first offset of a partition, and the one after its last record',
+    example: { beginning_offset: 0, end_offset: 8 },
+    handle: async ({ caller: { kafka }, topic, partition }) => {
+      await topicWith(kafka, topic, partition)
+      const at = async (position: 'start' | 'end'): Promise<number> =>
+        (await kafka.admin().offsets.list({ topic, partition }, position))[0]!.offset
+      return reply({ beginning_offset: await at('start'), end_offset: await at('end') })
+    },
+  },
+]
+
+async function describeTopic({ caller: { kafka }, topic: name }: Exchange): Promise<Reply> {
+  const { partitions } = await topicNow(kafka, name)
+  const { succeeded, failed } = await partial(kafka.admin().configs.describe({ type: 'topic', name }))
+  for (const error of failed.values()) if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
+  const configs = Object.fromEntries(succeeded[0]?.entries.map((one) => [one.name, one.value]) ?? [])
+  return reply({ name, configs, partitions: partitions.map(shown) })
+}
+
+function shown({ index, leader, replicas, isr }: PartitionInfo): object {
+  const described = replicas.map((broker) => ({ broker, leader: broker === leader, in_sync: isr.includes(broker) }))
+  return { partition: index, leader, replicas: described }
+}

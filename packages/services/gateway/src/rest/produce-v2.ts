@@ -1,0 +1,100 @@
+/** Produce, as in version 2 of the REST Proxy. */
+import * as v from 'valibot'
+import { GatewayError } from '../errors.ts'
+import type { Exchange } from '../http/exchange.ts'
+import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route } from '../http/route.ts'
+import { base64Bytes, encodeWith, jsonBytes, plainBytes, type Writer, writerOf } from '../records/from-json.ts'
+import type { Part } from '../records/to-json.ts'
+import { ensureTopic, type Outgoing, write } from '../records/write.ts'
+import { EMBEDDED, type Embedded, SCHEMA_TYPES, sentFormat, typeOf } from './media-types.ts'
+
+/** Java's parser takes a number in a string, too. */
+const schemaId = v.nullish(v.union([int32, v.pipe(v.string(), v.regex(/^\d{1,9}$/), v.transform(Number))]))
+const Produce = fields({
+  records: list(
+    fields({ key: v.optional(v.unknown()), value: v.optional(v.unknown()), partition: v.nullish(int32) }),
+    1,
+    MAX_RECORDS,
+  ),
+  key_schema: v.nullish(v.string()),
+  key_schema_id: schemaId,
+  value_schema: v.nullish(v.string()),
+  value_schema_id: schemaId,
+})
+type Produce = v.InferOutput<typeof Produce>
+
+const common = {
+  method: 'POST',
+  headers: IDEMPOTENCY,
+  body: Produce,
+  accepts: EMBEDDED.map(typeOf),
+  example: {
+    offsets: [{ partition: 0, offset: 7, error_code: null, error: null }],
+    key_schema_id: null,
+    value_schema_id: 1,
+  },
+} as const
+
+export const produceRoutes: readonly Route[] = [
+  {
+    ...common,
+    path: '/topics/:topic',
+    summary: 'Writes records. Each has its own result in `offsets`',
+    handle: (exchange) => produce(exchange, null),
+  },
+  {
+    ...common,
+    path: '/topics/:topic/partitions/:partition',
+    summary: 'Writes records to one partition',
+    handle: (exchange) => produce(exchange, exchange.partition),
+  },
+]
+
+async function produce(exchange: Exchange, inPath: number | null): Promise<Reply> {
+  const { caller, topic } = exchange
+  const format = sentFormat(exchange)
+  const body = await exchange.json(Produce)
+  // A missing topic must not get a subject.
+  if (format in SCHEMA_TYPES) await ensureTopic(caller, topic)
+  const writers = {
+    key: await writerFor(exchange, body, 'key', format),
+    value: await writerFor(exchange, body, 'value', format),
+  }
+  const bytesOf = (value: unknown, part: Part, at: number): Buffer | null | Promise<Buffer> => {
+    if (value === undefined || value === null) return null
+    const writer = writers[part]
+    if (writer !== null) return encodeWith(caller, writer, value, { topic, part, isAvroJson: true })
+    if (format === 'json') return jsonBytes(value)
+    const name = `\`records.${at}.${part}\``
+    return format === 'string' ? plainBytes(value, format, name) : base64Bytes(value, name)
+  }
+  const records: Outgoing[] = []
+  for (const [at, record] of body.records.entries()) {
+    const partition = inPath ?? record.partition ?? null
+    const [key, value] = [await bytesOf(record.key, 'key', at), await bytesOf(record.value, 'value', at)]
+    records.push(partition === null ? { key, value } : { key, value, partition })
+  }
+  const results = await write(caller, topic, records, exchange.fingerprint())
+  const offsets = results.map((one) =>
+    one instanceof GatewayError
+      ? { partition: null, offset: null, error_code: one.status === 503 ? 2 : 1, error: one.message }
+      : { partition: one.partition, offset: one.offset, error_code: null, error: null },
+  )
+  const answer = { offsets, key_schema_id: writers.key?.id ?? null, value_schema_id: writers.value?.id ?? null }
+  if (!results.every((one) => one instanceof GatewayError)) return { json: JSON.stringify(answer) }
+  // Many programs look only at the status.
+  const { status, code, message } = results[0]!
+  return { status, json: JSON.stringify({ ...answer, error_code: code, message }) }
+}
+
+function writerFor(exchange: Exchange, body: Produce, part: Part, format: Embedded): Promise<Writer> | null {
+  const [text, id] = [body[`${part}_schema`] ?? undefined, body[`${part}_schema_id`] ?? undefined]
+  const type = SCHEMA_TYPES[format]
+  if (text === undefined && id === undefined) {
+    if (type === undefined || body.records.every((record) => (record[part] ?? null) === null)) return null
+    throw new GatewayError(part === 'key' ? 42_201 : 42_202, `Send \`${part}_schema\` or \`${part}_schema_id\``)
+  }
+  if (type === undefined) throw new GatewayError(422, `A schema needs a Content-Type like ${typeOf('avro')}`)
+  const subject = `${exchange.topic}-${part}`
+  return writerOf(exchange.caller, id === undefined ? { subject, type, text } : { subject, type, id })
+}

@@ -1,0 +1,198 @@
+/** Produce, as in version 3 of the REST Proxy. One request can stream any number of records. */
+import { checked } from '@ottla/http'
+import { messageAt, type ProtobufSchema, recordNameOf } from '@ottla/schema'
+import * as v from 'valibot'
+import { GatewayError, gatewayError } from '../errors.ts'
+import { drained, type Exchange, jsonOf, SAFE_HEADERS } from '../http/exchange.ts'
+import { fields, IDEMPOTENCY, int32, list, type Route, reply } from '../http/route.ts'
+import {
+  base64Bytes,
+  encodeWith,
+  jsonBytes,
+  parsedSchema,
+  plainBytes,
+  registryOf,
+  versionOf,
+  writerOf,
+} from '../records/from-json.ts'
+import { topicWith } from '../records/read.ts'
+import type { Part } from '../records/to-json.ts'
+import { ensureTopic, write } from '../records/write.ts'
+import { JsonObjects } from './json-stream.ts'
+import { SCHEMA_TYPES } from './media-types.ts'
+
+/** The stream is not read while so many records or bytes wait for their results. */
+const MAX_WAITING = 1000
+const MAX_WAITING_BYTES = 4 * 1024 * 1024
+/** A stream ends after this time in ms without a complete record. */
+const IDLE_MS = 60_000
+
+const Data = fields({
+  type: v.nullish(v.picklist(['BINARY', 'JSON', 'STRING', 'AVRO', 'JSONSCHEMA', 'PROTOBUF'])),
+  data: v.optional(v.unknown()),
+  subject: v.nullish(v.string()),
+  subject_name_strategy: v.nullish(v.picklist(['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'])),
+  schema_id: v.nullish(int32),
+  schema_version: v.nullish(int32),
+  schema: v.nullish(v.string()),
+})
+type Data = v.InferOutput<typeof Data>
+const Produce = fields({
+  partition_id: v.nullish(int32),
+  headers: v.nullish(list(fields({ name: v.string(), value: v.nullish(v.string()) }), 0, 10_000)),
+  key: v.nullish(Data),
+  value: v.nullish(Data),
+  timestamp: v.nullish(v.pipe(v.string(), v.isoTimestamp('must be like 2026-01-31T12:00:00Z'))),
+})
+
+const RESULT = { error_code: 200, cluster_id: 'x', topic_name: 'orders', partition_id: 0, offset: 7 }
+
+export const version3Routes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/v3/clusters',
+    summary: 'Returns the id of the cluster',
+    example: { kind: 'KafkaClusterList', data: [{ kind: 'KafkaCluster', cluster_id: 'x' }] },
+    handle: async ({ caller }) => {
+      const { clusterId } = await caller.kafka.admin().cluster.describe()
+      return reply({ kind: 'KafkaClusterList', data: [{ kind: 'KafkaCluster', cluster_id: clusterId }] })
+    },
+  },
+  {
+    method: 'POST',
+    path: '/v3/clusters/:cluster/topics/:topic/records',
+    summary: 'Writes one record, or a stream of them. Each gets a line with its own `error_code`',
+    headers: IDEMPOTENCY,
+    body: Produce,
+    example: { ...RESULT, timestamp: '2026-01-31T12:00:00.000Z', value: { type: 'JSON', size: 12 } },
+    handle: stream,
+  },
+]
+
+async function stream(exchange: Exchange): Promise<null> {
+  const { incoming, outgoing, caller, clock, topic, params } = exchange
+  const { clusterId } = await caller.kafka.admin().cluster.describe()
+  if (params['cluster'] !== clusterId) throw new GatewayError(404, `This gateway has only the cluster ${clusterId}`)
+  await ensureTopic(caller, topic)
+  outgoing.writeHead(200, { ...SAFE_HEADERS, 'content-type': 'application/json' }).flushHeaders()
+  const line = (json: string): void => void outgoing.write(`${json}\r\n`)
+  const objects = new JsonObjects()
+  let [count, waiting, waitingBytes] = [0, 0, 0]
+  let answered = Promise.resolve()
+  let idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
+  try {
+    for await (const chunk of incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      const before = objects.size
+      exchange.hold(chunk.length)
+      let inRecords = 0
+      for (const bytes of objects.add(chunk)) {
+        idle.cancel()
+        idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
+        const fingerprint = exchange.fingerprint(bytes, count++)
+        const { result } = await send(exchange, bytes, fingerprint).catch((error: unknown) => ({
+          result: gatewayError(error).json,
+        }))
+        inRecords += bytes.length
+        waiting++
+        waitingBytes += bytes.length
+        answered = answered.then(async () => {
+          line(await result)
+          waiting--
+          waitingBytes -= bytes.length
+          exchange.hold(-bytes.length)
+        })
+        // With a key, each record is a producer of its own. Only waiting keeps their order.
+        if (fingerprint !== null || waiting >= MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES) await answered
+        await drained(outgoing)
+      }
+      // The spaces between the objects.
+      exchange.hold(inRecords + objects.size - before - chunk.length)
+    }
+    if (objects.size > 0 || count === 0) throw new GatewayError(400, 'The body ends before a record does')
+    await answered
+  } catch (error) {
+    await answered
+    line(gatewayError(error).json)
+  }
+  idle.cancel()
+  // The rest of a refused body is not read, so the connection is of no more use.
+  outgoing.end(() => incoming.complete || incoming.destroy())
+  return null
+}
+
+/** Resolves when the record has its place in the order. `result` is its line. */
+async function send(
+  exchange: Exchange,
+  bytes: Buffer,
+  fingerprint: Buffer | null,
+): Promise<{ readonly result: Promise<string> }> {
+  const { caller, topic, params, clock } = exchange
+  const body = checked(Produce, jsonOf(bytes))
+  const [key, value] = [await encode(exchange, body.key, 'key'), await encode(exchange, body.value, 'value')]
+  const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
+  if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must be a time from 1970 on')
+  const headers: Record<string, (Buffer | null)[]> = Object.create(null) as never
+  for (const { name, value: one = null } of body.headers ?? []) {
+    headers[name] ??= []
+    headers[name].push(one === null ? null : base64Bytes(one, 'The value of a header'))
+  }
+  const place = body.partition_id == null ? {} : { partition: body.partition_id }
+  if (body.partition_id != null) await topicWith(caller.kafka, topic, body.partition_id)
+  const record = { key: key.bytes, value: value.bytes, headers, timestamp, ...place }
+  const result = write(caller, topic, [record], fingerprint).then(([written]) => {
+    if (written instanceof GatewayError) return written.json
+    const names = { error_code: 200, cluster_id: params['cluster'], topic_name: topic }
+    const where = { partition_id: written!.partition, offset: written!.offset, timestamp: new Date(timestamp) }
+    return JSON.stringify({ ...names, ...where, key: key.facts, value: value.facts })
+  })
+  return { result: result.catch((error: unknown) => gatewayError(error).json) }
+}
+
+async function encode(
+  { caller, topic }: Exchange,
+  given: Data | null | undefined,
+  part: Part,
+): Promise<{ readonly bytes: Buffer | null; readonly facts?: object }> {
+  if (given == null) return { bytes: null }
+  const { type = null, data = null, schema = null, schema_id: id = null, schema_version: version = null } = given
+  const named = [schema, id, version].filter((one) => one !== null).length
+  const schemaType = SCHEMA_TYPES[type?.toLowerCase() ?? '']
+  if (type !== null && schemaType === undefined) {
+    if (named > 0 || (given.subject ?? given.subject_name_strategy) != null) throw wrong(`${type} has no schema`)
+    const name = `\`${part}.data\``
+    const encoders = { BINARY: () => base64Bytes(data, name), STRING: () => plainBytes(data, 'string', name) }
+    const bytes = data === null ? null : type === 'BINARY' || type === 'STRING' ? encoders[type]() : jsonBytes(data)
+    return { bytes, facts: { type, size: bytes?.length ?? 0 } }
+  }
+  if (named > 1) throw wrong('Send only one of `schema`, `schema_id` and `schema_version`')
+  if (schema !== null && schemaType === undefined) throw wrong('`schema` needs a `type`')
+  const subject = given.subject ?? (await subjectOf({ caller, topic }, given, part, schemaType))
+  const choice = { type: schemaType, text: schema ?? undefined, id: id ?? undefined, version: version ?? undefined }
+  const writer = await writerOf(caller, { subject, ...choice })
+  const bytes = data === null ? null : await encodeWith(caller, writer, data, { topic, part, isAvroJson: true })
+  const actual = writer.known.schemaType === 'JSON' ? 'JSONSCHEMA' : writer.known.schemaType
+  const facts = { type: actual, subject, schema_id: writer.id, schema_version: await versionOf(caller, writer) }
+  return { bytes, facts: { ...facts, size: bytes?.length ?? 0 } }
+}
+
+async function subjectOf(
+  { caller, topic }: Pick<Exchange, 'caller' | 'topic'>,
+  { subject_name_strategy: strategy, schema, schema_id: id }: Data,
+  part: Part,
+  schemaType: string | undefined,
+): Promise<string> {
+  if ((strategy ?? 'TOPIC_NAME') === 'TOPIC_NAME') return `${topic}-${part}`
+  if ((schema ?? id) == null) throw wrong(`${strategy} needs \`schema\` or \`schema_id\``)
+  const known =
+    schema == null
+      ? await registryOf(caller).byId(id!)
+      : { schemaType: schemaType!, schema: parsedSchema(schemaType!, schema) }
+  const message = known.schemaType === 'PROTOBUF' ? messageAt(known.schema as ProtobufSchema, [0]) : null
+  const name = recordNameOf({ known, message })
+  if (name === undefined) throw wrong(`${strategy} needs a schema with a name`)
+  return strategy === 'RECORD_NAME' ? name : `${topic}-${name}`
+}
+
+function wrong(message: string): GatewayError {
+  return new GatewayError(400, message)
+}
