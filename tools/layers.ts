@@ -104,6 +104,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'http', 'protocol', 'client', 'schema'),
     tests: below('testing', 'host', 'web'),
+    entryPoints: ['/graphql'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: {
@@ -228,7 +229,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   ottla: {
     level: 7,
     pure: false,
-    imports: below('cli', 'testing', 'server', 'client', 'connect', 'schema', 'streams', 'web'),
+    imports: below('cli', 'testing', 'server', 'client', 'connect', 'gateway', 'schema', 'streams', 'web'),
   },
 }
 

@@ -78,6 +78,7 @@ export default {
         '/docs/gateway': 'Gateway: REST and browsers',
         '/docs/mcp': 'AI agents (MCP)',
         '/docs/functions': 'Functions and webhooks',
+        '/docs/graphql': 'GraphQL',
         '/docs/mqtt': 'Devices (MQTT)',
         '/docs/iceberg': 'Iceberg tables',
         '/packages/app/testing/': 'Testing',

@@ -1,0 +1,179 @@
+/** Topics as subscriptions in a GraphQL server. A subscription is an async iterator, so this needs no library. */
+import type { ConsumerRecord, Kafka, Topic } from '@ottla/client'
+import { deserialize } from '@ottla/client/internal'
+import { Caller } from './callers.ts'
+import { GatewayError, gatewayError } from './errors.ts'
+import type { Listener, LiveEvent } from './live/listener.ts'
+import { Live } from './live/live.ts'
+
+/** After this time in ms, subscriptions notice new partitions, and that the client has lost its permission. */
+const CHECK_MS = 30_000
+
+/** A record, and the place after it. */
+export interface TopicEvent<K, V> extends ConsumerRecord<K, V> {
+  /** A subscription with this as `after` goes on behind the record, on any server. */
+  readonly cursor: string
+}
+
+export interface SubscribeOptions<K, V> {
+  /** The `cursor` of the last event that the subscriber has. It takes the place of `from`. */
+  readonly after?: string | null | undefined
+  /** Default: `latest`, only new records. */
+  readonly from?: 'earliest' | 'latest' | Date | undefined
+  /** Only records for which it returns true. If it throws, the subscription ends with that error. */
+  readonly filter?: ((event: TopicEvent<K, V>) => boolean | Promise<boolean>) | undefined
+}
+
+/** Ends a subscription. GraphQL servers show `extensions` to the subscriber. */
+export class SubscriptionError extends Error {
+  override name = 'SubscriptionError'
+  /**
+   * - `BAD_CURSOR`: subscribe again without one.
+   * - `GAP`: records were deleted or are too large. `cursor` is the place behind them.
+   * - `UNAVAILABLE`: subscribe again later, with the last cursor.
+   * - `REFUSED`: the topic, a permission or a setting of the server is missing.
+   */
+  readonly extensions: { readonly code: 'BAD_CURSOR' | 'GAP' | 'UNAVAILABLE' | 'REFUSED'; readonly cursor?: string }
+
+  /** @internal */
+  constructor(message: string, extensions: SubscriptionError['extensions']) {
+    super(message)
+    this.extensions = extensions
+  }
+}
+
+/**
+ * Gives many subscribers the committed records of topics, with one fetch for each topic. Make one for your server.
+ *
+ *     const subscriptions = new Subscriptions(kafka)
+ *     const resolver = { subscribe: (_, { after }) => subscriptions.subscribe(orders, { after }), resolve: (event) => event }
+ */
+export class Subscriptions {
+  readonly #caller: Caller
+  readonly #live = new Live(CHECK_MS)
+  readonly #open = new Set<() => void>()
+  #isClosed = false
+
+  /** All subscribers have the permissions of this client. So your resolver must decide who may see what. */
+  constructor(kafka: Kafka) {
+    this.#caller = new Caller(null, kafka)
+  }
+
+  /** The number of subscriptions that have begun and not ended. */
+  get size(): number {
+    return this.#open.size
+  }
+
+  /**
+   * The subscription begins with its first `next`, and `return` ends it at once. `next` rejects with a
+   * SubscriptionError. A record that the serdes of the topic cannot read is skipped, with a warning in the log.
+   */
+  subscribe<K, V>(topic: Topic<K, V>, options: SubscribeOptions<K, V> = {}): AsyncIterableIterator<TopicEvent<K, V>> {
+    const stop = new AbortController()
+    const events = this.#events(topic, options, stop)
+    // A generator would run `return` only after a `next` that waits, so possibly never.
+    const iterator: AsyncIterableIterator<TopicEvent<K, V>> = {
+      next: () => events.next(),
+      return: () => {
+        stop.abort()
+        return events.return()
+      },
+      throw: (error) => {
+        stop.abort()
+        return events.throw(error)
+      },
+      [Symbol.asyncIterator]: () => iterator,
+    }
+    return iterator
+  }
+
+  /** Ends all subscriptions with the code UNAVAILABLE. The client stays open. */
+  close(): void {
+    this.#isClosed = true
+    for (const end of this.#open) end()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  async *#events<K, V>(
+    topic: Topic<K, V>,
+    { after = null, from = 'latest', filter }: SubscribeOptions<K, V>,
+    { signal }: AbortController,
+  ): AsyncGenerator<TopicEvent<K, V>, void> {
+    const wish = { topics: [topic.name], from, cursor: after, key: 'binary', value: 'binary', keys: null } as const
+    const listener = await this.#live.listen(this.#caller, wish).catch((error: unknown) => {
+      throw errorOf(gatewayError(error), after !== null)
+    })
+    let reason = STOPPING
+    const end = (): void => listener.end(STOPPING)
+    listener.onEnd = (why): void => {
+      reason = why
+      this.#open.delete(end)
+    }
+    this.#open.add(end)
+    signal.addEventListener('abort', end)
+    if (signal.aborted || this.#isClosed) end()
+    try {
+      for await (const { type, json, cursor } of withCursors(listener)) {
+        if (signal.aborted) return
+        if (type === 'gap') throw new SubscriptionError(`Records are missing: ${json}`, { code: 'GAP', cursor })
+        const event = await this.#decoded(topic, json, cursor)
+        if (event !== null && (filter === undefined || (await filter(event)))) yield event
+      }
+      if (!signal.aborted) throw errorOf(reason, false)
+    } finally {
+      end()
+    }
+  }
+
+  async #decoded<K, V>(topic: Topic<K, V>, json: string, cursor: string): Promise<TopicEvent<K, V> | null> {
+    const { options, world } = this.#caller.kafka.engine
+    const { records, error } = await deserialize(topic as Topic<unknown, unknown>, [recordOf(json)], options.registry)
+    if (error === null) return { ...(records[0] as ConsumerRecord<K, V>), cursor }
+    const { retriable, status } = (error.cause ?? {}) as { retriable?: boolean; status?: number }
+    if (retriable === true) throw new SubscriptionError('The schema registry is away', { code: 'UNAVAILABLE' })
+    if (error.code !== 'INVALID_RECORD' || status === 401 || status === 403) {
+      throw new SubscriptionError(error.message, { code: 'REFUSED' })
+    }
+    world.logger.log('warn', 'a subscription skips a record', { error: error.message })
+    return null
+  }
+}
+
+const STOPPING: GatewayError = new GatewayError(503, 'This server stops')
+
+/** With many partitions, only some events have their own cursor. An earlier one repeats records, and loses none. */
+async function* withCursors(listener: Listener): AsyncGenerator<LiveEvent & { readonly cursor: string }> {
+  let { cursor } = listener
+  for (let events = await listener.next(); events !== null; events = await listener.next()) {
+    for (const event of events) {
+      cursor = event.cursor ?? cursor
+      yield { ...event, cursor }
+    }
+  }
+}
+
+function errorOf({ status, message }: GatewayError, hasCursor: boolean): SubscriptionError {
+  if (status === 416 || (status === 400 && hasCursor)) return new SubscriptionError(message, { code: 'BAD_CURSOR' })
+  return new SubscriptionError(message, { code: status >= 500 ? 'UNAVAILABLE' : 'REFUSED' })
+}
+
+type Bytes = string | { readonly base64: string } | null
+type Shown = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
+  readonly key: Bytes
+  readonly value: Bytes
+  readonly headers: Readonly<Record<string, Bytes | Bytes[]>>
+}
+
+/** Each subscriber gets its own copy, so a resolver may change it. */
+function recordOf(json: string): ConsumerRecord {
+  const bytesOf = (shown: Bytes): Buffer | null =>
+    shown === null ? null : typeof shown === 'string' ? Buffer.from(shown) : Buffer.from(shown.base64, 'base64')
+  const { key, value, headers, ...place } = JSON.parse(json) as Shown
+  const all = Object.entries(headers).map(
+    ([name, one]) => [name, Array.isArray(one) ? one.map(bytesOf) : bytesOf(one)] as const,
+  )
+  return { ...place, key: bytesOf(key), value: bytesOf(value), headers: Object.fromEntries(all) }
+}
