@@ -186,6 +186,8 @@ function exactVersions(bundles: readonly Metafile[], versions: ReadonlyMap<strin
   const imports = outputs.flatMap((output) => output.imports.filter(({ external }) => external === true))
   const hidden = bundles.flatMap(({ inputs }) => Object.keys(inputs).map(hiddenPackageOf))
   const names = new Set([...imports.map(({ path }) => dependencyOf(path)), ...hidden].filter((name) => name !== null))
+  // `debug` uses it for colours only if it is there.
+  names.delete('supports-color')
   return Object.fromEntries(
     [...names].sort().map((name) => {
       const version = versions.get(name)
