@@ -127,6 +127,7 @@ export const stages: readonly Stage[] = [
   interop('registry/contracts', 40, REGISTRY),
   interop('registry/json-schema-suite', 5, REGISTRY),
   interop('registry/karapace', 5, 'all'),
+  interop('sql/tutorials', 5, 'all'),
   interop('security/acls', 40, BROKER),
   interop('security/authentication', 70, 'all'),
   interop('security/documented-settings', 50, [...BROKER, ...APP, 'docs/security.md']),

@@ -68,6 +68,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'registry/confluent-python': ['kafka', 'python-schemas'],
   'registry/contracts': ['npm-schemas', 'python-rules', 'vault', 'kcat'],
   'registry/karapace': [],
+  'sql/tutorials': [],
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],
   'security/documented-settings': ['kafka', 'python', 'npm'],

@@ -8,7 +8,7 @@ import { listenerOf } from '@ottla/http'
 import { SchemaRegistry } from '@ottla/registry'
 import { parsedText, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf, type SchemaSerde } from '@ottla/schema/serdes'
-import { jsonText, parse, Query } from '@ottla/sql'
+import { Catalog, jsonText, parse, Query } from '@ottla/sql'
 import { StreamsBuilder } from '@ottla/streams'
 import { TopologyTestDriver } from '@ottla/streams/testing'
 import { startKafka } from '@ottla/testing'
@@ -161,12 +161,13 @@ describe.each(FORMATS)('random values in $name', ({ name, converter, serde: make
       records.map((value) => ({ value })),
     )
     const statement = `select last(_value) as value from ${name} group by _offset order by _offset`
-    const { select } = parse(statement) as { select: Query['select'] }
-    const query = await Query.open(kafka, statement, select, new RegistryClient(registry))
-    await query.run(
-      { add: async () => {}, caughtUp: async () => {} },
-      { exit: true, signal: new AbortController().signal },
-    )
+    const select = parse(statement) as Parameters<typeof Query.open>[0]
+    const query = await Query.open(select, Catalog.EMPTY, {
+      kafka,
+      registry: new RegistryClient(registry),
+      onProblem: (problem: string) => expect.fail(problem),
+    })
+    await query.run({ add: async () => {}, caughtUp: async () => {} }, new AbortController().signal)
     expect(await read(await typed(query.table!.rows().map(({ value }) => jsonText(value))))).toStrictEqual(values)
   })
 })

@@ -1,4 +1,7 @@
+export { isAvro } from './avro/avro.ts'
 export { fromAvroJson, toAvroJson } from './avro/json-encoding.ts'
+export { decimalOf, timeUnitOf } from './avro/logical.ts'
+export type { Avro } from './avro/types.ts'
 export type { RuleContext } from './contract/actions.ts'
 export { allFields, checkContract, evasionOf } from './contract/check.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
@@ -22,7 +25,7 @@ export { type Finding, Scan } from './masking/scan.ts'
 export { encodeProto } from './protobuf/codec.ts'
 export { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
 export type { ParsedProto } from './protobuf/parse.ts'
-export type { ProtobufSchema } from './protobuf/protobuf.ts'
+export { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
 export {
   decoded,
   type Framed,
@@ -34,7 +37,7 @@ export {
   readableText,
   unframe,
 } from './serde/decode.ts'
-export { bytesToSend, parsedText, type Unsent } from './serde/encode.ts'
+export { bytesToSend, encodedData, parsedText, type Unsent } from './serde/encode.ts'
 export { headerName, prefix, type SchemaName } from './serde/frame.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
 export type { SchemaDefinition } from './serde/serde.ts'

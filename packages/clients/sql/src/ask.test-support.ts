@@ -1,38 +1,90 @@
+import type { RegistryClient } from '@ottla/schema'
+import { declared } from './catalog/declare.ts'
+import { type Column, keyColumns, type Source, undeclared } from './catalog/source.ts'
 import { withPlace } from './errors.ts'
-import { parse } from './language/statements.ts'
-import type { Value } from './language/syntax.ts'
-import { isTable, planned } from './plan/query.ts'
-import type { JsonObject } from './plan/row.ts'
-import { Shape } from './plan/shape.ts'
+import { parse, parseScript } from './language/statements.ts'
+import type { Create, Value } from './language/syntax.ts'
+import { planned } from './plan/query.ts'
+import type { JsonObject, Row } from './plan/row.ts'
+import { columnsOf } from './run/inputs.ts'
 import { LocalTopology, localRows } from './run/local-topology.ts'
 import { ResultTable } from './run/result-table.ts'
+import { coercedFields } from './types/coerce.ts'
 
 const START = Date.parse('2026-02-14T08:00:00Z')
 
-/**
- * Runs a query without a broker, and returns all its rows, or the table at the end. The key of each record is its
- * number, and they come a minute apart.
- */
-export async function ask(query: string, topics: Readonly<Record<string, readonly Value[]>>): Promise<JsonObject[]> {
+interface Asked {
+  readonly columns: readonly Column[]
+  readonly changes: JsonObject[]
+  /** For a table: those at the end. */
+  readonly rows: JsonObject[]
+  readonly problems: string[]
+}
+
+type Named = readonly [name: string, row: Row]
+
+async function run(
+  query: string,
+  sourceOf: (name: string) => Source,
+  records: (names: string[]) => Named[],
+  problems: string[] = [],
+) {
   const statement = parse(query)
   if (statement.type !== 'select') throw new Error('only `select` runs without a broker')
   const { select } = statement
-  const names = [select.from, ...select.joins.map(({ source }) => source)]
-  const sources = names.map((name) => ({ ...name, shape: Shape.of(topics[name.topic]!) }))
-  const now = (): number => START + 600_000
-  const plan = withPlace(query, () => planned(select, { sources, read: localRows, now }))
-  const rows: JsonObject[] = []
-  const table = new ResultTable(select)
+  const names = [select.from, ...select.joins.map(({ source }) => source)].map(({ name }) => name.text)
+  const options = {
+    sources: names.map(sourceOf),
+    read: localRows,
+    now: () => START + 600_000,
+    life: 'goes on',
+  } as const
+  const plan = withPlace(query, () =>
+    planned(select, { ...options, onProblem: (problem) => void problems.push(problem) }),
+  )
+  const changes: JsonObject[] = []
+  const table = new ResultTable(plan.select)
   plan.results.forEach((key, result) => {
-    const row = table.change(key, result)
-    if (row !== null) rows.push(row)
+    const row = plan.kind === 'table' ? table.change(key, result) : result.row
+    if (row !== null) changes.push(row)
   })
   const topology = new LocalTopology(plan.builder.build())
-  for (const { topic, alias } of names.toReversed()) {
-    for (const [offset, value] of topics[topic]!.entries()) {
-      const row = { id: `${offset}`, key: `${offset}`, value, time: START + offset * 60_000, partition: 0, offset }
-      await topology.process(alias, row)
-    }
+  for (const [name, row] of records([...new Set(names)])) {
+    for (const [at, one] of [...names.entries()].toReversed()) if (one === name) await topology.process(at, row)
   }
-  return isTable(select) ? table.rows() : rows
+  return { columns: plan.columns, changes, rows: plan.kind === 'table' ? table.rows() : changes, problems }
+}
+
+/**
+ * Runs a query over undeclared topics without a broker, and returns all its rows, or the table at the end. The key of
+ * each record is its number, and they come a minute apart.
+ */
+export async function ask(query: string, topics: Readonly<Record<string, readonly Value[]>>): Promise<JsonObject[]> {
+  const rowsOf = (name: string): Named[] =>
+    topics[name]!.map((value, offset) => [
+      name,
+      { id: `${offset}`, key: [`${offset}`], value, time: START + offset * 60_000, partition: 0, offset },
+    ])
+  const sourceOf = (name: string): Source => undeclared(name, columnsOf(topics[name]!))
+  return (await run(query, sourceOf, (names) => names.toReversed().flatMap(rowsOf))).rows
+}
+
+/** A record of a declared source. The first one has the time 0, and each next one a minute more. */
+export type Given = readonly [source: string, columns: JsonObject, isTombstone?: true]
+
+/** Runs a query over the sources that `declarations` creates, with the records in this order. */
+export async function askDeclared(declarations: string, query: string, records: readonly Given[]): Promise<Asked> {
+  const all = await Promise.all(
+    parseScript(declarations).map((one) => declared(one as Create, one.text, null as unknown as RegistryClient)),
+  )
+  const sourceOf = (name: string): Source => all.find((one) => one.name === name.toUpperCase())!
+  const rows = records.map(([name, columns, isTombstone], offset): Named => {
+    const value = coercedFields(columns, sourceOf(name).columns)
+    const key = keyColumns(sourceOf(name)).map((column) => value[column.name]!)
+    return [
+      name,
+      { id: JSON.stringify(key), key, value: isTombstone ? null : value, time: offset * 60_000, partition: 0, offset },
+    ]
+  })
+  return await run(query, sourceOf, () => rows)
 }

@@ -1,12 +1,18 @@
-/** Runs all queries of docs/sql.md over records like those of the demo. */
+/** Runs all statements of docs/sql.md. The queries get records like those of the demo. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { ask } from './ask.test-support.ts'
+import { jsonText } from './functions/json.ts'
+import { Script } from './script.test-support.ts'
 
 const page = readFileSync(join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'sql.md'), 'utf8')
 const blocks = [...page.matchAll(/```sql\n(.*?)```/gs)].map(([, query]) => query!)
 const commands = [...page.matchAll(/^npx ottla sql "(.*)"/gm)].map(([, query]) => query!)
+const queries = [...blocks, ...commands].filter((text) => text.startsWith('select'))
 
 const ORDER = {
   id: 'A-10000',
@@ -16,10 +22,16 @@ const ORDER = {
   currency: 'EUR',
 }
 
-it.each([...blocks, ...commands])('the query of docs/sql.md works: %s', async (query) => {
+it.each(queries)('the query of docs/sql.md works: %s', async (query) => {
   const payments = [{ order: ORDER.id, amount: 150.5, method: 'card' }]
   const orders = [ORDER, { ...ORDER, total: 450 }]
-  // `create` needs a broker, but its query does not.
-  const select = query.replace(/^create \w+ \S+ as\s+/, '')
-  expect(await ask(select, { 'demo-orders': orders, 'demo-payments': payments })).not.toEqual([])
+  expect(await ask(query, { 'demo-orders': orders, 'demo-payments': payments })).not.toEqual([])
 })
+
+it('the script of docs/sql.md works', async () => {
+  await using server = await startKafka({ registry: true })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  await using script = new Script({ kafka, registry: new RegistryClient(server.registryUrl) })
+  const rows = await script.run(blocks.find((text) => text.startsWith('create'))!)
+  expect(jsonText(rows)).toBe('[{"REGION":"EU","TOTAL":12.50}]')
+}, 60_000)

@@ -21,3 +21,6 @@ export function withPlace<T>(query: string, work: () => T): T {
     throw new SqlError(`${error.message} (${line}character ${before.at(-1)!.length + 1})`)
   }
 }
+
+/** A record does not have the form that its source declares. As in ksqlDB, a query skips it, and reports that. */
+export class BadRecord extends SqlError {}

@@ -132,6 +132,8 @@ export interface JoinWindowsOptions {
 
 /** Says which records of two streams belong together: those whose times are close to each other. */
 export class JoinWindows {
+  /** @internal As with Java's old `JoinWindows.of`, a record without a match follows at once. SQL needs that. */
+  isEager = false
   readonly beforeMs: number
   readonly afterMs: number
   readonly graceMs: number

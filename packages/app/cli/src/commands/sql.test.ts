@@ -1,3 +1,6 @@
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { output, run, runWith } from '../commands.test-support.ts'
@@ -30,18 +33,18 @@ it('prints the results of groups, and then their changes', async () => {
   const query = 'select region, sum(total) as sum from web-orders group by region'
   expect(await output('sql', '-e', `${query} order by sum desc limit 1`)).toBe('{"region":"US","sum":200}\n')
   expect(await output('sql', '-e', '-o', 'table', query)).toBe('region  sum\nEU      162\nUS      200\n')
-  expect((await run('sql', `${query} limit 1`)).err).toContain('Add -e for the rows of now')
+  expect((await run('sql', `${query} order by sum limit 1 emit changes`)).err).toContain('Add -e for the rows of now')
 })
 
 it('sorts the existing rows', async () => {
   const query = 'select total from web-orders order by total desc'
   expect(await output('sql', '-e', `${query} limit 1`)).toBe('{"total":200}\n')
   expect(await output('sql', '-e', query)).toBe('{"total":200}\n{"total":150}\n{"total":12}\n')
-  expect((await run('sql', query)).err).toContain('ottla sql -e')
+  expect((await run('sql', `${query} emit changes`)).err).toContain('leave out "emit changes"')
 })
 
 it('shows the topics, and names an unknown aggregate', async () => {
-  expect(await output('sql', 'SHOW TABLES;')).toContain('{"name":"web-orders","partitions":')
+  expect(await output('sql', 'SHOW TOPICS;')).toContain('{"name":"web-orders","partitions":')
   const { err } = await run('sql', 'select array_agg(total) from web-orders group by region')
   expect(err).toContain('there is no function array_agg')
 })
@@ -68,7 +71,26 @@ it('says why there is no result', async () => {
   )
 })
 
+it('runs a script from a file, and names the statement that fails', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'ottla-sql-'))
+  const file = join(folder.path, 'sales.sql')
+  const orders =
+    "create stream orders (region string, total int) with (kafka_topic = 'web-orders', value_format = 'json');"
+  const sums = 'select region, sum(total) / 4 as part from orders group by region'
+  await writeFile(
+    file,
+    `${orders} -- a ; in a comment\ncreate table parts as ${sums}; select * from parts where region = 'EU'`,
+  )
+  expect(await output('sql', '-e', '-f', file)).toBe('{"REGION":"EU","PART":40}\n')
+  expect(await output('sql', `${orders} ${sums} emit changes limit 2`)).toBe(
+    '{"REGION":"EU","PART":3}\n{"REGION":"US","PART":50}\n',
+  )
+  expect((await run('sql', `${orders} select totl from orders`)).err).toContain('statement 2: unknown column `totl`')
+  await output('sql', '--yes', 'drop table parts delete topic')
+  expect(await output('sql', 'show all topics')).not.toMatch(/parts/i)
+}, 60_000)
+
 it('deletes only what a query has made', async () => {
-  expect((await run('sql', 'drop table web-orders')).err).toContain('add --yes if you are sure')
+  expect((await run('sql', 'drop table web-orders delete topic')).err).toContain('add --yes if you are sure')
   expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain('no query has made web-orders')
 })

@@ -105,6 +105,12 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   expect(await exported('plain/export')).toEqual([ADA])
   expect(await output('sql', `select id from avro where email = '${EMAIL}'`, '-e', ...alice)).toBe('')
   expect((await run('sql', 'create stream copy as select * from avro', ...alice)).err).toContain('add --unmask')
+  // A declaration shows no more, also if it reads the bytes in another format.
+  for (const format of ['avro', 'kafka']) {
+    const declared = `create stream s (email string) with (kafka_topic = 'avro', value_format = '${format}');`
+    expect(await output('sql', `${declared} select * from s limit 1`, ...alice)).toBe('{"EMAIL":"<MASKED>"}\n')
+    expect((await run('sql', `${declared} create stream c as select * from s`, ...alice)).err).toContain('add --unmask')
+  }
   expect(await api('json/records', { value: SHOWN })).toContain('Unmask the original')
 
   // Records without a schema, with an unknown one, and with damaged data.

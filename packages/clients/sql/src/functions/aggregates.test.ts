@@ -1,13 +1,14 @@
 import { Decimal } from '@ottla/base'
 import { expect, it } from 'vitest'
 import type { Value } from '../language/syntax.ts'
+import { NUMBER } from '../types/type.ts'
 import { aggregateNamed } from './aggregates.ts'
 import { typedJson } from './json.ts'
 import { Time } from './time.ts'
 
 /** Stores the state after each value, as a topology does. */
 function result(name: string, values: readonly Value[]): Value {
-  const { initial, add, result } = aggregateNamed(name)!
+  const { initial, add, result } = aggregateNamed(name)![0](NUMBER, [])
   const place = { topic: 'state', part: 'value' } as const
   const stored = (state: Value): Value =>
     typedJson.deserialize(Buffer.from(typedJson.serialize(state, place) as string), place) as Value
@@ -38,13 +39,10 @@ it.each<[string, readonly Value[], Value]>([
   expect(result(name, values)).toStrictEqual(expected)
 })
 
-it('counts different values in place, and reads the state of older versions', () => {
-  const { initial, add, merge, result } = aggregateNamed('count distinct')!
+it('counts different values in place', () => {
+  const { initial, add, merge } = aggregateNamed('count_distinct')![0](NUMBER, [])
   const state = initial()
   expect(add(state, 'ann')).toBe(state)
   expect(initial()).toEqual([])
-  const old = { '"ann"': 1, '7': 1, '{"a":1}': 1 }
-  expect(result(old)).toBe(3)
-  expect(add(add(old, { a: 1 }), '7')).toEqual([7, 'ann', { a: 1 }, '7'])
-  expect(merge(state, old)).toEqual(['ann', 7, { a: 1 }])
+  expect(merge(state, [7, 'ann', '7', { a: 1 }])).toEqual(['ann', 7, '7', { a: 1 }])
 })

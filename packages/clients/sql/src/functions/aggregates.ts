@@ -1,21 +1,30 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
+import { BIGINT, DOUBLE, digitsOf, isNumeric, NUMBER, type SqlType } from '../types/type.ts'
 import type { Numeric } from './define.ts'
-import { identityOf, valueOf } from './json.ts'
-import { divided, isExact, isNumber, simplest } from './numbers.ts'
+import { identityOf } from './json.ts'
+import { listAggregates } from './lists.ts'
+import { divided, isExact, isNumber, negative, simplest } from './numbers.ts'
 import { described, order } from './other.ts'
 
 /** Combines the values of a group. Its state is a value, so that it can be stored. */
 export interface Aggregate {
+  readonly type: SqlType
+  /** Without it, `add` and `remove` are not called for null. */
+  readonly takesNull?: boolean
   readonly initial: () => Value
-  /** Is not called for null. */
   /** May change `state`. */
   readonly add: (state: Value, value: Value) => Value
+  /** Takes a value out again. Groups over a table need it. */
+  readonly remove?: (state: Value, value: Value) => Value
   /** Combines two sessions that have become one. `state` is the older one. */
   readonly merge: (state: Value, other: Value) => Value
   readonly result: (state: Value) => Value
 }
+
+/** Gets the type of the values, and the constants after them. Throws SqlError. */
+export type MakeAggregate = (type: SqlType, options: readonly Value[]) => Aggregate
 
 /**
  * The exact sum of integers and decimals, the sum of floating-point numbers with what its roundings have lost so far,
@@ -23,49 +32,97 @@ export interface Aggregate {
  */
 type Sum = readonly [exact: Numeric, float: number | null, lost: number, count: number]
 
-const summing = {
-  initial: (): Sum => [0, null, 0, 0],
-  add: (state: Value, value: Value): Value => {
-    if (!isNumber(value))
-      throw new SqlError(`${described(value)} cannot be added up. Write for example sum(total::number)`)
-    return merged(sumOf(state), isExact(value) ? [value, null, 0, 1] : [0, Number(value), 0, 1])
-  },
-  merge: (state: Value, other: Value): Value => merged(sumOf(state), sumOf(other)),
+function numberIn(value: Value): Numeric {
+  if (isNumber(value)) return value
+  throw new SqlError(`${described(value)} cannot be added up. Write for example sum(total::number)`)
+}
+
+/** Doubles are added one after the other, so that the sum is that of ksqlDB. */
+function summing({ kind }: SqlType): Omit<Aggregate, 'type' | 'result'> {
+  const plus = (state: Value, other: Sum): Sum => {
+    const sum = merged(state as Sum, other)
+    return kind === 'DOUBLE' ? [sum[0], sum[1], 0, sum[3]] : sum
+  }
+  const one = (number: Numeric, count: number): Sum =>
+    kind !== 'DOUBLE' && isExact(number) ? [number, null, 0, count] : [0, Number(number), 0, count]
+  return {
+    initial: (): Sum => [0, null, 0, 0],
+    add: (state, value) => plus(state, one(numberIn(value), 1)),
+    remove: (state, value) => plus(state, one(negative(numberIn(value)), -1)),
+    merge: (state, other) => plus(state, other as Sum),
+  }
+}
+
+/** The number of values, their mean, and the sum of the squares of their distances from it. */
+type Spread = readonly [count: number, mean: number, squares: number]
+
+function spread([count, mean, squares]: Spread, other: Spread): Spread {
+  const [all, distance] = [count + other[0], other[1] - mean]
+  if (all === 0) return [0, 0, 0]
+  return [all, mean + (distance * other[0]) / all, squares + other[2] + (distance ** 2 * count * other[0]) / all]
 }
 
 const same = (state: Value): Value => state
-const pick = (choose: (state: Value, value: Value) => Value): Aggregate => {
-  const either = (state: Value, value: Value): Value =>
-    state === null ? value : value === null ? state : choose(state, value)
-  return { initial: () => null, add: either, merge: either, result: same }
+const pick =
+  (choose: (state: Value, value: Value) => Value): MakeAggregate =>
+  (type) => {
+    const either = (state: Value, value: Value): Value =>
+      state === null ? value : value === null ? state : choose(state, value)
+    return { type, initial: () => null, add: either, merge: either, result: same }
+  }
+
+/** Keeps each different value. */
+const countDistinct: MakeAggregate = () => ({
+  type: BIGINT,
+  initial: () => [],
+  // A copy for each record would take longer and longer.
+  add: (state, value) => including(state as Value[], value),
+  merge: (state, other) => (other as Value[]).reduce(including, state as Value[]),
+  result: (state) => (state as Value[]).length,
+})
+
+const simple: Readonly<Record<string, MakeAggregate>> = {
+  count: () => ({
+    type: BIGINT,
+    initial: () => 0,
+    add: (state) => (state as number) + 1,
+    remove: (state) => (state as number) - 1,
+    merge: (state, other) => (state as number) + (other as number),
+    result: same,
+  }),
+  count_distinct: countDistinct,
+  'count distinct': countDistinct,
+  sum: (type) => ({ ...summing(type), type: isNumeric(type) ? type : NUMBER, result: (state) => total(state as Sum) }),
+  avg: (type) => {
+    const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null
+    const result = (state: Sum): Value =>
+      state[3] === 0 ? 0 : isDouble ? Number(total(state)) / state[3] : average(state)
+    return { ...summing(type), type: isDouble ? DOUBLE : NUMBER, result: (state) => result(state as Sum) }
+  },
+  stddev_sample: () => ({
+    type: DOUBLE,
+    initial: (): Spread => [0, 0, 0],
+    add: (state, value) => spread(state as Spread, [1, Number(numberIn(value)), 0]),
+    remove: (state, value) => spread(state as Spread, [-1, Number(numberIn(value)), 0]),
+    merge: (state, other) => spread(state as Spread, other as Spread),
+    result: (state) => {
+      const [count, , squares] = state as Spread
+      return count < 2 ? 0 : Math.sqrt(Math.max(0, squares) / (count - 1))
+    },
+  }),
+  min: pick((state, value) => (order(value, state) < 0 ? value : state)),
+  max: pick((state, value) => (order(value, state) > 0 ? value : state)),
+  first: pick(same),
+  last: pick((_state, value) => value),
 }
 
-const aggregates: ReadonlyMap<string, Aggregate> = new Map(
-  Object.entries({
-    count: {
-      initial: () => 0,
-      add: (state) => (state as number) + 1,
-      merge: (state, other) => (state as number) + (other as number),
-      result: same,
-    },
-    /** Keeps each different value. */
-    'count distinct': {
-      initial: () => [],
-      // A copy for each record would take longer and longer.
-      add: (state, value) => including(different(state), value),
-      merge: (state, other) => different(other).reduce(including, different(state)),
-      result: (state) => different(state).length,
-    },
-    sum: { ...summing, result: (state) => total(sumOf(state)) },
-    avg: { ...summing, result: (state) => average(sumOf(state)) },
-    min: pick((state, value) => (order(value, state) < 0 ? value : state)),
-    max: pick((state, value) => (order(value, state) > 0 ? value : state)),
-    first: pick(same),
-    last: pick((_state, value) => value),
-  } satisfies Record<string, Aggregate>),
-)
+const aggregates: ReadonlyMap<string, readonly [MakeAggregate, options: number]> = new Map([
+  ...Object.entries(simple).map(([name, make]) => [name, [make, 0]] as const),
+  ...Object.entries(listAggregates),
+])
 
-export function aggregateNamed(name: string): Aggregate | undefined {
+/** Returns it with the largest number of constants after its value. */
+export function aggregateNamed(name: string): readonly [MakeAggregate, options: number] | undefined {
   return aggregates.get(name)
 }
 
@@ -89,11 +146,6 @@ function exactSum(left: Numeric, right: Numeric): Numeric {
   return left instanceof Decimal || right instanceof Decimal ? sum : simplest(sum)
 }
 
-/** Older versions have stored an object whose names are the values as JSON. A list is much faster to read. */
-function different(state: Value): Value[] {
-  return Array.isArray(state) ? (state as Value[]) : Object.keys(state as object).map(valueOf)
-}
-
 function including(values: Value[], given: Value): Value[] {
   const value = given instanceof Decimal ? simplest(given) : given
   const identity = typeof value === 'object' ? identityOf(value) : null
@@ -105,20 +157,13 @@ function including(values: Value[], given: Value): Value[] {
   return values
 }
 
-/** Older versions have stored no exact part. */
-function sumOf(state: Value): Sum {
-  const parts = state as readonly Value[]
-  return (parts.length === 3 ? [0, ...parts.map(Number)] : parts) as unknown as Sum
-}
-
-function total([exact, float, lost, count]: Sum): Numeric | null {
-  if (count === 0) return null
+function total([exact, float, lost]: Sum): Numeric {
   return float === null ? exact : float + (lost + Number(exact))
 }
 
 function average(state: Sum): Numeric | null {
   const sum = total(state)
-  if (typeof sum !== 'number') return sum === null ? null : divided(sum, state[3])
+  if (typeof sum !== 'number') return divided(sum, state[3])
   const quotient = sum / state[3]
   // The last binary digits are noise: the average of 0.1 and 0.2 is 0.15.
   return Math.abs(quotient) < 1e15 ? Number(quotient.toPrecision(15)) : quotient

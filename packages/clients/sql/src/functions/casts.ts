@@ -1,62 +1,68 @@
 /** Changes of the type. A value that does not have the form of the type becomes null. */
-import { Decimal } from '@ottla/base'
-import type { TimeKind } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { define, type Numeric, type SqlFunction } from './define.ts'
-import { checked, isNumber, rounded, simplest } from './numbers.ts'
+import { isObject } from '../plan/row.ts'
+import { coerced, numberOf } from '../types/coerce.ts'
+import { ANY, isNumeric, isTime, itemOf, named, type SqlType, typeText } from '../types/type.ts'
+import { isNumber } from './numbers.ts'
 import { described } from './other.ts'
 import { asText } from './text.ts'
 import { Time, timeOf } from './time.ts'
 
-const castTime = (kind: TimeKind): SqlFunction =>
-  define(['any'], (value) => {
+/** Throws SqlError if a number is too large for the type. */
+export function cast(value: Value, from: SqlType, to: SqlType): Value {
+  if (value === null) return null
+  if (isNumeric(to)) return number(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
+  if (isTime(to)) {
     const time = timeOf(value)
-    return time === null || (time.kind === 'time' && kind !== 'time') ? null : time.as(kind)
-  })
-
-export const castFunctions: Readonly<Record<string, SqlFunction>> = {
-  'cast number': define(['any'], numberOf),
-  'cast double': define(['any'], (value) => {
-    const number = numberOf(value)
-    return number === null ? null : Number(number)
-  }),
-  'cast integer': define(['any'], (value) => {
-    const number = numberOf(value)
-    return number === null ? null : rounded(number, 0, 'down')
-  }),
-  'cast decimal': define(['any', 'number?', 'number?'], decimalOf),
-  'cast text': define(['any'], asText),
-  'cast boolean': define(['any'], (value) => {
-    if (typeof value === 'boolean') return value
-    const text = asText(value).toLowerCase()
-    return text === 'true' || text === '1' ? true : text === 'false' || text === '0' ? false : null
-  }),
-  'cast timestamp': castTime('timestamp'),
-  'cast date': castTime('date'),
-  'cast time': castTime('time'),
-  /** For the keys that Java's serializers write for integers. Such a key is a string if its bytes look like one. */
-  int_from_bytes: define(['any'], (value) => {
-    const bytes = typeof value === 'string' ? Buffer.from(value) : value
-    if (Buffer.isBuffer(bytes) && bytes.length > 0 && bytes.length <= 8) return simplest(Decimal.fromBytes(bytes, 0))
-    throw new SqlError(`int_from_bytes needs 1 to 8 bytes, and not ${described(value)}`)
-  }),
+    return time === null || (time.kind === 'time' && to.kind !== 'TIME') ? null : coerced(time, to, '')
+  }
+  if (to.kind === 'STRING') return textOf(value, from)
+  if (to.kind === 'BOOLEAN') return booleanOf(value)
+  if (to.kind === 'ARRAY')
+    return Array.isArray(value) ? value.map((one: Value) => cast(one, itemOf(from), to.item)) : null
+  if (to.kind === 'BYTES') return Buffer.isBuffer(value) ? value : null
+  if (!isObject(value)) return null
+  const entries = Object.entries(value)
+  if (to.kind !== 'STRUCT')
+    return Object.fromEntries(entries.map(([key, one]) => [key, cast(one, itemOf(from), itemOf(to))]))
+  const given = entries.map(([name, one]) => ({ name, one }))
+  const fields = from.kind === 'STRUCT' ? from.fields : []
+  return Object.fromEntries(
+    to.fields.map(({ name, type }) => [
+      name,
+      cast(named(given, name)?.one ?? null, named(fields, name)?.type ?? ANY, type),
+    ]),
+  )
 }
 
-/** A time gives its ms. */
-function numberOf(value: Value): Numeric | null {
-  if (isNumber(value)) return value
-  if (typeof value === 'boolean') return value ? 1 : 0
-  if (value instanceof Time) return simplest(new Decimal(value.nanos, 6))
-  const isNumeric = typeof value === 'string' && /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i.test(value.trim())
-  return isNumeric ? checked(() => simplest(Decimal.of(value.trim()))) : null
+function number(value: Value, to: SqlType): Value {
+  try {
+    return coerced(value, to, '')
+  } catch {
+    throw new SqlError(`${described(value)} is too large for ${typeText(to).toLowerCase()}`)
+  }
 }
 
-function decimalOf(value: Value, precision?: Numeric, scale: Numeric = 0): Decimal | null {
-  const number = numberOf(value)
-  if (number === null) return null
-  if (precision === undefined) return checked(() => Decimal.of(number))
-  const decimal = checked(() => Decimal.of(number).withScale(Number(scale), 'half up'))
-  if (decimal.precision <= Number(precision)) return decimal
-  throw new SqlError(`${described(value)} is too large for decimal(${Number(precision)}, ${Number(scale)})`)
+function booleanOf(value: Value): boolean | null {
+  const text = asText(value).toLowerCase()
+  return ['true', 'yes', '1'].includes(text) ? true : ['false', 'no', '0'].includes(text) ? false : null
+}
+
+/** The texts of ksqlDB, which are those of Java. */
+function textOf(value: Value, from: SqlType): string {
+  if (value instanceof Time) return String(value).replace(/Z$/, '')
+  if (from.kind === 'DOUBLE' && typeof value === 'number') return doubleText(value)
+  if (from.kind === 'DECIMAL' && from.precision !== undefined && isNumber(value))
+    return asText(coerced(value, from, ''))
+  return asText(value)
+}
+
+function doubleText(value: number): string {
+  if (!Number.isFinite(value)) return String(value)
+  const size = Math.abs(value)
+  const [digits, exponent] = (size === 0 || (size >= 1e-3 && size < 1e7) ? String(value) : value.toExponential()).split(
+    'e',
+  )
+  return `${digits}${digits!.includes('.') ? '' : '.0'}${exponent === undefined ? '' : `E${Number(exponent)}`}`
 }

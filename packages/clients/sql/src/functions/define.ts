@@ -1,26 +1,35 @@
 import type { Decimal } from '@ottla/base'
 import type { Value } from '../language/syntax.ts'
+import type { JsonObject } from '../plan/row.ts'
+import { ANY, commonType, type SqlType } from '../types/type.ts'
 import type { Time } from './time.ts'
 
 export type Numeric = number | bigint | Decimal
-
-/** With `?`, the argument may be missing. */
-export type Kind = 'number' | 'text' | 'boolean' | 'time' | 'any'
-type Param = Kind | `${Kind}?`
 
 interface Kinds {
   readonly number: Numeric
   readonly text: string
   readonly boolean: boolean
   readonly time: Time
+  readonly bytes: Buffer
+  readonly array: readonly Value[]
+  readonly map: JsonObject
   readonly any: Value
 }
 
+export type Kind = keyof Kinds
+/** With `?`, the argument may be missing. */
+type Param = Kind | `${Kind}?`
+
 type Arg<P> = P extends `${infer K extends Kind}?` ? Kinds[K] | undefined : P extends Kind ? Kinds[P] : never
+
+/** The type of the result, or how it follows from the types of the arguments. */
+type Returns = SqlType | ((types: readonly SqlType[]) => SqlType)
 
 /** A function of SQL. If an argument is null, the result is null, and `run` is not called. */
 export interface SqlFunction {
   readonly params: readonly Param[]
+  readonly returns: Returns
   /** The last argument may be repeated. */
   readonly isOpen: boolean
   /** `run` gets nulls, too. */
@@ -28,21 +37,23 @@ export interface SqlFunction {
   readonly run: (...args: readonly Value[]) => Value
 }
 
+export type Functions = Readonly<Record<string, SqlFunction>>
+
 type Options = Partial<Pick<SqlFunction, 'isOpen' | 'takesNull'>>
+
+export const ofFirst: Returns = ([first]) => first!
+export const ofAll = (types: readonly SqlType[]): SqlType => commonType(types) ?? ANY
 
 export function define<const P extends readonly Param[]>(
   params: P,
+  returns: Returns,
   run: (...args: { [I in keyof P]: Arg<P[I]> }) => Value,
   { isOpen = false, takesNull = false }: Options = {},
 ): SqlFunction {
-  return { params, run: run as unknown as SqlFunction['run'], isOpen, takesNull }
+  return { params, returns, run: run as unknown as SqlFunction['run'], isOpen, takesNull }
 }
 
-/** For functions with any number of arguments of one kind. */
-export function defineOpen<K extends Kind>(
-  kind: K,
-  run: (...args: readonly Kinds[K][]) => Value,
-  options: Options = {},
-): SqlFunction {
-  return { params: [kind], run: run as unknown as SqlFunction['run'], isOpen: true, takesNull: false, ...options }
+/** For functions with any number of arguments. They get nulls, too. */
+export function defineOpen(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
+  return { params: ['any'], returns, run, isOpen: true, takesNull: true }
 }

@@ -1,25 +1,37 @@
-import { castFunctions } from './casts.ts'
+import { bytesFunctions } from './bytes.ts'
+import { collectionFunctions } from './collections.ts'
 import type { SqlFunction } from './define.ts'
-import { numberFunctions } from './numbers.ts'
+import { jsonFunctions } from './json-functions.ts'
+import { mathFunctions } from './math.ts'
 import { otherFunctions } from './other.ts'
-import { textFunctions } from './text.ts'
+import { patternFunctions } from './patterns.ts'
+import { stringFunctions } from './strings.ts'
 import { timeFunctions } from './times.ts'
 
 const functions: ReadonlyMap<string, SqlFunction> = new Map(
-  Object.entries({ ...textFunctions, ...numberFunctions, ...timeFunctions, ...castFunctions, ...otherFunctions }),
+  Object.entries({
+    ...stringFunctions,
+    ...patternFunctions,
+    ...bytesFunctions,
+    ...jsonFunctions,
+    ...mathFunctions,
+    ...timeFunctions,
+    ...collectionFunctions,
+    ...otherFunctions,
+  }),
 )
 
-/** The names that some people know from other databases. */
+/** Other names of ksqlDB, and those that people know from other databases. */
 const ALIASES: ReadonlyMap<string, string> = new Map(
   Object.entries({
-    ucase: 'upper',
-    lcase: 'lower',
+    upper: 'ucase',
+    lower: 'lcase',
     substr: 'substring',
     ceiling: 'ceil',
     ifnull: 'coalesce',
     pow: 'power',
-    len: 'length',
-    bigint_from_bytes: 'int_from_bytes',
+    length: 'len',
+    timestamptostring: 'format_timestamp',
   }),
 )
 
@@ -28,6 +40,7 @@ export function functionNamed(name: string): SqlFunction | undefined {
 }
 
 /** Without operators. */
-export const functionNames: readonly string[] = [...functions.keys(), 'now']
-  .filter((name) => /^\w+$/.test(name) && !['in', 'like', 'ilike', 'not', 'negative'].includes(name))
+export const functionNames: readonly string[] = [...functions.keys(), ...ALIASES.keys()]
+  .concat('now', 'transform', 'filter', 'reduce')
+  .filter((name) => /^\w+$/.test(name) && !['in', 'like', 'ilike', 'not', 'negative', 'array', 'map'].includes(name))
   .toSorted()

@@ -2,16 +2,16 @@
  * `%` is any string, `_` any character. After a mismatch, only the last `%` takes one more character. So the time is at
  * most the product of both lengths, and never exponential as with a backtracking regular expression.
  */
-export function isLike(text: string, pattern: string): boolean {
-  const [characters, wanted] = [Array.from(text), Array.from(pattern)]
+export function isLike(text: string, pattern: string, sign?: string): boolean {
+  const [characters, wanted] = [Array.from(text), partsOf(pattern, sign)]
   let [at, next] = [0, 0]
   let [afterPercent, percentEnd] = [-1, 0]
   while (at < characters.length) {
     const one = wanted[next]
-    if (one === '%') {
+    if (one === ANY_STRING) {
       afterPercent = ++next
       percentEnd = at
-    } else if (one === '_' || one === characters[at]) {
+    } else if (one === ANY_CHARACTER || one === characters[at]) {
       at++
       next++
     } else if (afterPercent < 0) return false
@@ -20,5 +20,20 @@ export function isLike(text: string, pattern: string): boolean {
       at = ++percentEnd
     }
   }
-  return wanted.slice(next).every((one) => one === '%')
+  return wanted.slice(next).every((one) => one === ANY_STRING)
+}
+
+/** They have several characters, so no character of a text equals them. */
+const [ANY_STRING, ANY_CHARACTER] = ['any string', 'any character']
+
+/** After the escape sign, a character stands for itself. */
+function partsOf(pattern: string, sign: string | undefined): string[] {
+  const parts: string[] = []
+  let isEscaped = false
+  for (const one of pattern) {
+    if (isEscaped) parts.push(one)
+    else if (one !== sign) parts.push(one === '%' ? ANY_STRING : one === '_' ? ANY_CHARACTER : one)
+    isEscaped = !isEscaped && one === sign
+  }
+  return parts
 }

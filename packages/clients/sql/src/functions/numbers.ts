@@ -4,30 +4,23 @@
  */
 import { Decimal, fitsNumber, type Rounding } from '@ottla/base'
 import { SqlError } from '../errors.ts'
-import { define, type Numeric, type SqlFunction } from './define.ts'
+import type { Numeric } from './define.ts'
 
 /** A quotient has at least so many digits after the point, and so many significant ones. */
 const QUOTIENT_SCALE = 16
 
-export const numberFunctions: Readonly<Record<string, SqlFunction>> = {
-  '+': define(['number', 'number'], plus),
-  '-': define(['number', 'number'], (left, right) => plus(left, negative(right))),
-  '*': define(['number', 'number'], (left, right) =>
-    computed(left, right, Number(left) * Number(right), (one, other) => one.times(other)),
-  ),
-  '/': define(['number', 'number'], divided),
-  '%': define(['number', 'number'], (left, right) =>
+type Operation = (left: Numeric, right: Numeric) => Numeric | null
+
+/** The operators for numbers whose type says no more than that they are numbers. */
+export const EXACT: Readonly<Record<'+' | '-' | '*' | '/' | '%', Operation>> = {
+  '+': plus,
+  '-': (left, right) => plus(left, negative(right)),
+  '*': (left, right) => computed(left, right, Number(left) * Number(right), (one, other) => one.times(other)),
+  '/': divided,
+  '%': (left, right) =>
     Number(right) === 0
       ? null
       : computed(left, right, Number(left) % Number(right), (one, other) => one.remainder(other)),
-  ),
-  negative: define(['number'], negative),
-  abs: define(['number'], (number) => (Number(number) < 0 ? negative(number) : number)),
-  ceil: define(['number'], (number) => rounded(number, 0, 'ceiling')),
-  floor: define(['number'], (number) => rounded(number, 0, 'floor')),
-  sqrt: define(['number'], (number) => finite(Math.sqrt(Number(number)))),
-  power: define(['number', 'number'], (base, exponent) => finite(Number(base) ** Number(exponent))),
-  round: define(['number', 'number?'], (number, digits = 0) => rounded(number, Number(digits), 'half up')),
 }
 
 export function isNumber(value: unknown): value is Numeric {

@@ -1,43 +1,36 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { define, defineOpen, type SqlFunction } from './define.ts'
+import { BOOLEAN } from '../types/type.ts'
+import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
 import { identityOf } from './json.ts'
 import { compareNumbers, isNumber } from './numbers.ts'
 import { Time, timeOf } from './time.ts'
 
-/** Comparisons, and functions for null. */
-export const otherFunctions: Readonly<Record<string, SqlFunction>> = {
-  '=': define(['any', 'any'], (left, right) => order(left, right) === 0),
-  '<>': define(['any', 'any'], (left, right) => order(left, right) !== 0),
-  '<': define(['any', 'any'], (left, right) => order(left, right) < 0),
-  '<=': define(['any', 'any'], (left, right) => order(left, right) <= 0),
-  '>': define(['any', 'any'], (left, right) => order(left, right) > 0),
-  '>=': define(['any', 'any'], (left, right) => order(left, right) >= 0),
-  in: define(['any', 'any'], (value, ...list: readonly Value[]) => isIn(value, list), {
-    isOpen: true,
-    takesNull: true,
-  }),
-  not: define(['boolean'], (value) => !value),
-  'is null': define(['any'], (value) => value === null, { takesNull: true }),
-  coalesce: define(['any'], (...values) => (values as readonly Value[]).find((value) => value !== null) ?? null, {
-    isOpen: true,
-    takesNull: true,
-  }),
-  nullif: define(
-    ['any', 'any'],
-    (value, other) => (value !== null && other !== null && order(value, other) === 0 ? null : value),
-    {
-      takesNull: true,
-    },
-  ),
-  greatest: defineOpen('any', (...values) => values.reduce((one, other) => (order(other, one) > 0 ? other : one))),
-  least: defineOpen('any', (...values) => values.reduce((one, other) => (order(other, one) < 0 ? other : one))),
+const takesNull = true
+
+/** Logic, and functions for null. */
+export const otherFunctions: Functions = {
+  not: define(['boolean'], BOOLEAN, (value) => !value),
+  'is null': define(['any'], BOOLEAN, (value) => value === null, { takesNull }),
+  'is distinct': define(['any', 'any'], BOOLEAN, (one, other) => !isSame(one, other), { takesNull }),
+  coalesce: defineOpen(ofAll, (...values) => values.find((value) => value !== null) ?? null),
+  nullif: define(['any', 'any'], ofFirst, (value, other) => (isSame(value, other) ? null : value), { takesNull }),
+  greatest: defineOpen(ofAll, (...values) => extreme(values, 1)),
+  least: defineOpen(ofAll, (...values) => extreme(values, -1)),
+  /** Copies a key column into the value. */
+  as_value: define(['any'], ofFirst, (value) => value),
 }
 
-function isIn(value: Value, list: readonly Value[]): boolean | null {
-  if (value === null) return null
-  if (list.some((one) => one !== null && order(value, one) === 0)) return true
-  return list.includes(null) ? null : false
+function isSame(one: Value, other: Value): boolean {
+  return one === null || other === null ? one === other : order(one, other) === 0
+}
+
+/** The largest value for the sign 1, and the smallest for -1. Nulls do not count. */
+export function extreme(values: readonly Value[], sign: 1 | -1): Value {
+  return values.reduce<Value>(
+    (best, value) => (value !== null && (best === null || sign * order(value, best) > 0) ? value : best),
+    null,
+  )
 }
 
 /** Less than 0 if `left` comes first. JSON has no type for times, so two strings with times are compared as times. */

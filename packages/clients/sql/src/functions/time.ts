@@ -4,6 +4,7 @@ import type { TimeKind } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 
 export const NANOS_PER_MS = 1_000_000n
+export const DAY_MS = 86_400_000
 const NANOS_PER_DAY = 86_400_000n * NANOS_PER_MS
 /** The range of a Date. */
 const MAX_MS = 8.64e15

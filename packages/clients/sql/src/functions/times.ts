@@ -1,15 +1,63 @@
 import { SqlError } from '../errors.ts'
 import { unitMs } from '../language/durations.ts'
-import { define, type SqlFunction } from './define.ts'
-import { NANOS_PER_MS, Time } from './time.ts'
+import { BIGINT, DATE, INTEGER, NUMBER, type SqlType, STRING, TIME, TIMESTAMP } from '../types/type.ts'
+import { define, type Functions, type SqlFunction } from './define.ts'
+import { DAY_MS, NANOS_PER_MS, Time } from './time.ts'
+import { formatted, fromLocal, offsetAt, parsedTime } from './time-patterns.ts'
 
-export const timeFunctions: Readonly<Record<string, SqlFunction>> = {
-  'add time': define(['time', 'number'], ({ kind, nanos }, ms) =>
-    new Time('timestamp', nanos + Time.ofMs(Number(ms)).nanos).as(kind === 'time' ? 'time' : 'timestamp'),
+const kindOf = (type: SqlType): Time['kind'] => type.kind.toLowerCase() as Time['kind']
+const later = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos + Time.ofMs(ms).nanos)
+
+const moving = (type: SqlType, sign: number): SqlFunction =>
+  define(['text', 'number', 'time'], type, (unit, count, time) => {
+    const ms = unitMs(unit)
+    if (ms === undefined)
+      throw new SqlError(`there is no unit ${unit}. Write milliseconds, seconds, minutes, hours or days`)
+    return later(time, sign * Number(count) * ms).as(kindOf(type))
+  })
+
+const formatting = define(['time', 'text'], STRING, formatted)
+const parsing = (type: SqlType): SqlFunction =>
+  define(['text', 'text'], type, (text, pattern) => parsedTime(text, pattern).as(kindOf(type)))
+
+export const timeFunctions: Functions = {
+  'add time': define(
+    ['time', 'number'],
+    ([type]) => (type?.kind === 'TIME' ? TIME : TIMESTAMP),
+    (time, ms) => later(time, Number(ms)).as(time.kind === 'time' ? 'time' : 'timestamp'),
   ),
-  date_trunc: define(['text', 'time'], (unit, time) => truncated(unit.toLowerCase(), time.date).as(time.kind)),
-  date_part: define(['text', 'time'], part),
-  date_diff: define(['text', 'time', 'time'], (unit, from, to) => {
+  timestampadd: moving(TIMESTAMP, 1),
+  timestampsub: moving(TIMESTAMP, -1),
+  dateadd: moving(DATE, 1),
+  datesub: moving(DATE, -1),
+  timeadd: moving(TIME, 1),
+  timesub: moving(TIME, -1),
+  format_timestamp: define(['time', 'text', 'text?'], STRING, formatted),
+  format_date: formatting,
+  format_time: formatting,
+  parse_timestamp: define(['text', 'text', 'text?'], TIMESTAMP, parsedTime),
+  parse_date: parsing(DATE),
+  parse_time: parsing(TIME),
+  stringtotimestamp: define(['text', 'text', 'text?'], BIGINT, (...args) => parsedTime(...args).ms),
+  stringtodate: define(['text', 'text'], INTEGER, (...args) => Math.floor(parsedTime(...args).ms / DAY_MS)),
+  datetostring: define(['number', 'text'], STRING, (days, pattern) =>
+    formatted(Time.ofMs(Number(days) * DAY_MS), pattern),
+  ),
+  from_unixtime: define(['number'], TIMESTAMP, (ms) => Time.ofMs(Number(ms))),
+  from_days: define(['number'], DATE, (days) => Time.ofMs(Number(days) * DAY_MS).as('date')),
+  unix_timestamp: define(['time'], BIGINT, (time) => time.ms),
+  unix_date: define(['time'], INTEGER, (time) => Math.floor(time.ms / DAY_MS)),
+  convert_tz: define(['time', 'text', 'text'], TIMESTAMP, (time, from, to) => {
+    const ms = fromLocal(time.date.getTime(), from)
+    return later(time, ms + offsetAt(to, ms) - time.ms)
+  }),
+  date_trunc: define(
+    ['text', 'time'],
+    ([, type]) => (type?.kind === 'DATE' || type?.kind === 'TIME' ? type : TIMESTAMP),
+    (unit, time) => truncated(unit.toLowerCase(), time.date).as(time.kind),
+  ),
+  date_part: define(['text', 'time'], NUMBER, part),
+  date_diff: define(['text', 'time', 'time'], BIGINT, (unit, from, to) => {
     const ms = unitMs(unit)
     if (ms === undefined) throw new SqlError(`date_diff does not know the unit '${unit}'. ${UNITS}`)
     return Number((to.nanos - from.nanos) / (BigInt(ms) * NANOS_PER_MS))
@@ -17,7 +65,6 @@ export const timeFunctions: Readonly<Record<string, SqlFunction>> = {
 }
 
 const UNITS = "Write for example 'second', 'minute', 'hour' or 'day'"
-const DAY_MS = 86_400_000
 
 function truncated(unit: string, date: Date): Time {
   const down = (step: number): number => Math.floor(date.getTime() / step) * step

@@ -1,4 +1,5 @@
 import { SqlError } from '../errors.ts'
+import type { Name } from './syntax.ts'
 import { type Token, tokensOf } from './tokens.ts'
 
 const MAX_NESTING = 100
@@ -58,6 +59,24 @@ export class Cursor {
   /** Takes a name. `what` says what is named. */
   name(what: string, example: string): string {
     return this.next.type === 'word' || this.next.type === 'name' ? this.take().text : this.fail(what, example)
+  }
+
+  /** Takes a name, and tells whether it has quotes. */
+  identifier(what: string, example: string): Name {
+    const { at, type } = this.next
+    return { text: this.name(what, example), isQuoted: type === 'name', at }
+  }
+
+  text(what: string, example: string): string {
+    return this.next.type === 'text' ? this.take().text : this.fail(what, example)
+  }
+
+  /** Takes one or more parts with commas between them. */
+  list<T>(read: (cursor: Cursor) => T): T[] {
+    const all: T[] = []
+    do all.push(read(this))
+    while (this.accept(','))
+    return all
   }
 
   number(what: string, example: string): number {

@@ -2,9 +2,11 @@ import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import { checked, isNumber, negative, simplest } from '../functions/numbers.ts'
 import { parseTime } from '../functions/time.ts'
+import { ANY, BIGINT, BOOLEAN, DOUBLE, decimal, INTEGER, type SqlType, STRING } from '../types/type.ts'
 import type { Cursor } from './cursor.ts'
 import { duration, unitMs } from './durations.ts'
-import type { ColumnExpression, Expression, Value } from './syntax.ts'
+import type { CallExpression, ColumnExpression, Expression, Name, Value } from './syntax.ts'
+import { sqlType } from './types.ts'
 
 const COMPARISONS = ['=', '<>', '!=', '<=', '>=', '<', '>']
 /** Operators with two sides. Later ones bind more tightly. */
@@ -18,6 +20,9 @@ const CONSTANTS: ReadonlyMap<string, Value> = new Map([
 const RESERVED = new Set('and as by case else end from in is on or select then when where'.split(' '))
 
 const TIME_TYPES = new Set(['timestamp', 'date', 'time'])
+
+/** The first argument of these functions is a word such as `days`. */
+const TAKES_UNIT = new Set('timestampadd timestampsub dateadd datesub timeadd timesub'.split(' '))
 
 const EXAMPLE = 'select total * 2 from orders'
 
@@ -46,6 +51,8 @@ function comparison(cursor: Cursor): Expression {
   }
   if (cursor.accept('is')) {
     const isNot = cursor.accept('not')
+    if (cursor.accept('distinct', 'from'))
+      return negated(cursor, isNot, call(cursor, at, 'is distinct', left, operation(cursor, 0)))
     cursor.expect('null', 'where region is not null')
     return negated(cursor, isNot, call(cursor, at, 'is null', left))
   }
@@ -60,8 +67,11 @@ function membership(cursor: Cursor, at: number, left: Expression): Expression | 
     cursor.expect('(', "where region in ('EU', 'US')")
     return call(cursor, at, 'in', left, ...list(cursor))
   }
-  if (cursor.accept('like')) return call(cursor, at, 'like', left, operation(cursor, 0))
-  if (cursor.accept('ilike')) return call(cursor, at, 'ilike', left, operation(cursor, 0))
+  const like = ['like', 'ilike'].find((word) => cursor.accept(word))
+  if (like !== undefined) {
+    const pattern = operation(cursor, 0)
+    return call(cursor, at, like, left, pattern, ...(cursor.accept('escape') ? [operand(cursor)] : []))
+  }
   if (!cursor.accept('between')) return null
   const low = operation(cursor, 0)
   cursor.expect('and', 'where total between 10 and 20')
@@ -76,18 +86,29 @@ function operation(cursor: Cursor, level: number): Expression {
 
 function sign(cursor: Cursor): Expression {
   const { at } = cursor.next
-  if (!cursor.accept('-')) return casts(cursor)
+  if (!cursor.accept('-')) return suffixes(cursor)
   const operand = cursor.nested(() => sign(cursor))
-  if (operand.type === 'value' && isNumber(operand.value)) return { ...operand, value: negative(operand.value), at }
+  if (operand.type === 'value' && isNumber(operand.value))
+    return { ...operand, value: negative(operand.value), at, text: cursor.query.slice(at, cursor.end) }
   return call(cursor, at, 'negative', operand)
 }
 
-/** `total::number` */
-function casts(cursor: Cursor): Expression {
+/** `total::number`, `address->city`, `items[1].product` */
+function suffixes(cursor: Cursor): Expression {
   const { at } = cursor.next
+  const example = 'customer->address->city, items[1]->product'
   let found = operand(cursor)
-  while (cursor.accept('::')) found = cast(cursor, at, found)
-  return found
+  for (;;) {
+    if (cursor.accept('::')) found = cast(cursor, at, found)
+    else if (!cursor.sees('*', 1) && (cursor.accept('->') || cursor.accept('.'))) {
+      const names = [cursor.identifier('a field', example)]
+      found = special(cursor, at, { name: '->', args: [found], names })
+    } else if (cursor.accept('[')) {
+      const index = expression(cursor)
+      cursor.expect(']', example)
+      found = call(cursor, at, '[]', found, index)
+    } else return found
+  }
 }
 
 function operand(cursor: Cursor): Expression {
@@ -99,7 +120,7 @@ function operand(cursor: Cursor): Expression {
     cursor.expect(')', 'select (total + 1) * 2 from orders')
     return limited({ ...inner, at, text: cursor.query.slice(at, cursor.end) })
   }
-  if (type === 'text') return value(cursor, cursor.take().text)
+  if (type === 'text') return value(cursor, cursor.take().text, at)
   if (type === 'number') return numberOrDuration(cursor)
   if (word === 'interval') return timeSpan(cursor)
   if (TIME_TYPES.has(word) && /^\s*'/.test(cursor.query.slice(next.end))) return timeLiteral(cursor)
@@ -108,6 +129,9 @@ function operand(cursor: Cursor): Expression {
     return value(cursor, CONSTANTS.get(word)!, at)
   }
   if (word === 'case') return cases(cursor)
+  if (cursor.accept('array', '[')) return call(cursor, at, 'array', ...list(cursor, ']'))
+  if (cursor.accept('struct', '(')) return struct(cursor, at)
+  if (cursor.accept('map', '(')) return map(cursor, at)
   if (type === 'word' && cursor.sees('(', 1)) return functionCall(cursor)
   const isClause = RESERVED.has(word) || cursor.sees('by', 1)
   if ((type !== 'word' && type !== 'name') || isClause) return cursor.fail('an expression', EXAMPLE)
@@ -121,7 +145,51 @@ function numberOrDuration(cursor: Cursor): Expression {
   const ahead = cursor.query.slice(cursor.next.end).match(/^\s+([a-z]+)/i)?.[1]
   if (ahead !== undefined && unitMs(ahead) !== undefined) return timeSpan(cursor)
   cursor.take()
-  return value(cursor, number, at)
+  return value(cursor, number, at, literalType(text))
+}
+
+function literalType(text: string): SqlType {
+  if (/e/i.test(text)) return DOUBLE
+  const { precision, scale, unscaled } = Decimal.of(text)
+  if (text.includes('.') || unscaled >= 2n ** 63n) return decimal(Math.max(precision, scale), scale)
+  return unscaled < 2n ** 31n ? INTEGER : BIGINT
+}
+
+function struct(cursor: Cursor, at: number): Expression {
+  const example = "struct(name := 'Ann', age := 30)"
+  const names: Name[] = []
+  const args = cursor.list(() => {
+    names.push(cursor.identifier('the name of a field', example))
+    cursor.expect(':=', example)
+    return expression(cursor)
+  })
+  cursor.expect(')', example)
+  return special(cursor, at, { name: 'struct', args, names })
+}
+
+function map(cursor: Cursor, at: number): Expression {
+  const example = "map('EU' := 1, 'US' := 2)"
+  const entry = (): Expression[] => {
+    const key = expression(cursor)
+    cursor.expect(':=', example)
+    return [key, expression(cursor)]
+  }
+  const args = cursor.sees(')') ? [] : cursor.list(entry).flat()
+  cursor.expect(')', example)
+  return call(cursor, at, 'map', ...args)
+}
+
+/** An expression, or a lambda: `x => x + 1`, `(sum, x) => sum + x`. */
+function argument(cursor: Cursor): Expression {
+  const { at } = cursor.next
+  const hasBrackets = cursor.sees('(') && [3, 5, 7].some((end) => cursor.sees(')', end - 1) && cursor.sees('=>', end))
+  if (!hasBrackets && !cursor.sees('=>', 1)) return expression(cursor)
+  const example = 'transform(totals, x => x * 2)'
+  cursor.accept('(')
+  const names = cursor.list(() => cursor.identifier('a parameter', example))
+  if (hasBrackets) cursor.expect(')', example)
+  cursor.expect('=>', example)
+  return special(cursor, at, { name: 'lambda', args: [expression(cursor)], names })
 }
 
 /** `timestamp '2026-03-01 10:00:00'` */
@@ -129,7 +197,8 @@ function timeLiteral(cursor: Cursor): Expression {
   const { at, text: type } = cursor.take()
   const { text } = cursor.take()
   if (parseTime(text) === null) throw new SqlError(`'${text}' is no time. Write it like '2026-03-01 10:00:00'`, at)
-  return call(cursor, at, `cast ${type.toLowerCase()}`, value(cursor, text, at))
+  const to = { kind: type.toUpperCase() as 'TIME' }
+  return special(cursor, at, { name: 'cast', args: [value(cursor, text, at)], to })
 }
 
 function timeSpan(cursor: Cursor): Expression {
@@ -172,6 +241,11 @@ function functionCall(cursor: Cursor): Expression {
     cursor.expect('from', 'extract(hour from _time)')
     return call(cursor, at, 'date_part', unit, ...list(cursor))
   }
+  if (TAKES_UNIT.has(name)) {
+    const unit = value(cursor, cursor.name('a unit of time', `${name}(days, 1, ...)`))
+    cursor.expect(',', `${name}(days, 1, ...)`)
+    return call(cursor, at, name, unit, ...list(cursor))
+  }
   if (cursor.accept('*')) {
     cursor.expect(')', 'select count(*) from orders')
     return call(cursor, at, name)
@@ -180,50 +254,22 @@ function functionCall(cursor: Cursor): Expression {
   return limited({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
 }
 
-const TYPES: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    number: 'number',
-    double: 'double float real',
-    decimal: 'decimal numeric',
-    integer: 'integer int bigint smallint long',
-    text: 'text varchar string char',
-    boolean: 'boolean bool',
-    timestamp: 'timestamp timestamptz datetime',
-    date: 'date',
-    time: 'time',
-  }).flatMap(([type, names]) => names.split(' ').map((name) => [name, `cast ${type}`] as const)),
-)
-
 /** Takes the name of a type. */
 function cast(cursor: Cursor, at: number, inner: Expression): Expression {
-  const type = TYPES.get(cursor.next.text.toLowerCase())
-  if (type === undefined)
-    return cursor.fail('a type (number, integer, decimal, text, boolean, timestamp, date)', 'cast(total as number)')
-  cursor.take()
-  return call(cursor, at, type, inner, ...(type === 'cast decimal' && cursor.accept('(') ? list(cursor) : []))
+  return special(cursor, at, { name: 'cast', args: [inner], to: sqlType(cursor) })
 }
 
 /** Takes the arguments up to the closing bracket. */
-function list(cursor: Cursor): Expression[] {
-  const items: Expression[] = []
-  if (cursor.accept(')')) return items
-  do items.push(expression(cursor))
-  while (cursor.accept(','))
-  cursor.expect(')', 'round(total, 2)')
+function list(cursor: Cursor, end = ')'): Expression[] {
+  const items = cursor.sees(end) ? [] : cursor.list(argument)
+  cursor.expect(end, end === ')' ? 'round(total, 2)' : 'array[1, 2]')
   return items
 }
 
 function column(cursor: Cursor): ColumnExpression {
-  const example = 'customer.address.city, items[0].product'
   const { at, type, text } = cursor.take()
-  const path: [string, ...(string | number)[]] = [text]
-  for (;;) {
-    if (cursor.accept('.')) path.push(cursor.name('a field', example))
-    else if (cursor.accept('[')) {
-      path.push(cursor.next.type === 'text' ? cursor.take().text : cursor.number('a position in the list', example))
-      cursor.expect(']', example)
-    } else break
-  }
+  const path: [string, ...string[]] = [text]
+  while (cursor.accept('.')) path.push(cursor.name('a field', 'customer.address.city'))
   return { type: 'column', path, isQuoted: type === 'name', at, text: cursor.query.slice(at, cursor.end) }
 }
 
@@ -241,12 +287,21 @@ function negated(cursor: Cursor, isNot: boolean, test: Expression): Expression {
   return isNot ? call(cursor, test.at, 'not', test) : test
 }
 
-function value(cursor: Cursor, value: Value, at = cursor.end): Expression {
-  return { type: 'value', value, at, text: cursor.query.slice(at, cursor.end) }
+function value(cursor: Cursor, value: Value, at = cursor.end, type?: SqlType): Expression {
+  const of = type ?? (value === null ? ANY : typeof value === 'string' ? STRING : BOOLEAN)
+  return { type: 'value', value, of, at, text: cursor.query.slice(at, cursor.end) }
 }
 
 function call(cursor: Cursor, at: number, name: string, ...args: readonly Expression[]): Expression {
-  return limited({ type: 'call', name, args, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) })
+  return special(cursor, at, { name, args })
+}
+
+function special(
+  cursor: Cursor,
+  at: number,
+  parts: Pick<CallExpression, 'name' | 'args' | 'to' | 'names'>,
+): Expression {
+  return limited({ type: 'call', ...parts, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) })
 }
 
 /** Later steps recurse over the tree. `between` and `case` use an operand twice, so each level can double its size. */

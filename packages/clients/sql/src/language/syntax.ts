@@ -1,6 +1,7 @@
 /** The parts of a parsed query. */
 import type { Decimal } from '@ottla/base'
 import type { Time } from '../functions/time.ts'
+import type { SqlType } from '../types/type.ts'
 
 /** An integer beyond 2^53 is a bigint, because a number would lose digits. */
 export type Value =
@@ -15,6 +16,18 @@ export type Value =
   | readonly Value[]
   | { readonly [name: string]: Value }
 
+/** A name that a statement gives or uses. */
+export interface Name {
+  readonly text: string
+  readonly isQuoted: boolean
+  readonly at: number
+}
+
+/** As in ksqlDB, a declared name is upper case unless it has quotes. */
+export function declaredName({ text, isQuoted }: Pick<Name, 'text' | 'isQuoted'>): string {
+  return isQuoted ? text : text.toUpperCase()
+}
+
 interface Place {
   /** The position in the query. */
   readonly at: number
@@ -24,46 +37,59 @@ interface Place {
 
 export interface ColumnExpression extends Place {
   readonly type: 'column'
-  /** Names, and numbers for elements of lists. */
-  readonly path: readonly [string, ...(string | number)[]]
+  /** The names between the dots. The first one may be that of a source. */
+  readonly path: readonly [string, ...string[]]
   readonly isQuoted: boolean
 }
 
 export interface CallExpression extends Place {
   readonly type: 'call'
-  /** Operators are calls, too: `+`, `and`, `is null`. */
+  /** Operators are calls, too: `+`, `and`, `is null`, `->`, `[]`. */
   readonly name: string
   readonly args: readonly Expression[]
   /** `count(distinct customer)` */
   readonly isDistinct: boolean
+  /** The type of a `cast`. */
+  readonly to?: SqlType
+  /** The parameters of a `lambda`, the fields of a `struct`, or the field of `->`. */
+  readonly names?: readonly Name[]
 }
 
 export type Expression =
   | ColumnExpression
   | CallExpression
-  | (Place & { readonly type: 'value'; readonly value: Value })
+  | (Place & { readonly type: 'value'; readonly value: Value; readonly of: SqlType })
   | (Place & { readonly type: 'duration'; readonly ms: number })
 
 export interface SelectItem {
   readonly expression: Expression
-  readonly name: string | null
+  readonly name: Name | null
 }
 
-/** A topic in `from`. */
-export interface SourceName {
-  readonly topic: string
-  readonly alias: string
-  /** `from table sales`: each record replaces the last one with the same key. */
-  readonly isTable: boolean
+/** `*`, `orders.*`, or `address->*`. */
+export interface Star {
+  readonly source: string | null
+  readonly struct: Expression | null
   readonly at: number
 }
 
-/** Adds the newest record of another topic that belongs to each record. */
+export const isStar = (item: SelectItem | Star): item is Star => 'source' in item
+
+/** A stream, a table or an undeclared topic in `from`. */
+export interface SourceName {
+  readonly name: Name
+  readonly alias: Name
+  /** `from table sales`: each record replaces the last one with the same key. */
+  readonly isTable: boolean
+}
+
 export interface Join {
   readonly source: SourceName
-  /** True if records without a partner stay. */
-  readonly isLeft: boolean
+  /** Which sides keep their rows without a partner. */
+  readonly type: 'inner' | 'left' | 'right' | 'full'
   readonly on: Expression
+  /** How long before and after a record its partners of another stream may be. */
+  readonly within: { readonly beforeMs: number; readonly afterMs: number; readonly graceMs: number | null } | null
 }
 
 /** Where a query begins to read. */
@@ -76,6 +102,8 @@ export interface WindowClause {
   readonly sizeMs: number
   readonly advanceMs: number
   readonly graceMs: number
+  /** How long pull queries find a window. */
+  readonly retentionMs: number | null
 }
 
 export interface Order {
@@ -84,34 +112,88 @@ export interface Order {
 }
 
 export interface Select {
-  /** `*` is all fields. */
-  readonly items: readonly (SelectItem | '*')[]
+  readonly items: readonly (SelectItem | Star)[]
   readonly from: SourceName
-  readonly start: Start
+  /** null: the setting `auto.offset.reset` decides. */
+  readonly start: Start | null
   readonly joins: readonly Join[]
   readonly where: Expression | null
   readonly window: WindowClause | null
   readonly groupBy: readonly Expression[]
+  readonly partitionBy: readonly Expression[]
   readonly having: Expression | null
   readonly orderBy: readonly Order[]
-  /** Only the final result of each window. */
-  readonly isFinal: boolean
+  /** null for a pull query, which ends after the existing records. `final` has one result for each window. */
+  readonly emit: 'changes' | 'final' | null
   readonly limit: number | null
 }
 
-/** A query that goes on and writes its results to a topic of its own. */
+export type SourceKind = 'stream' | 'table'
+
+export interface ColumnDefinition {
+  readonly name: string
+  readonly type: SqlType
+  /** `header` has all headers, or the last one with the key `header`. */
+  readonly role: 'key' | 'value' | 'header'
+  readonly header?: string
+}
+
+/** The properties of `with (...)`, by their names in upper case. */
+export type Properties = Readonly<Record<string, string>>
+
 export interface Create {
   readonly type: 'create'
-  /** A table has one row for each key. */
-  readonly kind: 'stream' | 'table'
-  readonly name: string
+  readonly kind: SourceKind
+  readonly name: Name
+  readonly ifExists: 'fail' | 'skip' | 'replace'
+  /** `create source stream`: nothing can write to it. */
+  readonly isReadOnly: boolean
+  readonly columns: readonly ColumnDefinition[]
+  readonly properties: Properties
+  /** The persistent query that fills it. */
+  readonly select: Select | null
+}
+
+export interface InsertSelect {
+  readonly type: 'insert select'
+  readonly name: Name
+  readonly properties: Properties
   readonly select: Select
 }
 
-/** Deletes what `create` has made. */
-export interface Drop {
-  readonly type: 'drop'
-  readonly name: string
+export interface InsertValues {
+  readonly type: 'insert values'
+  readonly name: Name
+  /** Empty for all columns. */
+  readonly columns: readonly Name[]
+  readonly values: readonly Expression[]
 }
 
-export type Statement = Create | Drop | { readonly type: 'show' } | { readonly type: 'select'; readonly select: Select }
+export interface Drop {
+  readonly type: 'drop'
+  readonly kind: SourceKind
+  readonly name: Name
+  readonly ifExists: boolean
+  readonly deletesTopic: boolean
+}
+
+/** A statement that only asks. */
+export type Question =
+  | { readonly type: 'show'; readonly what: 'streams' | 'tables' | 'topics' | 'all topics' | 'queries' | 'functions' }
+  | { readonly type: 'describe'; readonly name: Name }
+  | { readonly type: 'explain'; readonly subject: Name | Statement }
+
+export type StatementBody =
+  | Create
+  | InsertSelect
+  | InsertValues
+  | Drop
+  | Question
+  | { readonly type: 'select'; readonly select: Select }
+  /** `id` is null for all queries. */
+  | { readonly type: 'terminate'; readonly id: Name | null }
+  /** `value` is null for `unset`. */
+  | { readonly type: 'set'; readonly name: string; readonly value: string | null }
+
+/** The positions in a statement count from the start of its `text`. */
+export type Statement = StatementBody & { readonly text: string }

@@ -16,7 +16,7 @@ const PATTERNS: readonly [Token['type'], RegExp][] = [
   ['number', /(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy],
   ['text', /'(?:[^']|'')*'/y],
   ['name', /"(?:[^"]|"")+"|`[^`]+`/y],
-  ['symbol', /<>|!=|<=|>=|\|\||::|[-+*/%=<>(),.;[\]]/y],
+  ['symbol', /->|=>|:=|<>|!=|<=|>=|\|\||::|[-+*/%=<>(),.;[\]]/y],
 ]
 
 export function tokensOf(query: string): Token[] {

@@ -1,109 +1,124 @@
 import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
-import type { Kind, SqlFunction } from '../functions/define.ts'
+import { cast } from '../functions/casts.ts'
 import { functionNamed, functionNames } from '../functions/functions.ts'
-import { isNumber } from '../functions/numbers.ts'
-import { described } from '../functions/other.ts'
-import { Time, timeOf } from '../functions/time.ts'
-import type { CallExpression, ColumnExpression, Expression, Value } from '../language/syntax.ts'
-
-export type Evaluate<Input> = (input: Input) => Value
+import { Time } from '../functions/time.ts'
+import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
+import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
+import { called, checkKind } from './calls.ts'
+import { fieldOf, type Typed } from './fields.ts'
+import { LAMBDA_FUNCTIONS, withLambda } from './lambdas.ts'
+import { OPERATORS, operator } from './operators.ts'
 
 /** How the names and some calls of an expression get their values. */
 export interface Meaning<Input> {
-  readonly column: (column: ColumnExpression) => Evaluate<Input>
+  readonly column: (column: ColumnExpression) => Typed<Input>
   /** Returns undefined for expressions without a special meaning. */
-  readonly special?: (expression: Expression) => Evaluate<Input> | undefined
+  readonly special?: (expression: Expression) => Typed<Input> | undefined
   /** The current time in ms. */
   readonly now: () => number
+  /** True if the query is over a declared source. */
+  readonly isTyped: boolean
 }
 
-/** Makes a function that computes the expression. */
-export function evaluator<Input>(expression: Expression, meaning: Meaning<Input>): Evaluate<Input> {
+const SPECIAL = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
+
+/** Checks an expression, and makes a function that computes it. Both throw SqlError. */
+export function compiled<Input>(expression: Expression, meaning: Meaning<Input>): Typed<Input> {
   const special = meaning.special?.(expression)
   if (special !== undefined) return special
   if (expression.type === 'column') return meaning.column(expression)
-  if (expression.type === 'value') return () => expression.value
+  if (expression.type === 'value') return { type: expression.of, evaluate: () => expression.value }
   if (expression.type === 'duration') {
     throw new SqlError('a time span can only be added to a time or taken from it: now() - 1 hour', expression.at)
   }
-  const { name } = expression
-  if (name === 'now' && expression.args.length === 0) return () => Time.ofMs(meaning.now())
-  const span = expression.args[1]
+  const {
+    name,
+    args: [first, span],
+  } = expression
+  if (name === 'now' && first === undefined) return { type: TIMESTAMP, evaluate: () => Time.ofMs(meaning.now()) }
+  if ((name === 'unix_timestamp' || name === 'unix_date') && first === undefined)
+    return compiled({ ...expression, args: [{ ...expression, name: 'now' }] }, meaning)
   if ((name === '+' || name === '-') && span?.type === 'duration') {
-    const ms: Expression = { ...span, type: 'value', value: name === '+' ? span.ms : -span.ms }
-    return evaluator({ ...expression, name: 'add time', args: [expression.args[0]!, ms] }, meaning)
+    const ms: Expression = { ...span, type: 'value', of: ANY, value: name === '+' ? span.ms : -span.ms }
+    return compiled({ ...expression, name: 'add time', args: [first!, ms] }, meaning)
   }
+  if (LAMBDA_FUNCTIONS.includes(name)) return withLambda(expression, meaning, compiled)
   // An unknown aggregate would first fail for its arguments.
   checkName(expression)
-  const args = expression.args.map((arg) => evaluator(arg, meaning))
-  if (name === 'and' || name === 'or') return logic(name === 'or', args as [Evaluate<Input>, Evaluate<Input>])
-  if (name === 'case') return choice(args)
-  return called(expression, args)
+  const args = expression.args.map((arg) => compiled(arg, meaning))
+  return { isSampled: args.some((arg) => arg.isSampled), ...combined(expression, args, meaning) }
+}
+
+/** For `where` and `having`. */
+export function condition<Input>(expression: Expression, meaning: Meaning<Input>): Typed<Input> {
+  const typed = compiled(expression, meaning)
+  checkKind('boolean', typed, expression, 'a condition')
+  return typed
+}
+
+function combined<Input>(
+  call: CallExpression,
+  args: readonly Typed<Input>[],
+  { isTyped }: Meaning<Input>,
+): Typed<Input> {
+  const { name, names = [] } = call
+  const first = args[0]!
+  if (OPERATORS.includes(name)) return operator(call, args)
+  if (name === 'and' || name === 'or') return logic(call, first, args[1]!)
+  if (name === 'case') return choice(call, args)
+  if (name === '->') return fieldOf(first, names[0]!, call.args[0]!.text)
+  if (name === 'cast')
+    return { type: call.to!, isSampled: false, evaluate: (input) => cast(first.evaluate(input), first.type, call.to!) }
+  if (name !== 'struct') return called(call, args)
+  const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
+  return {
+    type: structOf(fields),
+    evaluate: (input) => Object.fromEntries(fields.map((field) => [field.name, field.evaluate(input)])),
+  }
 }
 
 /** Ends at the first side that decides. A null decides nothing, but the result is then null. */
-function logic<Input>(decides: boolean, [left, right]: readonly [Evaluate<Input>, Evaluate<Input>]): Evaluate<Input> {
-  return (input) => {
-    const first = left(input)
-    if (first === decides) return decides
-    const second = right(input)
-    return second === decides ? decides : first === null || second === null ? null : !decides
+function logic<Input>({ name, args }: CallExpression, left: Typed<Input>, right: Typed<Input>): Typed<Input> {
+  for (const [at, side] of [left, right].entries()) checkKind('boolean', side, args[at]!, name)
+  const decides = name === 'or'
+  return {
+    type: BOOLEAN,
+    evaluate: (input) => {
+      const first = left.evaluate(input)
+      if (first === decides) return decides
+      const second = right.evaluate(input)
+      return second === decides ? decides : first === null || second === null ? null : !decides
+    },
   }
 }
 
-function choice<Input>(parts: readonly Evaluate<Input>[]): Evaluate<Input> {
-  return (input) => {
-    for (let at = 0; at + 1 < parts.length; at += 2) if (parts[at]!(input) === true) return parts[at + 1]!(input)
-    return parts.length % 2 === 1 ? parts.at(-1)!(input) : null
+function choice<Input>({ at }: CallExpression, parts: readonly Typed<Input>[]): Typed<Input> {
+  const results = parts.filter((_, at) => at % 2 === 1 || at === parts.length - 1)
+  const type = commonType(results.map((one) => one.type))
+  if (type === null && !results.some((one) => one.isSampled))
+    throw new SqlError('the results of "case" have different types. Give them the same with cast(... as ...)', at)
+  return {
+    type: type ?? ANY,
+    evaluate: (input) => {
+      for (let at = 0; at + 1 < parts.length; at += 2)
+        if (parts[at]!.evaluate(input) === true) return parts[at + 1]!.evaluate(input)
+      return parts.length % 2 === 1 ? parts.at(-1)!.evaluate(input) : null
+    },
   }
 }
 
 function checkName({ name, at }: CallExpression): void {
-  if (['and', 'or', 'case', ...aggregateNames].includes(name) || functionNamed(name) !== undefined) return
-  throw new SqlError(`there is no function ${name}. There are ${[...functionNames, ...aggregateNames].join(', ')}`, at)
-}
-
-function called<Input>(expression: CallExpression, args: readonly Evaluate<Input>[]): Evaluate<Input> {
-  const found = functionNamed(expression.name)
-  if (found === undefined) {
-    const advice = 'To choose groups, use "having"'
+  if (name === 'lambda') throw new SqlError(`only ${LAMBDA_FUNCTIONS.join(', ')} take a lambda`, at)
+  if (name === 'explode')
+    throw new SqlError('explode can only be in the columns of a query over a stream without groups', at)
+  if (aggregateNames.includes(name))
     throw new SqlError(
-      `${expression.name} cannot be in "where" or inside of another aggregate. ${advice}`,
-      expression.at,
+      `${name} cannot be in "where" or inside of another aggregate. To choose groups, use "having"`,
+      at,
     )
-  }
-  checkCount(expression, found)
-  const { params, run, takesNull } = found
-  const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
-  return (input) => {
-    const values: Value[] = []
-    for (const [at, arg] of args.entries()) {
-      const value = arg(input)
-      if (value === null && !takesNull) return null
-      values.push(value === null ? null : fitting(kinds[at]!, value, expression, at))
-    }
-    return run(...values)
-  }
-}
-
-function checkCount({ name, args, at, isDistinct }: CallExpression, { params, isOpen }: SqlFunction): void {
-  const least = params.filter((param) => !param.endsWith('?')).length
-  if (isDistinct) throw new SqlError(`${name} cannot have "distinct"`, at)
-  if (args.length >= least && (isOpen || args.length <= params.length)) return
-  const wanted = params.map((param) => (param.endsWith('?') ? `[${param.slice(0, -1)}]` : param)).join(', ')
-  throw new SqlError(`${name} needs other arguments: ${name}(${wanted}${isOpen ? ', ...' : ''})`, at)
-}
-
-const CASTS: Readonly<Record<string, string>> = { time: 'timestamp' }
-
-function fitting(kind: Kind, value: Value, { name, args }: CallExpression, at: number): Value {
-  if (kind === 'any' || typeof value === (kind === 'text' ? 'string' : kind)) return value
-  if (kind === 'number' && isNumber(value)) return value
-  if (kind === 'text' && value instanceof Time) return String(value)
-  const time = kind === 'time' ? timeOf(value) : null
-  if (time !== null) return time
-  const { text } = args[at]!
-  const advice = `Write for example cast(${text} as ${CASTS[kind] ?? kind})`
-  throw new SqlError(`\`${text}\` is ${described(value)}, but ${name} needs a ${kind}. ${advice}`)
+  if (SPECIAL.includes(name) || OPERATORS.includes(name) || functionNamed(name) !== undefined) return
+  const similar = [...functionNames, ...aggregateNames].filter((one) => one.startsWith(name.slice(0, 2)))
+  const advice = similar.length === 0 ? '' : ` Some are ${similar.join(', ')}.`
+  throw new SqlError(`there is no function ${name}.${advice} \`show functions\` lists all`, at)
 }

@@ -1,46 +1,62 @@
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNamed, aggregateNames } from '../functions/aggregates.ts'
-import { jsonText } from '../functions/json.ts'
 import { Time } from '../functions/time.ts'
-import type { Expression, Value } from '../language/syntax.ts'
-import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
-import type { Rows } from './row.ts'
+import type { CallExpression, Expression, Value } from '../language/syntax.ts'
+import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
+import { checkKind } from './calls.ts'
+import { type Context, guarded, identity, type KeyPart } from './context.ts'
+import { compiled, type Meaning } from './evaluate.ts'
+import type { Typed } from './fields.ts'
+import type { Rows, Window } from './row.ts'
 
-/** A group with its current results. */
-export interface Group {
+/** What the store has for a group. */
+export interface State {
   /** The values of `group by`. */
   readonly values: readonly Value[]
   readonly states: readonly Value[]
-  readonly window: { readonly start: number; readonly end: number } | null
+  /** True if the group has passed `having` at some time. Otherwise there is no row to delete. */
+  readonly wasShown?: boolean
 }
 
-/** What a record adds to its group: an argument for each aggregate. null adds nothing. */
+/** A group with its current results. */
+export interface Group extends State {
+  readonly window?: Window | undefined
+}
+
+/** What a record adds to its group: an argument for each aggregate. */
 export type Contribution = Pick<Group, 'values'> & { readonly args: readonly Value[] }
 
-type State = Pick<Group, 'values' | 'states'>
+const BOUNDS: ReadonlyMap<string, Typed<Group>> = new Map<string, Typed<Group>>([
+  ['windowstart', { type: BIGINT, evaluate: ({ window }) => window!.start }],
+  ['windowend', { type: BIGINT, evaluate: ({ window }) => window!.end }],
+  ['window_start', { type: TIMESTAMP, evaluate: ({ window }) => Time.ofMs(window!.start) }],
+  ['window_end', { type: TIMESTAMP, evaluate: ({ window }) => Time.ofMs(window!.end) }],
+])
+
+const OF_NUMBERS = ['sum', 'avg', 'stddev_sample']
 
 /** The groups of a query. While its expressions are read, it collects the aggregates in them. */
 export class Grouping {
-  readonly #rows: Meaning<Rows>
-  readonly #by: readonly Expression[]
-  readonly #evaluateBy: readonly Evaluate<Rows>[]
-  readonly #isWindowed: boolean
-  readonly #aggregates: { readonly aggregate: Aggregate; readonly arg: Evaluate<Rows> }[] = []
+  readonly #context: Context
+  readonly #by: readonly KeyPart[]
+  readonly #over: 'stream' | 'windows' | 'table'
+  readonly #aggregates: { readonly aggregate: Aggregate; readonly arg: (rows: Rows) => Value }[] = []
+  readonly #known = new Map<string, Typed<Group>>()
 
-  constructor(by: readonly Expression[], rows: Meaning<Rows>, isWindowed: boolean) {
-    this.#rows = rows
+  constructor(by: readonly KeyPart[], context: Context, over: 'stream' | 'windows' | 'table') {
+    this.#context = context
     this.#by = by
-    this.#evaluateBy = by.map((one) => evaluator(one, rows))
-    this.#isWindowed = isWindowed
+    this.#over = over
   }
 
   /** The meaning of expressions that are computed for each group. */
   get meaning(): Meaning<Group> {
     return {
-      now: this.#rows.now,
+      ...this.#context.meaning,
       column: (column) => {
+        this.#context.scope.column(column)
         throw new SqlError(
-          `a group has many values of \`${column.text}\`. Write for example last(${column.text}), or add it to "group by"`,
+          `a group has many values of \`${column.text}\`. Write for example latest_by_offset(${column.text}), or add it to "group by"`,
           column.at,
         )
       },
@@ -49,17 +65,18 @@ export class Grouping {
   }
 
   contribution(rows: Rows): Contribution {
-    return { values: this.#evaluateBy.map((one) => one(rows)), args: this.#aggregates.map(({ arg }) => arg(rows)) }
+    return { values: this.#by.map((one) => one.evaluate(rows)), args: this.#aggregates.map(({ arg }) => arg(rows)) }
   }
 
   initial(): State {
     return { values: [], states: this.#aggregates.map(({ aggregate }) => aggregate.initial()) }
   }
 
-  add({ values, args }: Contribution, { states }: State): State {
-    const add = (state: Value, at: number): Value =>
-      args[at] === null ? state : this.#aggregates[at]!.aggregate.add(state, args[at]!)
-    return { values, states: states.map(add) }
+  change(how: 'add' | 'remove', { values, args }: Contribution, old: State): State {
+    const states = this.#aggregates.map(({ aggregate }, at) =>
+      args[at] === null && aggregate.takesNull !== true ? old.states[at]! : aggregate[how]!(old.states[at]!, args[at]!),
+    )
+    return { ...old, values, states }
   }
 
   merge(one: State, other: State): State {
@@ -67,36 +84,45 @@ export class Grouping {
     return { values: other.values.length > 0 ? other.values : one.values, states }
   }
 
-  #special(expression: Expression): Evaluate<Group> | undefined {
-    const by = this.#by.findIndex((one) => identity(one) === identity(expression))
-    if (by >= 0) return ({ values }) => values[by]!
-    if (expression.type === 'column' && this.#isWindowed && expression.path.length === 1) {
-      const name = String(expression.path[0]).toLowerCase()
-      if (name === 'window_start') return ({ window }) => Time.ofMs(window!.start)
-      if (name === 'window_end') return ({ window }) => Time.ofMs(window!.end)
+  #special(expression: Expression): Typed<Group> | undefined {
+    const id = identity(expression, this.#context.scope)
+    const by = this.#by.findIndex(({ identities }) => identities.includes(id))
+    if (by >= 0 && expression.type !== 'value') return { ...this.#by[by]!, evaluate: ({ values }) => values[by]! }
+    if (expression.type === 'column' && this.#over === 'windows') return BOUNDS.get(expression.text.toLowerCase())
+    if (expression.type !== 'call' || !aggregateNames.includes(expression.name)) return undefined
+    if (!this.#known.has(id)) this.#known.set(id, this.#aggregate(expression))
+    return this.#known.get(id)
+  }
+
+  #aggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): Typed<Group> {
+    const [make, maxOptions = 0] = aggregateNamed(isDistinct ? `${name} distinct` : name) ?? []
+    if (make === undefined) throw new SqlError(`${name} cannot have "distinct"`, at)
+    if (others.length > maxOptions || (arg === undefined && name !== 'count')) {
+      const more = maxOptions === 0 ? '' : ` and at most ${maxOptions} constants`
+      throw new SqlError(`${name} needs one argument${more}, for example ${name}(total)`, at)
     }
-    if (expression.type !== 'call') return undefined
-    const aggregate = aggregateNamed(expression.isDistinct ? `${expression.name} distinct` : expression.name)
-    if (aggregate === undefined) return undefined
-    const [arg, ...others] = expression.args
-    if (others.length > 0 || (arg === undefined && expression.name !== 'count')) {
-      throw new SqlError(`${expression.name} needs one argument, for example ${expression.name}(total)`, expression.at)
+    const options = others.map((one) => {
+      if (one.type === 'value') return one.value
+      throw new SqlError(`only the first argument of ${name} can be a column`, one.at)
+    })
+    const typed: Typed<Rows> =
+      arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compiled(arg, this.#context.meaning)
+    if (OF_NUMBERS.includes(name)) checkKind('number', typed, arg!, name)
+    const aggregate = make(typed.type, options)
+    if (this.#over === 'table' && aggregate.remove === undefined) {
+      const advice = 'Over a table, there are count, sum, avg, stddev_sample, collect_list and histogram'
+      throw new SqlError(`${name} cannot take back the old value of a row. ${advice}`, at)
     }
-    const at = this.#aggregates.length
-    this.#aggregates.push({ aggregate, arg: arg === undefined ? () => 1 : evaluator(arg, this.#rows) })
-    return ({ states }) => aggregate.result(states[at]!)
+    const place = this.#aggregates.push({ aggregate, arg: guarded(this.#context, typed, arg?.text ?? '*') }) - 1
+    return {
+      type: aggregate.type,
+      isSampled: typed.isSampled,
+      evaluate: ({ states }) => aggregate.result(states[place]!),
+    }
   }
 }
 
 export function hasAggregate(expression: Expression): boolean {
   if (expression.type !== 'call') return false
   return aggregateNames.includes(expression.name) || expression.args.some(hasAggregate)
-}
-
-/** Two expressions with the same identity mean the same. */
-function identity(expression: Expression): string {
-  if (expression.type === 'column') return `column ${expression.path.join('.').toLowerCase()}`
-  if (expression.type === 'value') return jsonText(expression.value)
-  if (expression.type === 'duration') return `${expression.ms} ms`
-  return `${expression.name}(${expression.isDistinct ? 'distinct ' : ''}${expression.args.map(identity).join()})`
 }

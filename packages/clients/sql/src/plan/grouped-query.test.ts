@@ -81,7 +81,7 @@ it('divides groups by time', async () => {
 it.each([
   [
     'select region, total from orders group by region',
-    'a group has many values of `total`. Write for example last(total), or add it to "group by" (character 16)',
+    'a group has many values of `total`. Write for example latest_by_offset(total), or add it to "group by" (character 16)',
   ],
   [
     'select * from orders group by region',
@@ -94,7 +94,7 @@ it.each([
   ['select sum(region) from orders', /the text 'EU' cannot be added up/],
   [
     'select total from orders order by total',
-    'there are new rows all the time, so "order by" needs "group by". Or sort the existing rows with `ottla sql -e` (character 35)',
+    'there are new rows all the time, so "order by" needs "group by". Or leave out "emit changes" to sort the existing rows (character 35)',
   ],
   ['select count(*) from orders emit final', '"emit final" needs a window, for example: window tumbling (1 minute)'],
   ['select count(*) from orders window tumbling (1 moon)', /^there is moon where a unit of time should be/],

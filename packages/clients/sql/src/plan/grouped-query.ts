@@ -8,63 +8,95 @@ import {
   type Windowed,
 } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
-import { identityOf, valueOf } from '../functions/json.ts'
-import { keyText } from '../functions/text.ts'
+import { keyOf } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
-import type { Select, Value, WindowClause } from '../language/syntax.ts'
-import { evaluator, type Meaning } from './evaluate.ts'
-import { type Contribution, type Group, Grouping } from './group.ts'
-import { projection } from './projection.ts'
-import type { Result, Rows } from './row.ts'
+import type { Select, WindowClause } from '../language/syntax.ts'
+import { isNumeric, type SqlType } from '../types/type.ts'
+import { type Context, guarded, type KeyPart, keyValues, RESULTS_STORE } from './context.ts'
+import { compiled, condition } from './evaluate.ts'
+import { type Contribution, type Group, Grouping, type State } from './group.ts'
+import type { Relation } from './join.ts'
+import { type Projection, projection } from './projection.ts'
+import type { Result, Window } from './row.ts'
 
-type State = Pick<Group, 'values' | 'states'>
-
-/** Computes a row for each group. */
-export function grouped(
-  select: Select,
-  rows: KStream<string, Rows>,
-  meaning: Meaning<Rows>,
-): KStream<string, Result | null> {
-  const { window, having, orderBy } = select
-  const grouping = new Grouping(select.groupBy, meaning, window !== null)
-  const result = projection(select.items, grouping.meaning, () => {
-    throw new SqlError('`*` is not possible with groups. Write the columns of "group by", and for example count(*)')
-  })
-  const isWanted = having === null ? () => true : evaluator(having, grouping.meaning)
-  const order = orderBy.map(({ expression }) => evaluator(expression, grouping.meaning))
-  const resultOf = (group: Group): Result | null =>
-    isWanted(group) === true ? { row: result(group), order: order.map((one) => one(group)) } : null
-  const groups = rows
-    .map(
-      (_key, row): [string, Contribution] => {
-        const contribution = grouping.contribution(row)
-        return [identityOf(contribution.values), contribution]
-      },
-      { name: 'group' },
-    )
-    .groupByKey({ name: 'groups' })
-  const initial = (): State => grouping.initial()
-  const add = (_key: string, one: Contribution, state: State): State => grouping.add(one, state)
-  if (window === null) {
-    if (select.isFinal) throw new SqlError('"emit final" needs a window, for example: window tumbling (1 minute)')
-    return groups
-      .aggregate(initial, add, { store: 'results' })
-      .toStream()
-      .map((_key, state) => [keyOf(state.values), resultOf({ ...state, window: null })], { name: 'select' })
-  }
-  const table = windowed(groups, window, { initial, add, merge: (_key, one, other) => grouping.merge(one, other) })
-  return (select.isFinal ? table.suppress(untilWindowCloses({ name: 'final' })) : table).toStream().map(
-    ({ key, window }, state) => {
-      const id = keyOf([...(valueOf(key) as Value[]), Time.ofMs(window.start)])
-      return [id, state && resultOf({ ...state, window })]
-    },
-    { name: 'select' },
-  )
+export interface Output extends Omit<Projection<never>, 'row'> {
+  readonly results: KStream<string, Result>
+  /** Makes the result of a value in the store. null if the query has no such store. */
+  readonly stored: ((value: unknown, window?: Window) => Result) | null
 }
 
-/** The key of the result in a topic. */
-function keyOf(values: readonly Value[]): string {
-  return keyText(values.length === 1 ? values[0]! : values)
+/** Computes a row for each group. As in ksqlDB, a row whose `group by` has a null belongs to no group. */
+export function grouped(select: Select, relation: Relation, keys: readonly KeyPart[], context: Context): Output {
+  const { window, having, orderBy, emit } = select
+  if (window !== null && 'table' in relation) throw new SqlError('only a stream can have a window, and not a table')
+  const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
+  const { meaning } = grouping
+  const expand = (): never => {
+    throw new SqlError('`*` is not possible with groups. Write the columns of "group by", and for example count(*)')
+  }
+  const { row, ...columns } = projection(select.items, context, { meaning, keys, expand })
+  const isWanted = having === null ? () => true : guarded(context, condition(having, meaning), having.text)
+  const order = orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
+  const stored = (state: unknown, window?: Window): Result => {
+    const group: Group = { ...(state as State), window }
+    const gone = { row: null, order: [], key: group.values, ...(window && { window }) }
+    return isWanted(group) === true
+      ? { ...gone, row: row(group, group.values), order: order.map((one) => one(group)) }
+      : gone
+  }
+  // The state does not know its window.
+  const alwaysCounts = having === null || /window/i.test(having.text)
+  const change =
+    (how: 'add' | 'remove') =>
+    (_key: string, one: Contribution, old: State): State => {
+      const state = grouping.change(how, one, old)
+      return alwaysCounts || state.wasShown === true || isWanted(state) !== true ? state : { ...state, wasShown: true }
+    }
+  const resultsOf = (key: string, state: State | null, window?: Window): [string, Result][] => {
+    const types = keys.map(({ type }) => type)
+    const result =
+      state === null
+        ? { row: null, order: [], key: keyValues(key, types, context.scope), ...(window && { window }) }
+        : stored(state, window)
+    const isNews =
+      result.row !== null || (emit !== 'final' && (state === null || alwaysCounts || state.wasShown === true))
+    const id = window === undefined ? key : windowKey(key, types, window)
+    return isNews ? [[id, result]] : []
+  }
+  const initial = (): State => grouping.initial()
+  const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)
+  const table = (states: KTable<string, State>): Output => {
+    const results = states.toStream().flatMap((key, state) => resultsOf(key, state), { name: 'select' })
+    return { ...columns, results, stored }
+  }
+  if ('table' in relation) {
+    const groups = relation.table
+      .mapValues((rows) => grouping.contribution(rows), { name: 'group' })
+      .filter(hasGroup, { name: 'has-group' })
+      .groupBy((_key, one) => [keyOf(one.values), one], { name: 'groups' })
+    return table(groups.aggregate(initial, change('add'), change('remove'), { store: RESULTS_STORE }))
+  }
+  const groups = relation.stream
+    .mapValues((rows) => grouping.contribution(rows), { name: 'group' })
+    .filter(hasGroup, { name: 'has-group' })
+    .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
+  if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
+  const states = windowed(groups, window, {
+    initial,
+    add: change('add'),
+    merge: (_key, one, other) => grouping.merge(one, other),
+  })
+  const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
+    .toStream()
+    .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
+  return { ...columns, results, stored }
+}
+
+/** A JSON list of the values of the group and the start of the window. */
+function windowKey(key: string, types: readonly SqlType[], { start }: Window): string {
+  const isNumber = types.every(isNumeric) && /^-?\d/.test(key)
+  const values = types.length !== 1 ? key.slice(1, -1) : isNumber ? key : JSON.stringify(key)
+  return `[${values}${types.length === 0 ? '' : ','}"${String(Time.ofMs(start))}"]`
 }
 
 interface Functions {
@@ -75,10 +107,10 @@ interface Functions {
 
 function windowed(
   groups: KGroupedStream<string, Contribution>,
-  { type, sizeMs, advanceMs, graceMs }: WindowClause,
+  { type, sizeMs, advanceMs, graceMs, retentionMs }: WindowClause,
   { initial, add, merge }: Functions,
 ): KTable<Windowed<string>, State> {
-  const options = { store: 'results' }
+  const options = { store: RESULTS_STORE, retentionMs: Math.max(retentionMs ?? 0, sizeMs + graceMs) }
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)
     : groups.windowedBy(new TimeWindows({ sizeMs, advanceMs, graceMs })).aggregate(initial, add, options)

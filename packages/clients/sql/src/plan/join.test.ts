@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { ask as askTopics } from '../ask.test-support.ts'
+import { undeclared } from '../catalog/source.ts'
 import { parse } from '../language/statements.ts'
-import type { Create, Value } from '../language/syntax.ts'
+import type { InsertSelect, Value } from '../language/syntax.ts'
 import { localRows } from '../run/local-topology.ts'
 import { planned } from './query.ts'
 import type { JsonObject } from './row.ts'
@@ -75,9 +76,15 @@ it.each([
 })
 
 it('repartitions each side of `join table` once, so that neither arrives a commit later', () => {
-  const { select } = parse('select * from orders o join table customers c on o.customer = c.id') as Create
-  const sources = [select.from, select.joins[0]!.source].map((source) => ({ ...source, shape: null }))
-  const { builder } = planned(select, { sources, read: localRows, now: () => 0 })
+  const { select } = parse('select * from orders o join table customers c on o.customer = c.id') as InsertSelect
+  const sources = [undeclared('orders', []), undeclared('customers', [])]
+  const { builder } = planned(select, {
+    sources,
+    read: localRows,
+    now: () => 0,
+    onProblem: (problem: string) => expect.fail(problem),
+    life: 'persistent',
+  })
   expect(
     new Set(
       builder

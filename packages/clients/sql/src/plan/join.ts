@@ -1,104 +1,168 @@
-import { type Serde, string } from '@ottla/client'
-import { type KStream, type KTable, keyValueStore, type Processor, type StreamsBuilder } from '@ottla/streams'
+/** All joins. Both sides pass a repartition topic, so their topics need neither the same key nor as many partitions. */
+import { JoinWindows, type KStream, type KTable } from '@ottla/streams'
+import { isTyped, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
-import { typedJson } from '../functions/json.ts'
-import { keyText } from '../functions/text.ts'
+import { keyOf, keyText } from '../functions/text.ts'
 import type { Expression, Join } from '../language/syntax.ts'
-import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
+import { commonType, typeText } from '../types/type.ts'
+import { type Context, guarded, identity, isRowKey, type KeyPart, ROW_KEY } from './context.ts'
+import { compiled } from './evaluate.ts'
+import { currentRows, newestRows } from './partners.ts'
+import { ownName } from './projection.ts'
 import type { Row, Rows } from './row.ts'
-import type { Scope, Source } from './scope.ts'
+import { columnIdentity, type Scope } from './scope.ts'
 
-interface JoinOptions {
-  readonly scope: Scope
-  readonly meaning: Meaning<Rows>
-  readonly read: (builder: StreamsBuilder, source: Source) => KStream<string, Row>
+export type Relation = { readonly stream: KStream<string, Rows> } | { readonly table: KTable<string, Rows> }
+
+export interface Keyed {
+  readonly relation: Relation
+  readonly keys: readonly KeyPart[]
 }
 
-/** Adds the newest row of the source number `at` to each of the rows. */
-export function joined(
-  builder: StreamsBuilder,
-  rows: KStream<string, Rows>,
-  join: Join,
-  at: number,
-  { scope, meaning, read }: JoinOptions,
-): KStream<string, Rows> {
-  const [mine, theirs] = sidesOf(join, at, scope)
+/** As in ksqlDB, records meet for a day, unless the join has a grace. */
+const DAY_MS = 86_400_000
+
+/** The key columns of the source number `at`. */
+export function keysOf(at: number, scope: Scope): KeyPart[] {
   const source = scope.sources[at]!
-  const keyOf = (side: Expression): ((rows: Rows) => string) => {
-    const value: Evaluate<Rows> = evaluator(side, meaning)
-    return (rows) => {
-      const key = value(rows)
-      // Records with the key null have no partner.
-      return (key === null ? null : keyText(key)) as string
-    }
+  const names = isTyped(source) ? keyColumns(source).map(({ name }) => name) : ['_KEY']
+  return names.map((name) => ({ ...scope.columnOf(at, name), name, identities: [columnIdentity(at, name)] }))
+}
+
+/** The first source. `by` is what identifies the row of a table: the bytes of its key, or their values. */
+export function firstRelation({ scope, read }: Context, by: 'bytes' | 'values'): Relation {
+  if (scope.sources[0]!.kind === 'stream') return { stream: read(0).mapValues((row): Rows => [row], { name: 'rows' }) }
+  const key = (row: Row): string => (row.id === null || by === 'bytes' ? row.id! : keyOf(row.key))
+  return { table: newestRows(read(0), key, 'from').mapValues((row): Rows => [row], { name: 'rows' }) }
+}
+
+/** Adds the source number `at`. */
+export function joined({ relation, keys }: Keyed, join: Join, at: number, context: Context): Keyed {
+  const { scope, read } = context
+  const [source, name] = [scope.sources[at]!, `join-${at}`]
+  const refuse = (problem: string): never => {
+    throw new SqlError(problem, join.source.name.at)
   }
-  const myKey = keyOf(mine)
-  const theirKey = keyOf(theirs)
-  const name = `join-${at}`
+  if (source.window !== null || scope.sources[0]!.window !== null) refuse('a source with windows cannot be joined')
+  const { mine, theirs, key } = sidesOf(join, at, keys, context)
   const nothing: Rows = Array.from({ length: at }, () => null)
-  const partners = join.source.isTable ? currentRows : newestRows
-  const table = partners(read(builder, source), (row) => theirKey([...nothing, row]), name)
-  const keyed = rows.selectKey((_key, row) => myKey(row), { name: `${name}-with` })
-  return join.isLeft
-    ? keyed.leftJoin(table, (row, other): Rows => [...row, other], { name })
-    : keyed.join(table, (row, other): Rows => [...row, other], { name })
-}
-
-type KeyOf = (row: Row) => string
-
-/** A record without a value has no columns. So it deletes a partner only if the join is on the key. */
-function newestRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
-  return rows
-    .map((_key, row): [string, Row] => [keyOf(row), (row.value === null ? null : row) as Row], { name: `${name}-key` })
-    .toTable({ name: `${name}-table`, store: `${name}-table` })
-}
-
-/** A row that has joined the rows with a value of `on`, or null if it has left them. */
-type Change = readonly [id: string, row: Row | null]
-
-/**
- * For `join table`: a row is a partner only until another record with its key replaces or deletes it. The rows pass
- * only one repartition topic, as those of the other side. After a second one, they would arrive a commit too late.
- */
-function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
-  const store = keyValueStore(`${name}-keys`, { key: string(), value: string() })
-  const changes: Processor<string, Row, string, Change> = (context) => {
-    const keys = context.getStateStore(store)
-    return ({ value: row }) => {
-      // Nothing replaces a record without a key.
-      const id = row.id ?? `→${row.partition}/${row.offset}`
-      const [old, key] = [keys.get(id) ?? null, row.value === null ? null : keyOf(row)]
-      if (old !== null && old !== key) context.forward({ key: old, value: [id, null] })
-      if (key !== null) context.forward({ key, value: [id, row] })
-      if (key === null) keys.delete(id)
-      else if (row.id !== null && old !== key) keys.put(id, key)
+  const theirKey = (row: Row): string => theirs.text([...nothing, row])
+  const both = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nothing), other]
+  const swapped = (other: Row, rows: Rows | null): Rows => both(rows, other)
+  const theirKeys = keysOf(at, scope)
+  const isOnKey = theirKeys.length === 1 && theirKeys[0]!.identities.includes(theirs.identity)
+  if (join.within !== null && ('table' in relation || source.kind === 'table')) refuse('"within" is for two streams')
+  if ('table' in relation) {
+    if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
+    if (!isOnKey) refuse(`two tables are joined on the primary key of the second one: ${theirKeys[0]!.name}`)
+    const [left, right] = [relation.table, newestRows(read(at), theirKey, name)]
+    if (key.isOld) {
+      const method = join.type === 'inner' ? 'join' : join.type === 'full' ? 'outerJoin' : 'leftJoin'
+      const table =
+        join.type === 'right'
+          ? right.leftJoin(left, swapped, { name })
+          : left[method as 'outerJoin'](right, both, { name })
+      return { relation: { table }, keys: [key] }
+    }
+    if (join.type === 'right' || join.type === 'full') refuse('a join on a foreign key is an inner or a left join')
+    const method = join.type === 'inner' ? 'join' : 'leftJoin'
+    return {
+      relation: { table: left[method as 'leftJoin'](right, (_key, rows) => mine.text(rows), both, { name }) },
+      keys,
     }
   }
-  const changed = (_key: string, change: Change, all: readonly Change[]): Change[] => {
-    // A row without a key never leaves, so the older ones cannot become the newest again.
-    const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
-    return change[1] === null ? others : [...others, change]
+  const left = relation.stream.selectKey((_key, rows) => mine.text(rows), { name: `${name}-with` })
+  if (join.within !== null) {
+    const { beforeMs, afterMs, graceMs } = join.within
+    const windows = (beforeMs: number, afterMs: number): JoinWindows =>
+      Object.assign(
+        new JoinWindows({ beforeMs, afterMs, graceMs: graceMs ?? Math.max(0, DAY_MS - beforeMs - afterMs) }),
+        { isEager: graceMs === null },
+      )
+    const right = read(at)
+      .filter((_key, row) => row.value !== null, { name: `${name}-has-value` })
+      .selectKey((_key, row) => theirKey(row), { name: `${name}-key` })
+    const options = { name, store: name }
+    const method = join.type === 'inner' ? 'join' : join.type === 'full' ? 'outerJoin' : 'leftJoin'
+    const stream =
+      join.type === 'right'
+        ? right.leftJoin(left, swapped, windows(afterMs, beforeMs), options)
+        : left[method as 'outerJoin'](right, both, windows(beforeMs, afterMs), options)
+    return { relation: { stream }, keys: [key] }
   }
-  return rows
-    .process(changes, { name: `${name}-changes`, stores: [store], key: string(), value: typedJson as Serde<Change> })
-    .groupByKey({ name: `${name}-key` })
-    .aggregate((): Change[] => [], changed, { store: `${name}-table` })
-    .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })
+  if (source.kind === 'stream' && isTyped(source))
+    refuse(`two streams need a time in which their records meet, for example: join ${source.name} within 1 hour on ...`)
+  if (join.type === 'right' || join.type === 'full') refuse('a stream and a table have an inner or a left join')
+  const table = (source.kind === 'table' && !isOnKey ? currentRows : newestRows)(read(at), theirKey, name)
+  return {
+    relation: {
+      stream: join.type === 'left' ? left.leftJoin(table, both, { name }) : left.join(table, both, { name }),
+    },
+    keys: [key],
+  }
+}
+
+interface Side {
+  readonly identity: string
+  /** null has no partner. */
+  readonly text: (rows: Rows) => string
+}
+
+interface Sides {
+  /** For the rows so far. */
+  readonly mine: Side
+  /** For the new source. */
+  readonly theirs: Side
+  /** The key after the join. `isOld` is true if the rows so far have it already. */
+  readonly key: KeyPart & { readonly isOld: boolean }
+}
+
+function sidesOf(join: Join, at: number, keys: readonly KeyPart[], context: Context): Sides {
+  const { scope } = context
+  const [mine, theirs] = expressionsOf(join, at, scope).map((expression) => {
+    const typed = compiled(expression, meaningWith(keys, context))
+    const evaluate = guarded(context, typed, expression.text)
+    const text = (rows: Rows): string => {
+      const value = evaluate(rows)
+      return (value === null ? null : keyText(value)) as string
+    }
+    return { ...typed, evaluate, text, expression, identity: identity(expression, scope) }
+  }) as [Side & KeyPart & { expression: Expression }, Side & KeyPart & { expression: Expression }]
+  const type = commonType([mine.type, theirs.type])
+  if (type === null && !mine.isSampled && !theirs.isSampled)
+    throw new SqlError(`"on" compares ${typeText(mine.type)} with ${typeText(theirs.type)}. Cast one side`, join.on.at)
+  const old = keys.length === 1 && keys[0]!.identities.includes(mine.identity) ? keys[0]! : null
+  const columns = [mine, theirs].filter(({ expression }) => expression.type === 'column')
+  // As in ksqlDB: if no column always has the key, it gets one of its own.
+  const isNew = join.type === 'full' || columns.length === 0
+  const identities = isNew ? [ROW_KEY] : [...(old?.identities ?? []), ...columns.map((side) => side.identity)]
+  const name = isNew ? ROW_KEY : ownName(columns[0]!.expression, context)!
+  const evaluate = (rows: Rows) => mine.evaluate(rows) ?? theirs.evaluate(rows)
+  return { mine, theirs, key: { type: type ?? mine.type, evaluate, identities, name, isOld: old !== null } }
+}
+
+/** After a full join, `ROWKEY` is the key. */
+export function meaningWith(keys: readonly KeyPart[], { meaning }: Context): Context['meaning'] {
+  const key = keys.find(({ identities }) => identities.includes(ROW_KEY))
+  return { ...meaning, special: (expression) => (key && isRowKey(expression) ? key : meaning.special?.(expression)) }
 }
 
 /** Returns the side of `=` for the rows so far, and that for the new source. */
-function sidesOf({ on, source }: Join, at: number, scope: Scope): [Expression, Expression] {
+function expressionsOf({ on }: Join, at: number, scope: Scope): [Expression, Expression] {
   if (on.type === 'call' && on.name === '=') {
     const [left, right] = on.args as [Expression, Expression]
-    const [ofLeft, ofRight] = [scope.sourcesOf(left), scope.sourcesOf(right)]
+    const [ofLeft, ofRight] = [left, right].map((side) =>
+      at > 1 && isRowKey(side) ? new Set([0]) : scope.sourcesOf(side),
+    )
     const isOnly = (side: ReadonlySet<number>): boolean => side.size === 1 && side.has(at)
     const isBefore = (side: ReadonlySet<number>): boolean => side.size > 0 && [...side].every((one) => one < at)
-    if (isOnly(ofRight) && isBefore(ofLeft)) return [left, right]
-    if (isOnly(ofLeft) && isBefore(ofRight)) return [right, left]
+    if (isOnly(ofRight!) && isBefore(ofLeft!)) return [left, right]
+    if (isOnly(ofLeft!) && isBefore(ofRight!)) return [right, left]
   }
-  const example = `on ${scope.sources[0]!.alias}.id = ${source.alias}._key`
+  const { alias } = scope.sources[at]!
+  const example = `on ${scope.sources[0]!.alias}.id = ${alias}._key`
   throw new SqlError(
-    `"on" compares a column of ${source.alias} with one of the topics before it, for example: ${example}. Other conditions belong in "where"`,
+    `"on" compares a column of ${alias} with one of the topics before it, for example: ${example}. Other conditions belong in "where"`,
     on.at,
   )
 }

@@ -1,39 +1,197 @@
+/** The columns of a result: their names, their types, and which of them are the key. */
+import { type Column, isTyped } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
-import type { SelectItem, Value } from '../language/syntax.ts'
-import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
-import type { JsonObject } from './row.ts'
+import {
+  declaredName,
+  type Expression,
+  isStar,
+  type Select,
+  type SelectItem,
+  type Star,
+  type Value,
+} from '../language/syntax.ts'
+import { coerced } from '../types/coerce.ts'
+import { type Context, guarded, identity, isRowKey, type KeyPart, ROW_KEY } from './context.ts'
+import { compiled, type Meaning } from './evaluate.ts'
+import { fieldOf, type Typed } from './fields.ts'
+import { isObject, type JsonObject, type Rows } from './row.ts'
+import { columnIdentity } from './scope.ts'
 
-/** Computes the columns of a result. `all` returns the fields for `*`. A time becomes a string. */
+interface Selected<Input> extends Typed<Input> {
+  readonly name: string
+  readonly identity: string | null
+  readonly at: number
+  readonly text: string
+}
+
+/** What `*` stands for. */
+export interface Expansion<Input> {
+  readonly columns: readonly Selected<Input>[]
+  /** Over undeclared topics, each row has the fields of its own record, and `columns` only those of the sample. */
+  readonly fields?: (input: Input) => JsonObject
+}
+
+export interface Projection<Input> {
+  readonly columns: readonly Column[]
+  /** For each part of the key: the name of its column, or null if the query does not select it. */
+  readonly keyNames: readonly (string | null)[]
+  /** A time becomes a string. */
+  readonly row: (input: Input, key: readonly Value[]) => JsonObject
+}
+
+interface Parts<Input> {
+  readonly meaning: Meaning<Input>
+  readonly keys: readonly KeyPart[]
+  readonly expand: (star: Star) => Expansion<Input>
+}
+
 export function projection<Input>(
-  items: readonly (SelectItem | '*')[],
-  meaning: Meaning<Input>,
-  all: (input: Input) => JsonObject,
-): (input: Input) => JsonObject {
-  const names = new Set<string>()
-  const columns = items.map((item): readonly [string, Evaluate<Input>] | null => {
-    if (item === '*') return null
-    const name = nameOf(item)
-    if (names.has(name)) {
-      const { at, text } = item.expression
-      throw new SqlError(`two columns are called ${name}. Give this one another name: ${text} as other`, at)
-    }
-    names.add(name)
-    return [name, evaluator(item.expression, meaning)]
-  })
-  return (input) => {
-    // An assignment would not create a column called `__proto__`.
-    return Object.fromEntries(
-      columns
-        .flatMap((column): [string, Value][] =>
-          column === null ? Object.entries(all(input)) : [[column[0], column[1](input)]],
-        )
-        .map(([name, value]) => [name, value instanceof Time ? String(value) : value]),
+  items: Select['items'],
+  context: Context,
+  { meaning, keys, expand }: Parts<Input>,
+): Projection<Input> {
+  let unnamed = 0
+  const nameOf = ({ name, expression }: SelectItem): string => {
+    if (name !== null) return meaning.isTyped ? declaredName(name) : name.text
+    return (
+      ownName(expression, context) ??
+      (meaning.isTyped ? `KSQL_COL_${unnamed++}` : expression.text.replaceAll(/\s+/g, ' '))
     )
+  }
+  const parts = items.map((item): Expansion<Input> => {
+    if (isStar(item)) return item.struct === null ? expand(item) : fieldsOf(item.struct, meaning)
+    const { expression } = item
+    const typed = compiled(expression, meaning)
+    return {
+      columns: [
+        {
+          ...typed,
+          name: nameOf(item),
+          identity: identity(expression, context.scope),
+          at: expression.at,
+          text: expression.text,
+        },
+      ],
+    }
+  })
+  checkNames(parts.flatMap(({ columns, fields }) => (fields === undefined ? columns : [])))
+  const all = [...new Map(parts.flatMap(({ columns }) => columns).map((one) => [one.name, one])).values()]
+  const keyNames = keys.map(
+    ({ identities }) => identities.flatMap((wanted) => all.filter((one) => one.identity === wanted))[0]?.name ?? null,
+  )
+  const valueOf = ({
+    name,
+    type,
+    text,
+    evaluate,
+  }: Selected<Input>): ((input: Input, key: readonly Value[]) => Value) => {
+    const at = keyNames.indexOf(name)
+    if (!meaning.isTyped) return evaluate
+    if (at >= 0) return (_input, key) => key[at] ?? null
+    return guarded(context, { type, evaluate: (input: Input) => coerced(evaluate(input), type, 'the result') }, text)
+  }
+  const readers = parts.map(({ columns, fields }): ((input: Input, key: readonly Value[]) => [string, Value][]) => {
+    if (fields !== undefined) return (input) => Object.entries(fields(input))
+    const values = columns.map((column) => [column.name, valueOf(column)] as const)
+    return (input, key) => values.map(([name, value]) => [name, value(input, key)])
+  })
+  return {
+    columns: all.map(({ name, type }) => ({ name, type, role: keyNames.includes(name) ? 'key' : 'value' })),
+    keyNames,
+    // An assignment would not create a column called `__proto__`.
+    row: (input, key) =>
+      Object.fromEntries(
+        readers
+          .flatMap((read) => read(input, key))
+          .map(([name, value]) => [name, value instanceof Time ? String(value) : value]),
+      ),
   }
 }
 
-function nameOf({ name, expression }: SelectItem): string {
-  if (name !== null) return name
-  return expression.type === 'column' ? String(expression.path.at(-1)) : expression.text.replaceAll(/\s+/g, ' ')
+/** The name of a column or a field. Other expressions have none. */
+export function ownName(expression: Expression, { scope }: Context): string | null {
+  if (expression.type === 'call' && expression.name === '->')
+    return scope.isTyped ? declaredName(expression.names![0]!) : expression.names![0]!.text
+  if (expression.type !== 'column') return null
+  if (identity(expression, scope).startsWith('column ')) return scope.nameOf(expression)
+  return scope.isTyped || isRowKey(expression) ? expression.text.toUpperCase() : expression.text
+}
+
+function checkNames(columns: readonly Selected<never>[]): void {
+  const names = new Set<string>()
+  for (const { name, text, at } of columns) {
+    if (names.has(name))
+      throw new SqlError(`two columns are called ${name}. Give this one another name: ${text} as other`, at)
+    names.add(name)
+  }
+}
+
+function fieldsOf<Input>(struct: Expression, meaning: Meaning<Input>): Expansion<Input> {
+  const { at, text } = struct
+  const outer = compiled(struct, meaning)
+  if (outer.type.kind !== 'STRUCT') throw new SqlError(`\`${text}\` is no struct, so it has no fields`, at)
+  return {
+    columns: outer.type.fields.map(({ name }) => ({
+      ...fieldOf(outer, { text: name, at }, text),
+      name,
+      identity: null,
+      at,
+      text: `${text}->${name}`,
+    })),
+  }
+}
+
+/** `*` in a query without groups. As in ksqlDB, the key comes first, and in a join each name begins with its source. */
+export function allColumns({ source, at }: Star, { scope }: Context, keys: readonly KeyPart[]): Expansion<Rows> {
+  const only = source === null ? null : scope.sourceNamed(source)
+  if (only === -1) throw new SqlError(`the query has no source called ${source}`, at)
+  const numbers = only === null ? scope.sources.map((_, number) => number) : [only]
+  const columns = numbers.flatMap((number) => {
+    const { alias, window, columns, key } = scope.sources[number]!
+    const own = columns
+      .toSorted((one, other) => Number(other.role === 'key') - Number(one.role === 'key'))
+      .map(({ name }) => name)
+    if (window !== null && isTyped({ key }))
+      own.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
+    return (own.length === 0 ? ['_value'] : own).map((name) => {
+      const isSecond = scope.sources.some(
+        (one, other) => other < number && one.columns.some((column) => column.name === name),
+      )
+      const prefix = scope.isTyped ? (scope.sources.length > 1 ? `${alias}_` : '') : isSecond ? `${alias}.` : ''
+      return {
+        ...scope.columnOf(number, name),
+        name: prefix + name,
+        identity: columnIdentity(number, name),
+        at,
+        text: name,
+      }
+    })
+  })
+  if (!scope.isTyped) return { columns, fields: (rows) => allFields(rows, numbers, scope.sources) }
+  if (only !== null) return { columns }
+  const first = keys.map(
+    (key) =>
+      columns.find((one) => one.identity === key.identities[0]) ?? {
+        ...key,
+        identity: key.identities[0]!,
+        at,
+        text: key.name,
+      },
+  )
+  return {
+    columns: scope.sources.length > 1 && first[0]?.name !== ROW_KEY ? columns : [...new Set([...first, ...columns])],
+  }
+}
+
+/** If two topics have the same field, the second one gets the name of its topic. */
+function allFields(rows: Rows, numbers: readonly number[], sources: Context['scope']['sources']): JsonObject {
+  const all = new Map<string, Value>()
+  for (const at of numbers) {
+    const row = rows[at]
+    const fields = row ? (isObject(row.value) ? row.value : { _value: row.value }) : {}
+    for (const [name, value] of Object.entries(fields))
+      all.set(all.has(name) ? `${sources[at]!.alias}.${name}` : name, value)
+  }
+  return Object.fromEntries(all)
 }

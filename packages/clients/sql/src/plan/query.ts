@@ -1,99 +1,235 @@
-import { type KStream, StreamsBuilder } from '@ottla/streams'
+import { string } from '@ottla/client'
+import { type KStream, keyValueStore, type Processor, StreamsBuilder, StreamsError } from '@ottla/streams'
+import type { Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
-import type { Select } from '../language/syntax.ts'
-import { evaluator, type Meaning } from './evaluate.ts'
+import { keyOf, keyText } from '../functions/text.ts'
+import { type Expression, isStar, type Select, type SourceKind } from '../language/syntax.ts'
+import { type Context, guarded, identity, type KeyPart, keyValues, RESULTS_STORE } from './context.ts'
+import { compiled, condition, type Meaning } from './evaluate.ts'
+import { explosion } from './explode.ts'
 import { hasAggregate } from './group.ts'
-import { grouped } from './grouped-query.ts'
-import { joined } from './join.ts'
-import { projection } from './projection.ts'
-import { isObject, type JsonObject, type Result, type Row, type Rows } from './row.ts'
-import { Scope, type Source } from './scope.ts'
+import { grouped, type Output } from './grouped-query.ts'
+import { firstRelation, joined, type Keyed, keysOf, meaningWith, type Relation } from './join.ts'
+import { allColumns, ownName, projection } from './projection.ts'
+import type { Result, Row, Rows } from './row.ts'
+import { Scope } from './scope.ts'
 
-export interface Planned {
+/** In a table, a result replaces the last one with the same key. In a stream, each result is a new row. */
+export interface Planned extends Output {
   readonly builder: StreamsBuilder
-  /**
-   * If `isTable` is true, a result replaces the last one with the same key, and null removes it. Otherwise, each result
-   * is a new row.
-   */
-  readonly results: KStream<string, Result | null>
-}
-
-/** True if the result is a table whose rows change. */
-export function isTable(select: Select): boolean {
-  return select.from.isTable || isGrouped(select)
-}
-
-/** True if the keys of the results are the `id` of their rows. */
-export function keepsKeys(select: Select): boolean {
-  return select.joins.length === 0 && !isGrouped(select)
-}
-
-function isGrouped({ items, groupBy, having, window }: Select): boolean {
-  const hasOne = items.some((item) => item !== '*' && hasAggregate(item.expression))
-  return hasOne || groupBy.length > 0 || having !== null || window !== null
+  /** The query with what it implies, such as the order of windows. */
+  readonly select: Select
+  readonly kind: SourceKind
+  readonly window: Source['window']
+  /** The text of each part of the key. */
+  readonly keyTexts: readonly string[]
 }
 
 export interface PlanOptions {
+  /** The source of `from`, and that of each join. */
   readonly sources: readonly Source[]
-  /** Reads a topic. */
-  readonly read: (builder: StreamsBuilder, source: Source) => KStream<string, Row>
+  /** Reads the source number `at`. */
+  readonly read: (builder: StreamsBuilder, at: number) => KStream<string, Row>
   readonly now: () => number
-  /** True if the caller sorts rows without groups. */
-  readonly sortsRows?: boolean
+  /** Gets the failures that do not stop the query. */
+  readonly onProblem: (message: string) => void
+  /** `ends`: the caller can sort the rows. `persistent`: each table has a store. */
+  readonly life: 'ends' | 'goes on' | 'persistent'
 }
 
 /** Makes a topology that computes the query. Throws SqlError. */
-export function planned(select: Select, { sources, read, now, sortsRows }: PlanOptions): Planned {
-  const scope = new Scope(sources)
-  const meaning: Meaning<Rows> = { column: (column) => scope.column(column), now }
+export function planned(given: Select, options: PlanOptions): Planned {
+  try {
+    return plan(given, options)
+  } catch (error) {
+    // For example, a window of the size 0.
+    throw error instanceof StreamsError ? new SqlError(error.message) : error
+  }
+}
+
+function plan(given: Select, { sources, read, now, onProblem, life }: PlanOptions): Planned {
+  const scope = new Scope(given, sources)
+  const select = scope.isTyped ? given : withWindowStart(given)
   const builder = new StreamsBuilder({ value: typedJson })
-  let rows = read(builder, sources[0]!).mapValues((row): Rows => [row], { name: 'rows' })
-  for (const [at, join] of select.joins.entries()) rows = joined(builder, rows, join, at + 1, { scope, meaning, read })
-  const where = select.where === null ? () => true : evaluator(select.where, meaning)
-  if (select.from.isTable) {
-    if (isGrouped(select) || select.joins.length > 0) {
-      const advice = `Write "from ${select.from.topic}" to use all its changes`
-      throw new SqlError(`"from table" cannot have groups, windows or joins. ${advice}`, select.from.at)
-    }
-    const result = resultOf(select, sources, meaning)
-    const isThere = (row: Rows): boolean => row[0]!.value !== null && where(row) === true
-    return {
-      builder,
-      results: rows.map((_key, row) => [row[0]!.id ?? '', isThere(row) ? result(row) : null], { name: 'select' }),
+  const meaning: Meaning<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
+  const base: Context = { builder, scope, meaning, read: (at) => read(builder, at), onProblem }
+  const [first, isGrouped] = [scope.sources[0]!, hasGroups(select)]
+  const kind = isGrouped ? 'table' : first.kind
+  checkClauses(select, kind, life)
+  const window = isGrouped ? select.window && { type: select.window.type, sizeMs: select.window.sizeMs } : first.window
+  const finish = (output: Output, keys: readonly KeyPart[]): Planned => {
+    const keyTexts = keys.map(({ name }) => name)
+    return { ...output, builder, select, kind, window, keyTexts }
+  }
+  if (select.joins.length === 0 && !isGrouped) {
+    const keys = select.partitionBy.length > 0 ? keysFor(select.partitionBy, base) : keysOf(0, scope)
+    return finish(simple(select, keys, base, life === 'persistent'), keys)
+  }
+  const isByValues = select.joins.length > 0 && (scope.isTyped || isOnOwnKey(select, scope))
+  let relation = firstRelation(base, isByValues ? 'values' : 'bytes')
+  if ('stream' in relation)
+    relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
+  const all = select.joins.reduce<Keyed>((so, join, at) => joined(so, join, at + 1, base), {
+    relation,
+    keys: keysOf(0, scope),
+  })
+  const context = { ...base, meaning: meaningWith(all.keys, base) }
+  const chosen = filtered(all.relation, select, context)
+  const by = isGrouped ? select.groupBy : select.partitionBy
+  const keys = isGrouped || by.length > 0 ? keysFor(by, context) : all.keys
+  if (isGrouped) return finish(grouped(select, chosen, keys, context), keys)
+  const { resultsOf, ...columns } = rowResults(select, keys, context, kind)
+  if ('stream' in chosen) {
+    const results = chosen.stream.flatMap((_key, rows) => resultsOf(rows).map(keyed), { name: 'select' })
+    return finish({ ...columns, results, stored: null }, keys)
+  }
+  const gone = (key: string): Result => ({
+    row: null,
+    order: [],
+    key: keyValues(
+      key,
+      keys.map(({ type }) => type),
+      scope,
+    ),
+  })
+  const changes = chosen.table
+    .toStream()
+    .mapValues((rows, key) => (rows === null ? gone(key) : resultsOf(rows)[0]!), { name: 'select' })
+  return finish({ ...columns, ...(life === 'persistent' ? kept(changes) : { results: changes, stored: null }) }, keys)
+}
+
+/** True if the first join is on the key of the first source. */
+function isOnOwnKey({ joins }: Select, scope: Scope): boolean {
+  const on = joins[0]?.on
+  const [own] = keysOf(0, scope)
+  return on?.type === 'call' && on.args.some((side) => own?.identities.includes(identity(side, scope)))
+}
+
+/** A query over one source without groups. It needs no state, also for a table. */
+function simple(select: Select, keys: readonly KeyPart[], context: Context, isPersistent: boolean): Output {
+  const { kind, window } = context.scope.sources[0]!
+  const { resultsOf, ...columns } = rowResults(select, keys, context, kind)
+  const isWanted = wanted(select, context)
+  const keepsKey = select.partitionBy.length === 0
+  const resultsFor = (row: Row): Result[] => {
+    const about = { ...(keepsKey && { id: row.id }), ...(row.window && { window: row.window }) }
+    const gone = (): Result[] => [{ row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...about }]
+    if (kind === 'table' && row.id === null && context.scope.isTyped) return []
+    // As in ksqlDB, a tombstone passes through a declared stream, unless there is a "where".
+    if (row.value === null && kind === 'stream' && context.scope.isTyped) return select.where === null ? gone() : []
+    if ((row.value === null && kind === 'table') || !isWanted([row])) return kind === 'table' ? gone() : []
+    return resultsOf([row]).map((result) => ({ ...result, ...about }))
+  }
+  const isStored = kind === 'table' && isPersistent && window === null
+  const keyFor = (result: Result): [string, Result] => {
+    if (!keepsKey || (isStored && context.scope.isTyped)) return keyed(result)
+    return [isStored ? keyText(Buffer.from(result.id ?? '', 'latin1')) : (result.id ?? ''), result]
+  }
+  const results = context.read(0).flatMap((_key, row) => resultsFor(row).map(keyFor), { name: 'select' })
+  return { ...columns, ...(isStored ? kept(results.repartition({ name: 'rows' })) : { results, stored: null }) }
+}
+
+function keyed(result: Result): [string, Result] {
+  return [(result.key.every((value) => value === null) ? null : keyOf(result.key)) as string, result]
+}
+
+/** Stores the rows of a table, and leaves out the deletions of rows that it does not have. */
+function kept(changes: KStream<string, Result>): Pick<Output, 'results' | 'stored'> {
+  const store = keyValueStore(RESULTS_STORE, { key: string(), value: typedJson })
+  const keep: Processor<string, Result, string, Result> = (context) => {
+    const rows = context.getStateStore(store)
+    return ({ key, value }) => {
+      if (value.row === null && rows.get(key) === null) return
+      rows.put(key, value.row === null ? null : value)
+      context.forward({ key, value })
     }
   }
-  rows = rows.filter((_key, row) => where(row) === true, { name: 'where' })
-  if (isGrouped(select)) return { builder, results: grouped(select, rows, meaning) }
-  const [order] = select.orderBy
-  if (order !== undefined && sortsRows !== true) {
+  return { results: changes.processValues(keep, { name: 'keep', stores: [store] }), stored: (value) => value as Result }
+}
+
+function rowResults(select: Select, keys: readonly KeyPart[], context: Context, kind: SourceKind) {
+  const exploding = kind === 'stream' ? explosion(select, context) : null
+  const meaning = exploding?.meaning ?? context.meaning
+  const { row, ...columns } = projection(select.items, context, {
+    meaning,
+    keys,
+    expand: (star) => allColumns(star, context, keys),
+  })
+  const order = select.orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
+  const resultsOf = (rows: Rows): Result[] => {
+    const key = keys.map((part) => part.evaluate(rows))
+    return (exploding?.rows(rows) ?? [rows]).map((one) => ({
+      row: row(one, key),
+      order: order.map((by) => by(one)),
+      key,
+    }))
+  }
+  return { ...columns, resultsOf }
+}
+
+function wanted({ where }: Select, context: Context): (rows: Rows) => boolean {
+  const test = where === null ? () => true : guarded(context, condition(where, context.meaning), where.text)
+  return (rows) => test(rows) === true
+}
+
+function filtered(relation: Relation, select: Select, context: Context): Relation {
+  if (select.where === null) return relation
+  const isWanted = wanted(select, context)
+  const test = (_key: string, rows: Rows): boolean => isWanted(rows)
+  return 'stream' in relation
+    ? { stream: relation.stream.filter(test, { name: 'where' }) }
+    : { table: relation.table.filter(test, { name: 'where' }) }
+}
+
+/** `partition by null` has no key. */
+function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
+  return by
+    .filter((expression) => expression.type !== 'value' || expression.value !== null)
+    .map((expression, at) => {
+      const typed = compiled(expression, context.meaning)
+      const name = ownName(expression, context) ?? `KSQL_COL_${at}`
+      return {
+        ...typed,
+        evaluate: guarded(context, typed, expression.text),
+        name,
+        identities: [identity(expression, context.scope)],
+      }
+    })
+}
+
+function hasGroups({ items, groupBy, having, window }: Select): boolean {
+  const hasOne = items.some((item) => !isStar(item) && hasAggregate(item.expression))
+  return hasOne || groupBy.length > 0 || having !== null || window !== null
+}
+
+function checkClauses(select: Select, kind: SourceKind, life: PlanOptions['life']): void {
+  const { emit, window, partitionBy, orderBy } = select
+  if (emit === 'final' && window === null)
+    throw new SqlError('"emit final" needs a window, for example: window tumbling (1 minute)')
+  if (kind === 'table' && partitionBy.length > 0)
     throw new SqlError(
-      'there are new rows all the time, so "order by" needs "group by". Or sort the existing rows with `ottla sql -e`',
-      order.expression.at,
+      '"partition by" is for streams. The key of a table is that of its source, or its "group by"',
+      partitionBy[0]!.at,
+    )
+  if (kind === 'stream' && orderBy.length > 0 && life !== 'ends') {
+    const advice = 'Or leave out "emit changes" to sort the existing rows'
+    throw new SqlError(
+      `there are new rows all the time, so "order by" needs "group by". ${advice}`,
+      orderBy[0]!.expression.at,
     )
   }
-  return { builder, results: rows.mapValues<Result | null>(resultOf(select, sources, meaning), { name: 'select' }) }
 }
 
-function resultOf(
-  { items, orderBy }: Select,
-  sources: readonly Source[],
-  meaning: Meaning<Rows>,
-): (rows: Rows) => Result {
-  const row = projection(items, meaning, (rows) => allFields(rows, sources))
-  const order = orderBy.map(({ expression }) => evaluator(expression, meaning))
-  return (rows) => ({ row: row(rows), order: order.map((one) => one(rows)) })
-}
-
-/** The fields for `*`. If two topics have the same field, the second one gets the name of its topic. */
-function allFields(rows: Rows, sources: readonly Source[]): JsonObject {
-  const all: Record<string, JsonObject[string]> = {}
-  for (const [at, row] of rows.entries()) {
-    if (row === null) continue
-    const fields = isObject(row.value) ? row.value : { _value: row.value }
-    for (const [name, value] of Object.entries(fields)) {
-      all[Object.hasOwn(all, name) ? `${sources[at]!.alias}.${name}` : name] = value
-    }
+/** The rows of an undeclared topic have no key columns, so the result of a window needs a column with its time. */
+function withWindowStart(select: Select): Select {
+  const { items, window, orderBy } = select
+  const start = { type: 'column', path: ['window_start'], isQuoted: false, at: 0, text: 'window_start' } as const
+  if (window === null) return select
+  const hasStart = items.some((item) => !isStar(item) && /^window_?start$/i.test(item.expression.text))
+  return {
+    ...select,
+    items: hasStart ? items : [{ expression: start, name: null }, ...items],
+    orderBy: [...orderBy, { expression: start, isDescending: false }],
   }
-  return all
 }

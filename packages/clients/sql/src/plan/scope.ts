@@ -1,43 +1,107 @@
+import { isTyped, keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
-import type { ColumnExpression, Expression, Value } from '../language/syntax.ts'
+import { type ColumnExpression, declaredName, type Expression, type Select, type Value } from '../language/syntax.ts'
+import { ANY, BIGINT, INTEGER, named, type SqlType, TIMESTAMP } from '../types/type.ts'
+import { fieldOf, type Typed } from './fields.ts'
 import { isObject, type Row, type Rows } from './row.ts'
-import type { Shape } from './shape.ts'
 
-/** A topic that a query reads. */
-export interface Source {
-  readonly topic: string
+/** A source with its part in a query. */
+export interface Input extends Source {
   readonly alias: string
-  /** null if the topic has no records yet. Then names cannot be checked. */
-  readonly shape: Shape | null
 }
 
-type Read = (rows: Rows) => Value
+type About = readonly [SqlType, (row: Row) => Value]
 
-/** What each record has besides the fields of its value. */
-const ABOUT: Readonly<Record<string, (row: Row) => Value>> = {
-  _key: (row) => row.key,
-  _value: (row) => row.value,
-  _time: (row) => Time.ofMs(row.time),
-  _partition: (row) => row.partition,
-  _offset: (row) => row.offset,
+/** What each record has besides its columns. */
+const ABOUT: ReadonlyMap<string, About> = new Map<string, About>([
+  ['_KEY', [ANY, ({ key }) => (key.length > 1 ? key : (key[0] ?? null))]],
+  ['_VALUE', [ANY, (row) => row.value]],
+  ['_TIME', [TIMESTAMP, (row) => Time.ofMs(row.time)]],
+  ['_PARTITION', [INTEGER, (row) => row.partition]],
+  ['_OFFSET', [BIGINT, (row) => row.offset]],
+  ['ROWTIME', [BIGINT, (row) => row.time]],
+  ['ROWPARTITION', [INTEGER, (row) => row.partition]],
+  ['ROWOFFSET', [BIGINT, (row) => row.offset]],
+  ['WINDOWSTART', [BIGINT, (row) => row.window!.start]],
+  ['WINDOWEND', [BIGINT, (row) => row.window!.end]],
+])
+
+export const isPseudoColumn = (name: string): boolean => ABOUT.has(name)
+
+/** A column of a source, and the fields inside it. */
+interface Found {
+  readonly at: number
+  readonly name: string
+  readonly inner: readonly string[]
 }
 
 /** Finds out what the names in a query mean. */
 export class Scope {
-  readonly sources: readonly Source[]
+  readonly sources: readonly Input[]
+  /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
+  readonly isTyped: boolean
 
-  constructor(sources: readonly Source[]) {
-    this.sources = sources
-    const [twice] = sources.filter(({ alias }, at) => sources.findIndex((one) => one.alias === alias) < at)
+  /** `sources` has the source of `from`, and that of each join. */
+  constructor({ from, joins }: Select, sources: readonly Source[]) {
+    this.isTyped = isTyped(sources[0]!)
+    this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, at) => ({
+      ...sources[at]!,
+      kind: isTable ? 'table' : sources[at]!.kind,
+      alias: this.isTyped ? declaredName(alias) : alias.text,
+    }))
+    const [twice] = this.sources.filter(({ alias }, at) => this.sources.findIndex((one) => one.alias === alias) < at)
     if (twice !== undefined) {
-      throw new SqlError(`two topics are called ${twice.alias}. Give each a name of its own: ${twice.topic} as other`)
+      throw new SqlError(`two topics are called ${twice.alias}. Give each a name of its own: ${twice.name} as other`)
     }
   }
 
-  column(column: ColumnExpression): Read {
-    const { at, path } = this.#find(column)
-    return this.#of(at, path, column)
+  column(column: ColumnExpression): Typed<Rows> {
+    const { at, name, inner } = this.#find(column)
+    return inner.reduce(
+      (outer, field, depth) => {
+        const path = [name, ...inner.slice(0, depth)].join('.')
+        return fieldOf(outer, { text: field, at: column.at }, path)
+      },
+      this.columnOf(at, name),
+    )
+  }
+
+  /** `name` is exactly that of a column or a pseudocolumn of the source number `at`. */
+  columnOf(at: number, name: string): Typed<Rows> {
+    const source = this.sources[at]!
+    const column = source.columns.find((one) => one.name === name)
+    const key = isTyped(source) ? keyColumns(source).findIndex((one) => one.name === name) : -1
+    const inValue = ({ value }: Row): Value => (isObject(value) && Object.hasOwn(value, name) ? value[name]! : null)
+    // A sample without objects has the column `_value`.
+    const about = column === undefined || name === '_value' ? ABOUT.get(name.toUpperCase()) : undefined
+    const [type, read]: About = about ?? [column?.type ?? ANY, key < 0 ? inValue : (row) => row.key[key] ?? null]
+    return { type, isSampled: !isTyped(source), evaluate: (rows) => (rows[at] ? read(rows[at]) : null) }
+  }
+
+  /** Columns that mean the same have the same identity. */
+  identity(column: ColumnExpression): string {
+    const { at, name, inner } = this.#find(column)
+    return columnIdentity(at, [name, ...inner].join('.'))
+  }
+
+  /** The name of a column in a result. As in ksqlDB, it begins with its source if several sources have it. */
+  nameOf(column: ColumnExpression): string {
+    const { at, name, inner } = this.#find(column)
+    if (!this.isTyped) return column.path.at(-1)!
+    if (inner.length > 0) return inner.at(-1)!.toUpperCase()
+    const isShared = this.sources.some((_, other) => other !== at && this.#named(other, name) !== null)
+    return isShared ? `${this.sources[at]!.alias}_${name}` : name
+  }
+
+  /** -1 if no source has this name. */
+  sourceNamed(alias: string): number {
+    return (
+      named(
+        this.sources.map((source, at) => ({ name: source.alias, at })),
+        alias,
+      )?.at ?? -1
+    )
   }
 
   /** Which sources does this expression need? */
@@ -47,93 +111,47 @@ export class Scope {
     return new Set(expression.args.flatMap((arg) => [...this.sourcesOf(arg)]))
   }
 
-  #find(column: ColumnExpression): { readonly at: number; readonly path: readonly (string | number)[] } {
+  #find(column: ColumnExpression): Found {
     const { path } = column
-    const named = this.sources.findIndex(({ alias }) => alias === path[0])
-    if (named >= 0 && path.length > 1) return { at: named, path: path.slice(1) }
-    const having = this.sources.map((_, at) => at).filter((at) => this.#has(at, String(path[0])))
+    const given = path.length > 1 ? this.sourceNamed(path[0]) : -1
+    const [first, ...inner] = given < 0 ? path : path.slice(1)
+    const candidates = given < 0 ? this.sources.map((_, at) => at) : [given]
+    const having = candidates.filter((at) => this.#named(at, first!) !== null)
     if (having.length > 1) {
       const choices = having.map((at) => `${this.sources[at]!.alias}.${column.text}`).join(' or ')
       throw new SqlError(`several topics have \`${column.text}\`. Write ${choices}`, column.at)
     }
-    if (having.length === 0 && this.sources.length > 1) throw this.#unknownInAll(column)
-    return { at: having[0] ?? 0, path }
+    const [at] = having
+    if (at === undefined) throw this.#unknown(candidates, first!, column)
+    return { at, name: this.#named(at, first!)!, inner }
   }
 
-  #has(at: number, name: string): boolean {
-    const { shape } = this.sources[at]!
-    return shape === null || Object.hasOwn(ABOUT, name) || fieldNamed(shape, name) !== null
+  /** Returns the name as the source has it: the user may have written it in another case. */
+  #named(at: number, name: string): string | null {
+    const source = this.sources[at]!
+    const column = named(source.columns, name)
+    if (column !== undefined) return column.name
+    const upper = name.toUpperCase()
+    if (ABOUT.has(upper)) return upper.startsWith('WINDOW') && source.window === null ? null : upper
+    return source.columns.length === 0 ? name : null
   }
 
-  #of(at: number, path: readonly (string | number)[], column: ColumnExpression): Read {
-    const about = Object.hasOwn(ABOUT, path[0]!) ? ABOUT[path[0]!] : undefined
-    if (about !== undefined) {
-      const read = reader(path.slice(1))
-      return (rows) => (rows[at] ? read(about(rows[at])) : null)
-    }
-    const { shape } = this.sources[at]!
-    const read = reader(shape === null ? path : this.#checked(at, shape, path, column))
-    return (rows) => read(rows[at]?.value ?? null)
-  }
-
-  /** Returns the names as they are in the records: the user may have written them in another case. */
-  #checked(
-    at: number,
-    whole: Shape,
-    path: readonly (string | number)[],
-    column: ColumnExpression,
-  ): (string | number)[] {
-    let shape: Shape | undefined = whole
-    const found: (string | number)[] = []
-    for (const part of path) {
-      if (typeof part === 'number' || shape === undefined || (found.length > 0 && !shape.isKnown)) {
-        shape = undefined
-        found.push(part)
-        continue
-      }
-      const name = fieldNamed(shape, part)
-      if (name === null) throw this.#unknown(at, shape, [...found, part], column)
-      found.push(name)
-      shape = shape.field(name)
-    }
-    return found
-  }
-
-  #unknownInAll(column: ColumnExpression): SqlError {
-    const all = this.sources.map(({ alias, shape }) => `${alias} has: ${shape!.names.join(', ')}`)
-    return new SqlError(`unknown column \`${column.path[0]}\`. ${all.join('. ')}`, column.at)
-  }
-
-  #unknown(at: number, shape: Shape, path: readonly (string | number)[], column: ColumnExpression): SqlError {
-    const { topic } = this.sources[at]!
-    const name = path.join('.')
-    const parent = path.length > 1 ? `${topic}.${path.slice(0, -1).join('.')}` : topic
-    if (column.isQuoted && path.length === 1) {
+  #unknown(candidates: readonly number[], name: string, column: ColumnExpression): SqlError {
+    if (column.isQuoted && column.path.length === 1)
       return new SqlError(
         `unknown column "${name}". If it is a string, write it in single quotes: '${name}'`,
         column.at,
       )
-    }
-    const fields = shape.names.length > 0 ? shape.names.join(', ') : 'values that are not JSON: write _value'
-    const rare = `If only some records have it, write _value.${name}`
-    return new SqlError(`unknown column \`${name}\`. ${parent} has: ${fields}. ${rare}`, column.at)
+    const sources = candidates.map((at) => this.sources[at]!)
+    const has = sources.map(({ alias, name, columns }) => {
+      return `${sources.length > 1 ? alias : name} has: ${columns.map((one) => one.name).join(', ')}`
+    })
+    const isSampled = sources.length === 1 && !isTyped(sources[0]!)
+    const rare = isSampled ? `. If only some records have it, write _value.${name}` : ''
+    return new SqlError(`unknown column \`${name}\`. ${has.join('. ')}${rare}`, column.at)
   }
 }
 
-function fieldNamed(shape: Shape, name: string): string | null {
-  if (shape.field(name) !== undefined) return name
-  const similar = shape.names.filter((one) => one.toLowerCase() === name.toLowerCase())
-  return similar.length === 1 ? similar[0]! : null
-}
-
-function reader(path: readonly (string | number)[]): (value: Value) => Value {
-  return (value) => {
-    let found: Value = value
-    for (const part of path) {
-      if (Array.isArray(found)) found = (found as readonly Value[])[part as number] ?? null
-      else if (isObject(found) && Object.hasOwn(found, part)) found = found[part]!
-      else return null
-    }
-    return found
-  }
+export function columnIdentity(at: number, name: string): string {
+  return `column ${at} ${name}`
 }

@@ -1,38 +1,78 @@
-import type { Kafka, PartitionOffset } from '@ottla/client'
-import type { PartitionRange } from '@ottla/client/internal'
-import type { Select, SourceName, Start } from '../language/syntax.ts'
-import type { Source } from '../plan/scope.ts'
+/** Finds the sources of a query. The columns of an undeclared topic come from its last records. */
+import type { Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import type { Catalog } from '../catalog/catalog.ts'
+import { type Column, isTyped, type Source, undeclared } from '../catalog/source.ts'
+import type { Select, Value } from '../language/syntax.ts'
+import { isObject } from '../plan/row.ts'
+import { inferredType, refinedType } from '../types/infer.ts'
+import { ANY, type SqlType } from '../types/type.ts'
+import type { Environment } from './environment.ts'
+import { type Bounds, boundsOf } from './history.ts'
 import type { RecordReader } from './records.ts'
-import { shapeOf } from './sample.ts'
 
-/** A topic that a query reads, with its existing records. */
-export interface Input extends Source {
-  readonly starts: readonly PartitionOffset[]
-  readonly ends: readonly PartitionOffset[]
+/** So many records of each partition show which fields a topic has. */
+const SAMPLE = 50
+
+/** The first source and the first bounds are those of `from`. */
+export interface Inputs {
+  readonly sources: Source[]
+  readonly bounds: Bounds[]
+  readonly reader: RecordReader
 }
 
-/** The first one is that of `from`. */
-export async function inputsOf(kafka: Kafka, { from, joins }: Select, reader: RecordReader): Promise<Input[]> {
-  const { offsets } = kafka.admin()
-  const inputs: Input[] = []
-  for (const name of [from, ...joins.map(({ source }): SourceName => source)]) {
-    const { topic } = name
-    const [starts, ends] = await Promise.all([
-      offsets.list([topic], 'start'),
-      // The records of an open transaction come later.
-      offsets.list([topic], 'end', { isolation: 'committed' }),
-    ])
-    inputs.push({ ...name, starts, ends, shape: await shapeOf(kafka, starts, ends, reader) })
+export async function inputsOf(
+  { from, joins }: Pick<Select, 'from' | 'joins'>,
+  catalog: Catalog,
+  { kafka }: Environment,
+  readerFor: (topics: readonly string[]) => Promise<RecordReader>,
+): Promise<Inputs> {
+  const names = [from, ...joins.map(({ source }) => source)]
+  const known = names.map(({ name }) => catalog.source(name) ?? undeclared(name.text, []))
+  const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
+  for (const [at, source] of known.entries()) {
+    const bounds = await boundsOf(kafka, source.topic)
+    // The sample of a declared source shows early that it has tagged fields.
+    const columns = await sampled(kafka, source, bounds, inputs.reader)
+    const kind = names[at]!.isTable ? 'table' : source.kind
+    inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : columns })
+    inputs.bounds.push(bounds)
   }
   return inputs
 }
 
-/** The existing records of a topic, beginning at `start`. */
-export async function historyOf(kafka: Kafka, { starts, ends }: Input, start: Start): Promise<PartitionRange[]> {
-  let first = start === 'now' ? ends : starts
-  if (typeof start === 'object') {
-    const time = kafka.engine.world.clock.now() - start.agoMs
-    first = await kafka.admin().offsets.list(ends, time)
+async function sampled(
+  kafka: Kafka,
+  source: Source,
+  { starts, ends }: Bounds,
+  reader: RecordReader,
+): Promise<Column[]> {
+  if (isTyped(source)) {
+    await reader.isMasked(source.topic, null, {}, 'value')
+    return []
   }
-  return ends.map(({ topic, partition, offset }, at) => ({ topic, partition, from: first[at]!.offset, to: offset }))
+  const ranges = ends.map(({ topic, partition, offset }, at) => ({
+    topic,
+    partition,
+    from: Math.max(starts[at]!.offset, offset - SAMPLE),
+    to: offset,
+  }))
+  const values: Value[] = []
+  const schemas = new Set<SqlType>()
+  await readRanges(kafka, ranges, async (records) => {
+    for (const { topic, value, headers } of records) {
+      if (value === null) continue
+      values.push(await reader.value(topic, value, headers))
+      schemas.add(await reader.schemaType(value, headers))
+    }
+    return null
+  })
+  return columnsOf(values, [...schemas])
+}
+
+/** `schemas` has the types of the schemas that have written the values. */
+export function columnsOf(values: readonly Value[], schemas: readonly SqlType[] = []): Column[] {
+  const type = refinedType(inferredType(values.filter(isObject)), schemas)
+  if (type.kind === 'STRUCT') return type.fields.map((field) => ({ ...field, role: 'value' }))
+  return values.some((value) => value !== null) ? [{ name: '_value', type: ANY, role: 'value' }] : []
 }

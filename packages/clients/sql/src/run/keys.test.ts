@@ -2,11 +2,8 @@ import { type ConsumerRecord, Kafka } from '@ottla/client'
 import { RegistryClient, SchemaError } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, expect, it, vi } from 'vitest'
-import { parse } from '../language/statements.ts'
-import type { Create } from '../language/syntax.ts'
 import type { JsonObject } from '../plan/row.ts'
-import { runCreate } from './persistent-query.ts'
-import { Query } from './query.ts'
+import { recordsOf, Script } from '../script.test-support.ts'
 import { RecordReader } from './records.ts'
 
 const registry = new RegistryClient('http://127.0.0.1:1')
@@ -21,28 +18,13 @@ beforeAll(async () => {
 })
 
 async function rowsOf(text: string): Promise<readonly JsonObject[]> {
-  const query = await Query.open(kafka, text, (parse(text) as Create).select, registry)
-  const rows: JsonObject[] = []
-  const view = { add: async (some: readonly JsonObject[]) => void rows.push(...some), caughtUp: async () => {} }
-  await query.run(view, { exit: true, signal: new AbortController().signal })
-  return query.table?.rows() ?? rows
+  return await new Script({ kafka, registry }).run(text)
 }
 
-/** The first `count` records of `create stream`. */
-async function created(name: string, select: string, count: number): Promise<readonly ConsumerRecord[]> {
-  const [text, end, records] = [`create stream ${name} as ${select}`, new AbortController(), [] as ConsumerRecord[]]
-  const onStart = (): void => {
-    const consumer = kafka.consumer({ topics: [name], autoOffsetReset: 'earliest', signal: end.signal })
-    consumer.run({ eachRecord: (record) => void records.push(record) }).catch(() => {})
-  }
-  const running = runCreate(kafka, text, parse(text) as Create, { registry, signal: end.signal, onStart })
-  await Promise.race([
-    running,
-    vi.waitFor(() => expect(records).toHaveLength(count), { timeout: 30_000, interval: 20 }),
-  ])
-  end.abort()
-  await running
-  return records
+async function created(name: string, select: string): Promise<readonly ConsumerRecord[]> {
+  await using script = new Script({ kafka, registry })
+  await script.run(`create stream ${name} as ${select}`)
+  return await recordsOf(kafka, name)
 }
 
 it('keeps binary keys apart and unchanged', async () => {
@@ -53,7 +35,7 @@ it('keeps binary keys apart and unchanged', async () => {
   expect(rows.map(({ key }) => key)).toEqual([200, 201, 202, 2 ** 32 + 203])
 
   const keysOf = async (name: string, select: string): Promise<unknown> =>
-    (await created(name, select, keys.length)).map(({ key }) => key!.toString('hex'))
+    (await created(name, select)).map(({ key }) => key!.toString('hex'))
   expect(await keysOf('copied', 'select * from numbers')).toEqual(keys)
   expect(await keysOf('both', 'select a.n from numbers a left join numbers b on a._key = b._key')).toEqual(keys)
 }, 60_000)
@@ -78,7 +60,7 @@ it('joins only the rows that a table has now', async () => {
 it('reads the existing records of joined topics first, also in `create stream`', async () => {
   await kafka.producer().send('visits', { value: '{"guest":1}', timestamp: 1000 })
   await kafka.producer().send('guests', { key: 'a', value: '{"id":1,"name":"Ann"}', timestamp: 2000 })
-  const [visit] = await created('met', 'select g.name from visits v left join table guests g on v.guest = g.id', 1)
+  const [visit] = await created('met', 'select g.name from visits v left join table guests g on v.guest = g.id')
   expect(String(visit!.value)).toBe('{"name":"Ann"}')
 }, 60_000)
 

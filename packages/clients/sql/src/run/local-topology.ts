@@ -1,7 +1,6 @@
 import { type Serde, string, type Topic, topic } from '@ottla/client'
 import { type KStream, type StreamsBuilder, type Topology, TopologyRunner } from '@ottla/streams'
 import type { Row } from '../plan/row.ts'
-import type { Source } from '../plan/scope.ts'
 
 /** Rows stay in this process. So their bytes are only a number, and `deserialize` returns the same row. */
 class RowTickets implements Serde<Row> {
@@ -28,8 +27,8 @@ function localTopic(name: string): Topic<string, Row> {
   return topic(name, { key: string(), value: tickets })
 }
 
-export function localRows(builder: StreamsBuilder, { alias }: Source): KStream<string, Row> {
-  return builder.stream(localTopic(alias))
+export function localRows(builder: StreamsBuilder, at: number): KStream<string, Row> {
+  return builder.stream(localTopic(`source-${at}`))
 }
 
 /**
@@ -44,9 +43,10 @@ export class LocalTopology {
     this.#runner = new TopologyRunner(topology, { now: () => 0 })
   }
 
-  async process(name: string, row: Row): Promise<void> {
+  /** `at` is the number of the source. */
+  async process(at: number, row: Row): Promise<void> {
     const key = row.id === null ? null : Buffer.from(row.id)
-    await this.#runner.process(name, {
+    await this.#runner.process(`source-${at}`, {
       key,
       value: Buffer.from(tickets.serialize(row)),
       timestamp: row.time,

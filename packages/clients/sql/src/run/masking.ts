@@ -1,31 +1,51 @@
 /** Decides for a statement whether tagged fields are masked. */
-import type { Kafka } from '@ottla/client'
 import { hasNoSchemas, unmaskRefusal } from '@ottla/client/internal'
-import { Masks, type RegistryClient } from '@ottla/schema'
+import { Masks } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
-import type { Select } from '../language/syntax.ts'
+import type { Environment } from './environment.ts'
+import { RecordReader } from './records.ts'
 
-/** Resolves to null with `unmask`. Throws SqlError if the user may not unmask each topic of the query. */
-export async function masksFor(
-  { engine }: Kafka,
-  { from, joins }: Select,
-  registry: RegistryClient,
-  unmask: boolean,
-): Promise<Pick<Masks, 'of'> | null> {
-  if (!unmask) {
-    const masks = new Masks(registry, () => engine.world.clock.monotonic())
-    const cluster = { hasNoSchemas: await hasNoSchemas(engine) }
-    return { of: (source) => masks.of({ ...source, ...cluster }) }
-  }
-  for (const topic of new Set([from.topic, ...joins.map(({ source }) => source.topic)])) {
-    const refusal = await unmaskRefusal(engine, topic)
-    if (refusal !== null) throw new SqlError(`you may not see tagged fields: ${refusal}`)
-  }
-  return null
+/** For a `select`. Rejects with SqlError if the user wants to unmask, but may not do that for each topic. */
+export async function queryReader(
+  text: string,
+  topics: readonly string[],
+  environment: Environment,
+): Promise<RecordReader> {
+  const { registry, onMask, unmask } = environment
+  if (unmask === true) await checkUnmask(topics, environment)
+  return new RecordReader(registry, text, { masks: unmask === true ? null : await masksFor(environment), onMask })
 }
 
-/** `create` must write neither masks as values, nor tagged fields without the permission. */
-export function refuseCopy(topic: string): never {
+/**
+ * For a persistent query. It must write neither masks as values, nor tagged fields without the permission. Its results
+ * and its state have no rules, so they must not get the plain values of encrypted fields.
+ */
+export async function copyReader(
+  text: string,
+  topics: readonly string[],
+  environment: Environment,
+  checks: boolean,
+): Promise<RecordReader> {
+  const { registry, unmask } = environment
+  if (unmask === true && checks) await checkUnmask(topics, environment)
+  const masks = unmask === true ? null : await masksFor(environment)
+  return new RecordReader(registry, text, { keepsCiphertext: true, masks, onMask: refuseCopy })
+}
+
+async function masksFor({ kafka: { engine }, registry }: Environment): Promise<Pick<Masks, 'of'>> {
+  const masks = new Masks(registry, () => engine.world.clock.monotonic())
+  const cluster = { hasNoSchemas: await hasNoSchemas(engine) }
+  return { of: (source) => masks.of({ ...source, ...cluster }) }
+}
+
+async function checkUnmask(topics: readonly string[], { kafka }: Environment): Promise<void> {
+  for (const topic of new Set(topics)) {
+    const refusal = await unmaskRefusal(kafka.engine, topic)
+    if (refusal !== null) throw new SqlError(`you may not see tagged fields: ${refusal}`)
+  }
+}
+
+function refuseCopy(topic: string): never {
   throw new SqlError(
     `${topic} may have tagged fields, and the new topic would have them without their tags. To allow that, add --unmask`,
   )

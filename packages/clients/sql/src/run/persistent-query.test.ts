@@ -1,10 +1,9 @@
-import { json, Kafka, type Serde, string, topic } from '@ottla/client'
+import { json, Kafka, string, topic } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { type RunningKafka, startKafka } from '@ottla/testing'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { parse } from '../language/statements.ts'
-import type { Create } from '../language/syntax.ts'
-import { checksum, runCreate, runDrop } from './persistent-query.ts'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { checksum } from '../catalog/commands.ts'
+import { recordsOf, Script } from '../script.test-support.ts'
 
 const orders = topic('orders', { key: string(), value: json<{ region: string; total: number }>() })
 const SALES = 'create table sales as select region, sum(total) as sum from orders group by region'
@@ -27,66 +26,44 @@ async function sell(...totals: readonly number[]): Promise<void> {
   )
 }
 
-/** Runs the query until the topic `name` has these values, the newest ones of their keys. */
-async function runUntil(query: string, name: string, expected: Readonly<Record<string, object>>): Promise<void> {
-  const end = new AbortController()
-  const found: Record<string, unknown> = {}
-  const running = runCreate(kafka, query, parse(query) as Create, {
-    registry: new RegistryClient('http://127.0.0.1:1'),
-    signal: end.signal,
-    onStart: () => {
-      const results = topic(name, { key: string(), value: json<unknown>() })
-      const consumer = kafka.consumer({ topics: [results], autoOffsetReset: 'earliest', signal: end.signal })
-      consumer.run({ eachRecord: ({ key, value }) => void (found[key!] = value) }).catch(() => {})
-    },
-  })
-  const failed = running.then(() => Promise.reject(new Error('the query has ended')))
-  await Promise.race([failed, vi.waitFor(() => expect(found).toEqual(expected), { timeout: 30_000, interval: 20 })])
-  end.abort()
-  await running
+/** Runs the statements in a new session, and returns the newest value of each key of the topic `name`. */
+async function valuesAfter(statements: string, name: string | null): Promise<Record<string, string>> {
+  await using script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
+  await script.run(statements)
+  const records = name === null ? [] : await recordsOf(kafka, name)
+  return Object.fromEntries(records.map(({ key, value }) => [String(key), String(value)]))
 }
 
 it('writes results to a topic, and continues later', async () => {
   await sell(2, 4, 7)
-  await runUntil(SALES, 'sales', { EU: { region: 'EU', sum: 6 }, US: { region: 'US', sum: 7 } })
+  const US = '{"region":"US","sum":7}'
+  expect(await valuesAfter(SALES, 'sales')).toEqual({ EU: '{"region":"EU","sum":6}', US })
   await sell(10)
-  await runUntil(`${SALES}  ;`, 'sales', { EU: { region: 'EU', sum: 16 }, US: { region: 'US', sum: 7 } })
+  expect(await valuesAfter(`${SALES}  ;`, 'sales')).toEqual({ EU: '{"region":"EU","sum":16}', US })
 
   const other = SALES.replace('sum(total)', 'max(total)')
-  await expect(runUntil(other, 'sales', {})).rejects.toThrow('the topic sales exists, and this query has not made it')
-  await runDrop(kafka, 'sales')
+  await expect(valuesAfter(other, null)).rejects.toThrow('the topic sales exists, and this query has not made it')
+  await valuesAfter('drop table sales delete topic', null)
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual(['ids', 'orders'])
-  await expect(runDrop(kafka, 'orders')).rejects.toThrow('no query has made orders')
+  await expect(valuesAfter('drop table orders delete topic', null)).rejects.toThrow('no query has made orders')
 }, 60_000)
 
 it('writes records that fit to a stream', async () => {
-  await runUntil('create stream large as select total, _partition >= 0 as known from orders where total > 5', 'large', {
-    0: { total: 10, known: true },
-    2: { total: 7, known: true },
-  })
+  const query = 'create stream large as select total, _partition >= 0 as known from orders where total > 5'
+  expect(await valuesAfter(query, 'large')).toEqual({ 0: '{"total":10,"known":true}', 2: '{"total":7,"known":true}' })
 }, 60_000)
 
 it('keeps all digits of integers', async () => {
-  const text: Serde<string> = { serialize: (one) => one, deserialize: (bytes) => bytes.toString() }
-  await kafka
-    .producer()
-    .send(topic('ids', { key: string(), value: text }), { key: 'a', value: '{"id":9007199254740993}' })
-  const query = 'create table tops as select id, max(id) as top, sum(id) as sum from ids group by id'
-  const end = new AbortController()
-  const found: string[] = []
-  const running = runCreate(kafka, query, parse(query) as Create, {
-    registry: new RegistryClient('http://127.0.0.1:1'),
-    signal: end.signal,
-    onStart: () => {
-      const results = topic('tops', { key: string(), value: text })
-      const consumer = kafka.consumer({ topics: [results], autoOffsetReset: 'earliest', signal: end.signal })
-      consumer.run({ eachRecord: ({ key, value }) => void found.push(key!, value!) }).catch(() => {})
-    },
-  })
   const large = '9007199254740993'
-  await vi.waitFor(() => expect(found).toEqual([large, `{"id":${large},"top":${large},"sum":${large}}`]), 30_000)
-  end.abort()
-  await running
+  await kafka.producer().send('ids', { key: 'a', value: `{"id":${large}}` })
+  const query = 'create table tops as select id, max(id) as top, sum(id) as sum from ids group by id'
+  expect(await valuesAfter(query, 'tops')).toEqual({ [large]: `{"id":${large},"top":${large},"sum":${large}}` })
+}, 60_000)
+
+it('stops at a record of an undeclared topic that does not fit, and names it', async () => {
+  await expect(valuesAfter('create stream odd as select ucase(id) from ids', null)).rejects.toThrow(
+    /ids.*offset 0.*ucase needs a text/s,
+  )
 }, 60_000)
 
 it('tells statements apart that differ only in quotes', () => {
@@ -103,5 +80,5 @@ it.each([
   ['create table large as select * from orders', 'each record makes a new row: write create stream large as ...'],
   ['create stream large as select * from orders limit 1', '"limit" is not possible here, because the query goes on'],
 ])('explains what is wrong in: %s', async (query, message) => {
-  await expect(runUntil(query, 'large', {})).rejects.toThrow(message)
+  await expect(valuesAfter(query, null)).rejects.toThrow(message)
 })

@@ -1,170 +1,143 @@
-import { crc32c } from '@ottla/base'
-import { bytes, type Kafka, type Serde, topic } from '@ottla/client'
-import { headerName, type RegistryClient } from '@ottla/schema'
-import { KafkaStreams, type KStream, type StreamsBuilder } from '@ottla/streams'
-import { SqlError, withPlace } from '../errors.ts'
-import { jsonText, valueOf } from '../functions/json.ts'
-import { resultKey } from '../functions/text.ts'
-import type { Create } from '../language/syntax.ts'
-import { tokensOf } from '../language/tokens.ts'
-import { isTable, keepsKeys, planned } from '../plan/query.ts'
-import type { JsonObject, Row } from '../plan/row.ts'
-import type { Source } from '../plan/scope.ts'
-import { historyOf, inputsOf } from './inputs.ts'
-import { masksFor, refuseCopy } from './masking.ts'
-import { untilStored } from './partners-first.ts'
-import { RecordReader } from './records.ts'
+import type { Kafka } from '@ottla/client'
+import { KafkaStreams, type KafkaStreamsOptions, ProcessingError } from '@ottla/streams'
+import type { PersistentQuery } from '../catalog/catalog.ts'
+import type { Source } from '../catalog/source.ts'
+import { SqlError } from '../errors.ts'
+import { SCHEMA_TYPES } from '../formats/schemas.ts'
+import { keyOf } from '../functions/text.ts'
+import type { Value } from '../language/syntax.ts'
+import { RESULTS_STORE } from '../plan/context.ts'
+import type { Result, Row } from '../plan/row.ts'
+import { applicationIdOf, type Environment } from './environment.ts'
+import { untilProcessed } from './progress.ts'
+import { type QueryTopology, topologyOf } from './topology.ts'
 
-/** The groups and internal topics of a query begin with this, the name of its topic, and the checksum of its text. */
-const PREFIX = 'sql-'
-
-/** For the `id` of a row. */
-const keyBytes: Serde<string> = {
-  serialize: (id) => Buffer.from(id, 'latin1'),
-  deserialize: (key) => key.toString('latin1'),
-}
-const resultJson: Serde<JsonObject | null> = {
-  serialize: jsonText,
-  deserialize: (value) => valueOf(value.toString()) as JsonObject,
-}
-
-interface CreateOptions {
-  readonly registry: RegistryClient
-  readonly signal: AbortSignal
-  readonly onStart: () => void
-  /** Allows sources with tagged fields, if the user has the permission. */
-  readonly unmask?: boolean
-}
+export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'waitingTopics'>
 
 /**
- * Runs `create ... as select` until the signal. Its progress and state are in the cluster, so the same statement
- * continues where it stopped, also on another machine.
+ * A persistent query in this process, exactly once. Its progress and state are in the cluster, so it continues where it
+ * stopped, also on another machine. All processes that run it share the work.
  */
-export async function runCreate(kafka: Kafka, text: string, create: Create, options: CreateOptions): Promise<void> {
-  const { name, kind, select } = create
-  const masks = await masksFor(kafka, select, options.registry, options.unmask === true)
-  // The results and the state are JSON without rules, so they must not get the plain values of encrypted fields.
-  const reader = new RecordReader(options.registry, text, { keepsCiphertext: true, masks, onMask: refuseCopy })
-  checkKind(create)
-  const sources = await inputsOf(kafka, select, reader)
-  // A topic cannot wait for itself.
-  const [first, ...joined] = sources
-  const partnerEnds = joined.some((one) => one.topic === first!.topic) ? [] : joined.flatMap(({ ends }) => ends)
-  const now = (): number => kafka.engine.world.clock.now()
-  const { builder, results } = withPlace(text, () =>
-    planned(select, { sources, read: rowsOf(reader, keepsKeys(select)), now }),
-  )
-  results
-    .mapValues((result) => result && result.row, { name: 'row' })
-    .to(topic(name, { key: keepsKeys(select) ? keyBytes : resultKey, value: resultJson }))
-  const applicationId = `${PREFIX}${name}-${checksum(text)}`
-  if ((await kafka.admin().groups.committed(applicationId)).length === 0) {
-    await checkName(kafka, name)
-    const topics = sources.filter(({ topic }, at) => sources.findIndex((one) => one.topic === topic) === at)
-    const history = await Promise.all(
-      topics.map((source, at) => historyOf(kafka, source, at === 0 ? select.start : 'beginning')),
-    )
-    // From now on, the same statement continues.
-    await kafka.admin().groups.commit(
+export class RunningQuery {
+  readonly query: PersistentQuery
+  /** For metrics, and for the `queryHandler` that other processes need. */
+  readonly streams: KafkaStreams
+  readonly #kafka: Kafka
+  readonly #parts: QueryTopology
+  readonly #ended = new AbortController()
+  #waiting: readonly string[]
+
+  static async open(
+    query: PersistentQuery,
+    environment: Environment,
+    options: StreamsOptions = {},
+  ): Promise<RunningQuery> {
+    return new RunningQuery(query, environment.kafka, await topologyOf(query, environment), options)
+  }
+
+  private constructor(query: PersistentQuery, kafka: Kafka, parts: QueryTopology, options: StreamsOptions) {
+    const { applicationId, sources } = query
+    const { lookups, topology } = parts
+    this.query = query
+    this.#kafka = kafka
+    this.#parts = parts
+    // Each topic of a join arrives at its own speed, so the streams wait. But a topic cannot wait for itself.
+    this.#waiting =
+      lookups.length === 0 ? [] : sources.map(({ topic }) => topic).filter((topic) => !lookups.includes(topic))
+    const waitingTopics = (): readonly string[] => this.#waiting
+    this.streams = new KafkaStreams(topology, {
+      processingGuarantee: 'exactly_once_v2',
+      ...options,
+      kafka,
       applicationId,
-      history.flat().map(({ from, to: _to, ...one }) => ({ ...one, offset: from })),
+      waitingTopics,
+    })
+  }
+
+  /** Resolves after `close`. Rejects if the query fails: with SqlError if a record does not fit it. */
+  async run(): Promise<void> {
+    const release = async (): Promise<void> => {
+      if (this.#waiting.length > 0) await this.#processed(this.#parts.lookups)
+      this.#waiting = []
+    }
+    try {
+      await Promise.all([this.streams.run().finally(() => this.#ended.abort()), release()])
+    } catch (error) {
+      await this.close()
+      throw error instanceof ProcessingError && error.cause instanceof SqlError
+        ? new SqlError(`${this.query.id}: ${error.message}`)
+        : error
+    }
+  }
+
+  /** Resolves when the records that the sources have now are processed and committed, or when the query has ended. */
+  async caughtUp(): Promise<void> {
+    await this.#processed(this.query.sources.map(({ topic }) => topic))
+  }
+
+  /** True if the result is a table whose rows `rows` can find. */
+  get hasStore(): boolean {
+    return this.#parts.stored !== null
+  }
+
+  /**
+   * The row of a key, or its windows, from the store of whichever process has it. `key` has the key columns.
+   * The rows have no time and no offset. Rejects with StreamsError if no process has the partition now.
+   */
+  async rows(key: readonly Value[]): Promise<Row[]> {
+    const [{ stored }, id] = [this.#parts, keyOf(key)]
+    if (stored === null) throw new SqlError(`${this.query.id} has no store`)
+    const { streams } = this
+    const found: Result[] = this.#parts.hasWindows
+      ? (await streams.queryWindows(RESULTS_STORE, id)).map(({ value, window }) => stored(value, window))
+      : [await streams.query(RESULTS_STORE, id)].flatMap((value) => (value === null ? [] : stored(value)))
+    return found.flatMap(({ row, key, window }) =>
+      row === null
+        ? []
+        : {
+            id: `${id} ${window?.start}`,
+            key,
+            value: row,
+            time: 0,
+            partition: 0,
+            offset: 0,
+            ...(window && { window }),
+          },
     )
   }
-  await createTopic(kafka, name, sources[0]!.ends.length, kind)
-  let waiting = partnerEnds.length === 0 ? [] : [first!.topic]
-  const streams = new KafkaStreams(builder.build(), {
-    kafka,
-    applicationId,
-    processingGuarantee: 'exactly_once_v2',
-    waitingTopics: () => waiting,
-  })
-  const ended = new AbortController()
-  const release = async (): Promise<void> => {
-    if (waiting.length > 0) await untilStored(kafka, applicationId, partnerEnds, ended.signal)
-    waiting = []
+
+  async close(): Promise<void> {
+    await this.streams.close()
+    this.#ended.abort()
   }
-  const stop = (): void => void streams.close()
-  options.signal.addEventListener('abort', stop)
-  try {
-    options.onStart()
-    if (!options.signal.aborted) await Promise.all([streams.run().finally(() => ended.abort()), release()])
-  } finally {
-    options.signal.removeEventListener('abort', stop)
-    await streams.close()
+
+  #processed(topics: readonly string[]): Promise<void> {
+    return untilProcessed(this.#kafka, this.query.applicationId, topics, this.#ended.signal)
   }
 }
 
-/** Deletes a topic that `create` has made, with its state and its progress. */
-export async function runDrop(kafka: Kafka, name: string): Promise<void> {
+/** Deletes the progress and the internal topics of a query. Rejects with KafkaError while a process still runs it. */
+export async function cleanUp(kafka: Kafka, applicationId: string): Promise<void> {
   const { groups, topics } = kafka.admin()
-  const isMine = (one: string): boolean =>
-    one.startsWith(`${PREFIX}${name}-`) && /^[0-9a-f]{8}(-|$)/.test(one.slice(PREFIX.length + name.length + 1))
-  const mine = (await groups.list()).map(({ groupId }) => groupId).filter(isMine)
-  if (mine.length === 0) {
-    throw new SqlError(`no query has made ${name}. To delete a topic, run \`ottla topic delete ${name}\``)
+  if ((await groups.list()).some(({ groupId }) => groupId === applicationId)) await groups.delete([applicationId])
+  const own = (await topics.list({ internal: true }))
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(`${applicationId}-`))
+  if (own.length > 0) await topics.delete(own)
+}
+
+/** For `drop ... delete topic`. As in ksqlDB, it also deletes the subjects of the source, but not for ever. */
+export async function deleteTopic(source: Source, { kafka, registry }: Environment): Promise<void> {
+  await kafka.admin().topics.delete([source.topic])
+  for (const part of ['key', 'value'] as const) {
+    const subject = `${source.topic}-${part}`
+    if (SCHEMA_TYPES[source[part].format] !== undefined && (await registry.latestVersion(subject)) !== null)
+      await registry.call('DELETE', `/subjects/${encodeURIComponent(subject)}`)
   }
-  // This fails if the query still runs.
-  await groups.delete(mine)
-  const existing = (await topics.list({ internal: true })).map((one) => one.name)
-  await topics.delete(existing.filter((one) => one === name || isMine(one)))
 }
 
-function checkKind({ kind, name, select }: Create): void {
-  const { limit, orderBy, window } = select
-  if (limit !== null) throw new SqlError('"limit" is not possible here, because the query goes on')
-  // Windows have an order of their own.
-  if (orderBy.length > (window === null ? 0 : 1)) {
-    throw new SqlError('"order by" is not possible here, because a topic has the order of its changes')
-  }
-  const fitting = isTable(select) ? 'table' : 'stream'
-  if (kind === fitting) return
-  const reason = fitting === 'table' ? 'the result has one row for each key' : 'each record makes a new row'
-  throw new SqlError(`${reason}: write create ${fitting} ${name} as ...`)
-}
-
-/** Spaces and comments do not matter. Quotes do: `'b'` is a text, and `b` is a column. */
-export function checksum(text: string): string {
-  const tokens = tokensOf(text).filter((token) => token.text !== ';')
-  const sum = crc32c(Buffer.from(tokens.map(({ at, end }) => text.slice(at, end)).join(' ')))
-  return (sum >>> 0).toString(16).padStart(8, '0')
-}
-
-async function checkName(kafka: Kafka, name: string): Promise<void> {
-  const topics = await kafka.admin().topics.list()
-  if (!topics.some((one) => one.name === name)) return
-  throw new SqlError(
-    `the topic ${name} exists, and this query has not made it. Choose another name, or delete the topic first: \`ottla sql "drop table ${name}"\` if another query has made it`,
-  )
-}
-
-async function createTopic(kafka: Kafka, name: string, partitions: number, kind: Create['kind']): Promise<void> {
-  const { topics } = kafka.admin()
-  if ((await topics.list()).some((one) => one.name === name)) return
-  await topics.create({ name, partitions, configs: { 'cleanup.policy': kind === 'table' ? 'compact' : 'delete' } })
-}
-
-/** Reads each topic once, also if a query joins it with itself. */
-function rowsOf(
-  reader: RecordReader,
-  keepsKeys: boolean,
-): (builder: StreamsBuilder, source: Source) => KStream<string, Row> {
-  const streams = new Map<string, KStream<string, Row>>()
-  // Results are JSON, so they must not name the schemas of their records.
-  const outdated = [headerName('value'), ...(keepsKeys ? [] : [headerName('key')])]
-  return (builder, source) => {
-    const known = streams.get(source.topic)
-    if (known !== undefined) return known
-    const rows = builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })).processValues<Row>(
-      (context) =>
-        async ({ key, value, timestamp, origin, headers }) => {
-          const raw = key === null ? null : Buffer.from(key, 'latin1')
-          const row = await reader.row({ ...origin, topic: source.topic, key: raw, value, timestamp, headers })
-          const others = Object.entries(headers).filter(([name]) => !outdated.includes(name))
-          context.forward({ key, value: row, headers: Object.fromEntries(others) })
-        },
-      { name: `read-${source.topic}` },
-    )
-    streams.set(source.topic, rows)
-    return rows
-  }
+/** The application ids of all queries that have written to a topic, also those of other catalogs. */
+export async function applicationsOf(kafka: Kafka, topic: string): Promise<string[]> {
+  const ids = (await kafka.admin().groups.list()).map(({ groupId }) => groupId)
+  return ids.filter((id) => /-[\da-f]{8}$/.test(id) && id === applicationIdOf(topic, id.slice(-8)))
 }

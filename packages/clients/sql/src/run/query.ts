@@ -1,15 +1,18 @@
-import type { ConsumerRecord, Kafka } from '@ottla/client'
-import { type ReadOptions, readRanges } from '@ottla/client/internal'
-import type { Mask, RegistryClient } from '@ottla/schema'
+import type { ConsumerRecord } from '@ottla/client'
+import { type PartitionRange, type ReadOptions, readRanges } from '@ottla/client/internal'
 import { ProcessingError } from '@ottla/streams'
+import type { Catalog } from '../catalog/catalog.ts'
+import type { Column } from '../catalog/source.ts'
 import { SqlError, withPlace } from '../errors.ts'
-import type { Select } from '../language/syntax.ts'
-import { isTable, type Planned, planned } from '../plan/query.ts'
+import { rowOf } from '../formats/reader.ts'
+import type { Select, SourceKind, Statement } from '../language/syntax.ts'
+import { type Planned, planned } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
-import { historyOf, type Input, inputsOf } from './inputs.ts'
+import { type Environment, startOf } from './environment.ts'
+import { historyOf } from './history.ts'
+import { type Inputs, inputsOf } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
-import { masksFor } from './masking.ts'
-import { RecordReader } from './records.ts'
+import { queryReader } from './masking.ts'
 import { ResultTable } from './result-table.ts'
 import { TimeOrder } from './time-order.ts'
 
@@ -33,149 +36,170 @@ export interface View {
   readonly caughtUp: (progress: Progress) => Promise<void>
 }
 
-export interface RunOptions {
-  /** Ends after the records that exist now. */
-  readonly exit: boolean
-  readonly signal: AbortSignal
+export interface OpenOptions {
+  /** Ends after the records that exist now, also with `emit changes`. */
+  readonly exit?: boolean
+  /** A table with `emit changes` passes on each change, as ksqlDB does, and not only the last one of each key. */
+  readonly allChanges?: boolean
 }
 
-interface OpenOptions extends Pick<RunOptions, 'exit'> {
-  /** Shows tagged fields, if the user has the permission. */
-  readonly unmask?: boolean
-  /** Called for each key or value that gets a mask. */
-  readonly onMask?: (topic: string, mask: Mask) => void
-}
-
-interface Parts {
-  readonly kafka: Kafka
-  readonly reader: RecordReader
-  readonly select: Select
-  readonly inputs: readonly Input[]
-}
-
-/** A query whose names are checked. */
+/**
+ * A `select` whose names are checked. It runs inside this process, with its state in memory. It needs only the
+ * permission to read, and leaves no topics or groups behind.
+ */
 export class Query {
   readonly select: Select
-  /** The current results of the groups, or the rows to sort. null if the query has neither. */
+  readonly kind: SourceKind
+  /** With `*` over an undeclared topic, a row can have other fields than these. */
+  readonly columns: readonly Column[]
+  /** True if it ends after the existing records. */
+  readonly ends: boolean
+  /** The current rows of a table, or the rows to sort. null if `View.add` gets the whole result. */
   readonly table: ResultTable | null
-  readonly #kafka: Kafka
-  readonly #reader: RecordReader
-  readonly #inputs: readonly Input[]
+  readonly #rows: ResultTable
+  readonly #environment: Environment
+  readonly #inputs: Inputs
   readonly #topology: LocalTopology
-  #results: (readonly [key: string, result: Result | null])[] = []
+  /** The rows of the result that the view has not got yet. */
+  #results: (readonly [key: string, result: Result])[] = []
+  #changes: JsonObject[] = []
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
 
-  /**
-   * `text` is the whole statement. `exit` must be that of `run`: only a query that ends can sort rows without groups.
-   * Throws SqlError if the query is wrong.
-   */
+  /** Rejects with SqlError if the query is wrong, and with KafkaError if a topic is missing. */
   static async open(
-    kafka: Kafka,
-    text: string,
-    select: Select,
-    registry: RegistryClient,
-    { exit, unmask = false, onMask }: OpenOptions = { exit: false },
+    { select, text }: Extract<Statement, { type: 'select' }>,
+    catalog: Catalog,
+    environment: Environment,
+    { exit = false, allChanges = false }: OpenOptions = {},
   ): Promise<Query> {
-    const reader = new RecordReader(registry, text, { masks: await masksFor(kafka, select, registry, unmask), onMask })
-    const inputs = await inputsOf(kafka, select, reader)
-    const now = (): number => kafka.engine.world.clock.now()
-    const plan = withPlace(text, () => planned(select, { sources: inputs, read: localRows, now, sortsRows: exit }))
-    return new Query({ kafka, reader, select, inputs }, plan)
+    const inputs = await inputsOf(select, catalog, environment, (topics) => queryReader(text, topics, environment))
+    const now = (): number => environment.kafka.engine.world.clock.now()
+    const ends = exit || select.emit === null
+    const options = { sources: inputs.sources, read: localRows, now, onProblem: environment.onProblem }
+    const plan = withPlace(text, () => planned(select, { ...options, life: ends ? 'ends' : 'goes on' }))
+    // As in ksqlDB, the limit of a push query counts its changes.
+    const isLog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
+    return new Query(plan, inputs, environment, { ends, isLog })
   }
 
-  private constructor({ kafka, reader, select, inputs }: Parts, { builder, results }: Planned) {
-    this.#kafka = kafka
-    this.#reader = reader
+  private constructor(
+    plan: Planned,
+    inputs: Inputs,
+    environment: Environment,
+    { ends, isLog }: { ends: boolean; isLog: boolean },
+  ) {
+    const { select, kind, columns, builder, results } = plan
     this.select = select
-    this.table = isTable(select) || select.orderBy.length > 0 ? new ResultTable(select) : null
+    this.kind = kind
+    this.columns = columns
+    this.ends = ends
+    this.#rows = new ResultTable(select)
+    this.table = !isLog && (kind === 'table' || select.orderBy.length > 0) ? this.#rows : null
+    this.#environment = environment
     this.#inputs = inputs
-    results.forEach((key, result) => void this.#results.push([key, result]), { name: 'result' })
+    results.forEach((key, result) => this.#take(key, result), { name: 'result' })
     this.#topology = new LocalTopology(builder.build())
-    const { starts, ends } = inputs[0]!
-    const existing = ends.reduce((sum, { offset }, at) => sum + offset - starts[at]!.offset, 0)
-    this.#progress = { topic: select.from.topic, records: 0, existing, rows: 0 }
+    const bounds = inputs.bounds[0]!
+    const existing = bounds.ends.reduce((sum, { offset }, at) => sum + offset - bounds.starts[at]!.offset, 0)
+    this.#progress = { topic: inputs.sources[0]!.topic, records: 0, existing, rows: 0 }
   }
 
-  /** Ends at the limit of the query, or at the signal. Throws SqlError if a record does not fit the query. */
-  async run(view: View, { exit, signal }: RunOptions): Promise<void> {
+  /** Ends at the limit of the query, or at the signal. Rejects with SqlError if a record does not fit the query. */
+  async run(view: View, signal: AbortSignal): Promise<void> {
+    const { kafka } = this.#environment
+    const { sources, bounds } = this.#inputs
     const reading: ReadOptions = { signal, isolationLevel: 'read_committed' }
-    await this.#readTables(reading)
-    const history = await historyOf(this.#kafka, this.#inputs[0]!, this.select.start)
-    const order = this.table === null ? null : new TimeOrder(history)
-    const take = async (records: readonly ConsumerRecord[], isCaughtUp: boolean): Promise<ConsumerRecord | null> => {
-      await this.#process(records, isCaughtUp)
-      await this.#pass(view, isCaughtUp)
-      return this.#isFull ? records.at(-1)! : null
+    const all = sources.map((_, at) => at).toReversed()
+    // Otherwise old records would not find their partners.
+    const first = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
+    for (const at of first) {
+      const ranges = await historyOf(kafka, bounds[at]!, 'beginning')
+      await readRanges(kafka, ranges, (records) => this.#process(records, [at], view, false), reading)
     }
-    await readRanges(this.#kafka, history, (records) => take(order?.add(records) ?? records, false), reading)
-    if (order !== null) await take(order.rest(), false)
+    const others = all.filter((at) => !first.includes(at))
+    const history = distinct((await Promise.all(others.map((at) => this.#historyOf(at)))).flat())
+    const order = this.kind === 'stream' && others.length === 1 && this.table === null ? null : new TimeOrder(history)
+    if (!this.#isFull)
+      await readRanges(
+        kafka,
+        history,
+        (records) => this.#process(order?.add(records) ?? records, others, view, false),
+        reading,
+      )
+    if (order !== null) await this.#process(order.rest(), others, view, false)
     if (this.#isFull || signal.aborted) return
     await view.caughtUp(this.#progress)
-    if (exit) return
-    const ends = new Map(
-      this.#inputs.flatMap((input) => input.ends.map((end) => [`${end.topic}/${end.partition}`, end])),
-    )
-    const later = Array.from(ends.values(), ({ topic, partition, offset }) => ({
-      topic,
-      partition,
-      from: offset,
-      to: null,
-    }))
-    await readRanges(this.#kafka, later, (records) => take(records, true), reading)
+    if (this.ends) return
+    const later = bounds
+      .flatMap(({ ends }) => ends)
+      .map(({ topic, partition, offset }) => ({ topic, partition, from: offset, to: null }))
+    await readRanges(kafka, distinct(later), (records) => this.#process(records, all, view, true), reading)
   }
 
-  /** With groups, the limit is for the rows of the table. */
+  #historyOf(at: number): Promise<PartitionRange[]> {
+    const { kafka, start = 'beginning' } = this.#environment
+    const { sources, bounds } = this.#inputs
+    // A pull query reads all records, whatever the setting is.
+    const usual = this.select.emit === null ? 'beginning' : startOf(sources[at]!, 0, start)
+    return historyOf(kafka, bounds[at]!, this.select.start ?? usual)
+  }
+
+  /** With a table, the limit is for its rows. */
   get #isFull(): boolean {
     const { limit } = this.select
-    return this.table === null && limit !== null && this.#progress.rows + this.#results.length >= limit
+    return this.table === null && limit !== null && this.#progress.rows + this.#changes.length >= limit
   }
 
-  /** Joined topics are read first. Otherwise old records would not find their partners. */
-  async #readTables(reading: ReadOptions): Promise<void> {
-    for (const input of this.#inputs.slice(1)) {
-      const ranges = await historyOf(this.#kafka, input, 'beginning')
-      const take = async (records: readonly ConsumerRecord[]): Promise<null> => {
-        for (const record of records) await this.#processAs(input, record)
-        return null
-      }
-      await readRanges(this.#kafka, ranges, take, reading)
+  #take(key: string, result: Result): void {
+    if (this.kind === 'stream' && result.row === null) return
+    if (this.table !== null) this.#results.push([key, result])
+    else if (!this.#isFull) {
+      const row = this.kind === 'table' ? this.#rows.change(key, result) : result.row
+      if (row !== null) this.#changes.push(row)
     }
   }
 
-  async #process(records: readonly ConsumerRecord[], isCaughtUp: boolean): Promise<void> {
-    const { from } = this.select
-    // The existing records of joined topics were read already.
-    const inputs = isCaughtUp ? this.#inputs.toReversed() : this.#inputs.slice(0, 1)
+  /** Gives the records to those of the sources with these numbers that have their topic. Not null at the limit. */
+  async #process(
+    records: readonly ConsumerRecord[],
+    numbers: readonly number[],
+    view: View,
+    isCaughtUp: boolean,
+  ): Promise<ConsumerRecord | null> {
+    const { sources, reader } = this.#inputs
     for (const record of records) {
-      for (const source of inputs) if (source.topic === record.topic) await this.#processAs(source, record)
-      if (record.topic === from.topic) this.#progress.records++
       if (this.#isFull) break
+      for (const at of numbers) {
+        if (sources[at]!.topic !== record.topic) continue
+        if (at === 0) this.#progress.records++
+        const row = await rowOf(sources[at]!, record, reader, this.#environment.onProblem)
+        if (row !== null)
+          await this.#topology
+            .process(at, row)
+            .catch((error: unknown) => Promise.reject(explained(error, record) as Error))
+      }
     }
-  }
-
-  async #processAs({ alias }: Input, record: ConsumerRecord): Promise<void> {
-    try {
-      await this.#topology.process(alias, await this.#reader.row(record))
-    } catch (error) {
-      throw explained(error, record)
-    }
-  }
-
-  async #pass(view: View, isCaughtUp: boolean): Promise<void> {
-    const results = this.#results
+    const rows = this.table === null ? this.#changes : this.#changed(this.table)
+    this.#changes = []
     this.#results = []
-    const rows = this.table === null ? results.map(([, result]) => result!.row) : this.#changes(this.table, results)
+    this.#rows.forgetOld()
     this.#progress.rows += rows.length
     if (rows.length > 0) await view.add(rows, isCaughtUp)
+    return this.#isFull ? (records.at(-1) ?? null) : null
   }
 
-  /** Only the last change of each group counts. */
-  #changes(table: ResultTable, results: readonly (readonly [string, Result | null])[]): JsonObject[] {
-    if (!isTable(this.select)) return table.append(results.map(([, result]) => result!))
-    const rows = Array.from(new Map(results), ([key, result]) => table.change(key, result))
-    table.forgetOld()
-    return rows.filter((row) => row !== null)
+  /** Only the last change of each key counts. */
+  #changed(table: ResultTable): JsonObject[] {
+    if (this.kind === 'stream') return table.append(this.#results.map(([, result]) => result))
+    return Array.from(new Map(this.#results), ([key, result]) => table.change(key, result)).filter(
+      (row) => row !== null,
+    )
   }
+}
+
+/** A topic that is joined with itself is read once. */
+function distinct(ranges: readonly PartitionRange[]): PartitionRange[] {
+  return [...new Map(ranges.map((range) => [`${range.topic}/${range.partition}`, range])).values()]
 }
 
 /** Names the record that does not fit the query. */

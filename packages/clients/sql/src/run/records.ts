@@ -1,4 +1,4 @@
-import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
+import type { RecordHeaders } from '@ottla/client'
 import { originOf } from '@ottla/client/dead-letter-headers'
 import {
   decoded,
@@ -13,12 +13,13 @@ import {
   RuleError,
   SchemaError,
 } from '@ottla/schema'
-import { SqlError } from '../errors.ts'
+import { BadRecord, SqlError } from '../errors.ts'
+import { typeOfSchema } from '../formats/schemas.ts'
 import { valueOf } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
-import type { Row } from '../plan/row.ts'
+import { ANY, type SqlType } from '../types/type.ts'
 
 type Part = 'key' | 'value'
 type Named = NonNullable<ReturnType<typeof namedSchema>>
@@ -49,39 +50,51 @@ export class RecordReader {
   /** The registry has not given these schemas, and the bytes may have none. */
   readonly #unknown = new Set<string>()
   readonly #options: ReaderOptions
+  readonly #types = new Map<unknown, SqlType>()
   #hasRegistry = false
 
   /** Most queries do not look into keys, and then these need no registry. */
   constructor(registry: RegistryClient, query: string, options: ReaderOptions) {
     this.#options = options
     this.#registry = registry
-    this.#readsKeys = query.includes('_key')
+    this.#readsKeys = /_key/i.test(query)
   }
 
-  async row(
-    record: Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>,
-  ): Promise<Row> {
-    const { topic, key, value, timestamp, partition, offset, headers } = record
-    return {
-      id: key && key.toString('latin1'),
-      key: key && this.#readsKeys ? await this.#key(topic, key, headers) : null,
-      value: value && (await this.value(topic, value, headers)),
-      time: timestamp,
-      partition,
-      offset,
-    }
-  }
-
-  async value(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
-    const named = nameIn(bytes, 'value', headers)
-    const source = { topic, part: 'value', headers } as const
+  /** With `part` key, it reads the key of a declared source, which has the forms of a value. */
+  async value(topic: string, bytes: Buffer, headers: RecordHeaders, part: Part = 'value'): Promise<Value> {
+    const named = nameIn(bytes, part, headers)
+    const source = { topic, part, headers }
     const value = named === null ? undefined : await this.#decoded(source, named, bytes.length === LONG_SIZE)
     if (value !== undefined) return value
     const mask = await this.#maskOf(source, null)
     return mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)
   }
 
-  async #key(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+  /** True if a tag applies to bytes that are read without their schema, or with null, to the topic. */
+  async isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: Part): Promise<boolean> {
+    const [source, named] = [{ topic, part, headers }, bytes && nameIn(bytes, part, headers)]
+    const hasSchema = named !== null && (await this.#decoded(source, named, true)) !== undefined
+    return (await this.#maskOf(source, hasSchema ? named : null)) !== null
+  }
+
+  /** The type of the schema of a value that was read. `ANY` if it has none. */
+  async schemaType(bytes: Buffer, headers: RecordHeaders): Promise<SqlType> {
+    const named = nameIn(bytes, 'value', headers)
+    if (named === null || this.#unknown.has(JSON.stringify(named.frame.schema))) return ANY
+    try {
+      const whole = framed(named, await this.#registry.schema(named.frame.schema))
+      const schema = whole.message ?? whole.known
+      if (!this.#types.has(schema)) this.#types.set(schema, typeOfSchema(whole))
+      return this.#types.get(schema)!
+    } catch {
+      // `value` has read it, so it only looks as if it had a schema, or that is too large for a type.
+      return ANY
+    }
+  }
+
+  /** The key of an undeclared topic. null if the query does not use it. */
+  async key(topic: string, bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+    if (!this.#readsKeys) return null
     const named = nameIn(bytes, 'key', headers)
     const source = { topic, part: 'key', headers } as const
     const value = named === null ? undefined : await this.#decoded(source, named, true)
@@ -131,12 +144,12 @@ export class RecordReader {
         throw new SqlError(`the rule "${error.rule}" has failed. ${DETAILS}`)
       if (mask !== null && !(error instanceof SchemaError)) {
         if (isDoubtful) return MASKED
-        throw new SqlError(`the record does not fit its schema. ${DETAILS}`)
+        throw new BadRecord(`the record does not fit its schema. ${DETAILS}`)
       }
       if (error instanceof RuleError) throw new SqlError(error.message)
       if (!(error instanceof SchemaError)) {
         if (isDoubtful) return undefined
-        throw new SqlError(`the record does not fit its schema: ${(error as Error).message}`)
+        throw new BadRecord(`the record does not fit its schema: ${(error as Error).message}`)
       }
       // A long needs no registry. But a registry that fails, or refuses the password, may have this schema.
       const isAbsent = error.status === 403 || (error.status === null && !this.#hasRegistry)
@@ -156,7 +169,7 @@ function plainValue(bytes: Buffer): Value {
     return typeof text === 'string' ? valueOf(text) : text
   } catch (error) {
     if (error instanceof SyntaxError) return text
-    throw new SqlError((error as Error).message)
+    throw new BadRecord((error as Error).message)
   }
 }
 

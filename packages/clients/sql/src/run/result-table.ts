@@ -20,9 +20,9 @@ export class ResultTable {
   }
 
   /** Returns the row to show for this change. null if nothing has changed. */
-  change(key: string, result: Result | null): JsonObject | null {
+  change(key: string, result: Result): JsonObject | null {
     const old = this.#results.get(key)
-    if (result === null) {
+    if (result.row === null) {
       this.#results.delete(key)
       return old === undefined ? null : { ...old.row, _deleted: true }
     }
@@ -38,7 +38,7 @@ export class ResultTable {
       const sorted = [...this.#results].sort(([, one], [, other]) => compare(orderBy, one, other))
       for (const [key] of sorted.slice(limit)) this.#results.delete(key)
     }
-    return results.map(({ row }) => row)
+    return results.map(({ row }) => row!)
   }
 
   forgetOld(): void {
@@ -54,7 +54,7 @@ export class ResultTable {
     const { orderBy, limit } = this.#select
     const results = [...this.#results.values()]
     if (orderBy.length > 0) results.sort((one, other) => compare(orderBy, one, other))
-    return results.slice(0, limit ?? undefined).map(({ row }) => row)
+    return results.slice(0, limit ?? undefined).map(({ row }) => row!)
   }
 }
 

@@ -17,20 +17,23 @@ interface Queue {
  * records of one partition, and drop the others, because their windows seem to be over.
  */
 export class TimeOrder {
-  readonly #queues: ReadonlyMap<number, Queue>
+  readonly #queues: ReadonlyMap<string, Queue>
   #count = 0
 
   constructor(ranges: readonly PartitionRange[]) {
     const full = ranges.filter(({ from, to }) => to !== null && from < to)
     this.#queues = new Map(
-      full.map(({ partition, to }) => [partition, { to: to!, records: [], at: 0, isRead: false }] as const),
+      full.map(
+        ({ topic, partition, to }) =>
+          [`${topic}/${partition}`, { to: to!, records: [], at: 0, isRead: false }] as const,
+      ),
     )
   }
 
   /** Adds records of one partition, and returns those whose turn has come. */
   add(records: readonly ConsumerRecord[]): ConsumerRecord[] {
     const last = records.at(-1)!
-    const queue = this.#queues.get(last.partition)!
+    const queue = this.#queues.get(`${last.topic}/${last.partition}`)!
     queue.records = [...queue.records.slice(queue.at), ...records]
     queue.at = 0
     queue.isRead = last.offset >= queue.to - 1

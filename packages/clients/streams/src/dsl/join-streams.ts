@@ -40,13 +40,14 @@ export function joinStreams<K, L, R>(
   const suffixLeft = keeps.right ? '-outer-this-join' : '-this-join'
   const suffixRight = keeps.left ? '-outer-other-join' : '-other-join'
   const merge = graph.name('KSTREAM-MERGE-', named('-merge'))
-  const { beforeMs, afterMs, graceMs } = windows
+  const { beforeMs, afterMs, graceMs, isEager } = windows
+  const waits = keeps.left && !isEager
   const retentionMs = beforeMs + afterMs + graceMs
   const storeName = (generated: string, suffix: string): string =>
     `${store === undefined ? generated : store + suffix}-store`
   const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.form, retentionMs)
   const rightStore = joinStore(storeName(generatedRight, suffixRight), right.form, retentionMs)
-  const waiting = keeps.left
+  const waiting = waits
     ? unmatchedStore(
         storeName(
           generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'),
@@ -61,15 +62,8 @@ export function joinStreams<K, L, R>(
   graph.add(keeping(keepRight, right.node, rightStore))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
-  const common = { joiner, waiting: waiting?.name }
-  const forLeft = findMatches({
-    ...common,
-    isLeft: true,
-    keeps: keeps.left,
-    others: rightStore.name,
-    beforeMs,
-    afterMs,
-  })
+  const common = { joiner, waiting: waiting?.name, beforeMs, afterMs }
+  const forLeft = findMatches({ ...common, isLeft: true, keeps: keeps.left, others: rightStore.name })
   const forRight = findMatches({
     ...common,
     isLeft: false,
@@ -159,9 +153,9 @@ function findMatches<K, L, R>(search: Search<K, L, R>): ProcessorSupplier {
         else join(joined, other.value, value)
       }
       if (found.length > 0 || !keeps) return undefined
-      // The record is so late that its match would be here already.
-      if (timestamp + afterMs < waiting!.newestTime) return joinAlone(record, isLeft, value)
-      return waiting!.add({ isLeft, key, value, timestamp }, timestamp)
+      // Nothing waits, or the record is so late that its match would be here already.
+      if (waiting === null || timestamp + afterMs < waiting.newestTime) return joinAlone(record, isLeft, value)
+      return waiting.add({ isLeft, key, value, timestamp }, timestamp)
     }
   }
 }

@@ -1,0 +1,120 @@
+import { declaredName, type Name, type Start } from '../language/syntax.ts'
+import type { Source } from './source.ts'
+
+/** A query that goes on and writes to a topic. It is plain JSON, and has all that its topology needs. */
+export interface PersistentQuery {
+  /** As in ksqlDB: `CSAS_LARGE_3`, `CTAS_SALES_4`, `INSERTQUERY_5`. */
+  readonly id: string
+  /** The text of its `create ... as select` or `insert into ... select`. */
+  readonly statement: string
+  /** True if its statement has created the sink. */
+  readonly ownsSink: boolean
+  /** The source of `from` and of each join, as they were at its start. Undeclared topics have their sampled columns. */
+  readonly sources: readonly Source[]
+  readonly sink: Source
+  /** The group of its Streams application: `sql-TOPIC-CHECKSUM`. Its internal topics begin with it. */
+  readonly applicationId: string
+  /** Where it began to read its first source. */
+  readonly start: Start
+  /** True if its author was allowed to copy tagged fields. */
+  readonly unmask: boolean
+}
+
+/** A change of the catalog. It is plain JSON, with all that came from a registry or from records. */
+export type Command =
+  | {
+      readonly type: 'create'
+      readonly source: Source
+      readonly query: PersistentQuery | null
+      readonly replaces: boolean
+    }
+  | { readonly type: 'insert'; readonly query: PersistentQuery }
+  | { readonly type: 'drop'; readonly name: string; readonly deletesTopic: boolean }
+  | { readonly type: 'terminate'; readonly ids: readonly string[] }
+
+/** The streams, tables and persistent queries after a list of commands. It never changes, and asks nobody. */
+export class Catalog {
+  static readonly EMPTY: Catalog = new Catalog(new Map(), new Map(), 0)
+
+  readonly sources: ReadonlyMap<string, Source>
+  /** By their ids, the oldest first. */
+  readonly queries: ReadonlyMap<string, PersistentQuery>
+  /** The number of commands so far. */
+  readonly version: number
+
+  private constructor(sources: Catalog['sources'], queries: Catalog['queries'], version: number) {
+    this.sources = sources
+    this.queries = queries
+    this.version = version
+  }
+
+  static of(commands: Iterable<Command>): Catalog {
+    let catalog = Catalog.EMPTY
+    for (const command of commands) catalog = catalog.with(command)
+    return catalog
+  }
+
+  /** A name without quotes is found in upper case, or else as it is written. */
+  source(name: Pick<Name, 'text' | 'isQuoted'>): Source | undefined {
+    return this.sources.get(declaredName(name)) ?? this.sources.get(name.text)
+  }
+
+  /** The queries that read or write a source. */
+  queriesOf(name: string): { readonly readers: PersistentQuery[]; readonly writers: PersistentQuery[] } {
+    const all = [...this.queries.values()]
+    return {
+      readers: all.filter(({ sources }) => sources.some((one) => one.name === name && one.statement !== '')),
+      writers: all.filter(({ sink }) => sink.name === name),
+    }
+  }
+
+  /** A command with a problem changes only the version. So of two servers that write at once, the first wins. */
+  with(command: Command): Catalog {
+    const [sources, queries] = [new Map(this.sources), new Map(this.queries)]
+    if (this.problemOf(command) === null) {
+      if (command.type === 'create') sources.set(command.source.name, command.source)
+      if ('query' in command && command.query !== null) queries.set(command.query.id, command.query)
+      if (command.type === 'terminate') for (const id of command.ids) queries.delete(id)
+      if (command.type === 'drop') {
+        sources.delete(command.name)
+        for (const { id } of this.queriesOf(command.name).writers) queries.delete(id)
+      }
+    }
+    return new Catalog(sources, queries, this.version + 1)
+  }
+
+  /** Why this catalog cannot take the command, or null. */
+  problemOf(command: Command): string | null {
+    if (command.type === 'terminate') {
+      const unknown = command.ids.find((id) => !this.queries.has(id))
+      return unknown === undefined ? null : `there is no query ${unknown}. \`show queries\` lists all`
+    }
+    if (command.type === 'drop')
+      return this.sources.has(command.name)
+        ? this.#usersOf(command.name, true)
+        : `there is no stream or table ${command.name}`
+    if (command.type === 'create') {
+      const { name } = command.source
+      const old = this.sources.get(name)
+      if (old !== undefined && !command.replaces) return `there is a ${old.kind} ${name} already. Drop it first`
+      const problem = old === undefined ? null : this.#usersOf(name, false)
+      if (problem !== null) return problem
+    }
+    return command.query && this.#problemOfQuery(command.query)
+  }
+
+  #problemOfQuery({ id, applicationId, sources, sink, ownsSink }: PersistentQuery): string | null {
+    const same = [...this.queries.values()].find((one) => one.id === id || one.applicationId === applicationId)
+    if (same !== undefined)
+      return same.id === id ? `there is a query ${id} already` : `this query runs already as ${same.id}`
+    const needed = [...sources.filter(({ statement }) => statement !== ''), ...(ownsSink ? [] : [sink])]
+    const changed = needed.find(({ name, statement }) => this.sources.get(name)?.statement !== statement)
+    return changed === undefined ? null : `${changed.name} has changed in the meantime. Send the statement again`
+  }
+
+  #usersOf(name: string, endsOwner: boolean): string | null {
+    const { readers, writers } = this.queriesOf(name)
+    const ids = [...readers, ...writers.filter(({ ownsSink }) => !(ownsSink && endsOwner))].map(({ id }) => id)
+    return ids.length === 0 ? null : `${ids.join(' and ')} must end first, because of ${name}: terminate ${ids[0]}`
+  }
+}

@@ -1,0 +1,228 @@
+/** Makes the command of a statement. All that asks the cluster or the registry happens here, and only once. */
+import { crc32c } from '@ottla/base'
+import { SqlError, withPlace } from '../errors.ts'
+import { writerFor } from '../formats/writer.ts'
+import {
+  type Create,
+  type Drop,
+  declaredName,
+  type InsertSelect,
+  type Properties,
+  type Select,
+  type Statement,
+} from '../language/syntax.ts'
+import { tokensOf } from '../language/tokens.ts'
+import { type Planned, planned } from '../plan/query.ts'
+import { applicationIdOf, commitStart, type Environment } from '../run/environment.ts'
+import { inputsOf } from '../run/inputs.ts'
+import { localRows } from '../run/local-topology.ts'
+import { copyReader } from '../run/masking.ts'
+import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
+import type { Catalog, Command, PersistentQuery } from './catalog.ts'
+import { checkKey, declared, sinkOf } from './declare.ts'
+import { checkProperties, integerIn } from './properties.ts'
+import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
+
+export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | 'terminate' }>
+
+/**
+ * Checks a statement, and prepares the cluster for it: it creates the topic, registers the schemas, and commits where a
+ * query begins. Resolves to null if there is nothing to do, as after `if not exists`. Rejects with SqlError, KafkaError
+ * or SchemaError.
+ */
+export async function commandOf(
+  statement: Change,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<Command | null> {
+  const command = await draftOf(statement, catalog, environment)
+  if (command === null) return null
+  const problem = catalog.problemOf(command)
+  if (problem !== null) throw new SqlError(problem)
+  if (command.type === 'create')
+    await prepare(command.source, command.query, (statement as Create).properties, environment)
+  if ('query' in command && command.query !== null) await commitStart(command.query, environment)
+  return command
+}
+
+/** The command without any change of the cluster. */
+export async function draftOf(statement: Change, catalog: Catalog, environment: Environment): Promise<Command | null> {
+  if (statement.type === 'drop') return dropOf(statement, catalog)
+  if (statement.type === 'terminate') {
+    const { id } = statement
+    return { type: 'terminate', ids: id === null ? [...catalog.queries.keys()] : [queryIdOf(id, catalog)] }
+  }
+  if (statement.type === 'insert select')
+    return { type: 'insert', query: await insertOf(statement, catalog, environment) }
+  const { select, text, ifExists, kind } = statement
+  if (ifExists === 'skip' && catalog.source(statement.name) !== undefined) return null
+  const replaces = ifExists === 'replace'
+  if (select === null)
+    return { type: 'create', source: await declared(statement, text, environment.registry), query: null, replaces }
+  const { sources, plan } = await checked(text, select, catalog, environment)
+  const sink = sinkOf(statement, text, plan, sources[0]!)
+  const id = `${kind === 'stream' ? 'CSAS' : 'CTAS'}_${sink.name.toUpperCase()}_${catalog.version}`
+  return {
+    type: 'create',
+    source: sink,
+    query: queryOf({ id, statement: text, ownsSink: true, sources, sink }, select, environment),
+    replaces,
+  }
+}
+
+export function queryIdOf(id: Drop['name'], catalog: Catalog): string {
+  return catalog.queries.has(id.text) ? id.text : declaredName(id)
+}
+
+function dropOf({ name, kind, ifExists, deletesTopic }: Drop, catalog: Catalog): Command | null {
+  const source = catalog.source(name)
+  if (source === undefined && ifExists) return null
+  if (source !== undefined && source.kind !== kind)
+    throw new SqlError(`${source.name} is a ${source.kind}: write drop ${source.kind}`)
+  if (source?.isReadOnly === true && deletesTopic) throw new SqlError(`${source.name} is read-only, so its topic stays`)
+  const other = [...catalog.sources.values()].find((one) => one !== source && one.topic === source?.topic)
+  if (deletesTopic && other !== undefined) throw new SqlError(`${other.name} has the same topic. Drop it first`)
+  return { type: 'drop', name: source?.name ?? declaredName(name), deletesTopic }
+}
+
+async function checked(
+  text: string,
+  select: Select,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<{ readonly sources: Source[]; readonly plan: Planned }> {
+  if (select.limit !== null) throw new SqlError('"limit" is not possible here, because the query goes on')
+  if (select.orderBy.length > 0)
+    throw new SqlError('"order by" is not possible here, because a topic has the order of its changes')
+  const inputs = await inputsOf(select, catalog, environment, (topics) => copyReader(text, topics, environment, true))
+  const sources = inputs.sources
+  const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, life: 'persistent' } as const
+  return { sources, plan: withPlace(text, () => planned(select, options)) }
+}
+
+async function insertOf(
+  insert: InsertSelect & Statement,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<PersistentQuery> {
+  const { text, select, properties } = insert
+  checkProperties(properties, 'insert')
+  const sink = writable(insert.name, catalog)
+  const { sources, plan } = await checked(text, select, catalog, environment)
+  if (sink.kind !== 'stream' || plan.kind !== 'stream')
+    throw new SqlError('"insert into ... select" adds the rows of a stream to a stream')
+  if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
+  const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
+  const given = [...keys, ...plan.columns.filter(({ role }) => role === 'value')]
+  const wanted = [...keyColumns(sink), ...valueColumns(sink).filter(({ role }) => role === 'value')]
+  const fits = (from: SqlType, to: SqlType): boolean =>
+    typeText(commonType([to, from]) ?? from) === typeText(to) ||
+    (from.kind === 'DECIMAL' && isNumeric(to) && from.precision === undefined)
+  const isSame =
+    given.length === wanted.length &&
+    given.every(
+      ({ name, role, type }, at) =>
+        name.toUpperCase() === wanted[at]!.name.toUpperCase() &&
+        role === wanted[at]!.role &&
+        fits(type, wanted[at]!.type),
+    )
+  if (isTyped(sink) && !isSame) {
+    const listed = (all: typeof given): string =>
+      all.map(({ name, type, role }) => `${name} ${typeText(type)}${role === 'key' ? ' KEY' : ''}`).join(', ')
+    throw new SqlError(`the query has the columns ${listed(given)}, but ${sink.name} has ${listed(wanted)}`)
+  }
+  const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
+  return queryOf({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
+}
+
+export function writable(name: Drop['name'], catalog: Catalog): Source {
+  const sink = catalog.source(name)
+  if (sink === undefined)
+    throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
+  if (sink.isReadOnly) throw new SqlError(`${sink.name} is read-only`)
+  return sink
+}
+
+function queryOf(
+  parts: Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>,
+  select: Select,
+  environment: Environment,
+): PersistentQuery {
+  const { statement, sources, sink } = parts
+  if (sources.some(({ topic }) => topic === sink.topic))
+    throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
+  const declarations = [...sources, ...(parts.ownsSink ? [] : [sink])].map((source) => source.statement)
+  const applicationId = applicationIdOf(sink.topic, checksum([statement, ...declarations].join('\n')))
+  return {
+    ...parts,
+    applicationId,
+    start: select.start ?? environment.start ?? 'beginning',
+    unmask: environment.unmask === true,
+  }
+}
+
+/** Spaces and comments do not matter. Quotes do: `'b'` is a text, and `b` is a column. */
+export function checksum(text: string): string {
+  const tokens = tokensOf(text).filter((token) => token.text !== ';')
+  const sum = crc32c(Buffer.from(tokens.map(({ at, end }) => text.slice(at, end)).join(' ')))
+  return (sum >>> 0).toString(16).padStart(8, '0')
+}
+
+/** Creates the topic of a source, or checks the existing one. */
+async function prepare(
+  source: Source,
+  query: PersistentQuery | null,
+  properties: Properties,
+  { kafka, registry }: Environment,
+): Promise<void> {
+  const { topics, groups } = kafka.admin()
+  const { topic: name, kind, window } = source
+  const all = await topics.list({ internal: true })
+  const countOf = (topic: string | undefined): number | undefined =>
+    all.find((one) => one.name === topic)?.partitions.length
+  const [wanted, replicationFactor, retentionMs] = [
+    integerIn(properties, 'PARTITIONS', 1),
+    integerIn(properties, 'REPLICAS', 1),
+    integerIn(properties, 'RETENTION_MS', -1),
+  ]
+  const existing = all.find((one) => one.name === name)
+  const configs = {
+    'cleanup.policy':
+      properties['CLEANUP_POLICY'] ?? (kind === 'stream' ? 'delete' : window === null ? 'compact' : 'compact,delete'),
+    ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
+  }
+  if (existing === undefined) {
+    const partitions = wanted ?? countOf(query?.sources[0]!.topic)
+    if (partitions === undefined)
+      throw new SqlError(`there is no topic "${name}". To create it, add for example partitions = 1 to "with"`)
+    await writerFor(source, registry)
+    await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
+    return
+  }
+  const settings =
+    retentionMs === undefined && !('CLEANUP_POLICY' in properties) ? {} : await settingsOf(name, { kafka })
+  const has = {
+    PARTITIONS: existing.partitions.length,
+    REPLICAS: existing.partitions[0]!.replicas.length,
+    RETENTION_MS: settings['retention.ms'],
+    CLEANUP_POLICY: settings['cleanup.policy'],
+  }
+  for (const [property, value] of Object.entries(has)) {
+    if (property in properties && properties[property] !== `${value}`)
+      throw new SqlError(`the topic ${name} exists, and its ${property} is ${value}. Leave out the property`)
+  }
+  if (query === null) return
+  if (source.value.format === 'AUTO' && (await groups.committed(query.applicationId)).length === 0) {
+    const advice = `Choose another name. If another query has made it: \`ottla sql "drop ${kind} ${name} delete topic"\``
+    throw new SqlError(`the topic ${name} exists, and this query has not made it. ${advice}`)
+  }
+  await writerFor(source, registry)
+}
+
+async function settingsOf(
+  topic: string,
+  { kafka }: Pick<Environment, 'kafka'>,
+): Promise<Record<string, string | null | undefined>> {
+  const [configs] = await kafka.admin().configs.describe({ type: 'topic', name: topic })
+  return Object.fromEntries(configs!.entries.map(({ name, value }) => [name, value]))
+}

@@ -1,0 +1,115 @@
+/** The source that a `create` makes. */
+import type { RegistryClient } from '@ottla/schema'
+import { SqlError } from '../errors.ts'
+import { latestSchema, SCHEMA_TYPES } from '../formats/schemas.ts'
+import { type Create, declaredName } from '../language/syntax.ts'
+import type { Planned } from '../plan/query.ts'
+import { isPseudoColumn } from '../plan/scope.ts'
+import { type SqlType, structOf, typeText } from '../types/type.ts'
+import { checkProperties, encodingIn, fitted, timestampIn, windowIn } from './properties.ts'
+import { type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
+
+const HEADERS = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
+
+/** `create stream orders (...) with (...)`. Missing columns come from the registry. */
+export async function declared(create: Create, statement: string, registry: RegistryClient): Promise<Source> {
+  const { kind, properties, isReadOnly } = create
+  checkProperties(properties, 'declaration')
+  const topic = properties['KAFKA_TOPIC']
+  if (topic === undefined)
+    throw new SqlError("a declaration needs its topic: with (kafka_topic = 'orders', value_format = 'json')")
+  const [key, value] = [encodingIn(properties, 'KEY', { format: 'KAFKA' }), encodingIn(properties, 'VALUE', null)]
+  const inferred = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
+    if (SCHEMA_TYPES[encoding.format] === undefined || create.columns.some((one) => one.role === role)) return []
+    const type = (await latestSchema(registry, `${topic}-${role}`, encoding))?.type
+    if (type === undefined) return []
+    const isWhole =
+      role === 'key' ? encoding.format !== 'PROTOBUF' : properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'
+    const upper = inUpperCase(type)
+    if (!isWhole && upper.kind === 'STRUCT') return upper.fields.map((field) => ({ ...field, role }))
+    if (isWhole) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: upper, role }]
+    throw new SqlError(`the schema of ${topic} has no fields. Add wrap_single_value = false`)
+  }
+  const columns = [...(await inferred('key', key)), ...create.columns, ...(await inferred('value', value))]
+  if (!columns.some(({ role }) => role === 'value')) {
+    const reason =
+      SCHEMA_TYPES[value.format] === undefined
+        ? ''
+        : `the registry has no ${value.format} schema for ${topic}-value, so `
+    throw new SqlError(`${reason}the statement needs the columns of the value, for example (id int, total double)`)
+  }
+  if (kind === 'table' && keyColumns({ columns }).length === 0)
+    throw new SqlError('a table needs a key, for example (id int primary key, ...)')
+  const given = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
+  return completed({ ...given, window: windowIn(properties) }, create)
+}
+
+/** `create stream large as select ...`. `first` is the source of `from`. */
+export function sinkOf(create: Create, statement: string, plan: Planned, first: Source): Source {
+  const { kind, properties } = create
+  checkProperties(properties, 'query')
+  if (kind !== plan.kind) {
+    const reason = plan.kind === 'table' ? 'the result has one row for each key' : 'each record makes a new row'
+    throw new SqlError(`${reason}: write create ${plan.kind} ${create.name.text} as ...`)
+  }
+  const key = encodingIn(properties, 'KEY', first.key)
+  const name = isTyped(first) ? declaredName(create.name) : create.name.text
+  if (isTyped({ key })) checkKey(plan)
+  const keys = plan.keyNames.flatMap((one) => plan.columns.filter((column) => column.name === one))
+  // A windowed source brings its bounds, and they stay in the key.
+  const values = plan.columns.filter(
+    ({ role, name }) => role === 'value' && !(first.window && /^WINDOW(?:START|END)$/.test(name)),
+  )
+  if (isTyped({ key }) && values.length === 0)
+    throw new SqlError('the result needs a column besides its key. as_value(id) copies a key column into the value')
+  const value = encodingIn(properties, 'VALUE', first.value)
+  if (isTyped({ key }) && value.format === 'AUTO')
+    throw new SqlError('with a KEY_FORMAT, "with" also needs a VALUE_FORMAT')
+  const given = {
+    name,
+    kind,
+    topic: properties['KAFKA_TOPIC'] ?? name,
+    columns: [...keys, ...values],
+    isReadOnly: false,
+    statement,
+  }
+  const hasNewKey = key.format === 'NONE' && keys.length > 0 && first.key.format === 'NONE'
+  return completed(
+    { ...given, key: hasNewKey ? { format: 'KAFKA' } : key, value, window: isTyped({ key }) ? plan.window : null },
+    create,
+  )
+}
+
+/** As in ksqlDB, a persistent query selects the columns of its key. */
+export function checkKey({ keyNames, keyTexts, kind }: Planned): void {
+  const missing = keyTexts.filter((_, at) => keyNames[at] === null)
+  if (missing.length > 0)
+    throw new SqlError(`the key of the result is ${missing.join(' and ')}, so the query must select that, too`)
+  if (kind === 'table' && keyNames.length === 0)
+    throw new SqlError('a table needs a key. Write for example: select 1 as id, count(*) ... group by 1')
+}
+
+function completed(source: Omit<Source, 'timestamp'>, { properties }: Create): Source {
+  const { columns, topic } = source
+  if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`"${topic}" cannot be the name of a topic. Set KAFKA_TOPIC`)
+  for (const [at, { name, type, role, header }] of columns.entries()) {
+    if (columns.findIndex((one) => one.name === name) < at) throw new SqlError(`two columns are called ${name}`)
+    if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_'))
+      throw new SqlError(`each row has ${name} already. Give the column another name`)
+    const wanted = header === undefined ? HEADERS : 'BYTES'
+    if (role === 'header' && typeText(type) !== wanted)
+      throw new SqlError(`the column ${name} must have the type ${wanted}`)
+  }
+  return {
+    ...source,
+    key: fitted(source.key, 'KEY', keyColumns(source), properties),
+    value: fitted(source.value, 'VALUE', valueColumns(source), properties),
+    timestamp: timestampIn(properties, columns),
+  }
+}
+
+function inUpperCase(type: SqlType): SqlType {
+  if ('item' in type) return { ...type, item: inUpperCase(type.item) }
+  if (type.kind !== 'STRUCT') return type
+  return structOf(type.fields.map((field) => ({ name: field.name.toUpperCase(), type: inUpperCase(field.type) })))
+}

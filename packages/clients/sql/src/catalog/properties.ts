@@ -1,0 +1,109 @@
+/** What `with (...)` says. A property that is not known is an error. */
+import { SqlError } from '../errors.ts'
+import { KAFKA_TYPES } from '../formats/plain.ts'
+import { SCHEMA_TYPES } from '../formats/schemas.ts'
+import { partsOf } from '../functions/time-patterns.ts'
+import { Cursor } from '../language/cursor.ts'
+import { duration } from '../language/durations.ts'
+import type { Properties } from '../language/syntax.ts'
+import { named, type SqlType, typeText } from '../types/type.ts'
+import type { Column, Encoding, Source } from './source.ts'
+
+const FORMATS = ['KAFKA', 'JSON', 'JSON_SR', 'AVRO', 'PROTOBUF', 'DELIMITED', 'NONE'] as const
+const COMMON = `KAFKA_TOPIC PARTITIONS REPLICAS RETENTION_MS CLEANUP_POLICY FORMAT KEY_FORMAT VALUE_FORMAT KEY_DELIMITER
+  VALUE_DELIMITER WRAP_SINGLE_VALUE KEY_SCHEMA_FULL_NAME VALUE_SCHEMA_FULL_NAME VALUE_AVRO_SCHEMA_FULL_NAME TIMESTAMP TIMESTAMP_FORMAT`.split(
+  /\s+/,
+)
+const KNOWN = { declaration: [...COMMON, 'WINDOW_TYPE', 'WINDOW_SIZE'], query: COMMON, insert: ['QUERY_ID'] }
+const DELIMITERS: Readonly<Record<string, string>> = { TAB: '\t', SPACE: ' ' }
+
+export function checkProperties(properties: Properties, use: 'declaration' | 'query' | 'insert'): void {
+  const unknown = Object.keys(properties).find((name) => !KNOWN[use].includes(name))
+  if (unknown !== undefined)
+    throw new SqlError(`the property ${unknown} is not supported here. There are ${KNOWN[use].join(', ')}`)
+  if ('FORMAT' in properties && ('KEY_FORMAT' in properties || 'VALUE_FORMAT' in properties))
+    throw new SqlError('FORMAT is for both the key and the value, so leave out KEY_FORMAT and VALUE_FORMAT')
+}
+
+export function integerIn(properties: Properties, name: string, least: number): number | undefined {
+  const text = properties[name]
+  if (text === undefined || (/^-?\d{1,15}$/.test(text) && Number(text) >= least))
+    return text === undefined ? text : Number(text)
+  throw new SqlError(`${name} must be an integer from ${least} on`)
+}
+
+/** The format with its settings. Without properties, it is that of `inherited`. */
+export function encodingIn(properties: Properties, part: 'KEY' | 'VALUE', inherited: Encoding | null): Encoding {
+  const given = (properties[`${part}_FORMAT`] ?? properties['FORMAT'])?.toUpperCase()
+  const format = given === undefined ? inherited?.format : FORMATS.find((one) => one === given)
+  if (format === undefined) throw new SqlError(`"with" needs ${part}_FORMAT with one of ${FORMATS.join(', ')}`)
+  const sign = properties[`${part}_DELIMITER`]
+  const delimiter =
+    sign === undefined
+      ? format === inherited?.format
+        ? inherited.delimiter
+        : undefined
+      : (DELIMITERS[sign.toUpperCase()] ?? sign)
+  if (delimiter !== undefined && (format !== 'DELIMITED' || delimiter.length !== 1))
+    throw new SqlError(`${part}_DELIMITER is one character, TAB or SPACE, and is for the format DELIMITED`)
+  const schemaName = properties[`${part}_SCHEMA_FULL_NAME`] ?? properties[`${part}_AVRO_SCHEMA_FULL_NAME`]
+  if (schemaName !== undefined && format !== 'AVRO' && format !== 'PROTOBUF')
+    throw new SqlError(`${part}_SCHEMA_FULL_NAME is for AVRO and PROTOBUF`)
+  return { format, ...(delimiter !== undefined && { delimiter }), ...(schemaName !== undefined && { schemaName }) }
+}
+
+/** Checks that the format can store the columns. As in ksqlDB, a single key column is stored as it is. */
+export function fitted(
+  encoding: Encoding,
+  part: 'KEY' | 'VALUE',
+  columns: readonly Column[],
+  properties: Properties,
+): Encoding {
+  const { format } = encoding
+  const wraps = part === 'VALUE' ? properties['WRAP_SINGLE_VALUE']?.toLowerCase() : undefined
+  const canUnwrap = columns.length === 1 && ['JSON', 'JSON_SR', 'AVRO'].includes(format)
+  if (wraps !== undefined && !(canUnwrap && ['true', 'false'].includes(wraps)))
+    throw new SqlError('WRAP_SINGLE_VALUE is true or false, and is for one value column in JSON, JSON_SR or AVRO')
+  if (format === 'AUTO') return encoding
+  const advice = `Choose another ${part}_FORMAT, for example JSON`
+  if (columns.length > (format === 'NONE' ? 0 : format === 'KAFKA' ? 1 : Number.POSITIVE_INFINITY))
+    throw new SqlError(`the format ${format} cannot store ${columns.map(({ name }) => name).join(' and ')}. ${advice}`)
+  for (const { name, type } of columns) {
+    const isNested = 'item' in type || type.kind === 'STRUCT'
+    if (SCHEMA_TYPES[format] !== undefined && isOpen(type))
+      throw new SqlError(
+        `the format ${format} needs the exact type of ${name}. Give it one, for example with cast(${name} as double)`,
+      )
+    if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested)
+      throw new SqlError(`the format ${format} cannot store ${name} ${typeText(type)}. ${advice}`)
+  }
+  return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
+}
+
+function isOpen(type: SqlType): boolean {
+  if (type.kind === 'STRUCT') return type.fields.some((field) => isOpen(field.type))
+  return 'item' in type
+    ? isOpen(type.item)
+    : type.kind === 'ANY' || (type.kind === 'DECIMAL' && type.precision === undefined)
+}
+
+export function timestampIn(properties: Properties, columns: readonly Column[]): Source['timestamp'] {
+  const { TIMESTAMP: name, TIMESTAMP_FORMAT: pattern = null } = properties
+  if (name === undefined && pattern === null) return null
+  const column = named(columns, name?.replaceAll('`', '') ?? '')
+  if (column === undefined)
+    throw new SqlError(`TIMESTAMP must name one of the columns ${columns.map((one) => one.name).join(', ')}`)
+  const { kind } = column.type
+  if (pattern === null ? kind !== 'BIGINT' && kind !== 'TIMESTAMP' : kind !== 'STRING')
+    throw new SqlError('the column of TIMESTAMP is a BIGINT or a TIMESTAMP, or a STRING with a TIMESTAMP_FORMAT')
+  if (pattern !== null) partsOf(pattern)
+  return { column: column.name, pattern }
+}
+
+export function windowIn({ WINDOW_TYPE: given, WINDOW_SIZE: size }: Properties): Source['window'] {
+  if (given === undefined && size === undefined) return null
+  const type = (['tumbling', 'hopping', 'session'] as const).find((one) => one === given?.toLowerCase())
+  if (type === undefined || (type === 'session') !== (size === undefined))
+    throw new SqlError("WINDOW_TYPE is 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
+  return { type, sizeMs: size === undefined ? 0 : duration(new Cursor(size), "WINDOW_SIZE = '1 hour'") }
+}

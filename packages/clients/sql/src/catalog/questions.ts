@@ -1,0 +1,141 @@
+/** The results of `show`, `describe` and `explain`, as data. */
+import { SqlError, withPlace } from '../errors.ts'
+import { aggregateNames } from '../functions/aggregates.ts'
+import { functionNames } from '../functions/functions.ts'
+import { declaredName, type Question, type Statement } from '../language/syntax.ts'
+import { planned } from '../plan/query.ts'
+import type { JsonObject } from '../plan/row.ts'
+import type { Environment } from '../run/environment.ts'
+import { inputsOf } from '../run/inputs.ts'
+import { localRows } from '../run/local-topology.ts'
+import { queryReader } from '../run/masking.ts'
+import { topologyOf } from '../run/topology.ts'
+import { typeText } from '../types/type.ts'
+import type { Catalog, PersistentQuery } from './catalog.ts'
+import { draftOf, queryIdOf } from './commands.ts'
+import type { Column, Source } from './source.ts'
+
+export type Answer =
+  | { readonly type: 'streams' | 'tables'; readonly sources: readonly Source[] }
+  | {
+      readonly type: 'topics'
+      readonly topics: readonly { readonly name: string; readonly partitions: number; readonly replicas: number }[]
+    }
+  | { readonly type: 'queries'; readonly queries: readonly PersistentQuery[] }
+  | {
+      readonly type: 'functions'
+      readonly functions: readonly { readonly name: string; readonly type: 'SCALAR' | 'AGGREGATE' | 'TABLE' }[]
+    }
+  | {
+      readonly type: 'source'
+      readonly source: Source
+      readonly readers: readonly PersistentQuery[]
+      readonly writers: readonly PersistentQuery[]
+    }
+  /** `query` is null for a `select`. `topology` is the description of Kafka Streams. */
+  | {
+      readonly type: 'plan'
+      readonly query: PersistentQuery | null
+      readonly columns: readonly Column[]
+      readonly topology: string
+    }
+
+/** Changes nothing. `describe` also takes an undeclared topic. Rejects with SqlError or KafkaError. */
+export async function answerTo(question: Question, catalog: Catalog, environment: Environment): Promise<Answer> {
+  if (question.type === 'explain') return await explained(question.subject, catalog, environment)
+  if (question.type === 'describe') {
+    const { name } = question
+    const reading = { from: { name, alias: name, isTable: false }, joins: [] }
+    const source =
+      catalog.source(name) ??
+      (await inputsOf(reading, catalog, environment, (topics) => queryReader('', topics, environment))).sources[0]!
+    return { type: 'source', source, ...catalog.queriesOf(source.name) }
+  }
+  const { what } = question
+  if (what === 'queries') return { type: what, queries: [...catalog.queries.values()] }
+  if (what === 'streams' || what === 'tables')
+    return { type: what, sources: [...catalog.sources.values()].filter(({ kind }) => `${kind}s` === what) }
+  if (what === 'functions') {
+    const all = { SCALAR: functionNames, AGGREGATE: aggregateNames, TABLE: ['explode'] }
+    const functions = (['SCALAR', 'AGGREGATE', 'TABLE'] as const).flatMap((type) =>
+      all[type].map((name) => ({ name: name.toUpperCase(), type })),
+    )
+    return { type: what, functions }
+  }
+  const topics = (await environment.kafka.admin().topics.list({ internal: true }))
+    .filter(({ name }) => what === 'all topics' || !/^_|^sql-.+-[\da-f]{8}-/.test(name))
+    .map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.length,
+      replicas: partitions[0]?.replicas.length ?? 0,
+    }))
+  return { type: 'topics', topics }
+}
+
+async function explained(
+  subject: Extract<Question, { type: 'explain' }>['subject'],
+  catalog: Catalog,
+  environment: Environment,
+): Promise<Answer> {
+  if ('type' in subject && subject.type === 'select') {
+    const { select, text } = subject
+    const { sources } = await inputsOf(select, catalog, environment, (topics) => queryReader(text, topics, environment))
+    const options = {
+      sources,
+      read: localRows,
+      now: () => 0,
+      onProblem: () => {},
+      life: select.emit === null ? 'ends' : 'goes on',
+    } as const
+    const { columns, builder } = withPlace(text, () => planned(select, options))
+    return { type: 'plan', query: null, columns, topology: builder.build().describe() }
+  }
+  const query =
+    'type' in subject
+      ? await draftedQuery(subject, catalog, environment)
+      : catalog.queries.get(queryIdOf(subject, catalog))
+  if (query === undefined) {
+    throw new SqlError(
+      'type' in subject
+        ? 'this statement starts no query'
+        : `there is no query ${declaredName(subject)}. \`show queries\` lists all`,
+    )
+  }
+  return {
+    type: 'plan',
+    query,
+    columns: query.sink.columns,
+    topology: (await topologyOf(query, environment)).topology.describe(),
+  }
+}
+
+async function draftedQuery(
+  statement: Statement,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<PersistentQuery | undefined> {
+  const command =
+    statement.type === 'create' || statement.type === 'insert select'
+      ? await draftOf(statement, catalog, environment)
+      : null
+  return command !== null && 'query' in command ? (command.query ?? undefined) : undefined
+}
+
+/** An answer as the rows of a table. Of a source or a plan, these are the columns. */
+export function rowsOf(answer: Answer): JsonObject[] {
+  if (answer.type === 'topics') return [...answer.topics]
+  if (answer.type === 'functions') return [...answer.functions]
+  if (answer.type === 'queries')
+    return answer.queries.map(({ id, sink, statement }) => ({ id, sink: sink.name, topic: sink.topic, statement }))
+  if ('sources' in answer) {
+    return answer.sources.map(({ name, topic, key, value, window }) => ({
+      name,
+      topic,
+      key_format: key.format,
+      value_format: value.format,
+      window: window?.type ?? null,
+    }))
+  }
+  const { columns } = answer.type === 'source' ? answer.source : answer
+  return columns.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
+}

@@ -1,0 +1,51 @@
+import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
+
+/** `AUTO` is the format of undeclared topics: each record shows whether it is JSON, has a schema, or is plain. */
+export type Format = 'KAFKA' | 'JSON' | 'JSON_SR' | 'AVRO' | 'PROTOBUF' | 'DELIMITED' | 'NONE' | 'AUTO'
+
+export type Column = ColumnDefinition
+
+/** How a key or a value is stored. */
+export interface Encoding {
+  readonly format: Format
+  /** For `DELIMITED`. Default: a comma. */
+  readonly delimiter?: string
+  /** True if a single column is stored as it is, and not as the field of an object. */
+  readonly isUnwrapped?: boolean
+  /** The full name of the Avro record or the Protobuf message. */
+  readonly schemaName?: string
+}
+
+/** A stream or a table. It is plain JSON. */
+export interface Source {
+  readonly name: string
+  readonly kind: SourceKind
+  readonly topic: string
+  /** Empty for an undeclared topic without records, whose names cannot be checked. */
+  readonly columns: readonly Column[]
+  readonly key: Encoding
+  readonly value: Encoding
+  /** For keys with a window. Sessions have no size. */
+  readonly window: { readonly type: 'tumbling' | 'hopping' | 'session'; readonly sizeMs: number } | null
+  /** The column with the time of each row. null: the time of the record. */
+  readonly timestamp: { readonly column: string; readonly pattern: string | null } | null
+  readonly isReadOnly: boolean
+  /** The text that has declared it. Empty for an undeclared topic. */
+  readonly statement: string
+}
+
+/** False for undeclared topics, and for the results of queries over them: their records decide what they contain. */
+export const isTyped = (source: Pick<Source, 'key'>): boolean => source.key.format !== 'AUTO'
+
+export const keyColumns = ({ columns }: Pick<Source, 'columns'>): Column[] =>
+  columns.filter(({ role }) => role === 'key')
+
+/** The columns in the value of a record. A key of the format `AUTO` has no types, so its columns are there, too. */
+export const valueColumns = (source: Pick<Source, 'columns' | 'key'>): Column[] =>
+  source.columns.filter(({ role }) => role === 'value' || (role === 'key' && !isTyped(source)))
+
+export function undeclared(topic: string, columns: readonly Column[]): Source {
+  const auto = { format: 'AUTO' } as const
+  const plain = { window: null, timestamp: null, isReadOnly: false, statement: '' }
+  return { name: topic, kind: 'stream', topic, columns, key: auto, value: auto, ...plain }
+}

@@ -1,0 +1,57 @@
+/** The formats `KAFKA`, which is that of Java's serializers, and `DELIMITED`. */
+import { Decimal } from '@ottla/base'
+import { BadRecord } from '../errors.ts'
+import { simplest } from '../functions/numbers.ts'
+import { asText } from '../functions/text.ts'
+import type { Value } from '../language/syntax.ts'
+import type { Field, SqlType } from '../types/type.ts'
+import { jsonValue } from './json.ts'
+
+const SIZES: Readonly<Record<string, number>> = { INTEGER: 4, BIGINT: 8, DOUBLE: 8 }
+export const KAFKA_TYPES: readonly string[] = [...Object.keys(SIZES), 'STRING', 'BYTES']
+
+export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
+  if (kind === 'STRING') return bytes.toString()
+  if (kind === 'BYTES') return Buffer.from(bytes)
+  if (bytes.length !== SIZES[kind])
+    throw new BadRecord(`${kind} in the format KAFKA has ${SIZES[kind]} bytes, and not ${bytes.length}`)
+  return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplest(Decimal.fromBytes(bytes, 0))
+}
+
+export function toKafka(value: Value, { kind }: SqlType): Buffer {
+  if (kind === 'STRING' || kind === 'BYTES') return Buffer.from(value as string)
+  const bytes = Buffer.alloc(SIZES[kind]!)
+  if (kind === 'DOUBLE') bytes.writeDoubleBE(value as number)
+  else if (kind === 'INTEGER') bytes.writeInt32BE(value as number)
+  else bytes.writeBigInt64BE(BigInt(value as number))
+  return bytes
+}
+
+/** One line of CSV. An empty field is null. */
+export function fromDelimited(text: string, fields: readonly Field[], delimiter: string): Value[] {
+  const cells = ['']
+  let isQuoted = false
+  const line = text.replace(/\r?\n$/, '')
+  for (let at = 0; at < line.length && cells.length <= fields.length; at++) {
+    const one = line[at]!
+    if (one === '"' && isQuoted && line[at + 1] === '"') cells[cells.length - 1] += line[at++]!
+    else if (one === '"' && (isQuoted || cells.at(-1) === '')) isQuoted = !isQuoted
+    else if (one === delimiter && !isQuoted) cells.push('')
+    else cells[cells.length - 1] += one
+  }
+  if (cells.length !== fields.length || isQuoted) throw new BadRecord(`the line does not have ${fields.length} fields`)
+  return cells.map((cell, at) => {
+    const { kind } = fields[at]!.type
+    if (cell === '') return null
+    if (kind === 'BOOLEAN' && /^(?:true|false)$/i.test(cell)) return /^t/i.test(cell)
+    return /^(?:DATE|TIME)/.test(kind) && /^-?\d+$/.test(cell) ? Number(cell) : cell
+  })
+}
+
+export function toDelimited(values: readonly Value[], delimiter: string): string {
+  const cell = (value: Value): string => {
+    const text = value === null ? '' : asText(jsonValue(value))
+    return text.includes(delimiter) || /["\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  }
+  return values.map(cell).join(delimiter)
+}

@@ -1,0 +1,128 @@
+/** Makes the rows of a source from its records. */
+import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
+import { MASKED } from '@ottla/schema'
+import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
+import { BadRecord, SqlError } from '../errors.ts'
+import { timeOf } from '../functions/time.ts'
+import { parsedTime } from '../functions/time-patterns.ts'
+import type { Value } from '../language/syntax.ts'
+import { isObject, type JsonObject, type Row, type Window } from '../plan/row.ts'
+import type { RecordReader } from '../run/records.ts'
+import { coerced, coercedFields } from '../types/coerce.ts'
+import { BIGINT } from '../types/type.ts'
+import { fromDelimited, fromKafka } from './plain.ts'
+import { windowSize } from './writer.ts'
+
+export type Stored = Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>
+
+/**
+ * Resolves to null for a record that does not fit a declared source, and reports it. Rejects with SqlError for all
+ * other failures, such as that of the registry.
+ */
+export async function rowOf(
+  source: Source,
+  record: Stored,
+  reader: RecordReader,
+  onProblem: (message: string) => void,
+): Promise<Row | null> {
+  const { topic, key, timestamp, partition, offset, headers } = record
+  try {
+    const value = record.value && (await valueIn(source, record.value, headers, reader))
+    const plain = { id: key && key.toString('latin1'), value, time: timestamp, partition, offset }
+    const row = {
+      ...plain,
+      ...(isTyped(source)
+        ? await keyIn(source, key, headers, reader)
+        : { key: [key && (await reader.key(topic, key, headers))] }),
+    }
+    return source.timestamp === null || value === null ? row : { ...row, time: timeIn(source, row) }
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error
+    const message = `${topic}, partition ${partition}, offset ${offset}: ${error.message}`
+    if (!(error instanceof BadRecord && isTyped(source))) throw new SqlError(message)
+    onProblem(`skipped a record of ${message}`)
+    return null
+  }
+}
+
+async function valueIn(source: Source, bytes: Buffer, headers: RecordHeaders, reader: RecordReader): Promise<Value> {
+  if (source.value.format === 'AUTO') return await reader.value(source.topic, bytes, headers)
+  const values = await columnsIn(source, 'value', valueColumns(source), bytes, headers, reader)
+  const ofHeaders = source.columns.filter(({ role }) => role === 'header')
+  return (
+    values && {
+      ...values,
+      ...Object.fromEntries(ofHeaders.map((column) => [column.name, headerValue(column, headers)])),
+    }
+  )
+}
+
+async function keyIn(
+  source: Source,
+  bytes: Buffer | null,
+  headers: RecordHeaders,
+  reader: RecordReader,
+): Promise<Pick<Row, 'key' | 'window'>> {
+  const [columns, size] = [keyColumns(source), windowSize(source)]
+  if (size > (bytes?.length ?? 0)) throw new BadRecord('the key has no window')
+  const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
+  const values = inner && (await columnsIn(source, 'key', columns, inner, headers, reader))
+  const key = columns.map(({ name }) => values?.[name] ?? null)
+  return size === 0 ? { key } : { key, window: windowIn(bytes!, source) }
+}
+
+function windowIn(bytes: Buffer, { window }: Source): Window {
+  const timeAt = (back: number): number => Number(fromKafka(bytes.subarray(-back).subarray(0, 8), BIGINT))
+  return { start: timeAt(8), end: window!.type === 'session' ? timeAt(16) : timeAt(8) + window!.sizeMs }
+}
+
+async function columnsIn(
+  source: Source,
+  part: 'key' | 'value',
+  columns: readonly Column[],
+  bytes: Buffer,
+  headers: RecordHeaders,
+  reader: RecordReader,
+): Promise<JsonObject | null> {
+  const { format, isUnwrapped, delimiter = ',' } = source[part]
+  const all = (values: readonly Value[]): JsonObject =>
+    Object.fromEntries(columns.map(({ name, type }, at) => [name, coerced(values[at]!, type, name)]))
+  const masks = (): JsonObject => all(columns.map(() => MASKED))
+  if (format === 'KAFKA' || format === 'DELIMITED') {
+    // These formats have no names, so a tag hides all columns.
+    if (await reader.isMasked(source.topic, bytes, headers, part)) return masks()
+    return all(
+      format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
+    )
+  }
+  const value = await reader.value(source.topic, bytes, headers, part)
+  if (value === null || value === MASKED) return value && masks()
+  if (isUnwrapped === true) return all([value])
+  if (!isObject(value)) throw new BadRecord(`the ${part} is no object in the format ${format}`)
+  return coercedFields(value, columns)
+}
+
+function headerValue({ header }: Column, headers: RecordHeaders): Value {
+  const all = Object.entries(headers).flatMap(([name, values]) =>
+    [values].flat().map((value) => ({ KEY: name, VALUE: value && Buffer.from(value) })),
+  )
+  return header === undefined ? all : (all.findLast(({ KEY }) => KEY === header)?.VALUE ?? null)
+}
+
+function timeIn(source: Source, { key, value }: Row): number {
+  const { column, pattern } = source.timestamp!
+  const inKey = isTyped(source) ? keyColumns(source).findIndex(({ name }) => name === column) : -1
+  return rowTime(inKey < 0 ? ((value as JsonObject)[column] ?? null) : key[inKey]!, column, pattern)
+}
+
+/** The ms in the column of `timestamp`. Throws BadRecord. */
+export function rowTime(value: Value, column: string, pattern: string | null): number {
+  let ms: number | undefined
+  try {
+    ms = (typeof value === 'string' && pattern !== null ? parsedTime(value, pattern) : timeOf(value))?.ms
+  } catch (error) {
+    throw new BadRecord(`${column}: ${(error as Error).message}`)
+  }
+  if (ms === undefined || ms < 0 || !Number.isSafeInteger(ms)) throw new BadRecord(`${column} has no time since 1970`)
+  return ms
+}

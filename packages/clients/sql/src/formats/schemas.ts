@@ -1,0 +1,111 @@
+/** The formats with a schema registry. */
+import {
+  bytesToSend,
+  encodedData,
+  type Framed,
+  formats,
+  isAvro,
+  isProtobuf,
+  type KnownSchema,
+  mismatch,
+  prefix,
+  type RegistryClient,
+  schemaForWriter,
+  withoutValues,
+  writerVersion,
+} from '@ottla/schema'
+import type { Encoding, Format } from '../catalog/source.ts'
+import { SqlError } from '../errors.ts'
+import { valueOf } from '../functions/json.ts'
+import type { Value } from '../language/syntax.ts'
+import { named, type SqlType } from '../types/type.ts'
+import { avroSchema, avroType, avroValue } from './avro.ts'
+import { jsonSchema, jsonType, jsonValue } from './json.ts'
+import { protobufSchema, protobufType, protobufValue } from './protobuf.ts'
+
+export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PROTOBUF: 'PROTOBUF', JSON_SR: 'JSON' }
+
+type Described = Pick<Framed, 'known' | 'message'>
+
+export function typeOfSchema({ known: { schema }, message }: Described): SqlType {
+  if (isAvro(schema)) return avroType(schema.type)
+  return isProtobuf(schema) ? protobufType(schema.parsed, message!) : jsonType(valueOf(schema.text))
+}
+
+/** Of a Protobuf file, the first message counts, unless the source names another one. */
+function described(known: KnownSchema, { schemaName }: Encoding): Described & { readonly path: number[] | null } {
+  if (!isProtobuf(known.schema)) return { known, message: null, path: null }
+  const messages = known.schema.parsed.file.messageType
+  const at = schemaName === undefined ? 0 : messages.findIndex(({ name }) => name === schemaName.split('.').at(-1))
+  if (messages[at] === undefined) throw new SqlError(`the schema has no message ${schemaName ?? ''}`.trim())
+  return { known, message: messages[at], path: [at] }
+}
+
+/** The latest version of a subject. null if it has none in this format. */
+export async function latestSchema(
+  registry: RegistryClient,
+  subject: string,
+  encoding: Encoding,
+): Promise<{ readonly id: number; readonly type: SqlType } | null> {
+  const latest = await registry.latestVersion(subject)
+  if (latest === null || (latest.schemaType ?? 'AVRO') !== SCHEMA_TYPES[encoding.format]) return null
+  return { id: latest.id, type: typeOfSchema(described(await registry.byId(latest.id, subject), encoding)) }
+}
+
+function ownSchema(type: SqlType, { format, schemaName }: Encoding): KnownSchema {
+  const schemaType = SCHEMA_TYPES[format]!
+  const text =
+    format === 'PROTOBUF'
+      ? protobufSchema(type.kind === 'STRUCT' ? type.fields : [], schemaName)
+      : JSON.stringify(format === 'AVRO' ? avroSchema(type, schemaName) : jsonSchema(type))
+  return { schemaType, schema: formats[schemaType]!.parse(text, []) }
+}
+
+/**
+ * Writes with the latest schema of the subject if that has all columns, and otherwise registers one. The rules of the
+ * subject apply. Rejects with SchemaError.
+ */
+export async function schemaWriter(
+  registry: RegistryClient,
+  place: { readonly topic: string; readonly part: 'key' | 'value' },
+  encoding: Encoding,
+  type: SqlType,
+): Promise<(value: Value) => Promise<Buffer>> {
+  const subject = `${place.topic}-${place.part}`
+  const latest = await latestSchema(registry, subject, encoding)
+  const { id, known } =
+    latest !== null && hasAll(latest.type, type)
+      ? { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
+      : await writerVersion(registry, subject, ownSchema(type, encoding), true)
+  const { path, ...target } = described(known, encoding)
+  const [{ schema }, names] = [known, typeOfSchema(target)]
+  const encoded = (value: Value): Buffer => {
+    if (isAvro(schema)) return encodedData(target, avroValue(value, schema.type))
+    if (isProtobuf(schema)) return encodedData(target, protobufValue(value, schema.parsed, target.message!))
+    const data = encodedData(target, jsonValue(value, names))
+    const wrong = mismatch({ ...target, data })
+    if (wrong !== null) throw new TypeError(wrong)
+    return data
+  }
+  return async (value) => {
+    let data: Buffer
+    try {
+      data = encoded(value)
+    } catch (error) {
+      throw new SqlError(
+        `a row does not fit the schema of ${subject}: ${(withoutValues(error, known) as Error).message}`,
+      )
+    }
+    return await bytesToSend(registry, { ...target, data, prefix: prefix({ id }, path) }, { ...place, subject })
+  }
+}
+
+function hasAll(schema: SqlType, wanted: SqlType): boolean {
+  if (schema.kind === 'ANY') return true
+  if (wanted.kind !== 'STRUCT')
+    return schema.kind === wanted.kind && (!('item' in wanted) || hasAll((schema as typeof wanted).item, wanted.item))
+  return wanted.fields.every(({ name, type }) => {
+    const field = schema.kind === 'STRUCT' ? named(schema.fields, name) : undefined
+    return field !== undefined && hasAll(field.type, type)
+  })
+}

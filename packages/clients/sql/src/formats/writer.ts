@@ -1,0 +1,82 @@
+import type { RegistryClient } from '@ottla/schema'
+import { type Column, type Encoding, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
+import { jsonText } from '../functions/json.ts'
+import { keyData, keyOf } from '../functions/text.ts'
+import type { Value } from '../language/syntax.ts'
+import type { JsonObject, Result, Window } from '../plan/row.ts'
+import { coerced } from '../types/coerce.ts'
+import { structOf } from '../types/type.ts'
+import { jsonValue } from './json.ts'
+import { toDelimited, toKafka } from './plain.ts'
+import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
+
+type Encode = (values: readonly Value[]) => Buffer | null | Promise<Buffer>
+
+export interface Written {
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+}
+
+/** `id` is the key of the result inside its query. Rejects with SqlError or SchemaError. */
+export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Promise<Written>
+
+/** Registers the schemas that the source needs. Rejects with SchemaError. */
+export async function writerFor(source: Source, registry: RegistryClient): Promise<Writer> {
+  const [keys, values] = [keyColumns(source), valueColumns(source)]
+  const { topic } = source
+  const encodeKey = await encoder(source.key, keys, registry, { topic, part: 'key' })
+  const encodeValue = await encoder(source.value, values, registry, { topic, part: 'value' })
+  const keyOfResult = async (
+    { key, id, window }: Omit<Result, 'order'>,
+    own?: string | null,
+  ): Promise<Buffer | null> => {
+    if (source.key.format !== 'AUTO') {
+      const bytes = key.every((one) => one === null) ? null : await encodeKey(key)
+      return bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes
+    }
+    if (id !== undefined) return id === null ? null : Buffer.from(id, 'latin1')
+    const text = own === undefined && key.some((one) => one !== null) ? keyOf(key) : (own ?? null)
+    return text === null ? null : Buffer.from(keyData(text))
+  }
+  const valueOfRow = (row: JsonObject): ReturnType<Encode> =>
+    source.value.format === 'AUTO'
+      ? Buffer.from(jsonText(row))
+      : encodeValue(values.map(({ name }) => (Object.hasOwn(row, name) ? row[name]! : null)))
+  return async (result, id) => ({
+    key: await keyOfResult(result, id),
+    value: result.row && (await valueOfRow(result.row)),
+  })
+}
+
+async function encoder(
+  encoding: Encoding,
+  columns: readonly Column[],
+  registry: RegistryClient,
+  place: Parameters<typeof schemaWriter>[1],
+): Promise<Encode> {
+  const { format, isUnwrapped = false, delimiter = ',' } = encoding
+  if (format === 'AUTO' || format === 'NONE' || columns.length === 0) return () => null
+  const type = isUnwrapped ? columns[0]!.type : structOf(columns)
+  const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, place, encoding, type)
+  return (given) => {
+    const values = columns.map((column, at) => coerced(given[at] ?? null, column.type, column.name))
+    if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
+    if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
+    const value = isUnwrapped ? values[0]! : Object.fromEntries(columns.map(({ name }, at) => [name, values[at]!]))
+    if (value === null) return null
+    return withSchema === null ? Buffer.from(jsonText(jsonValue(value))) : withSchema(value)
+  }
+}
+
+/** The bytes of Kafka Streams: the start of a window after the key, and for a session first its end. */
+function withWindow(key: Buffer, { start, end }: Window, type: string): Buffer {
+  const times = Buffer.alloc(type === 'session' ? 16 : 8)
+  times.writeBigInt64BE(BigInt(end))
+  times.writeBigInt64BE(BigInt(start), times.length - 8)
+  return Buffer.concat([key, times])
+}
+
+/** The number of bytes that the window of a source adds to its keys. */
+export function windowSize({ window, key }: Source): number {
+  return window === null || key.format === 'AUTO' ? 0 : window.type === 'session' ? 16 : 8
+}

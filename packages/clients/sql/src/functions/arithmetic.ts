@@ -1,0 +1,53 @@
+/** `+ - * / %`. As in ksqlDB, the types of the sides decide: integers drop the remainder, and doubles round. */
+import { Decimal } from '@ottla/base'
+import { BIGINT, DOUBLE, decimal, digitsOf, INTEGER, isInteger, NUMBER, type SqlType } from '../types/type.ts'
+import type { Numeric } from './define.ts'
+import { checked, divided, EXACT, simplest } from './numbers.ts'
+
+export type Operator = keyof typeof EXACT
+type Digits = NonNullable<ReturnType<typeof digitsOf>>
+
+interface Operation {
+  readonly type: SqlType
+  /** null after a division of exact numbers by zero. */
+  readonly run: (left: Numeric, right: Numeric) => Numeric | null
+}
+
+const FLOAT: Readonly<Record<Operator, (left: number, right: number) => number>> = {
+  '+': (left, right) => left + right,
+  '-': (left, right) => left - right,
+  '*': (left, right) => left * right,
+  '/': (left, right) => left / right,
+  '%': (left, right) => left % right,
+}
+
+export function operation(operator: Operator, left: SqlType, right: SqlType): Operation {
+  if (left.kind === 'DOUBLE' || right.kind === 'DOUBLE')
+    return { type: DOUBLE, run: (one, other) => FLOAT[operator](Number(one), Number(other)) }
+  if (isInteger(left) && isInteger(right)) {
+    const type = left.kind === 'BIGINT' || right.kind === 'BIGINT' ? BIGINT : INTEGER
+    return { type, run: operator === '/' ? quotient : EXACT[operator] }
+  }
+  const [one, other] = [digitsOf(left), digitsOf(right)]
+  if (one === null || other === null) return { type: NUMBER, run: EXACT[operator] }
+  const [precision, scale] = resultDigits(operator, one, other)
+  const run: Operation['run'] = (first, second) => {
+    const exact = operator === '/' ? divided(Decimal.of(first), second) : EXACT[operator](Decimal.of(first), second)
+    return exact === null ? null : checked(() => Decimal.of(exact).withScale(scale, 'half up'))
+  }
+  return { type: decimal(precision, scale), run }
+}
+
+function quotient(left: Numeric, right: Numeric): Numeric | null {
+  if (Number(right) === 0) return null
+  if (typeof left === 'number' && typeof right === 'number') return (left - (left % right)) / right + 0
+  const whole = (number: Numeric): bigint => Decimal.of(number).withScale(0).unscaled
+  return simplest(Decimal.of(whole(left) / whole(right)))
+}
+
+function resultDigits(operator: Operator, [p1, s1]: Digits, [p2, s2]: Digits): Digits {
+  if (operator === '*') return [p1 + p2 + 1, s1 + s2]
+  const scale = operator === '/' ? Math.max(6, s1 + p2 + 1) : Math.max(s1, s2)
+  if (operator === '/') return [p1 - s1 + s2 + scale, scale]
+  return [(operator === '%' ? Math.min(p1 - s1, p2 - s2) : Math.max(p1 - s1, p2 - s2) + 1) + scale, scale]
+}

@@ -1,0 +1,52 @@
+import { Decimal } from '@ottla/base'
+import { SqlError } from '../errors.ts'
+import type { Value } from '../language/syntax.ts'
+import { BIGINT, BYTES, DOUBLE, STRING } from '../types/type.ts'
+import { define, type Functions } from './define.ts'
+import { simplest } from './numbers.ts'
+import { described } from './other.ts'
+
+const integer = define(['any', 'text?'], BIGINT, (value, order) =>
+  simplest(Decimal.fromBytes(ordered(value, order), 0)),
+)
+
+export const bytesFunctions: Functions = {
+  to_bytes: define(['text', 'text'], BYTES, toBytes),
+  from_bytes: define(['bytes', 'text'], STRING, (bytes, encoding) => {
+    const text = bytes.toString(encodingOf(encoding))
+    return encodingOf(encoding) === 'hex' ? text.toUpperCase() : text
+  }),
+  encode: define(['text', 'text', 'text'], STRING, (text, from, to) => toBytes(text, from).toString(encodingOf(to))),
+  int_from_bytes: integer,
+  bigint_from_bytes: integer,
+  double_from_bytes: define(['bytes', 'text?'], DOUBLE, (bytes, order) => {
+    if (bytes.length !== 8) throw new SqlError(`a double needs 8 bytes, and not ${bytes.length}`)
+    return ordered(bytes, order).readDoubleBE()
+  }),
+}
+
+function toBytes(text: string, name: string): Buffer {
+  const encoding = encodingOf(name)
+  const digits = encoding === 'hex' ? text.replace(/^0x/i, '') : text
+  const isWrong =
+    encoding === 'hex'
+      ? digits.length % 2 === 1 || /[^\da-f]/i.test(digits)
+      : encoding === 'base64' && /[^\w+/=\s-]/.test(text)
+  if (isWrong) throw new SqlError(`${described(text)} is not ${encoding}`)
+  return Buffer.from(digits, encoding)
+}
+
+function encodingOf(name: string): BufferEncoding {
+  const found = (['hex', 'utf8', 'ascii', 'base64'] as const).find((one) => one === name.toLowerCase())
+  if (found === undefined) throw new SqlError(`there is no encoding '${name}'. There are hex, utf8, ascii and base64`)
+  return found
+}
+
+/** The key of an undeclared topic is a string if its bytes look like one. */
+function ordered(value: Value, order = 'BIG_ENDIAN'): Buffer {
+  if (!/^(?:big|little)_endian$/i.test(order)) throw new SqlError("the order is 'BIG_ENDIAN' or 'LITTLE_ENDIAN'")
+  const bytes = typeof value === 'string' || Buffer.isBuffer(value) ? Buffer.from(value) : null
+  if (bytes === null || bytes.length === 0 || bytes.length > 8)
+    throw new SqlError(`an integer needs 1 to 8 bytes, and not ${described(value)}`)
+  return /^l/i.test(order) ? bytes.reverse() : bytes
+}

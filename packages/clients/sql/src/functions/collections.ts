@@ -1,0 +1,121 @@
+/** Functions for arrays and maps. */
+import { SqlError } from '../errors.ts'
+import type { Value } from '../language/syntax.ts'
+import { isObject } from '../plan/row.ts'
+import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from '../types/type.ts'
+import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
+import { identityOf } from './json.ts'
+import { isNumber } from './numbers.ts'
+import { extreme, order } from './other.ts'
+import { asText } from './text.ts'
+
+const MAX_SERIES = 1_000_000
+
+export const collectionFunctions: Functions = {
+  array: defineOpen(
+    (types) => arrayOf(ofAll(types)),
+    (...items) => items,
+  ),
+  map: defineOpen(
+    (types) => ({ kind: 'MAP', key: types[0] ?? STRING, item: ofAll(types.filter((_, at) => at % 2 === 1)) }),
+    (...all) => Object.fromEntries(all.flatMap((key, at) => (at % 2 === 0 ? [[asText(key), all[at + 1]!]] : []))),
+  ),
+  /** The first item is 1, and the last one is -1. */
+  '[]': define(
+    ['any', 'any'],
+    ([type]) => itemOf(type),
+    (all, key) => {
+      if (isObject(all)) return Object.hasOwn(all, asText(key)) ? all[asText(key)]! : null
+      if (!Array.isArray(all) || !isNumber(key) || Number(key) === 0) return null
+      return (all as readonly Value[]).at(Number(key) - Number(Number(key) > 0)) ?? null
+    },
+  ),
+  array_length: define(['array'], INTEGER, (items) => items.length),
+  array_contains: define(['array', 'any'], BOOLEAN, (items, item) => items !== null && has(items)(item), {
+    takesNull: true,
+  }),
+  array_distinct: define(['array'], ofFirst, distinct),
+  array_concat: define(
+    ['array', 'array'],
+    ofAll,
+    (one, other) => (one && other ? [...one, ...other] : (one ?? other)),
+    {
+      takesNull: true,
+    },
+  ),
+  array_union: define(['array', 'array'], ofAll, (one, other) => distinct([...one, ...other])),
+  array_intersect: define(['array', 'array'], ofFirst, (one, other) => distinct(one).filter(has(other))),
+  array_except: define(['array', 'array'], ofFirst, (one, other) => {
+    const isInOther = has(other)
+    return distinct(one).filter((item) => !isInOther(item))
+  }),
+  array_remove: define(
+    ['array', 'any'],
+    ofFirst,
+    (items, item) => items && items.filter((one) => identityOf(one) !== identityOf(item)),
+    { takesNull: true },
+  ),
+  array_join: define(['array', 'text?'], STRING, (items, by = ',') => items.map(asText).join(by)),
+  array_max: define(
+    ['array'],
+    ([type]) => itemOf(type),
+    (items) => extreme(items, 1),
+  ),
+  array_min: define(
+    ['array'],
+    ([type]) => itemOf(type),
+    (items) => extreme(items, -1),
+  ),
+  array_sort: define(['array', 'text?'], ofFirst, (items, direction = 'asc') => {
+    if (!/^(?:asc|desc)(?:ending)?$/i.test(direction)) throw new SqlError("the direction is 'asc' or 'desc'")
+    const sign = /^a/i.test(direction) ? 1 : -1
+    const sorted = items.filter((item) => item !== null).sort((one, other) => sign * order(one, other))
+    return [...sorted, ...items.filter((item) => item === null)]
+  }),
+  slice: define(['array', 'number', 'number'], ofFirst, (items, from, to) =>
+    Number(from) < 1 || Number(to) > items.length ? null : items.slice(Number(from) - 1, Number(to)),
+  ),
+  generate_series: define(
+    ['number', 'number', 'number?'],
+    ([type]) => arrayOf(type ?? ANY),
+    (from, to, given) => {
+      const step = Number(given ?? (Number(to) < Number(from) ? -1 : 1))
+      const length = Math.floor((Number(to) - Number(from)) / step) + 1
+      if (!(length >= 1 && length <= MAX_SERIES))
+        throw new SqlError(`a series must reach its end within ${MAX_SERIES} steps`)
+      return Array.from({ length }, (_, at) => Number(from) + at * step)
+    },
+  ),
+  as_map: define(
+    ['array', 'array'],
+    ([, values]) => mapOf(itemOf(values)),
+    (keys, values) => Object.fromEntries(keys.slice(0, values.length).map((key, at) => [asText(key), values[at]!])),
+  ),
+  map_keys: define(['map'], arrayOf(STRING), (map) => Object.keys(map)),
+  map_values: define(
+    ['map'],
+    ([type]) => arrayOf(itemOf(type)),
+    (map) => Object.values(map),
+  ),
+  map_union: define(['map', 'map'], ofAll, (one, other) => (one ?? other) && { ...one, ...other }, { takesNull: true }),
+  entries: define(
+    ['map', 'boolean'],
+    ([type]) =>
+      arrayOf(
+        structOf([
+          { name: 'K', type: STRING },
+          { name: 'V', type: itemOf(type) },
+        ]),
+      ),
+    (map, isSorted) => (isSorted ? Object.keys(map).sort() : Object.keys(map)).map((key) => ({ K: key, V: map[key]! })),
+  ),
+}
+
+export function distinct(items: readonly Value[]): Value[] {
+  return [...new Map(items.map((item) => [identityOf(item), item])).values()]
+}
+
+function has(items: readonly Value[]): (item: Value) => boolean {
+  const all = new Set(items.map(identityOf))
+  return (item) => all.has(identityOf(item))
+}

@@ -1,0 +1,56 @@
+/** Functions for strings with JSON. */
+import { SqlError } from '../errors.ts'
+import type { Value } from '../language/syntax.ts'
+import { isObject } from '../plan/row.ts'
+import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
+import { define, type Functions } from './define.ts'
+import { identityOf, jsonText, valueOf } from './json.ts'
+import { asText } from './text.ts'
+
+const STEP = /\.([^.[\]]+)|\[(\d+)\]|\[["']([^"']*)["']\]/gy
+
+export const jsonFunctions: Functions = {
+  extractjsonfield: define(['any', 'text'], STRING, (json, path) => {
+    const steps = [...path.slice(1).matchAll(STEP)]
+    if (`$${steps.map(([all]) => all).join('')}` !== path)
+      throw new SqlError(`'${path}' is no path. Write for example '$.items[0].product'`)
+    const found = steps.reduce<Value>((value, [, name, index, quoted]) => {
+      if (Array.isArray(value)) return (value as readonly Value[])[Number(index ?? name)] ?? null
+      const key = name ?? quoted
+      return isObject(value) && key !== undefined && Object.hasOwn(value, key) ? value[key]! : null
+    }, parsed(json) ?? null)
+    return found === null ? null : asText(found)
+  }),
+  to_json_string: define(['any'], STRING, jsonText, { takesNull: true }),
+  is_json_string: define(['text'], BOOLEAN, (text) => text !== null && parsed(text) !== undefined, { takesNull: true }),
+  json_array_length: define(['any'], INTEGER, (json) => itemsOf(json)?.length ?? null),
+  json_items: define(['any'], arrayOf(STRING), (json) => itemsOf(json)?.map(jsonText) ?? null),
+  json_array_contains: define(
+    ['any', 'any'],
+    BOOLEAN,
+    (json, wanted) => itemsOf(json)?.some((one) => identityOf(one) === identityOf(wanted)) ?? false,
+    { takesNull: true },
+  ),
+  json_keys: define(['any'], arrayOf(STRING), (json) => {
+    const value = parsed(json)
+    return isObject(value) ? Object.keys(value) : null
+  }),
+  json_records: define(['any'], mapOf(STRING), (json) => {
+    const value = parsed(json)
+    return isObject(value) ? Object.fromEntries(Object.entries(value).map(([key, one]) => [key, jsonText(one)])) : null
+  }),
+}
+
+/** The JSON of an undeclared topic is parsed already. Undefined if a string is not JSON. */
+function parsed(json: Value): Value | undefined {
+  try {
+    return typeof json === 'string' ? valueOf(json) : json
+  } catch {
+    return undefined
+  }
+}
+
+function itemsOf(json: Value): readonly Value[] | null {
+  const value = parsed(json)
+  return Array.isArray(value) ? (value as readonly Value[]) : null
+}

@@ -1,0 +1,99 @@
+/** Aggregates that keep several values. */
+import { SqlError } from '../errors.ts'
+import type { Value } from '../language/syntax.ts'
+import { arrayOf, BIGINT, mapOf } from '../types/type.ts'
+import type { Aggregate, MakeAggregate } from './aggregates.ts'
+import { distinct } from './collections.ts'
+import { identityOf } from './json.ts'
+import { order } from './other.ts'
+import { asText } from './text.ts'
+
+/** ksqlDB's limit. Later values are left out. */
+const MAX_ITEMS = 1000
+
+type Items = readonly Value[]
+type Counts = readonly (readonly [key: string, count: number])[]
+
+/** `keep` gets the older values first. */
+function keeping(keep: (all: Items) => Items): Omit<Aggregate, 'type'> {
+  return {
+    initial: () => [],
+    add: (state, value) => keep([...(state as Items), value]),
+    merge: (state, other) => keep([...(state as Items), ...(other as Items)]),
+    result: (state) => state,
+  }
+}
+
+function countOf(value: Value | undefined): number {
+  if (Number.isInteger(value) && (value as number) >= 1 && (value as number) <= MAX_ITEMS) return value as number
+  throw new SqlError(`the number of values must be from 1 to ${MAX_ITEMS}`)
+}
+
+/** `(value)`, `(value, count)`, and both with `false` at the end, which keeps nulls. */
+const byOffset =
+  (isLatest: boolean): MakeAggregate =>
+  (type, options) => {
+    const takesNull = options.at(-1) === false
+    const [count, ...others] = typeof options.at(-1) === 'boolean' ? options.slice(0, -1) : options
+    const size = count === undefined ? 1 : countOf(others.length > 0 ? null : count)
+    const kept = { ...keeping((all) => (isLatest ? all.slice(-size) : all.slice(0, size))), takesNull }
+    if (count !== undefined) return { ...kept, type: arrayOf(type) }
+    return { ...kept, type, result: (state) => (state as Items)[0] ?? null }
+  }
+
+const top =
+  (prepare: (all: Items) => Items): MakeAggregate =>
+  (type, [count]) => {
+    const size = countOf(count)
+    return {
+      ...keeping((all) =>
+        prepare(all)
+          .toSorted((one, other) => order(other, one))
+          .slice(0, size),
+      ),
+      type: arrayOf(type),
+    }
+  }
+
+function counted(state: Value, changes: Counts): Counts {
+  const counts = new Map(state as Counts)
+  for (const [key, change] of changes) {
+    if (counts.has(key) || counts.size < MAX_ITEMS) counts.set(key, (counts.get(key) ?? 0) + change)
+  }
+  return [...counts].filter(([, count]) => count > 0)
+}
+
+/** With the largest number of constants after the value. */
+export const listAggregates: Readonly<Record<string, readonly [MakeAggregate, options: number]>> = {
+  earliest_by_offset: [byOffset(false), 2],
+  latest_by_offset: [byOffset(true), 2],
+  topk: [top((all) => all), 1],
+  topkdistinct: [top(distinct), 1],
+  collect_set: [
+    (type) => ({ ...keeping((all) => distinct(all).slice(0, MAX_ITEMS)), type: arrayOf(type), takesNull: true }),
+    0,
+  ],
+  collect_list: [
+    (type) => ({
+      ...keeping((all) => all.slice(0, MAX_ITEMS)),
+      type: arrayOf(type),
+      takesNull: true,
+      remove: (state, value) => {
+        const at = (state as Items).findLastIndex((one) => identityOf(one) === identityOf(value))
+        return at < 0 ? state : (state as Items).toSpliced(at, 1)
+      },
+    }),
+    0,
+  ],
+  histogram: [
+    () => ({
+      type: mapOf(BIGINT),
+      initial: () => [],
+      add: (state, value) => counted(state, [[asText(value), 1]]),
+      remove: (state, value) => counted(state, [[asText(value), -1]]),
+      merge: (state, other) => counted(state, other as Counts),
+      result: (state) => Object.fromEntries(state as Counts),
+    }),
+    0,
+  ],
+}

@@ -1,0 +1,82 @@
+/** Regular expressions in RE2's syntax, and URLs. */
+import { Pattern } from '@ottla/base/pattern'
+import { SqlError } from '../errors.ts'
+import { arrayOf, INTEGER, STRING } from '../types/type.ts'
+import { define, type Functions, type SqlFunction } from './define.ts'
+import { checkLength } from './strings.ts'
+
+const MAX_KNOWN = 100
+const known = new Map<string, Pattern>()
+
+const urlPart = (read: (url: URL) => string | null): SqlFunction =>
+  define(['text'], STRING, (text) => (URL.canParse(text) ? read(new URL(text)) || null : null))
+
+export const patternFunctions: Functions = {
+  regexp_extract: define(
+    ['text', 'text', 'number?'],
+    STRING,
+    (pattern, text, group = 0) => patternOf(pattern).find(text, 0)?.groups[Number(group)] ?? null,
+  ),
+  regexp_extract_all: define(['text', 'text', 'number?'], arrayOf(STRING), (pattern, text, group = 0) =>
+    matches(pattern, text).map(({ groups }) => groups[Number(group)] ?? null),
+  ),
+  regexp_replace: define(['text', 'text', 'text'], STRING, (text, pattern, by) => {
+    checkLength(text.length + matches(pattern, text).length * by.length)
+    return explained(() => patternOf(pattern).replaceAll(text, by))
+  }),
+  regexp_split_to_array: define(['text', 'text'], arrayOf(STRING), (text, pattern) => {
+    const parts: string[] = []
+    let from = 0
+    for (const { index, groups } of matches(pattern, text)) {
+      if (groups[0] === '' && (index === 0 || index === text.length)) continue
+      parts.push(text.slice(from, index))
+      from = index + groups[0]!.length
+    }
+    return [...parts, text.slice(from)]
+  }),
+  url_extract_protocol: urlPart((url) => url.protocol.slice(0, -1)),
+  url_extract_host: urlPart((url) => url.hostname),
+  url_extract_path: urlPart((url) => decoded(url.pathname)),
+  url_extract_query: urlPart((url) => decoded(url.search.slice(1))),
+  url_extract_fragment: urlPart((url) => decoded(url.hash.slice(1))),
+  // `URL` hides a port that is the default of its protocol.
+  url_extract_port: define(['text'], INTEGER, (text) => {
+    const port = /^[^/]*\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(text)?.[1]
+    return port === undefined ? null : Number(port)
+  }),
+  url_extract_parameter: define(['text', 'text'], STRING, (text, name) =>
+    URL.canParse(text) ? new URL(text).searchParams.get(name) : null,
+  ),
+  url_encode_param: define(['text'], STRING, (text) => new URLSearchParams({ '': text }).toString().slice(1)),
+  url_decode_param: define(['text'], STRING, (text) => decoded(text.replaceAll('+', ' '))),
+}
+
+const decoded = (text: string): string => explained(() => decodeURIComponent(text))
+
+function patternOf(source: string): Pattern {
+  if (!known.has(source)) {
+    if (known.size >= MAX_KNOWN) known.clear()
+    known.set(
+      source,
+      explained(() => Pattern.ofConfig(source)),
+    )
+  }
+  return known.get(source)!
+}
+
+function matches(source: string, text: string): NonNullable<ReturnType<Pattern['find']>>[] {
+  const [pattern, all] = [patternOf(source), []] as [Pattern, ReturnType<typeof matches>]
+  for (let found = pattern.find(text, 0); found !== null; ) {
+    all.push(found)
+    found = pattern.find(text, found.index + Math.max(1, found.groups[0]!.length))
+  }
+  return all
+}
+
+function explained<T>(work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    throw new SqlError((error as Error).message)
+  }
+}

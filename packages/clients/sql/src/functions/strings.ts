@@ -1,0 +1,125 @@
+import { SqlError } from '../errors.ts'
+import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
+import { define, defineOpen, type Functions, type Numeric, type SqlFunction } from './define.ts'
+import { isLike } from './like.ts'
+import { asText } from './text.ts'
+
+/** No function makes a longer string. */
+const MAX_LENGTH = 16 * 1024 * 1024
+
+export const stringFunctions: Functions = {
+  ucase: define(['text'], STRING, (text) => text.toUpperCase()),
+  lcase: define(['text'], STRING, (text) => text.toLowerCase()),
+  initcap: define(['text'], STRING, (text) =>
+    text.toLowerCase().replaceAll(/(?<=^|\s)\S/gu, (one) => one.toUpperCase()),
+  ),
+  trim: define(['text'], STRING, (text) => text.trim()),
+  len: define(['any'], INTEGER, (value) =>
+    Array.isArray(value) || Buffer.isBuffer(value) ? value.length : Array.from(asText(value)).length,
+  ),
+  replace: define(['text', 'text', 'text'], STRING, (text, old, by) => {
+    checkLength(text.length + (text.split(old).length - 1) * by.length)
+    return text.replaceAll(old, () => by)
+  }),
+  /** The first character is 1, and the last one is -1. */
+  substring: define(['text', 'number', 'number?'], STRING, (text, from, count) => {
+    const all = Array.from(text)
+    const start = Math.max(0, Number(from) < 0 ? all.length + Number(from) : Number(from) - 1)
+    return all.slice(start, count === undefined ? undefined : start + Math.max(0, Number(count))).join('')
+  }),
+  instr: define(['text', 'text', 'number?', 'number?'], INTEGER, position),
+  lpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padded('padStart', text, length, pad)),
+  rpad: define(['text', 'number', 'text'], STRING, (text, length, pad) => padded('padEnd', text, length, pad)),
+  chr: define(['number'], STRING, (code) => {
+    const point = Number(code)
+    return Number.isInteger(point) && point >= 0 && point <= 0x10ffff ? String.fromCodePoint(point) : null
+  }),
+  split: define(['text', 'text'], arrayOf(STRING), split),
+  split_part: define(['text', 'text', 'number'], STRING, (text, by, part) =>
+    Number(part) === 0 ? null : (split(text, by).at(Number(part) - Number(Number(part) > 0)) ?? ''),
+  ),
+  split_to_map: define(['text', 'text', 'text'], mapOf(STRING), (text, byEntry, byKey) => {
+    if (byEntry === '' || byKey === '' || byEntry === byKey) return null
+    const entries = text.split(byEntry).map((entry) => entry.split(byKey))
+    return Object.fromEntries(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key!, value] as const])))
+  }),
+  starts_with: define(['text', 'text'], BOOLEAN, (text, start) => text.startsWith(start)),
+  concat: defineOpen(STRING, (...parts) => parts.map((part) => (part === null ? '' : asText(part))).join('')),
+  concat_ws: defineOpen(STRING, (by = null, ...parts) =>
+    by === null ? null : parts.flatMap((part) => (part === null ? [] : asText(part))).join(asText(by)),
+  ),
+  '||': define(['any', 'any'], STRING, (left, right) => asText(left) + asText(right)),
+  like: define(['text', 'text', 'text?'], BOOLEAN, isLike),
+  ilike: define(['text', 'text', 'text?'], BOOLEAN, (text, pattern, sign) =>
+    isLike(folded(text), folded(pattern), sign && folded(sign)),
+  ),
+  mask: define(
+    ['text', 'text?', 'text?', 'text?', 'text?'],
+    STRING,
+    (text, ...signs) => (text === null ? null : masked(text, signs)),
+    { takesNull: true },
+  ),
+  mask_left: maskPart((length, count) => [0, Math.min(count, length)]),
+  mask_right: maskPart((length, count) => [Math.max(0, length - count), length]),
+  mask_keep_left: maskPart((length, count) => [Math.min(count, length), length]),
+  mask_keep_right: maskPart((length, count) => [0, Math.max(0, length - count)]),
+}
+
+export function checkLength(length: number): void {
+  if (length > MAX_LENGTH) throw new SqlError(`the string would have more than ${MAX_LENGTH} characters`)
+}
+
+function split(text: string, by: string): string[] {
+  return by === '' ? Array.from(text) : text.split(by)
+}
+
+function padded(side: 'padStart' | 'padEnd', text: string, given: Numeric, pad: string): string | null {
+  const length = Number(given)
+  checkLength(length)
+  return length < 0 || pad === '' ? null : text.slice(0, length)[side](length, pad)
+}
+
+/** A negative start searches backwards from the end. 0 if the part does not occur. */
+function position(text: string, part: string, start: Numeric = 1, occurrence: Numeric = 1): number {
+  const isBack = Number(start) < 0
+  let at = isBack ? text.length + Number(start) + 2 - part.length : Number(start) - 2
+  for (let left = Number(occurrence); left > 0; left--) {
+    if (isBack ? at <= 0 : at >= text.length) return 0
+    at = isBack ? text.lastIndexOf(part, at - 1) : text.indexOf(part, at + 1)
+    if (at < 0) return 0
+  }
+  return at + 1
+}
+
+/** The signs are for upper case, lower case, digits and all else. null leaves such characters as they are. */
+function masked(
+  text: string,
+  [upper = 'X', lower = 'x', digit = 'n', other = '-']: readonly (string | null | undefined)[],
+): string {
+  return text.replaceAll(/./gsu, (one) => {
+    const sign = /\p{Lu}/u.test(one) ? upper : /\p{Ll}/u.test(one) ? lower : /\p{Nd}/u.test(one) ? digit : other
+    return Array.from(sign ?? one)[0] ?? one
+  })
+}
+
+function maskPart(range: (length: number, count: number) => readonly [number, number]): SqlFunction {
+  return define(
+    ['text', 'number', 'text?', 'text?', 'text?', 'text?'],
+    STRING,
+    (text, count, ...signs) => {
+      if (text === null || count === null) return null
+      if (Number(count) < 0) throw new SqlError('the number of characters for a mask must not be negative')
+      const [from, to] = range(text.length, Number(count))
+      return text.slice(0, from) + masked(text.slice(from, to), signs) + text.slice(to)
+    },
+    { takesNull: true },
+  )
+}
+
+/** The lower case of a whole word depends on the place of a letter, and can have more characters. */
+function folded(text: string): string {
+  return text.replaceAll(/./gsu, (character) => {
+    const lower = character.toLowerCase()
+    return lower.length === character.length ? lower : character
+  })
+}

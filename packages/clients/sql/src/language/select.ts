@@ -1,0 +1,182 @@
+import { SqlError } from '../errors.ts'
+import type { Cursor } from './cursor.ts'
+import { duration } from './durations.ts'
+import { expression } from './expressions.ts'
+import {
+  type Expression,
+  isStar,
+  type Join,
+  type Name,
+  type Order,
+  type Select,
+  type SelectItem,
+  type SourceName,
+  type Star,
+  type Start,
+} from './syntax.ts'
+import { window } from './windows.ts'
+
+export const EXAMPLE = 'select region, total from orders where total > 100'
+const JOIN = 'from orders o join customers c on o.customer = c._key'
+const WITHIN = 'join payments p within 1 hour grace period 5 minutes on o.id = p.id'
+const CLAUSES = new Set(
+  'where limit from emit join left right full inner on within group partition order having window'.split(' '),
+)
+
+export function select(cursor: Cursor): Select {
+  cursor.expect('select', EXAMPLE)
+  const isDistinct = cursor.accept('distinct')
+  const items = cursor.list(item)
+  cursor.expect('from', EXAMPLE)
+  const from = source(cursor)
+  const start = startOf(cursor)
+  const joins = joinsOf(cursor)
+  const clauses = clausesOf(cursor)
+  if (isDistinct && clauses.groupBy.length === 0) {
+    clauses.groupBy = items.map((one) =>
+      isStar(one) ? cursor.fail('a list of columns', 'select distinct region') : one.expression,
+    )
+  }
+  const groupBy = clauses.groupBy.map((one) => meant(one, items, true))
+  const orderBy = clauses.orderBy.map((one) => ({ ...one, expression: meant(one.expression, items, false) }))
+  return { items, from, start, joins, ...clauses, groupBy, orderBy }
+}
+
+/** `group by 1` and `order by name` can mean a column of the result. */
+function meant(expression: Expression, items: Select['items'], isGroup: boolean): Expression {
+  const { type, text } = expression
+  if (type === 'value' && typeof expression.value === 'number') {
+    const item = items[expression.value - 1]
+    // In ksqlDB, `select 1, count(*) ... group by 1` has one group. Here too, because the column is that number.
+    if (item === undefined || isStar(item)) throw new SqlError(`the query has no column number ${text}`, expression.at)
+    return item.expression
+  }
+  if (type !== 'column') return expression
+  const named = items.filter((item): item is SelectItem => !isStar(item) && item.name?.text === text)
+  return named.find((item) => !isGroup || !uses(item.expression, text))?.expression ?? expression
+}
+
+/** In `select id as key, as_value(id) as id ... group by id`, the group is that of the source's column. */
+function uses(expression: Expression, name: string): boolean {
+  if (expression.type === 'column') return expression.path.at(-1)!.toUpperCase() === name.toUpperCase()
+  return expression.type === 'call' && expression.args.some((arg) => uses(arg, name))
+}
+
+type Clauses = { -readonly [C in Exclude<keyof Select, 'items' | 'from' | 'start' | 'joins'>]: Select[C] }
+
+/** The clauses can come in any order. */
+function clausesOf(cursor: Cursor): Clauses {
+  const clauses: Clauses = {
+    where: null,
+    window: null,
+    groupBy: [],
+    having: null,
+    orderBy: [],
+    partitionBy: [],
+    emit: null,
+    limit: null,
+  }
+  const seen = new Set<string>()
+  const begins = (...words: readonly string[]): boolean => {
+    const { at } = cursor.next
+    if (!cursor.accept(...words)) return false
+    if (seen.has(words[0]!)) throw new SqlError(`the query has "${words[0]}" twice`, at)
+    seen.add(words[0]!)
+    return true
+  }
+  for (;;) {
+    if (begins('where')) clauses.where = expression(cursor)
+    else if (begins('window')) clauses.window = window(cursor)
+    else if (begins('group', 'by')) clauses.groupBy = cursor.list(expression)
+    else if (begins('partition', 'by')) clauses.partitionBy = cursor.list(expression)
+    else if (begins('having')) clauses.having = expression(cursor)
+    else if (begins('order', 'by')) clauses.orderBy = cursor.list(order)
+    else if (begins('limit')) clauses.limit = limit(cursor)
+    else if (begins('emit', 'final')) clauses.emit = 'final'
+    else if (begins('emit', 'changes')) clauses.emit = 'changes'
+    else return clauses
+  }
+}
+
+function order(cursor: Cursor): Order {
+  const value = expression(cursor)
+  const isDescending = cursor.accept('desc')
+  if (!isDescending) cursor.accept('asc')
+  return { expression: value, isDescending }
+}
+
+function item(cursor: Cursor): SelectItem | Star {
+  const { at } = cursor.next
+  if (cursor.accept('*')) return { source: null, struct: null, at }
+  if (cursor.sees('.', 1) && cursor.sees('*', 2)) {
+    const source = cursor.name('a source', 'select o.* from orders o')
+    cursor.accept('.', '*')
+    return { source, struct: null, at }
+  }
+  const value = expression(cursor)
+  if (cursor.accept('->', '*')) return { source: null, struct: value, at }
+  return { expression: value, name: aliasOf(cursor, 'select total * 2 as double') }
+}
+
+function aliasOf(cursor: Cursor, example: string): Name | null {
+  const { type, text } = cursor.next
+  const isName = type === 'name' || (type === 'word' && !CLAUSES.has(text.toLowerCase()))
+  return cursor.accept('as') || isName ? cursor.identifier('a name', example) : null
+}
+
+function source(cursor: Cursor): SourceName {
+  const isTable = cursor.accept('table')
+  const name = sourceName(cursor)
+  return { name, alias: aliasOf(cursor, 'from orders as o') ?? name, isTable }
+}
+
+function joinsOf(cursor: Cursor): Join[] {
+  const joins: Join[] = []
+  for (;;) {
+    const outer = (['left', 'right', 'full'] as const).find(
+      (side) => cursor.accept(side, 'outer', 'join') || cursor.accept(side, 'join'),
+    )
+    if (outer === undefined && !cursor.accept('inner', 'join') && !cursor.accept('join')) return joins
+    const joined = source(cursor)
+    const within = cursor.accept('within') ? withinOf(cursor) : null
+    cursor.expect('on', JOIN)
+    joins.push({ source: joined, type: outer ?? 'inner', within, on: expression(cursor) })
+  }
+}
+
+function withinOf(cursor: Cursor): Join['within'] {
+  const hasTwo = cursor.accept('(')
+  const beforeMs = duration(cursor, WITHIN)
+  if (hasTwo) cursor.expect(',', 'within (1 hour, 2 hours)')
+  const afterMs = hasTwo ? duration(cursor, WITHIN) : beforeMs
+  if (hasTwo) cursor.expect(')', 'within (1 hour, 2 hours)')
+  return { beforeMs, afterMs, graceMs: cursor.accept('grace', 'period') ? duration(cursor, WITHIN) : null }
+}
+
+/** Names of topics may contain `-` and `.`, so they can be several tokens without a space between them. */
+export function sourceName(cursor: Cursor): Name {
+  const { type, at } = cursor.next
+  if (type !== 'name' && type !== 'word' && type !== 'number') return cursor.fail('the name of a topic', EXAMPLE)
+  const { text } = cursor.take()
+  if (type === 'name') return { text, isQuoted: true, at }
+  while (cursor.next.at === cursor.end && /^[\w.-]+$/.test(cursor.next.text) && cursor.next.type !== 'name')
+    cursor.take()
+  return { text: cursor.query.slice(at, cursor.end), isQuoted: false, at }
+}
+
+function startOf(cursor: Cursor): Start | null {
+  if (!cursor.accept('from')) return null
+  if (cursor.accept('beginning')) return 'beginning'
+  if (cursor.accept('now')) return 'now'
+  const example = 'from orders from beginning, from orders from now, or from orders from 1 hour ago'
+  const agoMs = duration(cursor, example)
+  cursor.expect('ago', example)
+  return { agoMs }
+}
+
+function limit(cursor: Cursor): number {
+  const { at } = cursor.next
+  const count = cursor.number('a number', 'limit 10')
+  if (!Number.isInteger(count) || count < 1) throw new SqlError('`limit` needs an integer from 1 on', at)
+  return count
+}

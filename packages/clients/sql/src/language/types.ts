@@ -1,0 +1,62 @@
+import { SqlError } from '../errors.ts'
+import { arrayOf, decimal, NUMBER, type SqlType, structOf } from '../types/type.ts'
+import type { Cursor } from './cursor.ts'
+import { declaredName } from './syntax.ts'
+
+const SIMPLE: ReadonlyMap<string, SqlType> = new Map(
+  Object.entries({
+    BOOLEAN: 'boolean bool',
+    INTEGER: 'integer int smallint',
+    BIGINT: 'bigint long',
+    DOUBLE: 'double float real',
+    STRING: 'string varchar text char',
+    BYTES: 'bytes',
+    DATE: 'date',
+    TIME: 'time',
+    TIMESTAMP: 'timestamp timestamptz datetime',
+  }).flatMap(([kind, names]) => names.split(' ').map((name) => [name, { kind } as SqlType] as const)),
+)
+
+const EXAMPLE = 'int, bigint, double, decimal(10, 2), string, timestamp, array<int>, map<string, int>, struct<id int>'
+const MAX_PRECISION = 1000
+
+/** Takes a type. */
+export function sqlType(cursor: Cursor): SqlType {
+  return cursor.nested(() => {
+    if (cursor.accept('array', '<')) return closed(cursor, arrayOf(sqlType(cursor)))
+    if (cursor.accept('map', '<')) {
+      const key = sqlType(cursor)
+      cursor.expect(',', EXAMPLE)
+      return closed(cursor, { kind: 'MAP', key, item: sqlType(cursor) })
+    }
+    if (cursor.accept('struct', '<')) {
+      const fields = cursor.list(() => ({
+        name: declaredName(cursor.identifier('the name of a field', EXAMPLE)),
+        type: sqlType(cursor),
+      }))
+      return closed(cursor, structOf(fields))
+    }
+    if (['decimal', 'numeric', 'number'].some((word) => cursor.accept(word))) return digits(cursor)
+    const type = cursor.next.type === 'word' ? SIMPLE.get(cursor.next.text.toLowerCase()) : undefined
+    if (type === undefined) return cursor.fail('a type', EXAMPLE)
+    cursor.take()
+    if (type.kind === 'STRING') cursor.accept('(', 'string', ')')
+    return type
+  })
+}
+
+function closed(cursor: Cursor, type: SqlType): SqlType {
+  cursor.expect('>', EXAMPLE)
+  return type
+}
+
+function digits(cursor: Cursor): SqlType {
+  const { at } = cursor.next
+  if (!cursor.accept('(')) return NUMBER
+  const precision = cursor.number('the number of digits', 'decimal(10, 2)')
+  const scale = cursor.accept(',') ? cursor.number('the digits after the point', 'decimal(10, 2)') : 0
+  cursor.expect(')', 'decimal(10, 2)')
+  if ([precision, scale].every(Number.isInteger) && precision >= Math.max(1, scale) && precision <= MAX_PRECISION)
+    return decimal(precision, scale)
+  throw new SqlError(`a decimal has 1 to ${MAX_PRECISION} digits, and at most so many after the point`, at)
+}

@@ -1,0 +1,77 @@
+/** Checks the arguments of functions: at once if their types are declared, and otherwise for each record. */
+import { SqlError } from '../errors.ts'
+import type { Kind, SqlFunction } from '../functions/define.ts'
+import { functionNamed } from '../functions/functions.ts'
+import { isNumber } from '../functions/numbers.ts'
+import { described } from '../functions/other.ts'
+import { Time, timeOf } from '../functions/time.ts'
+import type { CallExpression, Expression, Value } from '../language/syntax.ts'
+import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
+import type { Typed } from './fields.ts'
+import { isObject } from './row.ts'
+
+const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value: Value) => boolean]>> = {
+  any: [() => true, () => true],
+  number: [isNumeric, isNumber],
+  text: [(type) => type.kind === 'STRING' || isTime(type), (value) => typeof value === 'string'],
+  boolean: [({ kind }) => kind === 'BOOLEAN', (value) => typeof value === 'boolean'],
+  time: [(type) => isTime(type) || isNumeric(type) || type.kind === 'STRING', (value) => value instanceof Time],
+  bytes: [({ kind }) => kind === 'BYTES', (value) => Buffer.isBuffer(value)],
+  array: [({ kind }) => kind === 'ARRAY', Array.isArray],
+  map: [({ kind }) => kind === 'MAP', isObject],
+}
+
+export function called<Input>(
+  call: CallExpression,
+  args: readonly Typed<Input>[],
+  found: SqlFunction = functionNamed(call.name)!,
+): Typed<Input> {
+  checkCount(call, found)
+  const { params, returns, run, takesNull } = found
+  const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
+  for (const [at, arg] of args.entries()) checkKind(kinds[at]!, arg, call.args[at]!, call.name)
+  return {
+    type: typeof returns === 'function' ? returns(args.map(({ type }) => type)) : returns,
+    evaluate: (input) => {
+      const values: Value[] = []
+      for (const [at, { evaluate }] of args.entries()) {
+        const value = evaluate(input)
+        if (value === null && !takesNull) return null
+        values.push(value === null ? null : fitting(kinds[at]!, value, call.args[at]!, call.name))
+      }
+      return run(...values)
+    },
+  }
+}
+
+/** Throws SqlError if a declared type is not of this kind. `user` is what needs it. */
+export function checkKind(kind: Kind, { type, isSampled }: Typed<never>, expression: Expression, user: string): void {
+  if (isSampled || type.kind === 'ANY' || KINDS[kind][0](type)) return
+  throw new SqlError(
+    `\`${expression.text}\` has the type ${typeText(type)}, ${needs(kind, expression, user)}`,
+    expression.at,
+  )
+}
+
+export function fitting(kind: Kind, value: Value, expression: Expression, user: string): Value {
+  if (KINDS[kind][1](value)) return value
+  if (kind === 'text' && value instanceof Time) return String(value)
+  if (kind === 'bytes' && typeof value === 'string') return Buffer.from(value)
+  const time = kind === 'time' ? timeOf(value) : null
+  if (time !== null) return time
+  throw new SqlError(`\`${expression.text}\` is ${described(value)}, ${needs(kind, expression, user)}`)
+}
+
+function needs(kind: Kind, { text }: Expression, user: string): string {
+  if (kind === 'array' || kind === 'bytes') return `but ${user} needs ${kind === 'array' ? 'an array' : 'bytes'}`
+  const advice = kind === 'map' ? '' : `. Write for example cast(${text} as ${kind === 'time' ? 'timestamp' : kind})`
+  return `but ${user} needs a ${kind}${advice}`
+}
+
+function checkCount({ name, args, at, isDistinct }: CallExpression, { params, isOpen }: SqlFunction): void {
+  const least = name === 'array' || name === 'map' ? 0 : params.filter((param) => !param.endsWith('?')).length
+  if (isDistinct) throw new SqlError(`${name} cannot have "distinct"`, at)
+  if (args.length >= least && (isOpen || args.length <= params.length)) return
+  const wanted = params.map((param) => (param.endsWith('?') ? `[${param.slice(0, -1)}]` : param)).join(', ')
+  throw new SqlError(`${name} needs other arguments: ${name}(${wanted}${isOpen ? ', ...' : ''})`, at)
+}

@@ -1,0 +1,82 @@
+import type { KStream, StreamsBuilder } from '@ottla/streams'
+import { SqlError } from '../errors.ts'
+import { jsonText, valueOf } from '../functions/json.ts'
+import { keyData } from '../functions/text.ts'
+import type { Expression, Value } from '../language/syntax.ts'
+import { coerced } from '../types/coerce.ts'
+import { isTime, type SqlType, typeText } from '../types/type.ts'
+import type { Meaning } from './evaluate.ts'
+import type { Typed } from './fields.ts'
+import type { Row, Rows } from './row.ts'
+import type { Scope } from './scope.ts'
+
+/** The store of a table's rows. Its keys are those of `keyOf`. */
+export const RESULTS_STORE = 'results'
+
+/** What all parts of a plan share. */
+export interface Context {
+  readonly builder: StreamsBuilder
+  readonly scope: Scope
+  readonly meaning: Meaning<Rows>
+  /** Reads the source number `at`. */
+  readonly read: (at: number) => KStream<string, Row>
+  readonly onProblem: (message: string) => void
+}
+
+/** A part of the key of a result. */
+export interface KeyPart extends Typed<Rows> {
+  /** The expressions that have its value. The first one that the query selects becomes the key column. */
+  readonly identities: readonly string[]
+  /** Its name in `*`, and its text in messages. */
+  readonly name: string
+}
+
+/** As in ksqlDB, an expression over declared sources that fails is null, and the failure is reported. */
+export function guarded<Input>(
+  { scope, onProblem }: Context,
+  { evaluate }: Typed<Input>,
+  text: string,
+): (input: Input) => Value {
+  if (!scope.isTyped) return evaluate
+  return (input) => {
+    try {
+      return evaluate(input)
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error
+      onProblem(`\`${text}\` is null for a row: ${error.message}`)
+      return null
+    }
+  }
+}
+
+export const ROW_KEY = 'ROWKEY'
+
+export function isRowKey(expression: Expression): boolean {
+  return expression.type === 'column' && expression.text.toUpperCase() === ROW_KEY
+}
+
+/** Two expressions with the same identity mean the same. */
+export function identity(expression: Expression, scope: Scope): string {
+  if (expression.type === 'value') return jsonText(expression.value)
+  if (expression.type === 'duration') return `${expression.ms} ms`
+  if (expression.type === 'column') {
+    try {
+      return scope.identity(expression)
+    } catch {
+      // It may be the bound of a window, or a parameter. If not, its evaluation says what is wrong.
+      return expression.text.toUpperCase()
+    }
+  }
+  const { name, isDistinct, to, names = [], args } = expression
+  const parts = [isDistinct, to && typeText(to), ...names.map(({ text }) => text.toUpperCase())]
+  return `${name}(${[...parts, ...args.map((arg) => identity(arg, scope))].join()})`
+}
+
+/** The opposite of `keyOf`, for deleted rows, of which only the key is left. */
+export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
+  if (!isTyped || types.length === 0) return []
+  const [data, type] = [keyData(key), types[0]!]
+  if (types.length > 1) return (valueOf(key) as Value[]).map((value, at) => coerced(value, types[at]!, 'the key'))
+  if (type.kind === 'BYTES') return [Buffer.from(data)]
+  return [coerced(type.kind === 'STRING' || isTime(type) ? data.toString() : valueOf(key), type, 'the key')]
+}

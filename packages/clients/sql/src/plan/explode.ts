@@ -1,0 +1,52 @@
+/** `explode(items)` makes a row for each item. */
+import { SqlError } from '../errors.ts'
+import { type CallExpression, type Expression, isStar, type Select, type Value } from '../language/syntax.ts'
+import { itemOf } from '../types/type.ts'
+import { checkKind, fitting } from './calls.ts'
+import { type Context, guarded } from './context.ts'
+import { compiled, type Meaning } from './evaluate.ts'
+import type { Row, Rows } from './row.ts'
+
+interface Explosion {
+  /** As in ksqlDB, several arrays go side by side, and the shorter ones end with nulls. */
+  readonly rows: (rows: Rows) => Rows[]
+  readonly meaning: Meaning<Rows>
+}
+
+/** The items travel as the value of one more row after those of the sources. null if the query has no `explode`. */
+export function explosion({ items }: Select, context: Context): Explosion | null {
+  const calls = items.flatMap((item) => (isStar(item) ? [] : callsIn(item.expression)))
+  if (calls.length === 0) return null
+  const arrays = calls.map(({ args: [arg, ...others], at }) => {
+    if (arg === undefined || others.length > 0) throw new SqlError('explode needs one array: explode(items)', at)
+    const typed = compiled(arg, context.meaning)
+    checkKind('array', typed, arg, 'explode')
+    const read = guarded(context, typed, arg.text)
+    return { ...typed, items: (rows: Rows) => fitting('array', read(rows) ?? [], arg, 'explode') as readonly Value[] }
+  })
+  const place = context.scope.sources.length
+  return {
+    rows: (rows) => {
+      const all = arrays.map((array) => array.items(rows))
+      const length = Math.max(...all.map((one) => one.length))
+      return Array.from({ length }, (_, at) => [
+        ...rows,
+        { value: all.map((one) => one[at] ?? null) } as unknown as Row,
+      ])
+    },
+    meaning: {
+      ...context.meaning,
+      special: (expression) => {
+        const at = calls.indexOf(expression as CallExpression)
+        if (at < 0) return context.meaning.special?.(expression)
+        const { type, isSampled } = arrays[at]!
+        return { type: itemOf(type), isSampled, evaluate: (rows) => (rows[place]!.value as readonly Value[])[at]! }
+      },
+    },
+  }
+}
+
+function callsIn(expression: Expression): CallExpression[] {
+  if (expression.type !== 'call') return []
+  return expression.name === 'explode' ? [expression] : expression.args.flatMap(callsIn)
+}

@@ -1,0 +1,40 @@
+import { SqlError } from '../errors.ts'
+import type { Name, Value } from '../language/syntax.ts'
+import { ANY, named, type SqlType, typeText } from '../types/type.ts'
+import { isObject } from './row.ts'
+
+/** An expression whose names are resolved. */
+export interface Typed<Input> {
+  readonly type: SqlType
+  /** True if the type comes from sampled records, so that another record may have another one. */
+  readonly isSampled?: boolean | undefined
+  readonly evaluate: (input: Input) => Value
+}
+
+/** A field of a struct. `path` is the text of the struct, for messages. */
+export function fieldOf<Input>(
+  outer: Typed<Input>,
+  { text, at }: Pick<Name, 'text' | 'at'>,
+  path: string,
+): Typed<Input> {
+  const { type, isSampled } = outer
+  const field = type.kind === 'STRUCT' ? named(type.fields, text) : undefined
+  if (type.kind === 'STRUCT' && field === undefined) {
+    const rare = isSampled ? `. If only some records have it, write _value.${path}.${text}` : ''
+    throw new SqlError(
+      `unknown field \`${text}\`. ${path} has: ${type.fields.map(({ name }) => name).join(', ')}${rare}`,
+      at,
+    )
+  }
+  if (field === undefined && type.kind !== 'ANY' && !isSampled)
+    throw new SqlError(`${path} has the type ${typeText(type)}, and only a struct has fields`, at)
+  const name = field?.name ?? text
+  return {
+    type: field?.type ?? ANY,
+    isSampled,
+    evaluate: (input) => {
+      const value = outer.evaluate(input)
+      return isObject(value) && Object.hasOwn(value, name) ? value[name]! : null
+    },
+  }
+}

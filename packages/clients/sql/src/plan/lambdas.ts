@@ -1,0 +1,102 @@
+/** `transform`, `filter` and `reduce`, for arrays and maps. */
+import { SqlError } from '../errors.ts'
+import { asText } from '../functions/text.ts'
+import type { CallExpression, Expression, Value } from '../language/syntax.ts'
+import { ANY, arrayOf, commonType, itemOf, type SqlType, STRING } from '../types/type.ts'
+import { checkKind, fitting } from './calls.ts'
+import type { compiled, Meaning } from './evaluate.ts'
+import { fieldOf, type Typed } from './fields.ts'
+import type { JsonObject } from './row.ts'
+
+export const LAMBDA_FUNCTIONS: readonly string[] = ['transform', 'filter', 'reduce']
+
+const FORMS =
+  'transform(array, x => ...), transform(map, (k, v) => ..., (k, v) => ...), filter(array, x => ...), reduce(array, 0, (sum, x) => ...)'
+
+interface Lambda<Input> {
+  readonly type: SqlType
+  readonly run: (input: Input, values: readonly Value[]) => Value
+}
+
+export function withLambda<Input>(
+  call: CallExpression,
+  meaning: Meaning<Input>,
+  compile: typeof compiled,
+): Typed<Input> {
+  const { name, args, at } = call
+  const misuse = new SqlError(`${name} needs other arguments. Write for example ${FORMS}`, at)
+  if (args.length < 2) throw misuse
+  const all = compile(args[0]!, meaning)
+  const last = args.at(-1)!
+  const isMap = last.type === 'call' && last.names?.length === (name === 'reduce' ? 3 : 2)
+  const kind = isMap ? 'map' : 'array'
+  checkKind(kind, all, args[0]!, name)
+  if (args.length !== (name === 'reduce' || (name === 'transform' && isMap) ? 3 : 2)) throw misuse
+  const item = isMap ? [STRING, itemOf(all.type)] : [itemOf(all.type)]
+  const lambda = (expression: Expression, types: readonly SqlType[]): Lambda<Input> => {
+    if (expression.type !== 'call' || expression.name !== 'lambda' || expression.names!.length !== types.length)
+      throw misuse
+    return bound(expression, types, meaning, compile, all.isSampled)
+  }
+  /** `use` gets the arguments for each item. */
+  const over = (type: SqlType, use: (input: Input, items: Value[][]) => Value): Typed<Input> => ({
+    type,
+    isSampled: all.isSampled,
+    evaluate: (input) => {
+      const given = all.evaluate(input)
+      if (given === null) return null
+      const value = fitting(kind, given, args[0]!, name)
+      return use(input, isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one]))
+    },
+  })
+  const collected = (items: Value[][]): Value =>
+    isMap ? Object.fromEntries(items.map(([key, value]) => [asText(key!), value!])) : items.map(([one]) => one!)
+  if (name === 'reduce') {
+    const first = compile(args[1]!, meaning)
+    // The result may be wider than the first state: 0 plus a double is a double.
+    const state = commonType([first.type, lambda(last, [first.type, ...item]).type]) ?? ANY
+    const { type, run } = lambda(last, [state, ...item])
+    return over(type, (input, items) =>
+      items.reduce((so: Value, one) => run(input, [so, ...one]), first.evaluate(input)),
+    )
+  }
+  const lambdas = args.slice(1).map((one) => lambda(one, item))
+  if (name === 'filter')
+    return over(all.type, (input, items) => collected(items.filter((one) => lambdas[0]!.run(input, one) === true)))
+  const type: SqlType = isMap
+    ? { kind: 'MAP', key: lambdas[0]!.type, item: lambdas[1]!.type }
+    : arrayOf(lambdas[0]!.type)
+  return over(type, (input, items) => collected(items.map((one) => lambdas.map(({ run }) => run(input, one)))))
+}
+
+function bound<Input>(
+  { names, args }: CallExpression,
+  types: readonly SqlType[],
+  meaning: Meaning<Input>,
+  compile: typeof compiled,
+  isSampled: boolean | undefined,
+): Lambda<Input> {
+  // An evaluation never waits, so all calls can share this.
+  let current: readonly Value[] = []
+  const indexOf = (name: string): number => names!.findIndex(({ text }) => text.toUpperCase() === name.toUpperCase())
+  const usesParameter = (expression: Expression): boolean =>
+    expression.type === 'column'
+      ? indexOf(expression.path[0]) >= 0
+      : expression.type === 'call' && expression.args.some(usesParameter)
+  const special = (expression: Expression): Typed<Input> | undefined => {
+    if (!usesParameter(expression)) return meaning.special?.(expression)
+    if (expression.type !== 'column') return undefined
+    const [name, ...inner] = expression.path
+    const index = indexOf(name)
+    const parameter: Typed<Input> = { type: types[index]!, isSampled, evaluate: () => current[index]! }
+    return inner.reduce((outer, text) => fieldOf(outer, { text, at: expression.at }, name), parameter)
+  }
+  const { type, evaluate } = compile(args[0]!, { ...meaning, special })
+  return {
+    type,
+    run: (input, values) => {
+      current = values
+      return evaluate(input)
+    },
+  }
+}

@@ -1,0 +1,70 @@
+/** The operators whose meaning depends on the types of their sides. */
+import { SqlError } from '../errors.ts'
+import { type Operator, operation } from '../functions/arithmetic.ts'
+import { define } from '../functions/define.ts'
+import { order } from '../functions/other.ts'
+import { Time } from '../functions/time.ts'
+import type { CallExpression, Value } from '../language/syntax.ts'
+import { BOOLEAN, commonType, isNumeric, isTime, type SqlType, STRING, typeText } from '../types/type.ts'
+import { called } from './calls.ts'
+import type { Typed } from './fields.ts'
+
+const TESTS: Readonly<Record<string, (order: number) => boolean>> = {
+  '=': (found) => found === 0,
+  in: (found) => found === 0,
+  '<>': (found) => found !== 0,
+  '<': (found) => found < 0,
+  '<=': (found) => found <= 0,
+  '>': (found) => found > 0,
+  '>=': (found) => found >= 0,
+}
+
+export const OPERATORS: readonly string[] = [...Object.keys(TESTS), '+', '-', '*', '/', '%']
+
+const JOINED = define(['text', 'text'], STRING, (left, right) => left + right)
+
+export function operator<Input>(call: CallExpression, args: readonly Typed<Input>[]): Typed<Input> {
+  const [left, right] = args as [Typed<Input>, Typed<Input>]
+  if (Object.hasOwn(TESTS, call.name)) return comparison(call, left, args.slice(1))
+  if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) return called(call, args, JOINED)
+  const { type, run } = operation(call.name as Operator, left.type, right.type)
+  return called(call, args, define(['number', 'number'], type, run))
+}
+
+/** As in ksqlDB, a comparison with null is false. `in` has several other sides. */
+function comparison<Input>(call: CallExpression, left: Typed<Input>, others: readonly Typed<Input>[]): Typed<Input> {
+  const test = TESTS[call.name]!
+  const sides = others.map((right) => ({ evaluate: right.evaluate, compare: comparer(call, left, right) }))
+  return {
+    type: BOOLEAN,
+    evaluate: (input) => {
+      const one = left.evaluate(input)
+      if (one === null) return false
+      return sides.some(({ evaluate, compare }) => {
+        const other = evaluate(input)
+        return other !== null && test(compare(one, other))
+      })
+    },
+  }
+}
+
+function comparer(call: CallExpression, left: Typed<never>, right: Typed<never>): (one: Value, other: Value) => number {
+  if (left.isSampled || right.isSampled) return order
+  const [one, other] = [left.type, right.type]
+  if (one.kind === 'STRING' && other.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
+  // `rowtime > '2026-03-01T10:00:00'`
+  const isRowTime = (at: number): boolean => /(?:^|\.)(?:rowtime|window(?:start|end))$/i.test(call.args[at]!.text)
+  if (other.kind === 'STRING' && isRowTime(0)) return (a, b) => order(timeIn(a), b)
+  if (one.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, timeIn(b))
+  if (commonType([one, other]) !== null || meetsTime(one, other) || meetsTime(other, one)) return order
+  throw new SqlError(
+    `${typeText(one)} cannot be compared with ${typeText(other)}. Write for example cast(... as string)`,
+    call.at,
+  )
+}
+
+const timeIn = (ms: Value): Value => Time.ofMs(Number(ms))
+
+function meetsTime(one: SqlType, other: SqlType): boolean {
+  return isTime(one) && (isTime(other) || isNumeric(other) || other.kind === 'STRING')
+}

@@ -1,0 +1,47 @@
+/** The table in which the rows of a stream find their partners. */
+import { type Serde, string } from '@ottla/client'
+import { type KStream, type KTable, keyValueStore, type Processor } from '@ottla/streams'
+import { typedJson } from '../functions/json.ts'
+import type { Row } from './row.ts'
+
+type KeyOf = (row: Row) => string
+
+/** A record without a value has no columns. So it deletes a partner only if the join is on the key. */
+export function newestRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+  return rows
+    .map((_key, row): [string, Row] => [keyOf(row), (row.value === null ? null : row) as Row], { name: `${name}-key` })
+    .toTable({ name: `${name}-table`, store: `${name}-table` })
+}
+
+/** A row that has joined the rows with a value of `on`, or null if it has left them. */
+type Change = readonly [id: string, row: Row | null]
+
+/**
+ * For `join table`: a row is a partner only until another record with its key replaces or deletes it. The rows pass
+ * only one repartition topic, as those of the other side. After a second one, they would arrive a commit too late.
+ */
+export function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+  const store = keyValueStore(`${name}-keys`, { key: string(), value: string() })
+  const changes: Processor<string, Row, string, Change> = (context) => {
+    const keys = context.getStateStore(store)
+    return ({ value: row }) => {
+      // Nothing replaces a record without a key.
+      const id = row.id ?? `→${row.partition}/${row.offset}`
+      const [old, key] = [keys.get(id) ?? null, row.value === null ? null : keyOf(row)]
+      if (old !== null && old !== key) context.forward({ key: old, value: [id, null] })
+      if (key !== null) context.forward({ key, value: [id, row] })
+      if (key === null) keys.delete(id)
+      else if (row.id !== null && old !== key) keys.put(id, key)
+    }
+  }
+  const changed = (_key: string, change: Change, all: readonly Change[]): Change[] => {
+    // A row without a key never leaves, so the older ones cannot become the newest again.
+    const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
+    return change[1] === null ? others : [...others, change]
+  }
+  return rows
+    .process(changes, { name: `${name}-changes`, stores: [store], key: string(), value: typedJson as Serde<Change> })
+    .groupByKey({ name: `${name}-key` })
+    .aggregate((): Change[] => [], changed, { store: `${name}-table` })
+    .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })
+}

@@ -1,0 +1,29 @@
+import type { Kafka, PartitionOffset } from '@ottla/client'
+import type { PartitionRange } from '@ottla/client/internal'
+import type { Start } from '../language/syntax.ts'
+
+/** The existing records of a topic. */
+export interface Bounds {
+  readonly starts: readonly PartitionOffset[]
+  readonly ends: readonly PartitionOffset[]
+}
+
+export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
+  const { offsets } = kafka.admin()
+  const [starts, ends] = await Promise.all([
+    offsets.list([topic], 'start'),
+    // The records of an open transaction come later.
+    offsets.list([topic], 'end', { isolation: 'committed' }),
+  ])
+  return { starts, ends }
+}
+
+/** The existing records of a topic, beginning at `start`. */
+export async function historyOf(kafka: Kafka, { starts, ends }: Bounds, start: Start): Promise<PartitionRange[]> {
+  let first = start === 'now' ? ends : starts
+  if (typeof start === 'object') {
+    const time = kafka.engine.world.clock.now() - start.agoMs
+    first = await kafka.admin().offsets.list(ends, time)
+  }
+  return ends.map(({ topic, partition, offset }, at) => ({ topic, partition, from: first[at]!.offset, to: offset }))
+}

@@ -1,0 +1,51 @@
+import { sleep } from '@ottla/base'
+import { type Kafka, KafkaError, type PartitionOffset, type TopicPartition } from '@ottla/client'
+import { boundsOf } from './history.ts'
+
+const POLL_MS = 50
+const MAX_POLL_MS = 500
+
+/**
+ * Resolves when the application has processed the records that these topics have now, or at the signal. They may pass
+ * several repartition topics, one after the other.
+ */
+export async function untilProcessed(
+  kafka: Kafka,
+  applicationId: string,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { groups, offsets, topics } = kafka.admin()
+  let waitMs = POLL_MS
+  const until = async <T>(ask: () => Promise<T | null>): Promise<T | null> => {
+    while (!signal.aborted) {
+      // The application itself reports a failure that lasts.
+      const found = await ask().catch((error: unknown) =>
+        error instanceof KafkaError ? null : Promise.reject(error as Error),
+      )
+      if (found !== null) return found
+      await sleep(kafka.engine.world.clock, waitMs)
+      waitMs = Math.min(MAX_POLL_MS, waitMs + 10)
+    }
+    return null
+  }
+  const untilCommitted = (wanted: readonly PartitionOffset[] | null): Promise<unknown> =>
+    until(async () => {
+      const committed = new Map((await groups.committed(applicationId)).map((one) => [nameOf(one), one.offset]))
+      return wanted!.every((one) => (committed.get(nameOf(one)) ?? 0) >= one.offset) || null
+    })
+  await untilCommitted(
+    await until(async () =>
+      (await Promise.all(names.map((name) => boundsOf(kafka, name)))).flatMap(({ ends }) => ends),
+    ),
+  )
+  const all = (await until(() => topics.list({ internal: true }))) ?? []
+  const own = all
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(`${applicationId}-`) && /-(?:repartition|topic)$/.test(name))
+  for (const _round of own) await untilCommitted(await until(() => offsets.list(own, 'end')))
+}
+
+function nameOf({ topic, partition }: TopicPartition): string {
+  return `${topic}/${partition}`
+}

@@ -1,0 +1,63 @@
+/** A pull query by key, from the store of a table. */
+import { type Column, keyColumns } from '../catalog/source.ts'
+import { SqlError, withPlace } from '../errors.ts'
+import type { Expression, Statement, Value } from '../language/syntax.ts'
+import { planned } from '../plan/query.ts'
+import type { JsonObject } from '../plan/row.ts'
+import { coerced, coercedFields } from '../types/coerce.ts'
+import { named } from '../types/type.ts'
+import { type Environment } from './environment.ts'
+import { LocalTopology, localRows } from './local-topology.ts'
+import type { RunningQuery } from './persistent-query.ts'
+import { ResultTable } from './result-table.ts'
+
+const MAX_KEYS = 1000
+/** The store does not have these. */
+const OF_RECORDS = /\b(?:row(?:time|partition|offset)|_(?:time|partition|offset|key))\b/i
+
+/**
+ * `statement` selects from the table that `running` fills. Resolves to null unless its `where` gives each key column
+ * with `=` or `in`. Then `Query` can read the topic instead. It checks no permission, and masks nothing.
+ */
+export async function pull(
+  { select, text }: Extract<Statement, { type: 'select' }>,
+  running: RunningQuery,
+  environment: Environment,
+): Promise<{ readonly columns: readonly Column[]; readonly rows: JsonObject[] } | null> {
+  const { sink } = running.query
+  if (!running.hasStore || select.emit !== null || select.joins.length > 0 || OF_RECORDS.test(text)) return null
+  const now = (): number => environment.kafka.engine.world.clock.now()
+  const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, life: 'ends' } as const
+  const plan = withPlace(text, () => planned(select, options))
+  const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
+  if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
+  if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS)
+    throw new SqlError(`a pull query has at most ${MAX_KEYS} keys`)
+  const keys = choices.reduce<Value[][]>(
+    (all, values) => all.flatMap((key) => values!.map((value) => [...key, value])),
+    [[]],
+  )
+  const table = new ResultTable(plan.select)
+  plan.results.forEach((key, result) => void table.change(key, result))
+  const topology = new LocalTopology(plan.builder.build())
+  for (const key of keys) {
+    for (const row of await running.rows(key))
+      await topology.process(0, { ...row, value: coercedFields(row.value as JsonObject, sink.columns) })
+  }
+  return { columns: plan.columns, rows: table.rows() }
+}
+
+/** The only values that the condition allows for a column. null if it does not list them. */
+function valuesOf(column: Column, all: readonly Column[], condition: Expression | null): Value[] | null {
+  if (condition?.type !== 'call') return null
+  const { name, args } = condition
+  if (name === 'and' || name === 'or') {
+    const [left, right] = args.map((arg) => valuesOf(column, all, arg)) as [Value[] | null, Value[] | null]
+    return name === 'and' ? (left ?? right) : left && right && [...left, ...right]
+  }
+  const [first, ...others] = name === '=' && args[0]!.type === 'value' ? args.toReversed() : args
+  const isColumn = first?.type === 'column' && first.path.length === 1 && named(all, first.path[0]) === column
+  const values = others.flatMap((one) => (one.type === 'value' && one.value !== null ? [one.value] : []))
+  if ((name !== '=' && name !== 'in') || !isColumn || values.length < others.length) return null
+  return values.map((value) => coerced(value, column.type, column.name))
+}

@@ -1,0 +1,121 @@
+import { Catalog, type Command } from '../catalog/catalog.ts'
+import { type Change, commandOf } from '../catalog/commands.ts'
+import { type Answer, answerTo } from '../catalog/questions.ts'
+import { SqlError } from '../errors.ts'
+import { type Drop, declaredName, type Statement } from '../language/syntax.ts'
+import { type Environment, withSetting } from './environment.ts'
+import { insertValues } from './insert.ts'
+import { applicationsOf, cleanUp, deleteTopic, RunningQuery, type StreamsOptions } from './persistent-query.ts'
+import { type OpenOptions, Query } from './query.ts'
+
+export type Outcome =
+  /** `command` is null if the catalog has not changed. */
+  | { readonly type: 'done'; readonly command: Command | null }
+  | { readonly type: 'answer'; readonly answer: Answer }
+  /** The caller runs it. */
+  | { readonly type: 'query'; readonly query: Query }
+
+/** Runs statements one after the other. Its catalog is in memory, and its persistent queries run in this process. */
+export class Session {
+  #catalog = Catalog.EMPTY
+  #environment: Environment
+  readonly #options: StreamsOptions
+  readonly #running = new Map<string, RunningQuery>()
+  readonly #failure = new AbortController()
+
+  constructor(environment: Environment, options: StreamsOptions = {}) {
+    this.#environment = environment
+    this.#options = options
+  }
+
+  get catalog(): Catalog {
+    return this.#catalog
+  }
+
+  /** By their ids. */
+  get running(): ReadonlyMap<string, RunningQuery> {
+    return this.#running
+  }
+
+  /** Aborts with the error of the first persistent query that fails. */
+  get failed(): AbortSignal {
+    return this.#failure.signal
+  }
+
+  /** A `select` first waits for the persistent queries, so that it sees the effects of all statements before it. */
+  async execute(statement: Statement, options: OpenOptions = {}): Promise<Outcome> {
+    this.failed.throwIfAborted()
+    const [catalog, environment] = [this.#catalog, this.#environment]
+    switch (statement.type) {
+      case 'select':
+        await this.caughtUp()
+        return { type: 'query', query: await Query.open(statement, catalog, environment, options) }
+      case 'show':
+      case 'describe':
+      case 'explain':
+        return { type: 'answer', answer: await answerTo(statement, catalog, environment) }
+      case 'set':
+        this.#environment = withSetting(environment, statement)
+        return { type: 'done', command: null }
+      case 'insert values':
+        await insertValues(statement, catalog, environment)
+        return { type: 'done', command: null }
+      case 'create':
+      case 'insert select':
+      case 'drop':
+      case 'terminate':
+        return { type: 'done', command: await this.#change(statement) }
+    }
+  }
+
+  /** Resolves when the persistent queries have processed the existing records. Rejects if one has failed. */
+  async caughtUp(): Promise<void> {
+    for (const running of this.#running.values()) await running.caughtUp()
+    this.failed.throwIfAborted()
+  }
+
+  /** Stops the persistent queries. Their state stays in the cluster, so the same statements continue them. */
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#running.values(), (running) => running.close()))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  async #change(statement: Change): Promise<Command | null> {
+    const [before, environment] = [this.#catalog, this.#environment]
+    if (statement.type === 'drop' && before.source(statement.name) === undefined)
+      return await this.#dropEarlier(statement)
+    const command = await commandOf(statement, before, environment)
+    if (command === null) return null
+    this.#catalog = before.with(command)
+    for (const [id, running] of this.#running) {
+      if (this.#catalog.queries.has(id)) continue
+      this.#running.delete(id)
+      await running.close()
+      await cleanUp(environment.kafka, running.query.applicationId)
+    }
+    if (command.type === 'drop' && command.deletesTopic)
+      await deleteTopic(before.sources.get(command.name)!, environment)
+    if ('query' in command && command.query !== null) {
+      const running = await RunningQuery.open(command.query, environment, this.#options)
+      this.#running.set(command.query.id, running)
+      running.run().catch((error: unknown) => this.#failure.abort(error))
+    }
+    return command
+  }
+
+  /** The catalog of an earlier session is gone, but the groups of its queries have the name of their topic. */
+  async #dropEarlier({ name, ifExists, deletesTopic }: Drop): Promise<null> {
+    const { kafka } = this.#environment
+    for (const topic of new Set([name.text, declaredName(name)])) {
+      const ids = await applicationsOf(kafka, topic)
+      for (const id of ids) await cleanUp(kafka, id)
+      if (ids.length > 0 && deletesTopic) await kafka.admin().topics.delete([topic])
+      if (ids.length > 0) return null
+    }
+    if (ifExists) return null
+    throw new SqlError(`no query has made ${name.text}. To delete a topic, run \`ottla topic delete ${name.text}\``)
+  }
+}

@@ -1,0 +1,115 @@
+/** The topology of a persistent query. */
+import { bytes, partitionOfKey, type Serde, topic } from '@ottla/client'
+import { headerName } from '@ottla/schema'
+import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
+import type { PersistentQuery } from '../catalog/catalog.ts'
+import { isTyped, valueColumns } from '../catalog/source.ts'
+import { BadRecord, withPlace } from '../errors.ts'
+import { rowOf, rowTime } from '../formats/reader.ts'
+import { type Writer, windowSize, writerFor } from '../formats/writer.ts'
+import { parse } from '../language/statements.ts'
+import type { InsertSelect } from '../language/syntax.ts'
+import { type Planned, planned } from '../plan/query.ts'
+import type { Result, Row } from '../plan/row.ts'
+import { named } from '../types/type.ts'
+import { type Environment } from './environment.ts'
+import { copyReader } from './masking.ts'
+
+export interface QueryTopology extends Pick<Planned, 'stored'> {
+  readonly topology: Topology
+  /** True if the store has windows. */
+  readonly hasWindows: boolean
+  /** The topics in which the records of a stream look for partners. Their existing records must be stored first. */
+  readonly lookups: readonly string[]
+}
+
+/** For the `id` of a row. */
+const keyBytes: Serde<string> = {
+  serialize: (id) => Buffer.from(id, 'latin1'),
+  deserialize: (key) => key.toString('latin1'),
+}
+
+/**
+ * The same query always gives the same topology. A table has its rows in the store `results`. The permission to unmask
+ * is that which the query was created with.
+ */
+export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
+  const { statement, sources, sink, unmask } = query
+  const { select } = parse(statement) as InsertSelect
+  const reader = await copyReader(statement, [], { ...environment, unmask }, false)
+  const { onProblem } = environment
+  const topics = new Map<string, KStream<string, Buffer>>()
+  const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
+    const source = sources[at]!
+    // A topic is read once, also if a query joins it with itself.
+    if (!topics.has(source.topic))
+      topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })))
+    const decode: Processor<string, Buffer, string, Row> =
+      (context) =>
+      async ({ key, value, timestamp, origin, headers }) => {
+        const raw = key === null ? null : Buffer.from(key, 'latin1')
+        const row = await rowOf(
+          source,
+          { ...origin, topic: source.topic, key: raw, value, timestamp, headers },
+          reader,
+          onProblem,
+        )
+        if (row !== null) context.forward({ key, value: row, timestamp: row.time })
+      }
+    return topics.get(source.topic)!.processValues(decode, { name: `read-${at}-${source.topic}` })
+  }
+  const now = (): number => environment.kafka.engine.world.clock.now()
+  const { builder, results, stored } = withPlace(statement, () =>
+    planned(select, { sources, read, now, onProblem, life: 'persistent' }),
+  )
+  const window = windowSize(sink)
+  // All windows of a key have the partition of the key.
+  const partitioner = (key: Buffer, _value: unknown, count: number): number =>
+    partitionOfKey(key.subarray(0, -window), count)
+  results
+    .process(encoding(query, environment), { name: 'write' })
+    .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
+  const lookups =
+    sources[0]!.kind === 'table' ? [] : sources.filter((_, at) => at > 0 && select.joins[at - 1]!.within === null)
+  return {
+    topology: builder.build(),
+    stored,
+    hasWindows: select.window !== null,
+    lookups: lookups.map((source) => source.topic),
+  }
+}
+
+function encoding(
+  { sink, ownsSink }: PersistentQuery,
+  environment: Environment,
+): Processor<string, Result, Buffer, Buffer> {
+  let writer: Writer | undefined
+  const columns = valueColumns(sink)
+  const renames = !ownsSink && isTyped(sink)
+  return (context) =>
+    async ({ key: id, value: given, timestamp, headers }) => {
+      // The names of a query over an undeclared topic can have another case.
+      const entries = renames && given.row ? Object.entries(given.row) : null
+      const result =
+        entries === null
+          ? given
+          : {
+              ...given,
+              row: Object.fromEntries(entries.map(([name, value]) => [named(columns, name)?.name ?? name, value])),
+            }
+      writer ??= await writerFor(sink, environment.registry)
+      const { key, value } = await writer(result, id)
+      // The result has other schemas than the record that it comes from.
+      const outdated = [headerName('value'), ...(result.id === undefined || isTyped(sink) ? [headerName('key')] : [])]
+      const others = Object.fromEntries(Object.entries(headers).filter(([name]) => !outdated.includes(name)))
+      try {
+        const { column = '', pattern = null } = (ownsSink && sink.timestamp) || {}
+        const time =
+          column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)
+        context.forward({ key: key!, value: value!, timestamp: time, headers: others })
+      } catch (error) {
+        if (!(error instanceof BadRecord)) throw error
+        environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`)
+      }
+    }
+}

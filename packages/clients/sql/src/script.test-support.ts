@@ -1,0 +1,45 @@
+import type { ConsumerRecord, Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import { rowsOf } from './catalog/questions.ts'
+import { parseScript } from './language/statements.ts'
+import type { JsonObject } from './plan/row.ts'
+import type { Environment } from './run/environment.ts'
+import { Session } from './run/session.ts'
+
+export class Script extends Session {
+  readonly problems: readonly string[]
+
+  constructor(environment: Omit<Environment, 'onProblem'>) {
+    const problems: string[] = []
+    super({ ...environment, onProblem: (problem) => void problems.push(problem) })
+    this.problems = problems
+  }
+
+  /** Runs statements until their queries have caught up. Returns the rows of the last one that has some. */
+  async run(text: string): Promise<readonly JsonObject[]> {
+    let rows: JsonObject[] = []
+    for (const statement of parseScript(text)) {
+      const outcome = await this.execute(statement, { exit: true })
+      if (outcome.type === 'answer') rows = rowsOf(outcome.answer)
+      if (outcome.type !== 'query') continue
+      const added: JsonObject[] = []
+      const view = { add: async (some: readonly JsonObject[]) => void added.push(...some), caughtUp: async () => {} }
+      await outcome.query.run(view, new AbortController().signal)
+      rows = outcome.query.table?.rows() ?? added
+    }
+    await this.caughtUp()
+    return rows
+  }
+}
+
+export async function recordsOf(kafka: Kafka, topic: string): Promise<ConsumerRecord[]> {
+  const ends = await kafka.admin().offsets.list([topic], 'end')
+  const all: ConsumerRecord[] = []
+  const take = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    all.push(...records)
+    return null
+  }
+  const ranges = ends.map(({ partition, offset }) => ({ topic, partition, from: 0, to: offset }))
+  await readRanges(kafka, ranges, take, { isolationLevel: 'read_committed' })
+  return all
+}

@@ -1,0 +1,101 @@
+/** Gives a value from a record or an expression the form of a type. */
+import { Decimal } from '@ottla/base'
+import { MASKED } from '@ottla/schema'
+import { BadRecord } from '../errors.ts'
+import type { Numeric } from '../functions/define.ts'
+import { checked, isNumber, rounded, simplest } from '../functions/numbers.ts'
+import { described } from '../functions/other.ts'
+import { asText } from '../functions/text.ts'
+import { DAY_MS, Time, timeOf } from '../functions/time.ts'
+import type { Value } from '../language/syntax.ts'
+import { isObject, type JsonObject } from '../plan/row.ts'
+import { type Field, type SqlType, typeText } from './type.ts'
+
+/** Numbers in strings count, and JSON is a string. A mask fits each type. Throws BadRecord. */
+export function coerced(value: Value, type: SqlType, path: string): Value {
+  if (value === null || value === MASKED) return value
+  const result = converted(value, type, path)
+  if (result !== null) return result
+  throw new BadRecord(`${path} is ${described(value)}, which is no ${typeText(type)}`)
+}
+
+/** The fields of an object, whatever the case of their names is. Missing ones are null. */
+export function coercedFields(value: JsonObject, fields: readonly Field[], path = ''): JsonObject {
+  let upper: ReadonlyMap<string, Value> | undefined
+  const find = (name: string): Value => {
+    if (Object.hasOwn(value, name)) return value[name]!
+    upper ??= new Map(Object.entries(value).map(([key, one]) => [key.toUpperCase(), one]))
+    return upper.get(name.toUpperCase()) ?? null
+  }
+  return Object.fromEntries(fields.map(({ name, type }) => [name, coerced(find(name), type, path + name)]))
+}
+
+function converted(value: Exclude<Value, null>, type: SqlType, path: string): Value {
+  switch (type.kind) {
+    case 'ANY':
+      return value
+    case 'BOOLEAN':
+      return typeof value === 'boolean' ? value : null
+    case 'STRING':
+      return Buffer.isBuffer(value) ? value.toString('base64') : asText(value)
+    case 'INTEGER':
+    case 'BIGINT':
+      return integerOf(value, type.kind === 'INTEGER' ? 32 : 64)
+    case 'DOUBLE': {
+      const number = ['NaN', 'Infinity', '-Infinity'].includes(value as string) ? value : numberOf(value)
+      return number === null ? null : Number(number)
+    }
+    case 'DECIMAL':
+      return decimalOf(numberOf(value), type.precision, type.scale)
+    case 'BYTES':
+      return bytesOf(value)
+    case 'DATE':
+      return timeAs(isNumber(value) ? Number(value) * DAY_MS : value, 'date')
+    case 'TIME':
+      return timeAs(value, 'time')
+    case 'TIMESTAMP':
+      return timeAs(value, 'timestamp')
+    case 'ARRAY':
+      return Array.isArray(value) ? value.map((one: Value) => coerced(one, type.item, `an item of ${path}`)) : null
+    case 'MAP':
+      if (!isObject(value)) return null
+      return Object.fromEntries(
+        Object.entries(value).map(([key, one]) => [key, coerced(one, type.item, `a value of ${path}`)]),
+      )
+    case 'STRUCT':
+      return isObject(value) ? coercedFields(value, type.fields, `${path}->`) : null
+  }
+}
+
+/** A time gives its ms. null if the value does not have the form of a number. */
+export function numberOf(value: Value): Numeric | null {
+  if (isNumber(value)) return value
+  if (value instanceof Time) return simplest(new Decimal(value.nanos, 6))
+  const isNumeric = typeof value === 'string' && /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i.test(value.trim())
+  return isNumeric ? checked(() => simplest(Decimal.of(value.trim()))) : null
+}
+
+function integerOf(value: Value, bits: number): Value {
+  const number = numberOf(value)
+  const whole = number === null ? null : rounded(number, 0, 'down')
+  if (whole === null || (typeof whole === 'number' && !Number.isFinite(whole))) return null
+  const limit = 2 ** (bits - 1)
+  return (whole as number) >= -limit && (whole as number) < limit ? whole : null
+}
+
+function decimalOf(number: Numeric | null, precision: number | undefined, scale = 0): Value {
+  if (number === null || precision === undefined) return number
+  const result = checked(() => Decimal.of(number).withScale(scale, 'half up'))
+  return result.precision <= precision ? result : null
+}
+
+function bytesOf(value: Value): Value {
+  if (Buffer.isBuffer(value)) return value
+  const text = isObject(value) ? value['base64'] : value
+  return typeof text === 'string' && /^[\w+/-]*={0,2}$/.test(text) ? Buffer.from(text, 'base64') : null
+}
+
+function timeAs(value: Value, kind: Time['kind']): Value {
+  const time = timeOf(value)
+  return time === null || (time.kind === 'time' && kind !== 'time') ? null : time.as(kind)
+}

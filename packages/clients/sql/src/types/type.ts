@@ -1,0 +1,100 @@
+/** The types of columns and expressions. They are plain JSON, so that a command can store them. */
+
+type Simple = 'BOOLEAN' | 'INTEGER' | 'BIGINT' | 'DOUBLE' | 'STRING' | 'BYTES' | 'DATE' | 'TIME' | 'TIMESTAMP'
+
+export interface Field {
+  readonly name: string
+  readonly type: SqlType
+}
+
+/** `ANY` is the type of null, and of fields of undeclared topics whose type is not known. */
+export type SqlType =
+  | { readonly kind: Simple | 'ANY' }
+  /** Without a precision, it is any exact number. The numbers of undeclared JSON have this type. */
+  | { readonly kind: 'DECIMAL'; readonly precision?: number; readonly scale?: number }
+  | { readonly kind: 'ARRAY'; readonly item: SqlType }
+  | { readonly kind: 'MAP'; readonly key: SqlType; readonly item: SqlType }
+  | { readonly kind: 'STRUCT'; readonly fields: readonly Field[] }
+
+export const ANY: SqlType = { kind: 'ANY' }
+export const BOOLEAN: SqlType = { kind: 'BOOLEAN' }
+export const INTEGER: SqlType = { kind: 'INTEGER' }
+export const BIGINT: SqlType = { kind: 'BIGINT' }
+export const DOUBLE: SqlType = { kind: 'DOUBLE' }
+export const NUMBER: SqlType = { kind: 'DECIMAL' }
+export const STRING: SqlType = { kind: 'STRING' }
+export const BYTES: SqlType = { kind: 'BYTES' }
+export const DATE: SqlType = { kind: 'DATE' }
+export const TIME: SqlType = { kind: 'TIME' }
+export const TIMESTAMP: SqlType = { kind: 'TIMESTAMP' }
+
+export const arrayOf = (item: SqlType): SqlType => ({ kind: 'ARRAY', item })
+export const mapOf = (item: SqlType): SqlType => ({ kind: 'MAP', key: STRING, item })
+export const decimal = (precision: number, scale: number): SqlType => ({ kind: 'DECIMAL', precision, scale })
+export const structOf = (fields: readonly Field[]): SqlType => ({
+  kind: 'STRUCT',
+  fields: fields.map(({ name, type }) => ({ name, type })),
+})
+
+export const isInteger = ({ kind }: SqlType): boolean => kind === 'INTEGER' || kind === 'BIGINT'
+export const isNumeric = (type: SqlType): boolean => isInteger(type) || ['DOUBLE', 'DECIMAL'].includes(type.kind)
+export const isTime = ({ kind }: SqlType): boolean => kind === 'DATE' || kind === 'TIME' || kind === 'TIMESTAMP'
+
+/** The type of the items of an array, or of the values of a map. */
+export function itemOf(type: SqlType | undefined): SqlType {
+  return type !== undefined && 'item' in type ? type.item : ANY
+}
+
+/** The type as ksqlDB writes it: ``STRUCT<`NAME` STRING>``, `DECIMAL(10, 2)`. */
+export function typeText(type: SqlType): string {
+  if (type.kind === 'ARRAY') return `ARRAY<${typeText(type.item)}>`
+  if (type.kind === 'MAP') return `MAP<${typeText(type.key)}, ${typeText(type.item)}>`
+  if (type.kind === 'STRUCT')
+    return `STRUCT<${type.fields.map((field) => `\`${field.name}\` ${typeText(field.type)}`).join(', ')}>`
+  return type.kind === 'DECIMAL' && type.precision !== undefined
+    ? `DECIMAL(${type.precision}, ${type.scale})`
+    : type.kind
+}
+
+/** The digits of an exact type. null if they are not known. */
+export function digitsOf(type: SqlType): readonly [precision: number, scale: number] | null {
+  if (isInteger(type)) return [type.kind === 'INTEGER' ? 10 : 19, 0]
+  return type.kind === 'DECIMAL' && type.precision !== undefined ? [type.precision, type.scale ?? 0] : null
+}
+
+/** The type that holds the values of all these types, or null. `ANY` fits each type. */
+export function commonType(types: readonly SqlType[]): SqlType | null {
+  return types.reduce<SqlType | null>((one, other) => one && widened(one, other), ANY)
+}
+
+function widened(one: SqlType, other: SqlType): SqlType | null {
+  if (one.kind === 'ANY') return other
+  if (other.kind === 'ANY' || typeText(one) === typeText(other)) return one
+  if (isNumeric(one) && isNumeric(other)) {
+    if (one.kind === 'DOUBLE' || other.kind === 'DOUBLE') return DOUBLE
+    if (isInteger(one) && isInteger(other)) return BIGINT
+    const [left, right] = [digitsOf(one), digitsOf(other)]
+    if (left === null || right === null) return NUMBER
+    const scale = Math.max(left[1], right[1])
+    return decimal(Math.max(left[0] - left[1], right[0] - right[1]) + scale, scale)
+  }
+  if ('item' in one && one.kind === other.kind) {
+    const item = widened(one.item, itemOf(other))
+    return item && { ...one, item }
+  }
+  if (one.kind !== 'STRUCT' || other.kind !== 'STRUCT' || one.fields.length !== other.fields.length) return null
+  const fields = one.fields.flatMap(({ name, type }, at) => {
+    const both = other.fields[at]!.name === name ? widened(type, other.fields[at]!.type) : null
+    return both === null ? [] : [{ name, type: both }]
+  })
+  return fields.length === one.fields.length ? structOf(fields) : null
+}
+
+/** The one with exactly this name, or else the only one whose name differs in case. */
+export function named<T extends { readonly name: string }>(all: readonly T[], name: string): T | undefined {
+  const exact = all.find((one) => one.name === name)
+  if (exact !== undefined) return exact
+  const upper = name.toUpperCase()
+  const similar = all.filter((one) => one.name.toUpperCase() === upper)
+  return similar.length === 1 ? similar[0] : similar.find((one) => one.name === upper)
+}
