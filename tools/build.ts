@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { appendFileSync, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { build, type Metafile } from 'esbuild'
-import { bundleCommand, NOT_BUNDLED, TARGET } from './build/command.mjs'
+import { bundleCommand, LEFT_OUT, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
 import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
 import { dependencyOf, entryName, type Manifest, type Package, readPackages, root } from './build/packages.ts'
@@ -142,6 +142,7 @@ async function bundleExports(from: string, to: string, manifest: Manifest): Prom
     format: 'esm',
     platform: 'node',
     target: TARGET,
+    alias: LEFT_OUT,
     external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
     plugins: [hideNativePackages, requiredBuiltins],
     metafile: true,

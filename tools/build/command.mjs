@@ -15,6 +15,9 @@ export const TARGET = 'node20.19'
  */
 export const NOT_BUNDLED = ['@node-rs/crc32', 'fs-native-extensions', 'lmdb', 'pg']
 
+/** `debug`, which `mqtt-packet` uses, looks for colors. Users should not have to install a package for that. */
+export const LEFT_OUT = { 'supports-color': join(import.meta.dirname, 'nothing.cjs') }
+
 /**
  * Writes `command.js` and the files that it loads into `outdir`. Each subcommand has its own file, so a start reads
  * only the code that it needs. Resolves to esbuild's metafile.
@@ -42,6 +45,7 @@ export async function bundleCommand(outdir) {
     format: 'esm',
     platform: 'node',
     target: TARGET,
+    alias: LEFT_OUT,
     external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
     // CommonJS modules in the bundle use `require` to load Node's modules. The import has another name here, because
     // some of our modules also import `createRequire`.

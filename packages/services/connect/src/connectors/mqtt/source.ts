@@ -65,7 +65,6 @@ export const mqttSource: Connector = sourceConnector({
       // The library waits for open responses without a limit.
       await Promise.race([client.endAsync(!client.connected), pause(LAST_ACKS_MS, null, { ref: false })])
       client.stream.destroy()
-      client.emit('outgoingEmpty')
     }
   },
 })
