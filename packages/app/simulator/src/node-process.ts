@@ -190,6 +190,7 @@ export class NodeProcess {
         objectStore: () => this.#world.tiering!.bucket.connect(clock),
       },
       metrics: new MetricRegistry(),
+      logsAtStart: 0,
       ...(watch === undefined ? {} : { quorumWatcher: watch(this) }),
       onFatal: (error) => {
         if (incarnation === this.#incarnation) this.fatal = error

@@ -149,6 +149,10 @@ export class Broker implements MetadataPublisher {
       logger: logger.child('replicas'),
       metrics,
       listener: this.#partitionListener(),
+      betweenImages: (work) => {
+        this.betweenImages(work)
+        return this.#applying
+      },
     })
     // Only finished parts are in here. Each later part declares in its options which of them it uses.
     const parts = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
@@ -271,6 +275,7 @@ export class Broker implements MetadataPublisher {
         for (const topic of metadata.forgetTopicConfigs()) await replicas.logs.updateConfig(topic)
       }
       if (delta.topics !== null) await replicas.apply(delta.topics)
+      if (delta.configs !== null && !replicas.waiting.isEmpty) await replicas.applyConfigs()
       if (delta.cluster !== null) this.#fetchers.refresh()
     } catch (error) {
       // Clients see the image anyway. The failed partitions answer with errors.

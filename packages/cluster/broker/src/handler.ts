@@ -15,3 +15,22 @@ export type { Answered } from '@ottla/dispatch'
 export function handler<Q, S extends object>(entry: dispatch.Handler<Q, S, BrokerServices>): AnyHandler {
   return dispatch.handler(entry)
 }
+
+/**
+ * For `handle`: the request waits until the logs of its topics are open. `topicsOf` returns their names or ids, or null
+ * for all topics. Requests without this get a retriable error meanwhile.
+ */
+export function withOpenLogs<Q, S>(
+  topicsOf: (request: Q) => readonly { readonly name: string; readonly topicId?: string }[] | null,
+  handle: (request: Q, call: Call) => dispatch.Answered<S>,
+): (request: Q, call: Call) => dispatch.Answered<S> {
+  return (request, call) => {
+    const { replicas, metadata } = call.broker
+    if (replicas.waiting.isEmpty) return handle(request, call)
+    const ids = topicsOf(request)?.flatMap(
+      ({ name, topicId }) => metadata.image.topics.topic(name)?.id ?? topicId ?? [],
+    )
+    const opened = ids === undefined ? replicas.waiting.openAll() : replicas.waiting.openTopics(ids)
+    return opened.then(() => handle(request, call))
+  }
+}

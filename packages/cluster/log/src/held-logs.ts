@@ -10,6 +10,12 @@ export interface HeldLog {
   readonly loaded: LoadedOffsets
 }
 
+/** A log that was closed cleanly, and that this process has not opened yet. */
+export interface UnopenedLog extends PartitionName {
+  readonly dir: LogDir
+  readonly offsets: LoadedOffsets
+}
+
 export type LoadedOffsets = Readonly<Partial<Record<CheckpointName, number>>>
 
 export interface PartitionName {
@@ -18,6 +24,8 @@ export interface PartitionName {
 }
 
 export class HeldLogs {
+  /** By `topic-partition`. `count` has counted them. */
+  readonly unopened: Map<string, UnopenedLog> = new Map()
   readonly #metrics: Metrics
   readonly #byName = new Map<string, HeldLog>()
   /** By topic, so that a config change does not have to search thousands of other logs. */
@@ -55,6 +63,7 @@ export class HeldLogs {
   add(held: HeldLog): void {
     const { log } = held
     this.#byName.set(`${log.topic}-${log.partition}`, held)
+    this.unopened.delete(`${log.topic}-${log.partition}`)
     const siblings = this.#byTopic.get(log.topic)
     if (siblings === undefined) this.#byTopic.set(log.topic, new Set([log]))
     else siblings.add(log)

@@ -30,6 +30,8 @@ export interface LogManagerOptions {
   readonly configFor: (topic: string) => LogConfig
   /** See `OpenLogOptions.isTiered`. For the start, when `configFor` does not know the topics yet. */
   readonly isTiered?: (topic: string) => boolean
+  /** True if this log can wait for `openLater`. It is asked only after a clean stop. Default: always false. */
+  readonly mayOpenLater?: (partition: PartitionName) => boolean
   readonly world: LogWorld
   readonly concurrentFlushes?: number
   readonly tailBytes?: number
@@ -84,6 +86,7 @@ export class LogManager {
   readonly #scrubber: Scrubber
   readonly #rooms: ReadonlyMap<LogDir, DiskRoom>
   #isRetaining = false
+  #knowsConfigs = false
 
   private constructor(options: LogManagerOptions) {
     const { world } = options
@@ -124,8 +127,8 @@ export class LogManager {
   }
 
   /**
-   * Opens every partition of every directory except `__cluster_metadata`, which Raft opens itself. A directory whose
-   * disk fails goes offline. Throws DuplicateLogError.
+   * Opens every partition of every directory, except those that may be opened later, and `__cluster_metadata`, which
+   * Raft opens itself. A directory whose disk fails goes offline. Throws DuplicateLogError.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const manager = new LogManager(options)
@@ -139,7 +142,38 @@ export class LogManager {
         manager.#dirFailed(dir, error)
       }
     }
+    for (const { name } of manager.#interrupted) {
+      await manager.#openLater(name).catch((error: Error) => {
+        if (!(error instanceof DiskError)) throw error
+      })
+    }
     return manager
+  }
+
+  /** True if the log is on the disk, but `get` does not have it before `openLater`. */
+  isUnopened(topic: string, partition: number): boolean {
+    return this.#logs.unopened.size > 0 && this.#logs.unopened.has(`${topic}-${partition}`)
+  }
+
+  /**
+   * Opens a log that the start has left closed. Does nothing for other logs. Call it at most once at a time for a
+   * partition. Throws DiskError, and then the directory is offline.
+   */
+  async openLater(topic: string, partition: number): Promise<void> {
+    await this.#openLater(`${topic}-${partition}`)
+    const log = this.get(topic, partition)
+    if (this.#knowsConfigs) log?.judgeFindings(log.config)
+  }
+
+  /** Call it once, when `configFor` knows the current configs. See `PartitionLog.judgeFindings`. */
+  judgeFindings(): void {
+    this.#knowsConfigs = true
+    for (const log of this.logs()) log.judgeFindings(this.#options.configFor(log.topic))
+  }
+
+  /** Tells `onChanged` about a log, for an owner that was not ready when the log was opened. */
+  announce(partition: PartitionName): void {
+    this.#options.onChanged?.(partition)
   }
 
   get(topic: string, partition: number): PartitionLog | null {
@@ -311,7 +345,7 @@ export class LogManager {
     const { partitions, deleted, future } = await scanDir(this.#options.world.disk, dir)
     for (const found of future) this.#interrupted.push({ ...found, dir })
     for (const { name } of partitions) {
-      const other = this.#logs.get(name)?.dir
+      const other = (this.#logs.get(name) ?? this.#logs.unopened.get(name))?.dir
       if (other === undefined) continue
       throw new DuplicateLogError(
         `${name} is in ${other.path} and in ${dir.path}: a replica was being moved from one to the other. Remove the one that has less, or the one whose disk had failed`,
@@ -320,10 +354,35 @@ export class LogManager {
     for (const path of deleted) this.#goneLogs.removeLater(dir, path, 0)
     const next = partitions.values()
     const worker = async (): Promise<void> => {
-      for (const found of next) await this.#loadOne(dir, found)
+      for (const found of next) {
+        if (dir.cleanShutdown !== null && this.#options.mayOpenLater?.(found) === true) {
+          this.#logs.unopened.set(found.name, { ...found, dir })
+          this.#logs.count(dir, 1)
+        } else await this.#loadOne(dir, found)
+      }
     }
     await Promise.all(Array.from({ length: CONCURRENT_LOADS }, worker))
     await this.#checkpoints.forgetGone(dir)
+  }
+
+  async #openLater(name: string): Promise<void> {
+    const unopened = this.#logs.unopened.get(name)
+    if (unopened === undefined) return
+    const { dir } = unopened
+    try {
+      if (!dir.online) throw new DiskError('open', `${dir.path}/${name}`, 'EIO')
+      await this.#loadOne(dir, { ...unopened, name })
+      // The directory may have failed meanwhile, without this log.
+      if (dir.failure !== null) this.#logs.get(name)?.log.fail(dir.failure)
+    } catch (error) {
+      if (error instanceof DiskError) this.#dirFailed(dir, error)
+      throw error
+    } finally {
+      this.#logs.count(dir, -1)
+      this.#logs.unopened.delete(name)
+    }
+    // It had no segment. A new log must not get its offsets.
+    if (this.#logs.get(name) === undefined) await this.#checkpoints.forgetGone(dir)
   }
 
   async #loadOne(dir: LogDir, found: FoundPartition): Promise<void> {

@@ -76,6 +76,10 @@ export class OffsetCheckpoints {
       const offset = held.dir === dir ? offsetOf(held, name) : undefined
       if (offset !== undefined) entries.push({ topic: held.log.topic, partition: held.log.partition, offset })
     }
+    for (const { topic, partition, dir: home, offsets } of this.#logs.unopened.values()) {
+      const offset = home === dir ? offsets[name] : undefined
+      if (offset !== undefined) entries.push({ topic, partition, offset })
+    }
     return entries
   }
 }

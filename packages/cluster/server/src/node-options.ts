@@ -66,6 +66,8 @@ export interface KafkaNodeOptions {
   readonly hostname?: string
   /** If false, the controller's listeners are not opened, because only other nodes need them. Default: true. */
   readonly bindControllerListeners?: boolean
+  /** After a clean stop, a broker opens so many logs before it serves clients, besides those that cannot wait. */
+  readonly logsAtStart?: number
   /** The maximum memory for the newest records of all logs, in bytes. */
   readonly tailBytes?: number
   /** Aborts a start that waits for other nodes. Then `KafkaNode.start` rejects with the reason of the signal. */

@@ -48,7 +48,7 @@ import {
 import type { FetchContext, FetchTarget } from '../fetch/session.ts'
 import { FetchWait, type FetchWork } from '../fetch/wait.ts'
 import type { Parked, Waiter } from '../fetch/waiters.ts'
-import { type Answered, type AnyHandler, type Call, handler } from '../handler.ts'
+import { type Answered, type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 
 const FROM_FOLLOWERS = 11
@@ -68,7 +68,7 @@ const MAX_WAIT_MS = 300_000
 export const fetchHandler: AnyHandler = handler<FetchRequest, FetchResponse>({
   request: FetchRequestType,
   response: FetchResponseType,
-  handle: fetch,
+  handle: withOpenLogs(({ topics }) => topics.map(({ topic, topicId }) => ({ name: topic, topicId })), fetch),
 })
 
 function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {

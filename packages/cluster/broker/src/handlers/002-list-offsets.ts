@@ -34,7 +34,7 @@ import {
   type ListOffsetsResponseListOffsetsTopicResponse,
   ListOffsetsResponseType,
 } from '@ottla/protocol'
-import { type Answered, type AnyHandler, type Call, handler } from '../handler.ts'
+import { type Answered, type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 
 const LATEST = -1n
@@ -65,7 +65,7 @@ const CONCURRENT_SEARCHES = 8
 export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOffsetsResponse>({
   request: ListOffsetsRequestType,
   response: ListOffsetsResponseType,
-  handle: listOffsets,
+  handle: withOpenLogs(({ topics }) => topics, listOffsets),
 })
 
 type Wanted = ListOffsetsRequestListOffsetsPartition

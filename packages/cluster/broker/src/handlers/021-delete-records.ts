@@ -23,13 +23,13 @@ import {
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
-import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 
 export const deleteRecordsHandler: AnyHandler = handler<DeleteRecordsRequest, DeleteRecordsResponse>({
   request: DeleteRecordsRequestType,
   response: DeleteRecordsResponseType,
-  handle: deleteRecords,
+  handle: withOpenLogs(({ topics }) => topics, deleteRecords),
 })
 
 async function deleteRecords(request: DeleteRecordsRequest, call: Call): Promise<DeleteRecordsResponse> {

@@ -22,12 +22,12 @@ import {
   ErrorCode,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
-import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 
 export const alterReplicaLogDirsHandler: AnyHandler = handler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>({
   request: AlterReplicaLogDirsRequestType,
   response: AlterReplicaLogDirsResponseType,
-  handle: alterReplicaLogDirs,
+  handle: withOpenLogs(({ dirs }) => dirs.flatMap(({ topics }) => topics), alterReplicaLogDirs),
 })
 
 function alterReplicaLogDirs(request: AlterReplicaLogDirsRequest, call: Call): AlterReplicaLogDirsResponse {

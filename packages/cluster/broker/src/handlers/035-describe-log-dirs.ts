@@ -27,13 +27,13 @@ import {
   ErrorCode,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
-import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 import { isCordoned } from '../replication/cordoned-dirs.ts'
 
 export const describeLogDirsHandler: AnyHandler = handler<DescribeLogDirsRequest, DescribeLogDirsResponse>({
   request: DescribeLogDirsRequestType,
   response: DescribeLogDirsResponseType,
-  handle: describeLogDirs,
+  handle: withOpenLogs(({ topics }) => topics?.map(({ topic }) => ({ name: topic })) ?? null, describeLogDirs),
 })
 
 async function describeLogDirs(request: DescribeLogDirsRequest, call: Call): Promise<DescribeLogDirsResponse> {

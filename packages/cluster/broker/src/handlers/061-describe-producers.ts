@@ -18,14 +18,14 @@ import {
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { missingTopicError } from '../cluster/topic-metadata.ts'
-import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 
 export const describeProducersHandler: AnyHandler = handler<DescribeProducersRequest, DescribeProducersResponse>({
   request: DescribeProducersRequestType,
   response: DescribeProducersResponseType,
   asked: ({ topics }) =>
     topics.flatMap(({ name, partitionIndexes }) => partitionIndexes.map((index) => `${index}:${name}`)),
-  handle: describeProducers,
+  handle: withOpenLogs(({ topics }) => topics, describeProducers),
 })
 
 function describeProducers({ topics }: DescribeProducersRequest, call: Call): DescribeProducersResponse {

@@ -60,8 +60,8 @@ export class DirectoryAssignments implements MetadataPublisher {
    * controller knows all replicas that must not lead. Never rejects.
    */
   async registered(): Promise<void> {
-    const { replicas, metadata } = this.#broker
-    for (const log of replicas.logs.logs()) log.judgeFindings(metadata.topicConfig(log.topic).log)
+    const { replicas } = this.#broker
+    replicas.logs.judgeFindings()
     this.#isRegistered = true
     await this.#report.tell([...this.#broker.replicas.all()].map(localOf))
     // A replica that was incomplete before can still look eligible, until the metadata shows the new report.

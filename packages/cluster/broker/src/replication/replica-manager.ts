@@ -1,6 +1,6 @@
 /**
  * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply`
- * resolves, all partitions that the image assigns to this broker can answer requests.
+ * resolves, all partitions that the image assigns to this broker can answer requests, except those in `waiting`.
  */
 import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
 import { DiskError } from '@ottla/base'
@@ -11,8 +11,9 @@ import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationRules } from './in-sync-replicas.ts'
 import { Partition, type PartitionListener } from './partition.ts'
 import type { ReplicaFetchers } from './replica-fetchers.ts'
+import { mayOpenLater, WaitingReplicas, type WaitingReplicasOptions } from './waiting-replicas.ts'
 
-export interface ReplicaManagerOptions {
+export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'betweenImages'> {
   readonly brokerId: number
   readonly metadata: MetadataView
   readonly logs: LogManager
@@ -34,6 +35,8 @@ export interface LeadershipListener {
 
 export class ReplicaManager {
   readonly logs: LogManager
+  /** The replicas whose logs are not open yet. `get` and `all` do not have them. */
+  readonly waiting: WaitingReplicas
   readonly #options: ReplicaManagerOptions
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
   /** Looks regularly for followers that are behind. null if this broker leads no partition with several replicas. */
@@ -43,6 +46,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     this.logs = options.logs
     this.#options = options
+    this.waiting = new WaitingReplicas({ betweenImages: options.betweenImages, open: (local) => this.#open(local) })
     this.#registerGauges()
   }
 
@@ -52,10 +56,14 @@ export class ReplicaManager {
 
   /**
    * The replica of a partition that clients can see, or an error code: NOT_LEADER_OR_FOLLOWER if other brokers have it,
-   * UNKNOWN_TOPIC_OR_PARTITION if the topic is being deleted.
+   * UNKNOWN_TOPIC_OR_PARTITION if the topic is being deleted. A waiting replica gets the first error, which is
+   * retriable, and is opened now.
    */
   find(topicId: Uuid, partition: number): Partition | number {
-    return this.get(topicId, partition) ?? this.#errorOfAbsent(topicId, partition)
+    const found = this.get(topicId, partition)
+    if (found !== undefined) return found
+    void this.waiting.openTopic(topicId)
+    return this.#errorOfAbsent(topicId, partition)
   }
 
   /** Like `find`, by topic name. Returns UNKNOWN_TOPIC_OR_PARTITION if clients cannot see the partition. */
@@ -72,8 +80,13 @@ export class ReplicaManager {
   async apply(delta: TopicsDelta): Promise<void> {
     const { deletes, leaders, followers } = delta.localChanges(this.#options.brokerId)
     await this.#delete(deletes)
-    await Promise.all(leaders.map((local) => this.#lead(local)))
-    await Promise.all(followers.map((local) => this.#follow(local)))
+    await Promise.all(leaders.filter((local) => !this.#waits(local)).map((local) => this.#lead(local)))
+    await Promise.all(followers.filter((local) => !this.#waits(local)).map((local) => this.#follow(local)))
+  }
+
+  /** Call it after configs have changed. Must not run during `apply`. */
+  async applyConfigs(): Promise<void> {
+    await Promise.all([...this.waiting.all()].filter((local) => !this.#waits(local)).map((local) => this.#open(local)))
   }
 
   /**
@@ -116,6 +129,7 @@ export class ReplicaManager {
    */
   close(): void {
     this.#lagCheck?.cancel()
+    this.waiting.clear()
     const ended = [...this.all()].map((partition) => this.#end(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER))
     this.#closing = Promise.all([this.#options.fetchers.close(), ...ended])
   }
@@ -128,6 +142,24 @@ export class ReplicaManager {
   #errorOfAbsent(topicId: Uuid, partition: number): number {
     const exists = this.#options.metadata.newest.topics.partition(topicId, partition) !== undefined
     return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  }
+
+  /** Adds the replica to `waiting`, or takes it from there. Tiering and mirrors work without requests. */
+  #waits(local: LocalPartition): boolean {
+    const { topic, topicId, partition, registration } = local
+    if (!this.logs.isUnopened(topic, partition)) return false
+    const { log, mirror } = this.#options.metadata.topicConfig(topic)
+    const waits = !log.remoteStorage && mirror === null && mayOpenLater(topic, registration, this.#options.brokerId)
+    if (!waits) this.waiting.take(topicId, partition)
+    else if (this.#closing === null) this.waiting.set(local)
+    return waits
+  }
+
+  async #open(local: LocalPartition): Promise<void> {
+    await this.#partitionOf(local)
+    if (this.#closing !== null) return
+    await (local.registration.leader === this.#options.brokerId ? this.#lead(local) : this.#follow(local))
+    this.logs.announce(local)
   }
 
   async #lead(local: LocalPartition): Promise<void> {
@@ -198,6 +230,7 @@ export class ReplicaManager {
   async #openLog(topic: string, topicId: Uuid, index: number, directory: Uuid): Promise<PartitionLog | null> {
     const { logs, logger } = this.#options
     try {
+      if (logs.isUnopened(topic, index)) await logs.openLater(topic, index)
       const found = logs.get(topic, index)
       if (found !== null && (found.topicId === null || found.topicId === topicId)) return found
       if (found !== null) {
@@ -252,6 +285,9 @@ export class ReplicaManager {
 
   /** Removes the partition, so that no request finds it. Resolves to true if it has a log to delete. */
   async #forget(topic: string, topicId: Uuid, index: number): Promise<boolean> {
+    const waiting = this.waiting.take(topicId, index)
+    // Only an open log knows its topic id, and so whether its records may be deleted.
+    if (waiting !== undefined) await this.#partitionOf(waiting)
     const siblings = this.#byTopicId.get(topicId)
     const partition = siblings?.get(index)
     if (siblings === undefined || partition === undefined) return false
@@ -266,7 +302,7 @@ export class ReplicaManager {
   }
 
   #registerGauges(): void {
-    const { metadata } = this.#options
+    const { metadata, brokerId } = this.#options
     /** How many in-sync replicas may still fail. */
     const sparesOf = ({ topic, registration }: Partition): number =>
       registration.isr.length - metadata.topicConfig(topic).minInsyncReplicas
@@ -275,10 +311,25 @@ export class ReplicaManager {
       for (const partition of this.all()) if (test(partition)) n++
       return n
     }
-    const gauge = (name: string, test: (partition: Partition) => boolean): void =>
-      this.#options.metrics.gauge({ group: 'kafka.server', type: 'ReplicaManager', name }, () => count(test))
-    gauge('PartitionCount', () => true)
-    gauge('LeaderCount', (partition) => partition.isLeader)
+    const gauge = (
+      name: string,
+      test: (partition: Partition) => boolean,
+      ifWaiting: (local: LocalPartition) => boolean = () => false,
+    ): void =>
+      this.#options.metrics.gauge(
+        { group: 'kafka.server', type: 'ReplicaManager', name },
+        () => count(test) + [...this.waiting.all()].filter(ifWaiting).length,
+      )
+    gauge(
+      'PartitionCount',
+      () => true,
+      () => true,
+    )
+    gauge(
+      'LeaderCount',
+      (partition) => partition.isLeader,
+      ({ registration }) => registration.leader === brokerId,
+    )
     gauge('UnderReplicatedPartitions', (partition) => partition.isUnderReplicated)
     gauge('UnderMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) < 0)
     gauge('AtMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) === 0)

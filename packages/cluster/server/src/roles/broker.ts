@@ -8,6 +8,7 @@ import {
   isCordoned,
   isReplicaOf,
   MetadataView,
+  mayOpenLater,
   missingLogs,
   RecoveredPartitions,
   Standing,
@@ -24,6 +25,9 @@ import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
 import type { NodeCluster } from './cluster-link.ts'
 import { hangOf } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
+
+/** So many logs are open within a tenth of a second. A small broker then shows all its damage before it is ready. */
+const LOGS_AT_START = 100
 
 export class NodeBroker {
   readonly broker: Broker
@@ -51,7 +55,7 @@ export class NodeBroker {
   }
 
   /**
-   * Opens the logs of all partitions. The metadata must be loaded, because logs of unknown partitions are set aside.
+   * Opens the logs that cannot wait. The metadata must be loaded, because logs of unknown partitions are set aside.
    * `closeDirectories` replaces the function that closes the storage, because the logs still write to it at the end.
    * Throws DiskError.
    */
@@ -147,6 +151,7 @@ export class NodeBroker {
     await failure.unless(lifecycle.start())
     closers.add('membership in the cluster', () => this.#leave())
     this.logs.start()
+    void this.broker.replicas.waiting.openAll()
     const joining = { name: 'other brokers', onMetadataUpdate: () => void promiseFlushes(this.broker) }
     loader.addPublisher(joining)
     closers.add('other brokers', () => loader.removePublisher(joining))
@@ -196,10 +201,16 @@ async function openLogs(
   onChanged: DirectoryAssignments['changed'],
 ): Promise<LogManager> {
   const { config, tailBytes } = options
+  let { logsAtStart = LOGS_AT_START } = options
   return await LogManager.open({
     dirs: storage.logDirs,
     configFor: (topic) => metadata.topicConfig(topic).log,
     isTiered: (topic) => wasTiered(image, topic),
+    mayOpenLater: ({ topic, partition }) => {
+      const registration = image.topics.topic(topic)?.partitions.get(partition)
+      if (logsAtStart-- > 0 || registration === undefined || wasTiered(image, topic)) return false
+      return mayOpenLater(topic, registration, config.nodeId)
+    },
     cleaner: () => cleanerSettingsOf(metadata.configs),
     isCordoned: (dir) => isCordoned(metadata.configs, dir.path),
     world: logWorldOf(options),
