@@ -1,6 +1,6 @@
 /**
  * `npm run build && node_modules/.bin/node bench/broker-soak.ts`: one broker has a mixed load for two hours. Prints its
- * memory each minute, says at the end if the memory has grown, and writes a section of docs/performance.md.
+ * memory each minute, says at the end if the memory has grown, and writes a section of bench/results.md.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ import { startServer } from './servers.ts'
 const { values: options } = parseArgs({
   options: {
     minutes: { type: 'string', default: '120' },
-    out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
+    out: { type: 'string', default: join(import.meta.dirname, 'results.md') },
   },
 })
 const minutes = Number(options.minutes)

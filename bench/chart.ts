@@ -12,7 +12,7 @@ export interface Bar {
   readonly isMet: boolean
 }
 
-const LABEL_WIDTH = 590
+const LABEL_WIDTH = 470
 const TICKS = [0.25, 0.5, 1, 2, 4, 8, 16]
 const TICK_WIDTH = 56
 const ROW_HEIGHT = 22

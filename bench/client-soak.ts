@@ -1,7 +1,7 @@
 /**
  * `npm run build && node_modules/.bin/node bench/client-soak.ts`: Ottla's client sends and reads records at a steady
  * rate for an hour, with a broker in another process. Prints the memory of the client each minute, says at the end if
- * it has grown, and writes a section of docs/performance.md.
+ * it has grown, and writes a section of bench/results.md.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -19,7 +19,7 @@ const { values: options } = parseArgs({
   options: {
     minutes: { type: 'string', default: '60' },
     rate: { type: 'string', default: '500' },
-    out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
+    out: { type: 'string', default: join(import.meta.dirname, 'results.md') },
   },
 })
 const minutes = Number(options.minutes)

@@ -1,6 +1,6 @@
 /**
  * `npm run bench:clients`: measures Ottla's client beside KafkaJS and `@platformatic/kafka`, in turn, with the same
- * broker. Writes a section of docs/performance.md. Compare only the ratios: the absolute numbers depend on the machine.
+ * broker. Writes a section of bench/results.md. Compare only the ratios: the absolute numbers depend on the machine.
  * On a busy machine, put `chrt -f 5` in front, so that other programs disturb less.
  */
 import { spawnSync } from 'node:child_process'
@@ -19,7 +19,7 @@ const { values: options } = parseArgs({
     server: { type: 'string', default: 'ottla' },
     only: { type: 'string', multiple: true },
     client: { type: 'string', multiple: true },
-    out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
+    out: { type: 'string', default: join(import.meta.dirname, 'results.md') },
   },
 })
 install(['npm'])

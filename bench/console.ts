@@ -1,5 +1,5 @@
 /**
- * Measures the console: its size, and how fast long lists and searches are. Writes a section of docs/performance.md.
+ * Measures the console: its size, and how fast long lists and searches are. Writes a section of bench/results.md.
  *
  *     node_modules/.bin/node bench/console.ts [--out FILE]
  */
@@ -16,7 +16,7 @@ const LIMIT_MS = 120_000
 const NO_MATCH = encodeURIComponent('total > 100000 && status == "paid"')
 
 const { values } = parseArgs({
-  options: { out: { type: 'string', default: 'docs/performance.md' } },
+  options: { out: { type: 'string', default: 'bench/results.md' } },
 })
 install(['npm', 'chromium'])
 /** Other programs slow down everything that this measures. */

@@ -1,4 +1,4 @@
-/** The time from a producer to a consumer, with one broker and at several rates. */
+/** The time from a producer to a consumer, with one broker. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { inTurn } from './in-turn.ts'
@@ -6,13 +6,17 @@ import type { Drive } from './replication.ts'
 import { OVERLOADED_US, type Row } from './report.ts'
 import { type ServerKind, startServer } from './servers.ts'
 
-const RATES = [1_000, 5_000, 20_000]
+/**
+ * The client sends each record in its own request. On two processors, Apache Kafka cannot keep up with 5,000 of them a
+ * second, and a row would only show the length of its queue.
+ */
+const RATES = [1_000]
 const SECONDS = 4
 /**
  * The JVM needs long to compile its code while it serves. After only 8 s, its p99 at the lowest rate was three times as
  * high.
  */
-const WARM_UP_SECONDS: Readonly<Record<ServerKind, number>> = { kafka: 40, ottla: 8 }
+export const WARM_UP_SECONDS: Readonly<Record<ServerKind, number>> = { kafka: 40, ottla: 8 }
 const LIMIT_MS = 60_000
 
 export async function latency(work: string, pairs: number, drive: Drive): Promise<Row[]> {

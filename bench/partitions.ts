@@ -25,6 +25,7 @@ const ALONE = { 'default.replication.factor': '1', 'min.insync.replicas': '1', '
 interface Figures {
   readonly create: number
   readonly afterKill: number
+  readonly firstAfterStop: number
   readonly afterStop: number
   readonly megabytes: number
   readonly descriptors: number
@@ -42,6 +43,7 @@ export async function manyPartitions(work: string, pairs: number): Promise<Row[]
   return [
     row('create 1,000 topics, until all partitions respond, s', 1 / 1.5, 'create'),
     row('start after kill -9 with 2 GB of records, until all partitions respond, s', 0.5, 'afterKill'),
+    row('start after a clean stop, until the partitions of one topic respond, s', 1 / 20, 'firstAfterStop'),
     row('start after a clean stop, until all partitions respond, s', 0.25, 'afterStop'),
     row('memory after that start, MB', 1 / 3, 'megabytes'),
     row('file descriptors after that start', 1, 'descriptors'),
@@ -53,16 +55,28 @@ async function measurePartitions(kind: ServerKind, dir: string): Promise<Figures
   const program = programOf(kind)
   const places = [{ host: '127.0.0.1', namespace: null }]
   const [node] = (await localNodes(dir, { program, places, settings: ALONE })) as [LocalNode]
-  const start = (): Promise<number> => secondsUntilServed(node, RECORDS.length, () => node.start(program))
   try {
     await node.start(program)
     const create = await secondsUntilServed(node, 0, createTopics)
     await fill(node)
     await node.kill()
-    const afterKill = await start()
+    const afterKill = await secondsUntilServed(node, RECORDS.length, () => node.start(program))
     await node.stop()
-    const afterStop = await start()
-    return { create, afterKill, afterStop, megabytes: memoryMegabytes(node.pid), descriptors: descriptors(node.pid) }
+    const began = performance.now()
+    let firstAfterStop = 0
+    const afterStop = await secondsUntilServed(node, RECORDS.length, async (kafka) => {
+      await node.start(program)
+      await kafka.admin().offsets.list(TOPICS.at(-1)!, 'end')
+      firstAfterStop = (performance.now() - began) / 1000
+    })
+    return {
+      create,
+      afterKill,
+      firstAfterStop,
+      afterStop,
+      megabytes: memoryMegabytes(node.pid),
+      descriptors: descriptors(node.pid),
+    }
   } finally {
     await node.kill()
     rmSync(dir, { recursive: true, force: true })

@@ -8,7 +8,7 @@ import { Kafka } from '@ottla/client'
 import { sleep, until } from '../interop/harness/process.ts'
 import { type LocalNode, localNodes } from '../interop/harness/targets/local-nodes.ts'
 import { inTurn } from './in-turn.ts'
-import { OVERLOADED_US, type Row } from './report.ts'
+import { type Row } from './report.ts'
 import { programOf, type ServerKind } from './servers.ts'
 
 /** Runs the librdkafka program, and returns its figures. */
@@ -16,10 +16,6 @@ export type Drive = (...args: readonly (string | number)[]) => Record<string, nu
 
 const POLICY = 'os on both sides'
 const RECORD_BYTES = 1024
-const PRODUCE_COUNT = 300_000
-const LATENCY_COUNT = 5_000
-const WARM_UP_RUNS: Readonly<Record<ServerKind, number>> = { kafka: 12, ottla: 3 }
-const KILLS = 3
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
 /** After a node has started again, the cluster needs this time to become idle. */
@@ -28,12 +24,18 @@ const SETTLE_MS = 2_000
 interface Figures {
   readonly rate: number
   readonly cpu: number
-  readonly p99: number
   readonly failovers: readonly number[]
 }
 
-export async function replication(work: string, pairs: number, drive: Drive): Promise<Row[]> {
-  const both = await inTurn('replication', pairs, (kind, run) => measure(kind, join(work, run), drive))
+interface Size {
+  readonly pairs: number
+  readonly kills: number
+  /** The number of records. */
+  readonly count: number
+}
+
+export async function replicationRows(work: string, size: Size, drive: Drive): Promise<Row[]> {
+  const both = await inTurn('replication', size.pairs, (kind, run) => measure(kind, join(work, run), size, drive))
   return [
     {
       what: 'three replicas: produce, 1 KiB records, one partition, acks=all, MB/s',
@@ -50,14 +52,6 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
       ...both(({ cpu }) => cpu),
     },
     {
-      what: 'three replicas: end to end at 1,000 records a second, p99, µs',
-      policy: POLICY,
-      better: 'less',
-      goal: 0.5,
-      overloadedFrom: OVERLOADED_US,
-      ...both(({ p99 }) => p99),
-    },
-    {
       what: 'three replicas: kill -9 of a leader until the next acknowledged write, ms',
       policy: POLICY,
       better: 'less',
@@ -67,7 +61,7 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
   ]
 }
 
-async function measure(kind: ServerKind, dir: string, drive: Drive): Promise<Figures> {
+async function measure(kind: ServerKind, dir: string, { kills, count }: Size, drive: Drive): Promise<Figures> {
   mkdirSync(dir)
   const program = programOf(kind)
   const format = { program, settings: kind === 'ottla' ? { 'ottla.durability': 'os' } : {} }
@@ -80,19 +74,13 @@ async function measure(kind: ServerKind, dir: string, drive: Drive): Promise<Fig
       return name
     }
     const produce = (name: string): number =>
-      drive('produce', bootstrap, newTopic(name), PRODUCE_COUNT, RECORD_BYTES)['mbPerSecond']!
+      drive('produce', bootstrap, newTopic(name), count, RECORD_BYTES)['mbPerSecond']!
     produce('warm-up')
     const cpuSeconds = (): number => nodes.reduce((sum, node) => sum + node.cpuSeconds(), 0)
     const before = cpuSeconds()
     const rate = produce('throughput')
-    const cpu = (cpuSeconds() - before) / ((PRODUCE_COUNT * RECORD_BYTES) / 1e9)
-    const latency = (name: string, count: number, perSecond: number): number =>
-      drive('latency', bootstrap, newTopic(name), count, perSecond)['p99Us']!
-    // Small requests take other paths through the code, and both servers must compile them first. The JVM needs much
-    // longer for that.
-    for (let run = 0; run < WARM_UP_RUNS[kind]; run++) latency(`warm-up-${run}`, LATENCY_COUNT, 1000)
-    const p99 = latency('latency', LATENCY_COUNT, 1000)
-    return { rate, cpu, p99, failovers: await failovers(nodes, () => newTopic('failover'), program) }
+    const cpu = (cpuSeconds() - before) / ((count * RECORD_BYTES) / 1e9)
+    return { rate, cpu, failovers: await failovers(nodes, () => newTopic('failover'), program, kills) }
   } finally {
     for (const node of nodes) await node.kill()
     rmSync(dir, { recursive: true, force: true })
@@ -104,12 +92,13 @@ async function failovers(
   nodes: readonly LocalNode[],
   newTopic: () => string,
   program: ReturnType<typeof programOf>,
+  kills: number,
 ): Promise<number[]> {
   const topic = newTopic()
   await using kafka = new Kafka({ brokers: nodes.map(({ address }) => address), logger: 'error' })
   const producer = kafka.producer()
   const milliseconds: number[] = []
-  for (let kill = 0; kill < KILLS; kill++) {
+  for (let kill = 0; kill < kills; kill++) {
     const leader = await until('all replicas are in sync', LIMIT_MS, async () => {
       const [described] = await kafka.admin().topics.describe(topic)
       const { isr, leader: id } = described!.partitions[0]!

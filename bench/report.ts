@@ -1,4 +1,4 @@
-/** Writes docs/performance.md from the rows of one run. */
+/** Writes bench/results.md from the rows of one run. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'
 
@@ -15,6 +15,8 @@ export interface Row {
   readonly overloadedFrom?: number
   readonly kafka: readonly number[]
   readonly ottla: readonly number[]
+  /** The same measurement with a broker that stores nothing. */
+  readonly limit?: readonly number[]
 }
 
 /** A p99 of this many µs shows a queue. The ratio then says nothing about the time for a request. */
@@ -32,7 +34,6 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
     `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), both used by the same client. Median of the runs, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
     'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench -- --only NAME` measures a part of them again.',
-    `If Apache Kafka's p99 is ${OVERLOADED_US / 1000} ms or more, it did not keep up with the load. The chart and the sentences above leave out such rows.`,
     '',
     ...TABLE_HEAD,
     ...table.values(),
@@ -54,7 +55,7 @@ const BROKER = '## Broker'
 
 /** The title of the page, and then each section with its heading. */
 export function sectionsOf(file: string): string[] {
-  const page = existsSync(file) ? readFileSync(file, 'utf8') : '# Performance'
+  const page = existsSync(file) ? readFileSync(file, 'utf8') : '# More results'
   return page.trimEnd().split(/\n+(?=## )/)
 }
 
@@ -76,13 +77,23 @@ function keyOf(row: string): string {
   return row.split('|', 3).join('|')
 }
 
+/** Ottla to Kafka: the median of the pairs. */
+export function ratioOf({ ottla, kafka }: Row): number {
+  return median(ottla.map((value, index) => value / kafka[index]!))
+}
+
+export function isOverloaded({ kafka, overloadedFrom = Infinity }: Row): boolean {
+  return median(kafka) >= overloadedFrom
+}
+
 export function rowText(row: Row): string {
-  const ratio = median(row.ottla.map((value, index) => value / row.kafka[index]!))
+  const ratio = ratioOf(row)
   return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${ratio < 0.1 ? ratio.toPrecision(2) : digits(ratio)} | ${goalText(row, ratio)} | ${row.ottla.length} |`
 }
 
-function goalText({ goal, better, kafka, overloadedFrom = Infinity }: Row, ratio: number): string {
-  if (median(kafka) >= overloadedFrom) return 'not counted: Kafka was overloaded'
+function goalText(row: Row, ratio: number): string {
+  const { goal, better } = row
+  if (isOverloaded(row)) return 'not counted: Kafka was overloaded'
   if (goal === null) return '-'
   const met = better === 'more' ? ratio >= goal : ratio <= goal
   return `${better === 'more' ? 'at least' : 'at most'} ${digits(goal)}: ${met ? 'met' : 'missed'}`

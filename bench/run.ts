@@ -1,13 +1,12 @@
 /**
  * `npm run bench`: measures Apache Kafka and Ottla in turn on this machine, at least five pairs for each row, with a
- * librdkafka client. Writes docs/performance.md. Compare only the ratios: the absolute numbers depend on the machine.
+ * librdkafka client. Writes bench/results.md. `--quick` measures the main rows, and writes docs/performance.md.
  *
  * Before each measurement a separate process touches a lot of memory. Otherwise the first server would pay for memory
  * pages that the host has taken back.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -24,23 +23,29 @@ import { latency } from './latency.ts'
 import { mirror } from './mirror.ts'
 import { overload } from './overload.ts'
 import { manyPartitions } from './partitions.ts'
-import { replication } from './replication.ts'
+import { quick } from './quick.ts'
+import { replicationRows } from './replication.ts'
 import { performancePage, type Row } from './report.ts'
-import { type RunningServer, startServer, touchMemory } from './servers.ts'
+import { type RunningServer, startServer, touchMemory, untilAccepting } from './servers.ts'
 import { severalBrokers } from './several-brokers.ts'
 import { writeSummary } from './summary.ts'
 import { throughput } from './throughput.ts'
 import { tiering } from './tiering.ts'
 import { produceOverTls } from './tls.ts'
 
-const { values: options } = parseArgs({
+const { values } = parseArgs({
   options: {
-    pairs: { type: 'string', default: '5' },
+    pairs: { type: 'string' },
     only: { type: 'string', multiple: true },
-    out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
+    quick: { type: 'boolean', default: false },
+    out: { type: 'string' },
   },
 })
-const PAIRS = Number(options.pairs)
+if (values.quick && (values.only !== undefined || values.pairs !== undefined))
+  throw new Error('--quick is one fixed run: leave out --only and --pairs')
+const page = join(import.meta.dirname, values.quick ? '../docs/performance.md' : 'results.md')
+const options = { ...values, out: values.out ?? page }
+const PAIRS = Number(options.pairs ?? 5)
 const RECORD_BYTES = 1024
 const FSYNC_COUNT = 150_000
 
@@ -120,8 +125,12 @@ function produce(server: RunningServer, count: number): number {
   return drive('produce', server.bootstrap, newTopic(server), count, RECORD_BYTES)['mbPerSecond']!
 }
 
-async function main(): Promise<void> {
-  build()
+async function mainRows(): Promise<void> {
+  const rows = await quick(work, drive)
+  writeSummary(options.out, rows, { day: new Date().toISOString().slice(0, 10), minutes: performance.now() / 60_000 })
+}
+
+async function allRows(): Promise<void> {
   const rows: Row[] = []
   const wanted = (name: string): boolean => options.only === undefined || options.only.includes(name)
   if (wanted('start')) rows.push(...(await startAndMemory()))
@@ -135,7 +144,8 @@ async function main(): Promise<void> {
   if (wanted('connect')) await measureConnect(work, PAIRS, options.out)
   if (wanted('tls')) rows.push(...(await produceOverTls(work, PAIRS, drive)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
-  if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))
+  if (wanted('replication'))
+    rows.push(...(await replicationRows(work, { pairs: PAIRS, kills: 3, count: 300_000 }, drive)))
   mkdirSync(join(options.out, '..'), { recursive: true })
   if (rows.length > 0) performancePage(options.out, rows, options.only !== undefined)
   if (wanted('compressed')) await compressed(work, PAIRS, options.out)
@@ -145,8 +155,6 @@ async function main(): Promise<void> {
   if (wanted('audit')) await audit(work, PAIRS, drive, options.out)
   if (wanted('gateway')) await gateway(work, PAIRS, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
-  writeSummary(options.out)
-  rmSync(work, { recursive: true, force: true })
 }
 
 function build(): void {
@@ -203,18 +211,6 @@ async function startAndMemory(): Promise<Row[]> {
   ]
 }
 
-/** Waits until the server accepts connections. A client that starts too early would try again only a second later. */
-async function untilAccepting(bootstrap: string): Promise<void> {
-  const [host, port] = bootstrap.split(':')
-  for (;;) {
-    const accepted = await new Promise<boolean>((resolve) => {
-      const socket = connect({ host: host!, port: Number(port) })
-      socket.on('connect', () => resolve(true)).on('error', () => resolve(false))
-      socket.on('connect', () => socket.destroy())
-    })
-    if (accepted) return
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
-
-await main()
+build()
+await (options.quick ? mainRows() : allRows())
+rmSync(work, { recursive: true, force: true })

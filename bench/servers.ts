@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { jars } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
@@ -147,4 +148,18 @@ export function running(child: ChildProcess, dir: string, port: number, formatMs
 /** Touches memory in a separate process. Memory that the host has taken back takes seconds per GiB at its next use. */
 export function touchMemory(): void {
   spawnSync(process.execPath, ['-e', 'for (let i = 0; i < 4; i++) Buffer.alloc(1 << 30, 1)'], { stdio: 'ignore' })
+}
+
+/** Waits until the server accepts connections. A client that starts too early would try again only a second later. */
+export async function untilAccepting(bootstrap: string): Promise<void> {
+  const [host, port] = bootstrap.split(':')
+  for (;;) {
+    const accepted = await new Promise<boolean>((resolve) => {
+      const socket = connect({ host: host!, port: Number(port) })
+      socket.on('connect', () => resolve(true)).on('error', () => resolve(false))
+      socket.on('connect', () => socket.destroy())
+    })
+    if (accepted) return
+    await new Promise((resolve) => setTimeout(resolve, 5))
+  }
 }

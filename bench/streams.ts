@@ -1,5 +1,5 @@
 /**
- * Measures Java's Kafka Streams and `ottla/streams` in turn, with one broker. Writes a section of docs/performance.md.
+ * Measures Java's Kafka Streams and `ottla/streams` in turn, with one broker. Writes a section of bench/results.md.
  *
  *     node bench/streams.ts [--only rates|restore] [--pairs 3] [--scale 0.1] [--out FILE]
  */
@@ -21,7 +21,7 @@ const { values: options } = parseArgs({
     only: { type: 'string' },
     pairs: { type: 'string', default: '3' },
     scale: { type: 'string', default: '1' },
-    out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
+    out: { type: 'string', default: join(import.meta.dirname, 'results.md') },
   },
 })
 install(['kafka-streams'])

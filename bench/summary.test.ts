@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { performancePage, type Row } from './report.ts'
+import type { Row } from './report.ts'
 import { writeSummary } from './summary.ts'
 
 function latency(what: string, kafka: number, ottla: number): Row {
@@ -13,22 +13,20 @@ function report(...rows: Row[]): { page: string; chart: string } {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-report-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const file = join(dir, 'page.md')
-  performancePage(file, rows, false)
-  writeSummary(file)
+  writeSummary(file, rows, { day: '2026-01-01', minutes: 9 })
   return { page: readFileSync(file, 'utf8'), chart: readFileSync(join(dir, 'page.svg'), 'utf8') }
 }
 
 it('shows a very small ratio as a finite lead', () => {
   const { page, chart } = report(latency('fast', 500, 2), latency('slow', 10, 20))
-  expect(page).toContain('"fast", where it is 250.0 times as good')
-  expect(page).toContain('"slow", where it is 0.50 times as good')
+  expect(page).toMatch(/^\| fast \|.*\| 250× \|/m)
+  expect(page).toMatch(/^\| slow \|.*\| 0\.50× \|/m)
   expect(chart).toContain('>250.0×<')
 })
 
 it('marks a row in which Apache Kafka was overloaded, and leaves it out of the chart and the sentences', () => {
   const { page, chart } = report(latency('queue', 1000, 1), latency('usual', 40, 10))
   expect(page).toMatch(/^\| queue \|.*\| not counted: Kafka was overloaded \|/m)
-  expect(page).toContain('in 1 of these 1 measurements, and meets its own goal in 1')
-  expect(page).toContain('best result is "usual"')
+  expect(page).toContain('in 1 of these 1 measurements')
   expect(chart).not.toContain('queue')
 })

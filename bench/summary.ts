@@ -1,39 +1,61 @@
-/**
- * Writes the top of docs/performance.md from the tables below it: a chart of the brokers' rows that have a goal, and
- * three sentences.
- */
+/** Writes docs/performance.md and its chart from the rows of one run. */
 import { writeFileSync } from 'node:fs'
+import { cpus, totalmem } from 'node:os'
 import { basename } from 'node:path'
 import { type Bar, chartOf } from './chart.ts'
-import { sectionsOf } from './report.ts'
+import { digits, isOverloaded, median, type Row, ratioOf, spread } from './report.ts'
 
-/** The name, the flush policy, the ratio and the goal of a row. */
-const ROW = /^\| (.+?) \| (.+?) \| .+? \| .+? \| ([\d.]+) \| at (least|most) ([\d.]+): (met|missed) \|/gm
-
-export function writeSummary(page: string): void {
-  const sections = sectionsOf(page).slice(1)
-  const ofBrokers = sections.filter((section) => section.includes('| flush policy |'))
-  const bars = Array.from(ofBrokers.join('\n').matchAll(ROW), barOf)
-  if (bars.length === 0) return
+export function writeSummary(
+  page: string,
+  rows: readonly Row[],
+  run: { readonly day: string; readonly minutes: number },
+): void {
   const picture = page.replace(/(\.md)?$/, '.svg')
+  const bars = rows.filter((row) => !isOverloaded(row)).map(barOf)
   writeFileSync(picture, chartOf(bars))
-  const byLead = bars.toSorted((a, b) => a.lead - b.lead)
-  const [worst, best] = [byLead[0]!, byLead.at(-1)!]
-  const top = [
-    '# Performance: throughput, latency and memory',
-    '',
-    `![How many times better Ottla is than Apache Kafka. The tables below have the same numbers.](${basename(picture)})`,
-    '',
-    `Ottla is ahead of Apache Kafka in ${bars.filter(({ lead }) => lead > 1).length} of these ${bars.length} measurements, and meets its own goal in ${bars.filter(({ isMet }) => isMet).length}.`,
-    `Its best result is "${best.label}", where it is ${best.lead.toFixed(1)} times as good.`,
-    `Its worst result is "${worst.label}", where it is ${worst.lead.toFixed(2)} times as good.`,
-  ]
-  writeFileSync(page, `${[top.join('\n'), ...sections].join('\n\n')}\n`)
+  const machine = `${cpus().length} processors and ${Math.round(totalmem() / 2 ** 30)} GiB`
+  writeFileSync(
+    page,
+    `# Performance: throughput, latency and memory
+
+![How many times better Ottla is than Apache Kafka. The table below has the same numbers.](${basename(picture)})
+
+Ottla is ahead of Apache Kafka 4.4.0 in ${bars.filter(({ lead }) => lead > 1).length} of these ${bars.length} measurements. All are from one run on ${run.day}, on one machine with ${machine}, which the servers share with the client.
+Compare only the numbers in one row. We have not measured a larger machine, on which Apache Kafka can use more processors than [one broker of Ottla](design.md#4-speed).
+
+| | Apache Kafka | Ottla | limit of the machine | Ottla is better by | runs |
+| --- | --- | --- | --- | --- | --- |
+${rows.map(lineOf).join('\n')}
+
+- Each cell has the median, and the minimum and maximum in brackets. The factor is the median of the pairs. Below 1, Apache Kafka is better.
+- **The limit** is the same client with a broker that checks and stores nothing. If both servers are near it, the row measures the client.
+- The client is librdkafka with \`acks=all\` and one partition. The servers run in turn, each after a warm-up. Apache Kafka has its defaults and a heap of 1 GiB.
+- Both leave flushes to the operating system, except in one row. That is the default of Apache Kafka. **By default, Ottla flushes before each response**, which costs latency.
+
+## Repeat it
+
+You need Linux, Java 17, Maven, a C compiler and \`librdkafka-dev\`. In a clone of the repository, this took ${run.minutes.toFixed(1)} minutes, and wrote this page:
+
+\`\`\`
+npm run bench -- --quick
+\`\`\`
+
+[More results](../bench/results.md) are about clients, Streams, TLS, transactions, tiered storage and many partitions, also those where Apache Kafka is better. [The notes](../bench/README.md) say what the profiles show.
+`,
+  )
 }
 
-function barOf([, what, policy, ratio, direction, goal, verdict]: RegExpExecArray): Bar {
-  const asLead = (text: string): number => (direction === 'least' ? Number(text) : 1 / Number(text))
-  const name = what!.replace(/ \(.*\)$/, '')
-  const label = policy!.includes('flush') ? `${name}, with flush` : name
-  return { label, lead: asLead(ratio!), goal: asLead(goal!), isMet: verdict === 'met' }
+function leadOf(row: Row): number {
+  return row.better === 'more' ? ratioOf(row) : 1 / ratioOf(row)
+}
+
+function lineOf(row: Row): string {
+  const lead = isOverloaded(row) ? 'not counted: Kafka was overloaded' : `${digits(leadOf(row))}×`
+  const limit = row.limit === undefined ? '-' : digits(median(row.limit))
+  return `| ${row.what} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${limit} | ${lead} | ${row.ottla.length} |`
+}
+
+function barOf(row: Row): Bar {
+  const [lead, goal] = [leadOf(row), (row.goal ?? 1) ** (row.better === 'more' ? 1 : -1)]
+  return { label: row.what, lead, goal, isMet: lead >= goal }
 }
