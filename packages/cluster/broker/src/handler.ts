@@ -18,7 +18,8 @@ export function handler<Q, S extends object>(entry: dispatch.Handler<Q, S, Broke
 
 /**
  * For `handle`: the request waits until the logs of its topics are open. `topicsOf` returns their names or ids, or null
- * for all topics. Requests without this get a retriable error meanwhile.
+ * for all topics. Requests without this get a retriable error meanwhile. Produce has its own stage, because its
+ * records are in borrowed memory.
  */
 export function withOpenLogs<Q, S>(
   topicsOf: (request: Q) => readonly { readonly name: string; readonly topicId?: string }[] | null,

@@ -18,11 +18,11 @@
  * - Only in Ottla: a request with `RESTORE_TAG` has batches of a backup (`produce/restore.ts`).
  */
 import { type ProduceRequest, ProduceRequestType, type ProduceResponse, ProduceResponseType } from '@ottla/protocol'
-import { type AnyHandler, handler, withOpenLogs } from '../handler.ts'
+import { type AnyHandler, handler } from '../handler.ts'
 import { produce } from '../produce/stages.ts'
 
 export const produceHandler: AnyHandler = handler<ProduceRequest, ProduceResponse>({
   request: ProduceRequestType,
   response: ProduceResponseType,
-  handle: withOpenLogs(({ topicData }) => topicData, produce),
+  handle: produce,
 })

@@ -10,11 +10,20 @@ import { ProduceWork, type Stage } from './work.ts'
 
 /** A request is authorized (`ProduceWork`), passes these stages in order, and is then appended (`append`). */
 const STAGES: readonly Stage[] = [
+  openLogs,
   joinTransaction,
   checkRecordRules,
   // This one must be the last. It lets the connection's next request begin, which could overtake a later wait.
   summarizeInOrder,
 ]
+
+function openLogs(work: ProduceWork): ReturnType<Stage> {
+  const { waiting } = work.call.broker.replicas
+  if (waiting.isEmpty) return null
+  const topics = work.request.topicData.map((topic) => work.knownTopic(topic))
+  const ids = topics.flatMap((topic) => (typeof topic === 'number' ? [] : topic.id))
+  return (next) => waiting.openTopics(ids).then(next)
+}
 
 export function produce(request: ProduceRequest, call: Call): Answered<ProduceResponse> {
   const order = request.unknownTags?.find(({ tag }) => tag === RESTORE_TAG)

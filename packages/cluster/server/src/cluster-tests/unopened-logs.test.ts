@@ -56,6 +56,24 @@ it('a request opens its topic before the others, and needs no retry', async () =
   expect([...cluster.node(1).broker.replicas.all()].filter(({ isLeader }) => isLeader)).toHaveLength(ALL)
 })
 
+it('records that wait for their logs stay unchanged while other requests arrive', async () => {
+  const cluster = await filled([1])
+  await cluster.stop(1)
+  await startSlowly(cluster, 1)
+  const topics = TOPICS.slice(-8)
+  await cluster.clock.drive(
+    Promise.all(topics.map((topic) => cluster.client().producer().send(topic, { partition: 0, value: topic }))),
+  )
+  const read: string[] = []
+  const consumer = cluster.client().consumer({ topics, autoOffsetReset: 'earliest' })
+  void consumer.run({
+    eachRecord: ({ topic, offset, value }) => void (offset === 3 && read.push(`${topic} ${String(value)}`)),
+  })
+  await cluster.until(() => read.length === topics.length)
+  await cluster.clock.drive(consumer.close())
+  expect(read.toSorted()).toEqual(topics.map((topic) => `${topic} ${topic}`))
+})
+
 it.each(['stop', 'kill'] as const)('logs that were never opened keep their checkpoints after a %s', async (end) => {
   const cluster = await filled([1])
   await cluster.stop(1)
