@@ -2,7 +2,7 @@
 import type { Kafka } from '@ottla/client'
 import type { McpOptions } from '@ottla/mcp'
 import type { RegistryClient } from '@ottla/schema'
-import { type JsonObject, jsonText, parse, Query } from '@ottla/sql'
+import { Catalog, type JsonObject, jsonText, parse, Query } from '@ottla/sql'
 import { changes } from './views.ts'
 
 /** A number that JavaScript would round becomes a string, as in the other results. */
@@ -22,10 +22,11 @@ export async function selectedRows(
   const statement = parse(text)
   if (statement.type !== 'select') throw new Error('Only SELECT is allowed here')
   const { select } = statement
-  for (const { topic } of [select.from, ...select.joins.map(({ source }) => source)]) checkTopic(topic)
+  for (const { name } of [select.from, ...select.joins.map(({ source }) => source)]) checkTopic(name.text)
   const notes = new Set<string>()
   const onMask = (topic: string): void => void notes.add(`The query sees only masks in the tagged fields of ${topic}`)
-  const query = await Query.open(kafka, text, select, registry, { exit: true, onMask })
+  const onProblem = (message: string): void => void notes.add(message)
+  const query = await Query.open(statement, Catalog.EMPTY, { kafka, registry, onMask, onProblem }, { exit: true })
   const rows: object[] = []
   const full = new AbortController()
   const keep = async (more: readonly JsonObject[]): Promise<void> => {
@@ -33,7 +34,7 @@ export async function selectedRows(
       rows.push(JSON.parse(jsonText(row), exactNumbers) as object)
     if (rows.length > limit) full.abort()
   }
-  await query.run(changes(keep, query), { exit: true, signal: AbortSignal.any([signal, full.signal]) })
+  await query.run(changes(keep, query), AbortSignal.any([signal, full.signal]))
   signal.throwIfAborted()
   return { rows: rows.slice(0, limit), hasMore: rows.length > limit, notes: [...notes] }
 }
