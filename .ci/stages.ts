@@ -103,6 +103,7 @@ export const stages: readonly Stage[] = [
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),
   interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
+  interop('gateway/brokers', 40, ['packages/services/gateway/']),
   interop('gateway/browser', 30, [
     ...APP,
     'packages/services/gateway/',

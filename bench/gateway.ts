@@ -28,7 +28,7 @@ export async function gateway(work: string, pairs: number, out: string): Promise
   try {
     await using kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })
     await kafka.admin().topics.create(['followed', 'written'])
-    const command = [...ottlaCommand(), 'gateway', '-b', broker.bootstrap, '--port', '0']
+    const command = [process.execPath, ...ottlaCommand(), 'gateway', '-b', broker.bootstrap, '--port', '0']
     for (let pair = 0; pair < pairs; pair++) {
       runs.push({
         megabytes: await withServer(command, (port, child) => listeners(port, child, kafka)),

@@ -47,6 +47,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/transforms': ['kafka-connect', 'debezium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/browser': ['npm', 'chromium'],
+  'gateway/brokers': ['kafka'],
   'gateway/karapace-rest': [],
   'gateway/mcp': ['npm-mcp'],
   'gateway/playground': ['npm', 'chromium'],

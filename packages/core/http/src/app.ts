@@ -40,7 +40,7 @@ export function createApi<B = object>(options: ApiOptions): App<B> {
 
 /** Hono passes on a name that it cannot decode. Then two paths would have the same name. */
 export const checkPath: MiddlewareHandler = async (c, next) => {
-  for (const part of c.req.path.split('/')) {
+  for (const part of c.req.path.includes('%') ? c.req.path.split('/') : []) {
     try {
       decodeURIComponent(part)
     } catch {

@@ -1,4 +1,5 @@
 /** `ottla gateway`: REST and server-sent events for any Kafka cluster. */
+import { setFlagsFromString } from 'node:v8'
 import { startGateway } from '@ottla/host'
 import { GATEWAY_PORT } from '@ottla/host/addresses'
 import { CliError, StopWish } from '@ottla/host/process'
@@ -48,6 +49,7 @@ Examples:
 }
 
 async function run(options: GatewayOptions): Promise<void> {
+  keepHeapSmall()
   const { host, mqttPort, mqttRoute: routes, mqttMaxPacket: maxPacketBytes } = options
   if (mqttPort === undefined && (routes.length > 0 || maxPacketBytes !== undefined)) {
     throw new CliError('the options for MQTT need a port: add --mqtt-port 1883', { exitCode: 2 })
@@ -84,4 +86,13 @@ async function run(options: GatewayOptions): Promise<void> {
     stop.close()
     await server.close()
   }
+}
+
+/**
+ * What waits for a listener's next event survives its first collections. Then V8 would grow its space for young objects
+ * to 128 MB, and let the other one grow to three times its live size.
+ */
+function keepHeapSmall(): void {
+  setFlagsFromString('--semi-space-growth-factor=1')
+  setFlagsFromString('--heap-growing-percent=20')
 }

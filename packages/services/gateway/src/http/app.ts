@@ -1,5 +1,5 @@
 /** What happens to each request: CORS, the login, its route, and the response. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@ottla/base'
 import { type App, type Context, createApi, respond } from '@ottla/http'
 import { alreadySent } from '@ottla/http/light'
@@ -45,7 +45,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App {
       using exchange = await exchangeOf(c, route, options, budget)
       const reply = await route.handle(exchange)
       const { outgoing } = exchange
-      if (reply !== null) send(outgoing, reply.status ?? 200, reply.type ?? route.type, reply.json)
+      if (reply !== null) exchange.respond(reply.status ?? 200, route.type ?? 'application/json', reply.json)
       else if (!outgoing.headersSent) outgoing.writeHead(204, SAFE_HEADERS).end()
       return sent
     })
@@ -88,11 +88,6 @@ function credentialsOf({ headers: { authorization } }: IncomingMessage): Credent
   const colon = text.indexOf(':')
   if (colon > 0 && !text.includes('\0')) return { name: text.slice(0, colon), password: text.slice(colon + 1) }
   throw new GatewayError(40_101, 'Authorization must be Basic with a name and a password, or Bearer with a token')
-}
-
-function send(outgoing: ServerResponse, status: number, type = 'application/json', json: string): void {
-  outgoing.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(json), ...SAFE_HEADERS })
-  outgoing.end(json)
 }
 
 function errorResponse(error: Error): Response {

@@ -87,8 +87,10 @@ async function stream(exchange: Exchange, live: Live): Promise<null> {
     keys: grantedKeys(grant, keysOf(exchange)),
     ...formatsOf(exchange),
   })
+  // Node keeps the text of the headers. Sent alone, its many pieces become one string.
+  outgoing.writeHead(200, STREAM_HEADERS).flushHeaders()
   // A listener that loses its connection before the first record goes on at this id.
-  outgoing.writeHead(200, STREAM_HEADERS).write(`retry: 1000\nid: ${listener.cursor}\n\n`)
+  outgoing.write(`retry: 1000\nid: ${listener.cursor}\n\n`)
   // The request ends here, so that an open stream keeps less memory.
   void send(listener, outgoing, clock, grant?.expiresAt ?? null)
   return null

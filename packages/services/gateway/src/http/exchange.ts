@@ -15,8 +15,9 @@ import type { Grant } from '../tokens.ts'
 export const MAX_BODY_BYTES: number = 8 * 1024 * 1024
 export const MAX_VALUES = 250_000
 const BODY_TIMEOUT_MS = 30_000
-/** The memory for the bodies of all open requests. */
+/** The memory for the bodies of all open requests and responses. */
 const MAX_HELD_BYTES = 128 * 1024 * 1024
+const SMALL_BYTES = 16 * 1024
 const MAX_IDEMPOTENCY_KEY = 255
 const NO_BODY = Buffer.alloc(0)
 
@@ -71,6 +72,21 @@ export class Exchange {
   [Symbol.dispose](): void {
     this.budget.give(this.#held)
     this.caller.release()
+  }
+
+  /** A large response counts until it has left, and must leave in time. Throws GatewayError 503. */
+  respond(status: number, type: string, json: string): void {
+    const { outgoing, budget } = this
+    const size = Buffer.byteLength(json)
+    if (size > SMALL_BYTES && !this.isGone) {
+      budget.take(size)
+      const timer = this.clock.schedule(BODY_TIMEOUT_MS, () => outgoing.destroy())
+      outgoing.once('close', () => {
+        timer.cancel()
+        budget.give(size)
+      })
+    }
+    outgoing.writeHead(status, { 'content-type': type, 'content-length': size, ...SAFE_HEADERS }).end(json)
   }
 
   /** An empty body is `{}`. `code` is for JSON with wrong fields. Rejects with GatewayError. */

@@ -126,7 +126,6 @@ async function read(exchange: Exchange): Promise<Reply> {
   const shown: string[] = []
   for (let length = 0; ; ) {
     const offset = next
-    exchange.hold(FETCH_BYTES)
     const found = await readAt(caller.kafka, place, offset, FETCH_BYTES)
     if (grant !== null && clock.now() >= grant.expiresAt) throw expired()
     next = found.next
@@ -143,7 +142,6 @@ async function read(exchange: Exchange): Promise<Reply> {
       shown.push(json)
       length += json.length
     }
-    exchange.hold(-FETCH_BYTES)
     if (shown.length > 0 || clock.monotonic() >= untilMs || exchange.isGone) break
     if (next === offset) await sleep(clock, Math.min(POLL_MS, untilMs - clock.monotonic()))
   }

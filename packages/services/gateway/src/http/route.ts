@@ -2,11 +2,10 @@
 import * as v from 'valibot'
 import { type Exchange, TOPIC_NAME } from './exchange.ts'
 
-/** JSON text with its status and media type. */
+/** JSON text. The default of `status` is 200. */
 export interface Reply {
   readonly json: string
   readonly status?: number
-  readonly type?: string
 }
 
 export interface Route {

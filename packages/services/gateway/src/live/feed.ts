@@ -1,4 +1,5 @@
 /** One consumer for all listeners of a topic. It keeps the newest records, and never waits for a listener. */
+import { setImmediate } from 'node:timers'
 import type { Timer } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
 import { topicRights } from '@ottla/client/internal'
@@ -10,6 +11,7 @@ import { Entry } from './entry.ts'
 
 /** The memory for the newest records of a topic. */
 const TAIL_BYTES = 8 * 1024 * 1024
+const WAKE_AT_ONCE = 200
 const MIB = 1024 * 1024
 
 /** The records of a partition from offset `from` until before `to`, as they were fetched. */
@@ -48,6 +50,8 @@ export class Feed {
   /** The batches of all tails, oldest first. */
   readonly #order: { readonly tail: Tail; readonly size: number }[] = []
   #size = 0
+  #waking: Follower[] | null = null
+  #wakeAgain = false
   /** The gateway has no rights of its own, so the consumer belongs to one of the listeners. */
   #reader: { readonly caller: Caller; readonly consumer: Consumer } | null = null
   #timer: Timer | null = null
@@ -135,8 +139,18 @@ export class Feed {
     this.#wake()
   }
 
+  /** In slices, so that the bytes for some listeners have left before those for the next are made. */
   #wake(): void {
-    for (const { followers } of this.#audiences.values()) for (const follower of followers) follower.wake()
+    this.#wakeAgain = this.#waking !== null
+    if (this.#waking !== null) return
+    this.#waking = [...this.#audiences.values()].flatMap(({ followers }) => [...followers])
+    const slice = (): void => {
+      for (const follower of this.#waking!.splice(-WAKE_AT_ONCE)) follower.wake()
+      if (this.#waking!.length > 0) return void setImmediate(slice)
+      this.#waking = null
+      if (this.#wakeAgain) this.#wake()
+    }
+    slice()
   }
 
   #grow(partitionCount: number): void {

@@ -5,7 +5,7 @@ import type { ConsumerRecord } from '@ottla/client'
 import { SchemaError, toAvroJson, withBudget } from '@ottla/schema'
 import type { Caller } from '../callers.ts'
 import { GatewayError } from '../errors.ts'
-import { type Exchange, SAFE_HEADERS } from '../http/exchange.ts'
+import type { Exchange } from '../http/exchange.ts'
 import { registryOf } from '../records/from-json.ts'
 import { decodedJson, mayDecrypt, type Part, reasonOf, validJson, withSchema } from '../records/to-json.ts'
 import type { Instance } from './instance.ts'
@@ -14,12 +14,11 @@ import { checkAccept, type Embedded, SCHEMA_TYPES, typeOf } from './media-types.
 export const MAX_TIMEOUT_MS = 60_000
 /** A response gets no more records after so many characters. */
 const MAX_LENGTH = 16 * 1024 * 1024
-const SEND_MS = 30_000
 
 /** Records count as delivered only when their response has left. */
 export async function consume(exchange: Exchange, instance: Instance): Promise<null> {
   const { format, timeoutMs } = instance.settings
-  const { outgoing, caller, clock } = exchange
+  const { outgoing, caller } = exchange
   checkAccept(exchange, format)
   if (format in SCHEMA_TYPES) registryOf(caller)
   const all: readonly [number, number] = [-1, Number.MAX_SAFE_INTEGER]
@@ -31,15 +30,13 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
     const { shown, error } = await show(caller, records, format)
     // The error is the response for that one record, so it does not block its partition.
     const isError = error !== null && shown.length === 0
-    const headers = { ...SAFE_HEADERS, 'content-type': isError ? 'application/json' : typeOf(format) }
     if (exchange.isGone) return null
-    outgoing.writeHead(isError ? error.status : 200, headers).end(isError ? error.json : `[${shown.join()}]`)
-    const timer = clock.schedule(SEND_MS, () => outgoing.destroy())
+    if (isError) exchange.respond(error.status, 'application/json', error.json)
+    else exchange.respond(200, typeOf(format), `[${shown.join()}]`)
     await finished(outgoing).then(
       () => (count = isError ? 1 : shown.length),
       () => {},
     )
-    timer.cancel()
     return null
   } finally {
     instance.settle(records, count)
@@ -88,9 +85,7 @@ async function jsonOf(
   if (format === 'string') return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not UTF-8' }
   try {
     const plain = await withSchema(caller, record, part, decrypts)
-    if (plain === null || plain.known.schemaType !== SCHEMA_TYPES[format]) {
-      return { problem: `its ${part} has no schema of the format ${format}` }
-    }
+    if (plain === null) return { problem: `its ${part} names no schema` }
     return withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain)
   } catch (error) {
     // A login that the registry refuses would skip all records.

@@ -3,7 +3,7 @@ import { type Clock, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
 import type { Caller } from '../callers.ts'
-import { GatewayError } from '../errors.ts'
+import { GatewayError, gatewayError } from '../errors.ts'
 import { sizeOf, topicWith } from '../records/read.ts'
 import type { Embedded } from './media-types.ts'
 
@@ -107,13 +107,12 @@ export class Instance {
   async take(timeoutMs: number, maxBytes: number, isGone: () => boolean): Promise<ConsumerRecord[]> {
     if (this.#consumer === null) throw new GatewayError(40_903, 'Subscribe to topics or assign partitions first')
     const untilMs = this.#clock.monotonic() + timeoutMs
-    // This call shows that the caller is done with the last one. A later commit covers one that fails.
-    if (this.settings.autoCommit)
-      await settledWithin(
-        this.#clock,
-        timeoutMs,
-        this.commit().catch(() => {}),
-      )
+    // A later commit covers one that fails, unless the caller may not commit.
+    const onCommitError = (error: unknown): void => {
+      if (gatewayError(error).status === 403) this.#failure ??= error as Error
+    }
+    // This call shows that the caller is done with the last one.
+    if (this.settings.autoCommit) await settledWithin(this.#clock, timeoutMs, this.commit().catch(onCommitError))
     const taken: ConsumerRecord[] = []
     let [bytes, memory] = [0, 0]
     for (;;) {

@@ -96,5 +96,5 @@ function writerFor(exchange: Exchange, body: Produce, part: Part, format: Embedd
   }
   if (type === undefined) throw new GatewayError(422, `A schema needs a Content-Type like ${typeOf('avro')}`)
   const subject = `${exchange.topic}-${part}`
-  return writerOf(exchange.caller, id === undefined ? { subject, type, text } : { subject, type, id })
+  return writerOf(exchange.caller, id === undefined ? { subject, type, text } : { subject, id })
 }
