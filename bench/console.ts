@@ -13,7 +13,7 @@ import { median, writeSection } from './report.ts'
 
 const LIMIT_MS = 120_000
 /** No record matches, so a search reads the whole topic. */
-const NO_MATCH = encodeURIComponent('total > 100000 && status == "paid"')
+const NO_MATCH = encodeURIComponent("total > 100000 and status = 'paid'")
 
 const { values } = parseArgs({
   options: { out: { type: 'string', default: 'bench/results.md' } },

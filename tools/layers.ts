@@ -71,9 +71,9 @@ export const layers: Readonly<Record<string, Layer>> = {
   dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net') },
   // The console needs only what a client can know, so it works with every Kafka cluster.
   console: {
-    level: 4,
+    level: 5,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'schema', 'client'),
+    imports: below('base', 'http', 'protocol', 'schema', 'client', 'sql'),
     tests: below('testing', 'server', 'host'),
     entryPoints: ['/recorders'],
   },
@@ -119,6 +119,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'client', 'schema', 'streams'),
     tests: below('testing'),
+    entryPoints: ['/expression'],
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
   mcp: { level: 5, pure: false, imports: below('console') },

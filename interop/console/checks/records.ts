@@ -19,7 +19,7 @@ export async function writeAndFind(page: Page): Promise<void> {
   await page.getByText('3 records written').waitFor()
   await page.goto('/topics/demo-orders')
   await askForStart(page)
-  await page.getByRole('searchbox').fill('key == "browser-test" && number > 1')
+  await page.getByRole('searchbox').fill("_key = 'browser-test' and number::int > 1")
   await page.keyboard.press('Enter')
   await page.getByText('2 matches').waitFor()
   await page.getByRole('button', { name: 'Save filter' }).click()
@@ -119,7 +119,7 @@ export async function readWithKeys(page: Page): Promise<void> {
   await writeTo(page, 'demo-shipments', { Key: 'large', Value: value, Copies: '2' })
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByText('2 records written').waitFor()
-  await page.goto(`/topics/demo-shipments?filter=${encodeURIComponent('key == large')}`)
+  await page.goto(`/topics/demo-shipments?filter=${encodeURIComponent("_key = 'large'")}`)
   await page.getByText('2 matches').waitFor()
   const press = async (keys: readonly string[], expected: string): Promise<void> => {
     for (const key of keys) await page.keyboard.press(key)
@@ -165,6 +165,6 @@ export async function redrive(page: Page): Promise<void> {
     .getByRole('row', { name: /the printer is on fire.* 0 1 / })
     .locator('button:focus')
     .waitFor()
-  await page.goto(`/topics/demo-orders?filter=${encodeURIComponent('key == "redriven"')}`)
+  await page.goto(`/topics/demo-orders?filter=${encodeURIComponent("_key = 'redriven'")}`)
   await page.getByText('1 match').waitFor()
 }

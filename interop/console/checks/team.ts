@@ -95,7 +95,7 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     await colleague.getByRole('button', { name: 'Redrive all' }).click()
     if (await colleague.getByLabel('Then delete them here').isChecked()) throw new Error('deleting is the default')
     await colleague.goto('about:blank')
-    await page.goto(`/topics/printers.retry.0?filter=${encodeURIComponent('value == "a"')}`)
+    await page.goto(`/topics/printers.retry.0?filter=${encodeURIComponent("_value = 'a'")}`)
     await page.getByText('1 match').waitFor()
     await callApi(page, 'DELETE', 'topics/invoices-dlq.redriven')
     await callApi(page, 'DELETE', 'topics/_ottla-console')

@@ -32,8 +32,8 @@ export async function writeMadeUp(page: Page): Promise<void> {
   await page.getByRole('spinbutton', { name: 'Records' }).fill('40')
   await write(page, '40 records written')
   const problems = await problemsOf(page, 'made-up values')
-  await find(page, 'demo-reviews', 'key == "made-up" && stars <= 5', '40 matches')
-  await find(page, 'demo-reviews', 'stars == 77', '1 match')
+  await find(page, 'demo-reviews', "_key = 'made-up' and stars <= 5", '40 matches')
+  await find(page, 'demo-reviews', 'stars = 77', '1 match')
 
   await page.goto('/topics/demo-orders/write?values=made-up')
   await page.getByText('the registry has no subject demo-orders-value').waitFor()

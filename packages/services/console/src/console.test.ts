@@ -124,7 +124,7 @@ it('runs the demo, and leaves nothing behind', async () => {
   const kinds = async (): Promise<string[]> =>
     (await groups()).map(({ id, type, members }) => `${id} ${type.toLowerCase()} ${members}`)
   await expect.poll(kinds, LONG).toEqual(expect.arrayContaining(['demo-labels share 1', 'demo-reports classic 0']))
-  const filter = encodeURIComponent('status == "failed" && total > 1000')
+  const filter = encodeURIComponent("status = 'failed' and total > 1000")
   expect(await (await fetch(`${base}/api/topics/demo-orders/records?filter=${filter}`)).text()).toContain('A-10000')
 
   // Another console sees the demo. It is not inside a broker, so it cannot stop the demo.

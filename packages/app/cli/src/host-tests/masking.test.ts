@@ -93,7 +93,7 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   for (const topic of TAGGED) {
     await expect.poll(() => exported(`${topic}/export`), WAIT).toEqual([SHOWN])
     expect(await api(`${topic}/export?format=csv&columns=email`)).toContain(`,${MASKED},`)
-    for (const filter of ['secret', 'email startsWith "ada"', `email == "${EMAIL}"`])
+    for (const filter of ['secret', "email like 'ada%'", `email = '${EMAIL}'`])
       expect(await exported(`${topic}/export?filter=${encodeURIComponent(filter)}`)).toEqual([])
     expect(await api(`${topic}/records?filter=secret`)).toContain('"isMasked":true')
     expect(JSON.parse(await api(`${topic}/records/0/0`))).toMatchObject({

@@ -31,6 +31,7 @@ export async function rowOf(
     const plain = { id: key && key.toString('latin1'), value, time: timestamp, partition, offset }
     const row = {
       ...plain,
+      ...(reader.readsDetails && detailsOf(record)),
       ...(isTyped(source)
         ? await keyIn(source, key, headers, reader)
         : { key: [key && (await reader.key(topic, key, headers))] }),
@@ -43,6 +44,13 @@ export async function rowOf(
     onProblem(`skipped a record of ${message}`)
     return null
   }
+}
+
+function detailsOf({ headers, value }: Stored): Pick<Row, 'headers' | 'size'> {
+  const last = Object.entries(headers).map(
+    ([name, values]) => [name, [values].flat().at(-1)?.toString() ?? null] as const,
+  )
+  return { headers: Object.fromEntries(last), size: value?.length ?? 0 }
 }
 
 async function valueIn(source: Source, bytes: Buffer, headers: RecordHeaders, reader: RecordReader): Promise<Value> {

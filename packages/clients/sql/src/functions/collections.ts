@@ -7,6 +7,7 @@ import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
 import { identityOf } from './json.ts'
 import { isNumber } from './numbers.ts'
 import { extreme, order } from './other.ts'
+import { joined } from './strings.ts'
 import { asText } from './text.ts'
 
 const MAX_SERIES = 1_000_000
@@ -55,7 +56,7 @@ export const collectionFunctions: Functions = {
     (items, item) => items && items.filter((one) => identityOf(one) !== identityOf(item)),
     { takesNull: true },
   ),
-  array_join: define(['array', 'text?'], STRING, (items, by = ',') => items.map(asText).join(by)),
+  array_join: define(['array', 'text?'], STRING, (items, by = ',') => joined(items.map(asText), by)),
   array_max: define(
     ['array'],
     ([type]) => itemOf(type),

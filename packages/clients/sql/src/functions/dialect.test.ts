@@ -115,6 +115,7 @@ it.each([
   ["format_timestamp(at, 'QQ')", 'has QQ'],
   ['2147483647 + n', 'which is no INTEGER'],
   ["lpad(note, 1000000000, 'x')", 'would have more than'],
+  ['transform(generate_series(1, 100000), x => generate_series(x, 100000))', 'lambdas need more than'],
   ['generate_series(1, 2000000000)', 'must reach its end'],
   ["regexp_extract('(?=a)', note)", 'is null for a row'],
 ])('%s is null, and is reported', async (expression, message) => {

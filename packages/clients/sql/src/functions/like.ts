@@ -3,6 +3,12 @@
  * most the product of both lengths, and never exponential as with a backtracking regular expression.
  */
 export function isLike(text: string, pattern: string, sign?: string): boolean {
+  // The usual patterns need no list of characters.
+  const inner = pattern.replace(/^%|%$/g, '')
+  if (sign === undefined && !/[%_]/.test(inner)) {
+    if (pattern.startsWith('%')) return pattern.endsWith('%') ? text.includes(inner) : text.endsWith(inner)
+    return pattern.endsWith('%') ? text.startsWith(inner) : text === inner
+  }
   const [characters, wanted] = [Array.from(text), partsOf(pattern, sign)]
   let [at, next] = [0, 0]
   let [afterPercent, percentEnd] = [-1, 0]

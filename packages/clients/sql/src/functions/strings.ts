@@ -1,4 +1,5 @@
 import { SqlError } from '../errors.ts'
+import type { Value } from '../language/syntax.ts'
 import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
 import { define, defineOpen, type Functions, type Numeric, type SqlFunction } from './define.ts'
 import { isLike } from './like.ts'
@@ -44,11 +45,9 @@ export const stringFunctions: Functions = {
     return Object.fromEntries(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key!, value] as const])))
   }),
   starts_with: define(['text', 'text'], BOOLEAN, (text, start) => text.startsWith(start)),
-  concat: defineOpen(STRING, (...parts) => parts.map((part) => (part === null ? '' : asText(part))).join('')),
-  concat_ws: defineOpen(STRING, (by = null, ...parts) =>
-    by === null ? null : parts.flatMap((part) => (part === null ? [] : asText(part))).join(asText(by)),
-  ),
-  '||': define(['any', 'any'], STRING, (left, right) => asText(left) + asText(right)),
+  concat: defineOpen(STRING, (...parts) => joined(parts)),
+  concat_ws: defineOpen(STRING, (by = null, ...parts) => (by === null ? null : joined(parts, asText(by)))),
+  '||': define(['any', 'any'], STRING, (left, right) => joined([left, right])),
   like: define(['text', 'text', 'text?'], BOOLEAN, isLike),
   ilike: define(['text', 'text', 'text?'], BOOLEAN, (text, pattern, sign) =>
     isLike(folded(text), folded(pattern), sign && folded(sign)),
@@ -67,6 +66,19 @@ export const stringFunctions: Functions = {
 
 export function checkLength(length: number): void {
   if (length > MAX_LENGTH) throw new SqlError(`the string would have more than ${MAX_LENGTH} characters`)
+}
+
+/** Leaves out nulls. */
+export function joined(parts: readonly Value[], by = ''): string {
+  let length = 0
+  const texts = parts.flatMap((part) => {
+    if (part === null) return []
+    const text = asText(part)
+    length += text.length + by.length
+    checkLength(length)
+    return text
+  })
+  return texts.join(by)
 }
 
 function split(text: string, by: string): string[] {

@@ -13,6 +13,26 @@ export const LAMBDA_FUNCTIONS: readonly string[] = ['transform', 'filter', 'redu
 const FORMS =
   'transform(array, x => ...), transform(map, (k, v) => ..., (k, v) => ...), filter(array, x => ...), reduce(array, 0, (sum, x) => ...)'
 
+/** Lambdas inside each other multiply their work, so those of one expression share a budget for each row. */
+const MAX_STEPS = 2_000_000
+const work = { depth: 0, steps: 0 }
+
+function counted(run: () => Value): Value {
+  if (work.depth++ === 0) work.steps = 0
+  try {
+    return run()
+  } finally {
+    work.depth--
+  }
+}
+
+/** A call costs one step, and one for each item or each 16 characters that it returns. */
+function spend(result: Value): Value {
+  work.steps += 1 + (Array.isArray(result) ? result.length : typeof result === 'string' ? result.length / 16 : 0)
+  if (work.steps > MAX_STEPS) throw new SqlError(`its lambdas need more than ${MAX_STEPS} steps`)
+  return result
+}
+
 interface Lambda<Input> {
   readonly type: SqlType
   readonly run: (input: Input, values: readonly Value[]) => Value
@@ -46,7 +66,9 @@ export function withLambda<Input>(
       const given = all.evaluate(input)
       if (given === null) return null
       const value = fitting(kind, given, args[0]!, name)
-      return use(input, isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one]))
+      return counted(() =>
+        use(input, isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])),
+      )
     },
   })
   const collected = (items: Value[][]): Value =>
@@ -96,7 +118,7 @@ function bound<Input>(
     type,
     run: (input, values) => {
       current = values
-      return evaluate(input)
+      return spend(evaluate(input))
     },
   }
 }

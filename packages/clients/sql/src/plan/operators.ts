@@ -3,6 +3,7 @@ import { SqlError } from '../errors.ts'
 import { type Operator, operation } from '../functions/arithmetic.ts'
 import { define } from '../functions/define.ts'
 import { order } from '../functions/other.ts'
+import { joined } from '../functions/strings.ts'
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Value } from '../language/syntax.ts'
 import { BOOLEAN, commonType, isNumeric, isTime, type SqlType, STRING, typeText } from '../types/type.ts'
@@ -21,7 +22,7 @@ const TESTS: Readonly<Record<string, (order: number) => boolean>> = {
 
 export const OPERATORS: readonly string[] = [...Object.keys(TESTS), '+', '-', '*', '/', '%']
 
-const JOINED = define(['text', 'text'], STRING, (left, right) => left + right)
+const JOINED = define(['text', 'text'], STRING, (left, right) => joined([left, right]))
 
 export function operator<Input>(call: CallExpression, args: readonly Typed<Input>[]): Typed<Input> {
   const [left, right] = args as [Typed<Input>, Typed<Input>]

@@ -18,6 +18,9 @@ export interface Row {
   readonly partition: number
   readonly offset: number
   readonly window?: Window
+  /** The last value of each header, and the bytes of the value. A row has them only if the query names them. */
+  readonly headers?: JsonObject
+  readonly size?: number
 }
 
 /** The rows that belong together: one for each source of the query. */

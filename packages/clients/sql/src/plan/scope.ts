@@ -20,6 +20,8 @@ const ABOUT: ReadonlyMap<string, About> = new Map<string, About>([
   ['_TIME', [TIMESTAMP, (row) => Time.ofMs(row.time)]],
   ['_PARTITION', [INTEGER, (row) => row.partition]],
   ['_OFFSET', [BIGINT, (row) => row.offset]],
+  ['_HEADERS', [ANY, (row) => row.headers ?? null]],
+  ['_SIZE', [INTEGER, (row) => row.size ?? null]],
   ['ROWTIME', [BIGINT, (row) => row.time]],
   ['ROWPARTITION', [INTEGER, (row) => row.partition]],
   ['ROWOFFSET', [BIGINT, (row) => row.offset]],
@@ -43,7 +45,7 @@ export class Scope {
   readonly isTyped: boolean
 
   /** `sources` has the source of `from`, and that of each join. */
-  constructor({ from, joins }: Select, sources: readonly Source[]) {
+  constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[]) {
     this.isTyped = isTyped(sources[0]!)
     this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, at) => ({
       ...sources[at]!,

@@ -13,7 +13,7 @@ import { ResultTable } from './result-table.ts'
 
 const MAX_KEYS = 1000
 /** The store does not have these. */
-const OF_RECORDS = /\b(?:row(?:time|partition|offset)|_(?:time|partition|offset|key))\b/i
+const OF_RECORDS = /\b(?:row(?:time|partition|offset)|_(?:time|partition|offset|key|headers|size))\b/i
 
 /**
  * `statement` selects from the table that `running` fills. Resolves to null unless its `where` gives each key column

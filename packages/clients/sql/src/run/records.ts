@@ -45,6 +45,8 @@ interface Source {
 
 /** Reads keys and values: JSON, strings, bytes, and the formats of a schema registry. */
 export class RecordReader {
+  /** True if the query names `_headers` or `_size`. */
+  readonly readsDetails: boolean
   readonly #registry: RegistryClient
   readonly #readsKeys: boolean
   /** The registry has not given these schemas, and the bytes may have none. */
@@ -57,6 +59,7 @@ export class RecordReader {
   constructor(registry: RegistryClient, query: string, options: ReaderOptions) {
     this.#options = options
     this.#registry = registry
+    this.readsDetails = /\b_(?:headers|size)\b/i.test(query)
     this.#readsKeys = /_key/i.test(query)
   }
 

@@ -90,6 +90,7 @@ it('reads headers, and skips records that do not fit', options, async () => {
   expect(await script.run("select n, from_bytes(trace, 'utf8') as trace, every[1]->key from t")).toEqual([
     { N: 5, TRACE: 'a', KEY: 'trace' },
   ])
+  expect(await script.run("select _size from `mixed` where _headers['trace'] = 'a' limit 1")).toEqual([{ _size: 9 }])
   expect(script.problems).toEqual([
     "skipped a record of mixed, partition 0, offset 0: N is the text 'x', which is no INTEGER",
     'skipped a record of mixed, partition 0, offset 1: the value is no object in the format JSON',

@@ -1,6 +1,7 @@
 /** A JSON value as rows that open and close. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
+import { pathTo } from '../../src/filter/wording.ts'
 import { plural } from '../format.ts'
 import type { Json } from '../json.ts'
 
@@ -84,21 +85,11 @@ function rowsOf(json: Json, isOpen: (row: Row) => boolean, limit: number): Row[]
     const isList = value.kind === 'array'
     const children = value.entries.slice(0, limit).map(([name, child]) => ({
       name,
-      path: path + stepOf(name, isList, path === ''),
+      path: pathTo(path, name, isList),
       depth: depth + 1,
       value: child,
     }))
     for (const child of children.reverse()) left.push(child)
   }
   return rows
-}
-
-const RESERVED =
-  /^(?:value|key|headers|offset|partition|timestamp|size|true|false|null|and|or|not|contains|startsWith|endsWith)$/
-
-function stepOf(name: string, isList: boolean, isFirst: boolean): string {
-  const start = isFirst ? 'value' : ''
-  if (isList) return `${start}[${name}]`
-  if (!/^[\p{L}_$][\p{L}\p{N}_$]*$/u.test(name)) return `${start}[${JSON.stringify(name)}]`
-  return isFirst && !RESERVED.test(name) ? name : `${start}.${name}`
 }

@@ -1,8 +1,8 @@
 /** The calls about the records of a topic. */
 
 import { columnsOf } from '../filter/columns.ts'
+import { FilterError } from '../filter/expression.ts'
 import { filterOf } from '../filter/filter.ts'
-import { FilterError } from '../filter/tokens.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
 import { csvLines } from '../records/csv.ts'
@@ -19,7 +19,7 @@ const DEFAULT_LIMIT = 500
 const MAX_LIMIT = 100_000
 
 const SEARCH = {
-  filter: 'A string, or an expression such as `status == "failed" && total > 1000`',
+  filter: "A string, or a condition of SQL such as `status = 'failed' and total > 1000`",
   columns: 'Fields of the value that each record returns in `fields`, for example `status,customer.city`',
   start: '`newest` (the default, backwards), `oldest`, `offset`, `time`, `group` or `live`',
   at: 'The offset, the time or the group for `start`',

@@ -1,7 +1,7 @@
 /** Fields of records as columns: `customer.city`. They are written like in filters. */
 import { jsonNumber } from '@ottla/base'
+import { checked } from './expression.ts'
 import { type Candidate, Fields } from './fields.ts'
-import { type Expression, Parser } from './parse.ts'
 import { MAX_DECODED, TooLarge } from './too-large.ts'
 
 /** Returns the fields of a record as strings. null if the record does not have the field. Throws `TooLarge`. */
@@ -9,7 +9,7 @@ export type Columns = (record: Candidate) => readonly (string | null)[]
 
 /** Throws a FilterError. */
 export function columnsOf(columns: readonly string[]): Columns {
-  const expressions = columns.map((column): Expression => new Parser(column).parse())
+  const expressions = columns.map((column) => checked(column, false))
   const fields = new Fields(true)
   return (record) => {
     fields.set(record)

@@ -1,5 +1,6 @@
 /** The parts of a record that a filter can name. Key and value are decoded only when a filter needs them. */
 import { Decimal, fitsNumber, mayLoseDigits } from '@ottla/base'
+import { type Row, stringOrBytes, type Value } from '@ottla/sql/expression'
 import { checkJson } from './too-large.ts'
 
 export interface Candidate {
@@ -11,19 +12,15 @@ export interface Candidate {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
 }
 
-export type Step = string | number
-
 /**
  * Numbers with more than 15 digits may lose some. A filter with such a number needs the exact ones of the record, which
  * takes longer.
  */
-export class Fields {
+export class Fields implements Row {
+  readonly id = null
   readonly #isExact: boolean
-  #record: Candidate | null = null
-  #key: unknown
-  #value: unknown
-  #hasKey = false
-  #hasValue = false
+  #record!: Candidate
+  #value: Value | undefined
 
   constructor(isExact: boolean) {
     this.#isExact = isExact
@@ -32,29 +29,38 @@ export class Fields {
   /** Begins with another record. */
   set(record: Candidate): void {
     this.#record = record
-    this.#hasKey = false
-    this.#hasValue = false
+    this.#value = undefined
   }
 
-  get record(): Candidate {
-    return this.#record!
+  get key(): readonly Value[] {
+    const { key } = this.#record
+    if (key !== null) checkJson(key)
+    return [key && stringOrBytes(key)]
   }
 
-  get key(): unknown {
-    if (!this.#hasKey) this.#key = decoded(this.record.key, this.#isExact)
-    this.#hasKey = true
-    return this.#key
-  }
-
-  get value(): unknown {
-    if (!this.#hasValue) this.#value = decoded(this.record.value, this.#isExact)
-    this.#hasValue = true
+  get value(): Value {
+    if (this.#value === undefined) this.#value = decoded(this.#record.value, this.#isExact) as Value
     return this.#value
   }
 
-  header(name: string): string | null | undefined {
-    const found = this.record.headers.find(({ key }) => key === name)
-    return found === undefined ? undefined : (found.value?.toString() ?? null)
+  get headers(): Readonly<Record<string, Value>> {
+    return Object.fromEntries(this.#record.headers.map(({ key, value }) => [key, value?.toString() ?? null]))
+  }
+
+  get size(): number {
+    return this.#record.value?.length ?? 0
+  }
+
+  get time(): number {
+    return this.#record.timestamp
+  }
+
+  get partition(): number {
+    return this.#record.partition
+  }
+
+  get offset(): number {
+    return this.#record.offset
   }
 }
 
@@ -76,7 +82,7 @@ function exactNumber(this: unknown, _: string, value: unknown, context?: { reado
 }
 
 /** A number if that keeps all digits. */
-export function exactly(text: string): number | bigint | Decimal {
+function exactly(text: string): number | bigint | Decimal {
   const number = Number(text)
   if (!mayLoseDigits(text)) return number
   if (/^-?\d+$/.test(text)) return Number.isSafeInteger(number) ? number : BigInt(text)
@@ -86,15 +92,4 @@ export function exactly(text: string): number | bigint | Decimal {
     // It is beyond the limits of a Decimal.
     return number
   }
-}
-
-/** The value below `path`, or undefined if there is none. */
-export function below(value: unknown, path: readonly Step[]): unknown {
-  let found = value
-  for (const step of path) {
-    if (found instanceof Decimal) return undefined
-    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, step)) return undefined
-    found = (found as Record<Step, unknown>)[step]
-  }
-  return found
 }

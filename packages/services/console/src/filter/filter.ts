@@ -1,24 +1,25 @@
 /** Decides which records a search shows. */
+import { checked, FilterError } from './expression.ts'
 import { type Candidate, Fields } from './fields.ts'
-import { isTrue, Parser } from './parse.ts'
 import { containing } from './text.ts'
-import { searchedText } from './wording.ts'
-
-export { FilterError } from './tokens.ts'
+import { partsOf, withoutStrings } from './wording.ts'
 
 export type Filter = (record: Candidate) => boolean
 
-/** Throws a FilterError if the text is an expression with a mistake. */
+/** Throws a FilterError if the text has a condition with a mistake. */
 export function filterOf(filter: string): Filter {
-  const text = searchedText(filter)
-  if (text === '') return () => true
-  return text === null ? fitting(filter.trim()) : containing(text)
+  const { text, condition } = partsOf(filter)
+  const has = text === '' ? () => true : containing(text)
+  if (condition === '') return has
+  const fits = fitting(condition)
+  return (record) => has(record) && fits(record)
 }
 
-function fitting(text: string): Filter {
-  const parser = new Parser(text)
-  const { read, needles } = parser.parse()
-  const fields = new Fields(parser.isExact)
+function fitting(condition: string): Filter {
+  if (/==|&&/.test(withoutStrings(condition)))
+    throw new FilterError("A filter is a condition of SQL. Write for example: status = 'failed' and total > 1000")
+  const { read, needles, isExact } = checked(condition, true)
+  const fields = new Fields(isExact)
   const bytes = needles.map((needle) => Buffer.from(needle))
   return (record) => {
     const { value } = record
@@ -27,6 +28,6 @@ function fitting(text: string): Filter {
       return false
     }
     fields.set(record)
-    return isTrue(read(fields))
+    return read(fields) === true
   }
 }

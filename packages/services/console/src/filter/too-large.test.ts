@@ -19,7 +19,7 @@ function search(values: readonly string[], filter: string, columns: readonly str
 
 it('shows a record with too many parts in its place, and filters the others', () => {
   const commas = JSON.stringify({ total: 1, note: '",{'.repeat(200_000) })
-  expect(search([MANY_OBJECTS, commas, 'a,'.repeat(300_000)], 'total == 1')).toMatchObject([
+  expect(search([MANY_OBJECTS, commas, 'a,'.repeat(300_000)], 'total = 1')).toMatchObject([
     { offset: '0', problem: TOO_LARGE },
     { offset: '1', problem: null },
   ])

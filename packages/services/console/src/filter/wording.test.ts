@@ -1,16 +1,26 @@
 import { expect, it } from 'vitest'
-import { narrowed } from './wording.ts'
+import { columnsOf } from './columns.ts'
+import { narrowed, pathTo } from './wording.ts'
 
 it.each([
-  [' ', 'n != 1'],
-  ['a == 1', 'a == 1 && n != 1'],
-  ['a == 1 || b == 2', '(a == 1 || b == 2) && n != 1'],
-  ['(a == 1) or (b == 2)', '((a == 1) or (b == 2)) && n != 1'],
-  ['(a == 1 || b == 2) && c == "x or y"', '(a == 1 || b == 2) && c == "x or y" && n != 1'],
-  ['name contains "x"', 'name contains "x" && n != 1'],
-  ['card declined', '"card declined" && n != 1'],
-  ['"a > b"', '"a > b" && n != 1'],
-  ['currency:"EUR"', '"currency:\\"EUR\\"" && n != 1'],
+  [' ', 'n <> 1'],
+  ['a = 1', 'a = 1 and n <> 1'],
+  ['(a = 1) OR (b = 2)', '((a = 1) OR (b = 2)) and n <> 1'],
+  ["(a = 1 or b = 2) and c = 'x or y'", "(a = 1 or b = 2) and c = 'x or y' and n <> 1"],
+  ["name like '%x'", "name like '%x' and n <> 1"],
+  ['card declined', '"card declined" and n <> 1'],
+  ['"a > b"', '"a > b" and n <> 1'],
+  ['"card" and a = 1 or b = 2', '"card" and (a = 1 or b = 2) and n <> 1'],
+  ['currency:"EUR"', '"currency:\\"EUR\\"" and n <> 1'],
 ])('a comparison narrows the filter %s', (filter, expected) => {
-  expect(narrowed(filter, 'n != 1')).toBe(expected)
+  expect(narrowed(filter, 'n <> 1')).toBe(expected)
 })
+
+it.each(['total', 'from', 'array', 'rowtime', '_key', "it's-", '$ref', 'order', 'date'])(
+  'finds the field %s',
+  (name) => {
+    const value = Buffer.from(JSON.stringify({ [name]: [{ [name]: 7 }] }))
+    const path = pathTo(pathTo(pathTo('', name, false), '0', true), name, false)
+    expect(columnsOf([path])({ partition: 0, offset: 0, timestamp: 0, key: null, value, headers: [] })).toEqual(['7'])
+  },
+)

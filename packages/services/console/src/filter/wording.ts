@@ -1,24 +1,55 @@
 /** What the text of a filter means, and how to add to it. The pages use this file, too. */
-import { unquoted } from './tokens.ts'
 
-/** A filter with one of these is an expression. All others are strings to search for. */
-const OPERATORS = /[<>!]=?|[!=]=|\s=\s|=\s*""|&&|\|\||\s(?:contains|startsWith|endsWith)\s/
-const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g
+/** A filter with one of these is a condition. All others are strings to search for. */
+const OPERATORS =
+  /[<>]|[!=]=|\s=\s|=\s*""|&&|\si?like\s+""|\sis\s+(?:not\s+)?(?:null|distinct)\b|\sin\s*\(|\sbetween\s+[\d"-]|\b(?:starts_with|array_contains)\(/i
+/** A string to search for has the escapes of JSON. */
+const SEARCH = /^("(?:[^"\\]|\\.)*")(?:\s+and\s+(.+))?$/is
+const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|`[^`]*`/g
 
-/** The text that a filter searches for. null if the filter is an expression. */
-export function searchedText(filter: string): string | null {
+export function withoutStrings(text: string): string {
+  return text.replace(QUOTED, '""')
+}
+
+/** A filter is a string to search for, a condition of SQL, or `"string" and condition`. A missing part is empty. */
+export function partsOf(filter: string): { readonly text: string; readonly condition: string } {
   const wanted = filter.trim()
-  const bare = wanted.replace(QUOTED, '""')
-  if (bare === '""') return unquoted(wanted)
-  return OPERATORS.test(bare) ? null : wanted
+  const [, quoted, condition = ''] = SEARCH.exec(wanted) ?? []
+  if (quoted !== undefined) return { text: unquoted(quoted), condition }
+  const bare = withoutStrings(wanted)
+  if (bare === '""' && wanted.startsWith("'")) return { text: wanted.slice(1, -1).replaceAll("''", "'"), condition }
+  return OPERATORS.test(bare) ? { text: '', condition: wanted } : { text: wanted, condition }
+}
+
+function unquoted(text: string): string {
+  try {
+    return JSON.parse(text) as string
+  } catch {
+    return text.slice(1, -1)
+  }
 }
 
 /** A filter for the records that fit `filter` and also the comparison. */
 export function narrowed(filter: string, comparison: string): string {
-  const text = searchedText(filter)
-  if (text === '') return comparison
-  if (text !== null) return `${JSON.stringify(text)} && ${comparison}`
-  let outside = filter.replace(QUOTED, '""')
+  const { text, condition } = partsOf(filter)
+  let outside = withoutStrings(condition)
   while (/\([^()]*\)/.test(outside)) outside = outside.replace(/\([^()]*\)/g, ' ')
-  return /\|\||\bor\b/.test(outside) ? `(${filter.trim()}) && ${comparison}` : `${filter.trim()} && ${comparison}`
+  const parts = [text && JSON.stringify(text), /\bor\b/i.test(outside) ? `(${condition})` : condition, comparison]
+  return parts.filter((part) => part !== '').join(' and ')
+}
+
+export function sqlString(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`
+}
+
+/** Words of SQL, and the names of what each record has. */
+const RESERVED =
+  /^(?:_.*|row(?:time|partition|offset)|window(?:start|end)|and|array|as|by|case|else|end|false|from|in|interval|is|not|null|on|or|select|then|true|when|where)$/i
+
+/** The way to an item, whose `name` counts from 0, or to a field. `path` is empty for the value itself. */
+export function pathTo(path: string, name: string, isItem: boolean): string {
+  const start = path === '' ? '_value' : path
+  if (isItem) return `${start}[${Number(name) + 1}]`
+  if (!/^[\p{L}_][\p{L}\p{N}_$]*$/u.test(name)) return `${start}[${sqlString(name)}]`
+  return path === '' && !RESERVED.test(name) ? name : `${start}.${name}`
 }

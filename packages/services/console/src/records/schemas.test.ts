@@ -67,14 +67,14 @@ it('shows, filters and writes records with a schema as JSON, and also shows thos
   const large = '{"total":9007199254740993}'
   await write(large)
   expect((await whole(4)).value!.decoded!.text).toBe(large)
-  const exact = new URLSearchParams({ filter: 'total == 9007199254740993', columns: 'value' })
+  const exact = new URLSearchParams({ filter: 'total = 9007199254740993', columns: '_value' })
   const [first] = (await (await fetch(`${url}/api/topics/orders/records?${exact.toString()}`)).text())
     .split('\n')
     .filter((line) => line.includes('total'))
   expect((JSON.parse(first!) as FoundRecords).records).toMatchObject([{ value: large, fields: [large] }])
 
   await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 0, offset: 2 })
-  const commits = `${url}/api/topics/__consumer_offsets/export?filter=${encodeURIComponent('key.group == "billing"')}`
+  const commits = `${url}/api/topics/__consumer_offsets/export?filter=${encodeURIComponent("extractjsonfield(_key, '$.group') = 'billing'")}`
   const { value } = JSON.parse(await (await fetch(commits)).text()) as { value: string }
   expect(JSON.parse(value)).toMatchObject({ offset: 2 })
 })

@@ -30,7 +30,7 @@ it('searches records of all partitions by time, newest first, and goes on where 
   const rest = await search(`${records}?limit=5000&after=${newest.last.next}`)
   expect(keys(rest.records)).toEqual(Array.from({ length: 2300 }, (_, n) => `k${2299 - n}`))
   expect(rest.last).toMatchObject({ next: '', reached: null })
-  const failed = await search(`${records}?filter=${encodeURIComponent('status == "failed" && id < 1000')}`)
+  const failed = await search(`${records}?filter=${encodeURIComponent("status = 'failed' and id < 1000")}`)
   expect(keys(failed.records)).toEqual([900, 800, 700, 600, 500, 400, 300, 200, 100, 0].map((id) => `k${id}`))
   expect(failed.last).toMatchObject({ searched: 3000, next: '' })
   for (const start of ['newest', 'oldest']) {
@@ -41,7 +41,7 @@ it('searches records of all partitions by time, newest first, and goes on where 
   }
   const oldest = await search(`${records}?start=oldest&limit=10`)
   expect(keys(oldest.records)).toEqual(Array.from({ length: 10 }, (_, n) => `k${n}`))
-  const [record] = (await search(`${records}?limit=1&columns=status,id,no.such,value`)).records
+  const [record] = (await search(`${records}?limit=1&columns=status,id,no.such,_value`)).records
   expect(record).toMatchObject({ fields: ['paid', '2999', null, '{"id":2999,"status":"paid"}'] })
   const since = await search(`${records}?start=time&at=${begin + 15_000}&limit=3`)
   expect(keys(since.records)).toEqual(['k1500', 'k1501', 'k1502'])

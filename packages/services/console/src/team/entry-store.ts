@@ -9,6 +9,7 @@ import { KafkaError } from '@ottla/client'
 import { checkCompacted, prepareCompacted, topicRights } from '@ottla/client/internal'
 import * as v from 'valibot'
 import { exported } from '../api/records.ts'
+import { sqlString } from '../filter/wording.ts'
 import { ApiError, type Call } from '../http/route.ts'
 
 const MAX_ENTRY_BYTES = 64 * 1024
@@ -36,7 +37,7 @@ export class EntryStore<T extends object> {
       const entries = new Map<string, T>()
       if (!(await this.#exists())) return entries
       const seen = new Set<string>()
-      const filter = `key startsWith ${JSON.stringify(this.#prefix)} && size <= ${MAX_ENTRY_BYTES}`
+      const filter = `starts_with(_key, ${sqlString(this.#prefix)}) and _size <= ${MAX_ENTRY_BYTES}`
       const query = new URLSearchParams({ filter })
       const search = { ...this.#call, path: { topic: this.#topic }, query }
       let characters = 0

@@ -9,7 +9,7 @@ import { TEAM_TOPIC } from './topic.ts'
 
 /** A guard against hanging, not a measurement. */
 const LONG = { timeout: 30_000 }
-const LARGE = { name: 'Große / teure', filter: 'total > 1000 && note != "\u0085"' }
+const LARGE = { name: 'Große / teure', filter: "total > 1000 and note <> '\u0085'" }
 const filtersOf = async (url: string, topic = 'orders'): Promise<unknown> => (await ask(url, `${topic}/filters`)).body
 const refusal = (text: string): object => ({ body: { error: { message: expect.stringContaining(text) as string } } })
 

@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { sqlString } from '../../../src/filter/wording.ts'
 import type { Payload, RecordRow, WholeRecord } from '../../../src/record-types.ts'
 import { bytes, count, moment } from '../../format.ts'
 import { Close } from '../../parts/close.tsx'
@@ -121,7 +122,9 @@ const MAX_KEY_LETTERS = 1000
 function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
   const text = readable(payload, '0x')
   if (text.length > MAX_KEY_LETTERS) return null
-  const filter = `key == ${JSON.stringify(text)}`
+  // Bytes that are no text are shown in hex.
+  const hex = readable(payload)
+  const filter = `_key = ${text === hex ? sqlString(text) : `to_bytes('${hex}', 'hex')`}`
   return <a href={withQuery({ filter, start: '', at: '', partition: '', paused: '' })}>Same key</a>
 }
 

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { searchedText } from '../../../src/filter/wording.ts'
+import { partsOf } from '../../../src/filter/wording.ts'
 import type { RecordRow } from '../../../src/record-types.ts'
 import { count, exact, moment, plural, rate, UNKNOWN } from '../../format.ts'
 import { inOneLine } from '../../json.ts'
@@ -245,9 +245,9 @@ function Nothing({ search: { searched, next }, isLive }: { readonly search: Sear
           ? `${plural(searched, 'record')} searched.`
           : isWhole && 'Nothing was written yet, or the records were deleted after their time.'}
       </p>
-      {searched > 0 && searchedText(query('filter'))?.includes('=') === true && (
+      {searched > 0 && partsOf(query('filter')).text.includes('=') && (
         <p>
-          The filter was searched as a string. To compare a field, write <code>currency == "EUR"</code>.
+          The filter was searched as a string. To compare a field, write <code>currency = 'EUR'</code>.
         </p>
       )}
       {(!isWhole || query('filter') !== '') && (

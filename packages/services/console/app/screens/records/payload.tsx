@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { narrowed } from '../../../src/filter/wording.ts'
+import { narrowed, sqlString } from '../../../src/filter/wording.ts'
 import type { Payload } from '../../../src/record-types.ts'
 import { bytesOf, fixedFormats, hexOf, hexRows, textOf } from '../../bytes.ts'
 import { bytes as sizeInWords } from '../../format.ts'
@@ -125,15 +125,16 @@ function whyNotJson({ problem }: Payload, text: string | null, fitting: readonly
 }
 
 function filterActions(path: string, value: Json & { readonly text: string }): VNode {
-  const literal = singleValue(value)
+  const literal = value.kind === 'text' ? sqlString(value.text) : value.text
+  const [same, other] = literal === 'null' ? ['is', 'is not'] : ['=', 'is distinct from']
   const add = (operator: string): void =>
     go(withQuery({ filter: narrowed(query('filter'), `${path} ${operator} ${literal}`) }))
   return (
     <span class="acts">
-      <button type="button" onClick={() => add('==')}>
+      <button type="button" onClick={() => add(same)}>
         Only this
       </button>
-      <button type="button" onClick={() => add('!=')}>
+      <button type="button" onClick={() => add(other)}>
         Not this
       </button>
       {!path.includes(',') && (

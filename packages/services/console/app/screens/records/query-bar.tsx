@@ -54,7 +54,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         name="filter"
         type="search"
         aria-label="Find records"
-        placeholder={'A string, or  status == "failed" && total > 1000'}
+        placeholder="A string, or  status = 'failed' and total > 1000"
         spellcheck={false}
         autocomplete="off"
         ref={field}

@@ -1,0 +1,38 @@
+/** An expression of SQL over one record of an undeclared topic. The console uses it for filters and columns. */
+import { undeclared } from './catalog/source.ts'
+import { SqlError, withPlace } from './errors.ts'
+import { Cursor } from './language/cursor.ts'
+import { expression } from './language/expressions.ts'
+import type { Expression, Value } from './language/syntax.ts'
+import { compiled, condition } from './plan/evaluate.ts'
+import type { Row } from './plan/row.ts'
+import { Scope } from './plan/scope.ts'
+
+export { stringOrBytes } from './functions/text.ts'
+export { type Expression, type Row, SqlError, type Value }
+
+export interface RecordExpression {
+  readonly tree: Expression
+  /** It reads only the parts of the row that it names. Throws SqlError if a value has the wrong type. */
+  readonly evaluate: (row: Row) => Value
+}
+
+interface Options {
+  readonly isCondition: boolean
+  /** The current time in ms. */
+  readonly now: () => number
+}
+
+/** No sample says which fields there are, so each name is right. Throws SqlError with the place in the text. */
+export function recordExpression(text: string, { isCondition, now }: Options): RecordExpression {
+  return withPlace(text, () => {
+    const cursor = new Cursor(text)
+    const tree = expression(cursor)
+    if (cursor.next.type !== 'end') cursor.fail('"and", "or" or the end', "status = 'failed' and total > 1000")
+    const name = { text: '', isQuoted: true, at: 0 }
+    const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclared('', [])])
+    const column = scope.column.bind(scope)
+    const { evaluate } = (isCondition ? condition : compiled)(tree, { column, now, isTyped: false })
+    return { tree, evaluate: (row) => evaluate([row]) }
+  })
+}

@@ -1,0 +1,85 @@
+/** The language of filters and columns is that of SQL's `where`. The text of a user never runs as code. */
+import { type Expression, type Row, recordExpression, SqlError, type Value } from '@ottla/sql/expression'
+
+/** A filter that cannot be understood. The message is for the user. */
+export class FilterError extends Error {
+  override name = 'FilterError'
+}
+
+export interface Checked {
+  /** null also if a value of the record has a type that does not fit. */
+  readonly read: (row: Row) => Value
+  /** Texts that a fitting record must contain in its value. With them, most records are rejected without decoding. */
+  readonly needles: readonly string[]
+  /** True if it has a number that needs exact digits. */
+  readonly isExact: boolean
+}
+
+/** A search can run in the process of a broker. These functions can make much from little. */
+const GROWING =
+  'lambda generate_series lpad rpad replace regexp_replace to_json_string encode from_bytes array map struct'.split(' ')
+const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'ilike', 'is distinct']
+/** Only texts that JSON writes as they are. Equal times can have different texts. */
+const PLAIN = /^(?!\d{4}-)[\w .:@+-]{3,}$/
+
+/** Throws a FilterError. */
+export function checked(text: string, isCondition: boolean): Checked {
+  try {
+    // All records of a batch see the same time.
+    const now = Date.now()
+    const { tree, evaluate } = recordExpression(text, { isCondition, now: () => now })
+    const parts = partsOf(tree)
+    for (const part of parts) check(part)
+    const read = (row: Row): Value => {
+      try {
+        return evaluate(row)
+      } catch (error) {
+        if (error instanceof SqlError) return null
+        throw error
+      }
+    }
+    const isExact = parts.some(
+      (part) => part.type === 'value' && part.value !== null && /bigint|object/.test(typeof part.value),
+    )
+    return { read, needles: needlesOf(tree), isExact }
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error
+    throw new FilterError(error.message[0]!.toUpperCase() + error.message.slice(1))
+  }
+}
+
+function partsOf(tree: Expression): Expression[] {
+  const all = [tree]
+  for (const part of all) if (part.type === 'call') for (const arg of part.args) all.push(arg)
+  return all
+}
+
+/** These mistakes would otherwise only find nothing. */
+function check(part: Expression): void {
+  if (part.type !== 'call') return
+  if (GROWING.includes(part.name)) throw new SqlError(`a filter cannot have ${part.name}. \`ottla sql\` can`)
+  if (!COMPARISONS.includes(part.name)) return
+  const quoted = part.args.find((arg) => arg.type === 'column' && arg.text.startsWith('"'))?.text.slice(1, -1)
+  if (quoted !== undefined)
+    throw new SqlError(`write a string in single quotes, '${quoted}', and a field in backquotes`)
+  const fixed = part.args.flatMap((arg) => (arg.type === 'value' ? [arg.value] : []))
+  const has = (name: RegExp): boolean => part.args.some((arg) => name.test(arg.text))
+  if (
+    has(/^_key$|^_headers[.[][^ ]*$/i) &&
+    fixed.some((value) => typeof value === 'number' || typeof value === 'bigint')
+  )
+    throw new SqlError("keys and headers are strings, so write for example _key = '42'")
+  const wrong = fixed.find((value) => typeof value === 'string' && !/^\d{4}-\d\d/.test(value))
+  if (has(/^_time$/i) && !part.name.endsWith('like') && typeof wrong === 'string')
+    throw new SqlError(`'${wrong}' is not a time. Write it like '2026-02-14 12:00'`)
+}
+
+function needlesOf(tree: Expression): string[] {
+  if (tree.type !== 'call') return []
+  if (tree.name === 'and') return tree.args.flatMap(needlesOf)
+  const [field, fixed, sign] = tree.args
+  const isField = field?.type === 'column' && !/^(?:_|row)/i.test(field.path[0])
+  if (!isField || fixed?.type !== 'value' || typeof fixed.value !== 'string' || sign !== undefined) return []
+  const texts = tree.name === '=' ? [fixed.value] : tree.name === 'like' ? fixed.value.split(/[%_]/) : []
+  return texts.filter((text) => PLAIN.test(text))
+}
