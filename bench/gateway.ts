@@ -55,7 +55,12 @@ async function withServer<T>(
 ): Promise<T> {
   const child = startChild(program!, args)
   try {
-    const port = await until('the server', 60_000, () => /http:.*:(\d+)/.exec(child.output())?.[1], child.output)
+    const port = await until(
+      'the server',
+      60_000,
+      () => /http:.*:(\d+)/.exec(child.output())?.[1],
+      () => child.output(),
+    )
     return await use(Number(port), child)
   } finally {
     await stopChild(child)

@@ -103,7 +103,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 4,
     pure: false,
     imports: below('base', 'http', 'protocol', 'client', 'schema'),
-    tests: below('testing', 'host', 'web'),
+    tests: below('testing', 'host'),
     entryPoints: ['/graphql'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.

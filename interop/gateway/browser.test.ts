@@ -41,7 +41,12 @@ async function startGateway(args: readonly string[]): Promise<{ readonly child: 
   const command = [join(await currentBundle(), 'command.js'), 'gateway', '--port', '0', ...args]
   const child = startChild(process.execPath, command, { OTTLA_GATEWAY_SECRET: 'x'.repeat(32) })
   onTestFinished(async () => void (await stopChild(child)))
-  const port = await until('the gateway', 60_000, () => /http:.*:(\d+)/.exec(child.output())?.[1], child.output)
+  const port = await until(
+    'the gateway',
+    60_000,
+    () => /http:.*:(\d+)/.exec(child.output())?.[1],
+    () => child.output(),
+  )
   return { child, port: Number(port) }
 }
 
@@ -120,7 +125,12 @@ test('the page of the examples follows a topic through the gateway of `ottla dev
   const ports = ['--kafka-port', '0', '--http-port', '0']
   const dev = startChild(process.execPath, [command, 'dev', '--memory', '--json', ...ports, '--allow-origin', site])
   onTestFinished(async () => void (await stopChild(dev)))
-  const line = await until('ottla dev', 60_000, () => /^.*"gateway":.*$/m.exec(dev.output())?.[0], dev.output)
+  const line = await until(
+    'ottla dev',
+    60_000,
+    () => /^.*"gateway":.*$/m.exec(dev.output())?.[0],
+    () => dev.output(),
+  )
   const { gateway: url } = JSON.parse(line) as { gateway: string }
   const sales = new Gateway({ url }).topic('sales')
   await sales.send({ key: 'Asia', value: { total: 5, orders: 1 } })

@@ -23,10 +23,6 @@ export const DIFFERENCES: readonly Difference[] = [
       'test_publish_malformed_requests',
     ],
   },
-  {
-    reason: "As in Java's producer, records without a key stay in one partition until they would fill a batch.",
-    tests: ['test_publish_random_partitioning'],
-  },
   { reason: 'The path has two slashes in a row.', tests: ['test_seek[pyloop-/]'] },
   {
     reason: "The gateway writes Avro's own JSON, in which a value of a union names its branch.",

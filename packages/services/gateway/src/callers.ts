@@ -187,7 +187,7 @@ export class Callers {
     const caller = this.#pool.get(key)!
     this.#pool.delete(key)
     caller.reason = reason
-    for (const end of [...caller.onEnd]) end(reason)
+    for (const end of caller.onEnd) end(reason)
     // Those who have sent records get the errors of the producer.
     const closing = caller.kafka.close().catch(() => {})
     this.#closing.add(closing)

@@ -54,8 +54,15 @@ export function basic(name: string, password = 'secret'): { authorization: strin
 export interface Answer {
   readonly status: number
   readonly text: string
-  // biome-ignore lint/suspicious/noExplicitAny: tests look into any JSON
-  readonly json: any
+  /** The type has the fields that tests look into. */
+  readonly json: {
+    readonly error_code?: number
+    readonly token: string
+    readonly base_uri: string
+    readonly offsets: readonly { readonly partition: number }[]
+    readonly records: readonly { readonly value: unknown }[]
+    readonly data: readonly { readonly cluster_id: string }[]
+  }
 }
 
 /** `request` is like `POST http://…`. A string as `body` is sent as it is. */
@@ -65,7 +72,7 @@ export async function ask(request: string, body?: unknown, headers: Record<strin
   const response = await fetch(url, { method, headers: { 'content-type': 'application/json', ...headers }, ...sent })
   const text = await response.text()
   const isJson = response.headers.get('content-type')?.includes('json') === true && !text.includes('}\r\n{')
-  return { status: response.status, text, json: isJson ? (JSON.parse(text) as unknown) : null }
+  return { status: response.status, text, json: JSON.parse(isJson ? text : 'null') as Answer['json'] }
 }
 
 export interface Sent {

@@ -57,7 +57,16 @@ describe('ottla dev', () => {
     const args = ['dev', ...ANY_PORTS, '--data', data, '--json']
     const first = new Ottla([...args, '--topic', 'orders:6', '--topic', 'plain'])
     const banner = await first.json()
-    expect(Object.keys(banner)).toEqual(['kafka', 'http', 'registry', 'connect', 'data', 'clusterId', 'readyMs'])
+    expect(Object.keys(banner)).toEqual([
+      'kafka',
+      'http',
+      'registry',
+      'gateway',
+      'connect',
+      'data',
+      'clusterId',
+      'readyMs',
+    ])
     expect(banner).toMatchObject({ data, kafka: expect.stringMatching(/^127\.0\.0\.1:\d+$/) as string })
     const { topics, clusterId } = await metadataOf(banner.kafka)
     expect(clusterId).toBe(banner.clusterId)

@@ -104,7 +104,9 @@ it('names what is wrong with a request', async () => {
 })
 
 it('serves its OpenAPI document', async () => {
-  const { paths } = (await ask(`GET ${(await setUp()).url}/openapi.json`)).json as { paths: Record<string, object> }
+  const { paths } = (await ask(`GET ${(await setUp()).url}/openapi.json`)).json as unknown as {
+    paths: Record<string, object>
+  }
   expect(Object.keys(paths)).toContain('/topics/{topic}/events')
   const maxRecords = { type: 'integer', minimum: 1, maximum: 500 }
   const schema = { required: ['topic'], properties: { maxRecords } }

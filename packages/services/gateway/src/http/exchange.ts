@@ -36,7 +36,9 @@ export class Budget {
   }
 }
 
-export interface ExchangeFacts {
+type Facts = Pick<Exchange, 'incoming' | 'outgoing' | 'caller' | 'grant' | 'params' | 'query' | 'clock' | 'budget'>
+
+export class Exchange {
   readonly incoming: IncomingMessage
   readonly outgoing: ServerResponse
   readonly caller: Caller
@@ -46,17 +48,18 @@ export interface ExchangeFacts {
   readonly query: URLSearchParams
   readonly clock: Clock
   readonly budget: Budget
-}
-
-export interface Exchange extends ExchangeFacts {}
-
-// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the constructor copies all facts
-export class Exchange {
   #held = 0
   #body: Buffer = NO_BODY
 
-  constructor(facts: ExchangeFacts) {
-    Object.assign(this, facts)
+  constructor(facts: Facts) {
+    this.incoming = facts.incoming
+    this.outgoing = facts.outgoing
+    this.caller = facts.caller
+    this.grant = facts.grant
+    this.params = facts.params
+    this.query = facts.query
+    this.clock = facts.clock
+    this.budget = facts.budget
   }
 
   get isGone(): boolean {

@@ -181,7 +181,7 @@ export class Feed {
       if (caller !== this.#reader?.caller) return
       const now = await topicNow(caller.kafka, name)
       if (now.id === id) return this.#grow(now.partitions.length)
-      for (const one of [...this.#audiences.keys()]) this.#end(one, madeAgain(name))
+      for (const one of this.#audiences.keys()) this.#end(one, madeAgain(name))
     } catch (error) {
       // Also if no broker responds: the records of others must not reach a caller whose rights are unknown.
       this.#end(caller, gatewayError(error))
@@ -189,7 +189,7 @@ export class Feed {
   }
 
   #end(caller: Caller, reason: GatewayError): void {
-    for (const follower of [...(this.#audiences.get(caller)?.followers ?? [])]) follower.end(reason)
+    for (const follower of this.#audiences.get(caller)?.followers ?? []) follower.end(reason)
   }
 }
 

@@ -17,7 +17,7 @@ describe('server-sent events', () => {
     const before = await second.take(4)
     const other = await another()
     const third = await listen(`${other.url}/topics/a,b/events?from=earliest`, { 'last-event-id': before[3]!.id! })
-    expect(valuesOf([...before, ...(await third.take(5))]).sort()).toEqual(numbers(0, 9))
+    expect(valuesOf([...before, ...(await third.take(5))]).sort((a, b) => Number(a) - Number(b))).toEqual(numbers(0, 9))
     await kafka.admin().topics.addPartitions('a', 4)
     await expect
       .poll(() => ask(`POST ${url}/topics/a/records`, { records: [{ value: 9, partition: 3 }] }))
@@ -154,7 +154,7 @@ describe('a token', () => {
     const { kafka, url: issuer, another } = await setUp({ topics: ['a', 'b'], config: SECURED })
     const wish = { read: ['a'], write: ['a'], keys: ['ann'] }
     expect((await ask(`POST ${issuer}/tokens`, wish, basic('bob'))).status).toBe(403)
-    const { token } = (await ask(`POST ${issuer}/tokens`, wish, basic('admin'))).json as { token: string }
+    const { token } = (await ask(`POST ${issuer}/tokens`, wish, basic('admin'))).json
     expect(Buffer.from(token.slice(6), 'base64url').toString()).not.toContain('secret')
     const { url } = await another()
     const as = { authorization: `Bearer ${token}` }
@@ -189,7 +189,7 @@ describe('a token', () => {
 
   it('ends its stream when it expires', async () => {
     const { url } = await setUp({ topics: ['a'] })
-    const { token } = (await ask(`POST ${url}/tokens`, { read: ['a'], ttlSeconds: 3 })).json as { token: string }
+    const { token } = (await ask(`POST ${url}/tokens`, { read: ['a'], ttlSeconds: 3 })).json
     const events = await (await listen(`${url}/topics/a/events?token=${token}`)).take(2)
     expect(events).toEqual([{ event: 'end', data: expect.stringContaining('40102') as string }])
     await expect

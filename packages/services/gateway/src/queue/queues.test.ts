@@ -11,7 +11,7 @@ it('receives on one gateway, acknowledges on another, and delivers again after t
   await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
   const other = await another()
   const receive = async (at: string, waitMs = 20_000): Promise<Received> =>
-    (await ask(`POST ${at}/share-groups/g/receive`, { topic: 'a', waitMs })).json as Received
+    (await ask(`POST ${at}/share-groups/g/receive`, { topic: 'a', waitMs })).json as unknown as Received
   const acknowledge = async (body: object): Promise<number> =>
     (await ask(`POST ${url}/share-groups/g/acknowledge`, body)).status
   const producer = kafka.producer()

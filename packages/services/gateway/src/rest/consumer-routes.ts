@@ -79,14 +79,16 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     method: 'DELETE',
     path: '/subscription',
     summary: 'Ends the subscription or the assignment',
-    handle: async (_, instance) => void (await instance.stop()),
+    handle: (_, instance) => instance.stop().then(() => null),
   },
   {
     method: 'POST',
     path: '/assignments',
     summary: 'Assigns partitions',
     body: Partitions,
-    handle: async (exchange, instance) => void (await instance.assign((await exchange.json(Partitions)).partitions)),
+    handle: async (exchange, instance) => {
+      await instance.assign((await exchange.json(Partitions)).partitions)
+    },
   },
   {
     method: 'GET',

@@ -20,7 +20,7 @@ const AVRO_JSON = '{"id":9007199254740993,"note":{"string":"a"},"seal":{"bytes":
 
 async function consumer(url: string, settings: object, headers = {}): Promise<string> {
   const body = { 'auto.offset.reset': 'earliest', ...settings }
-  const { base_uri: base } = (await ask(`POST ${url}/consumers/g`, body, headers)).json as { base_uri: string }
+  const { base_uri: base } = (await ask(`POST ${url}/consumers/g`, body, headers)).json
   expect((await ask(`POST ${base}/subscription`, { topics: ['a'] }, headers)).status).toBe(204)
   return base
 }
@@ -65,7 +65,7 @@ describe('version 2', () => {
     expect((await put('1')).json).toMatchObject({ error_code: 42_203 })
     expect((await put('4111-1111')).json).toMatchObject({ offsets: [{ offset: 0 }] })
     const seen = async (user: string, query = ''): Promise<unknown> =>
-      (await ask(`GET ${url}/topics/a/partitions/0/records${query}`, undefined, basic(user))).json.records[0].value
+      (await ask(`GET ${url}/topics/a/partitions/0/records${query}`, undefined, basic(user))).json.records[0]!.value
     expect(await seen('admin')).toEqual({ card: '4111-1111' })
     expect(await seen('bob')).toEqual({ card: expect.not.stringContaining('4111-') as string })
     expect((await cluster.waitForRecords('a'))[0]!.value!.toString()).not.toContain('4111-')
@@ -132,7 +132,7 @@ describe('version 2', () => {
 
 it('version 3 answers each record of a stream while the request is open', async () => {
   const { cluster, url } = await setUp({ topics: ['a'], registry: true })
-  const id = (await ask(`GET ${url}/v3/clusters`)).json.data[0].cluster_id as string
+  const id = (await ask(`GET ${url}/v3/clusters`)).json.data[0]!.cluster_id
   const sending = request(`${url}/v3/clusters/${id}/topics/a/records`, { method: 'POST' })
   const headers = '[{"name":"h","value":"YQ=="},{"name":"h"}]'
   sending.write(
@@ -169,7 +169,7 @@ it('a repeated POST with an idempotency key writes nothing, on another gateway a
   expect(first.status).toBe(200)
   expect(twin).toEqual(first)
   const [{ partitions }] = (await kafka.admin().topics.describe('a')) as [never]
-  await cluster.broker((partitions as { leader: number }[])[first.json.offsets[0].partition as number]!.leader).kill()
+  await cluster.broker((partitions as { leader: number }[])[first.json.offsets[0]!.partition]!.leader).kill()
   expect(await post(other.url, 'k')).toEqual(first)
   expect(await count()).toBe(4)
   await post(url, 'l')
