@@ -84,7 +84,8 @@ function rowsOf(json: Json, isOpen: (row: Row) => boolean, limit: number): Row[]
     if (!('entries' in value) || (depth >= 0 && !isOpen(row))) continue
     const isList = value.kind === 'array'
     const children = value.entries.slice(0, limit).map(([name, child]) => ({
-      name,
+      // Items count from 1, as in a filter.
+      name: isList ? `${Number(name) + 1}` : name,
       path: pathTo(path, name, isList),
       depth: depth + 1,
       value: child,
