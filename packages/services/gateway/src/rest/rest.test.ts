@@ -72,9 +72,10 @@ describe('version 2', () => {
   })
 
   it('has records at the first read, skips one that is not JSON, and commits the offset plus 1', async () => {
-    const { kafka, url } = await setUp({ topics: ['a'], config: { 'group.initial.rebalance.delay.ms': 1500 } })
+    const { kafka, url } = await setUp({ topics: ['a'] })
     await kafka.producer().sendBatch('a', [{ value: '1' }, { value: '{' }, { value: null }])
     const base = await consumer(url, { format: 'json', 'auto.commit.enable': 'false' })
+    expect((await ask(`GET ${base}/assignments`)).json).toEqual({ partitions: [{ topic: 'a', partition: 0 }] })
     expect((await read(base)).json).toMatchObject([{ value: 1, key: null }])
     expect((await read(base)).json).toMatchObject({ error_code: 42_203 })
     expect((await read(base)).json).toMatchObject([{ value: null, offset: 2 }])
@@ -83,6 +84,25 @@ describe('version 2', () => {
     await ask(`POST ${base}/offsets`, { offsets: [{ topic: 'a', partition: 0, offset: 0 }] })
     expect(await kafka.admin().groups.committed('g')).toMatchObject([{ offset: 1 }])
     await ask(`POST ${base}/positions/beginning`, { partitions: [{ topic: 'a', partition: 0 }] })
+    expect((await read(base)).json).toMatchObject([{ offset: 0 }])
+  })
+
+  it('answers a read while the group is in a rebalance', async () => {
+    const { kafka, url } = await setUp({ topics: [{ name: 'a', partitions: 2 }] })
+    const [stuck, joined] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const other = kafka.consumer({
+      groupId: 'g',
+      topics: ['a'],
+      autoCommit: false,
+      onPartitionsAssigned: () => joined.resolve(),
+      onPartitionsRevoked: () => stuck.promise,
+    })
+    void other.run(() => {})
+    await joined.promise
+    for (const partition of [0, 1]) await kafka.producer().send('a', { value: 'x', partition })
+    const base = await consumer(url, {})
+    const during = await ask(`GET ${base}/records?timeout=100`).finally(stuck.resolve)
+    expect(during.json).toEqual([])
     expect((await read(base)).json).toMatchObject([{ offset: 0 }])
   })
 
