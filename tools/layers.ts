@@ -104,7 +104,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'http', 'protocol', 'client', 'schema'),
     tests: below('testing', 'host'),
-    entryPoints: ['/graphql'],
+    entryPoints: ['/callers', '/graphql'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: {
@@ -119,7 +119,14 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'client', 'schema', 'streams'),
     tests: below('testing'),
-    entryPoints: ['/expression'],
+    entryPoints: ['/client', '/expression'],
+  },
+  // Like the gateway, it acts as its callers.
+  'sql-server': {
+    level: 6,
+    pure: false,
+    imports: below('base', 'http', 'client', 'gateway', 'sql'),
+    tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
   mcp: { level: 5, pure: false, imports: below('console') },
@@ -197,6 +204,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'metadata',
       'registry',
       'server',
+      'sql-server',
     ),
     entryPoints: ['/addresses', '/config-providers', '/login', '/process', '/services'],
   },

@@ -71,6 +71,7 @@ function addDev(root: Command): void {
     .option('--gateway-port <port>', 'port of the HTTP gateway (default: 8082); 0 takes a free one', port)
     .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
     .option('--connect-port <port>', 'port of Kafka Connect (default: 8083); 0 takes a free one', port)
+    .option('--sql-port <port>', 'port of the SQL server (default: 8088); 0 takes a free one', port)
     .option('--connector <file or package>', 'a connector of your own for Kafka Connect; may be repeated', collect, [])
     .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops Kafka Connect')
     .addOption(new Option('--port <port>').hideHelp().argParser(whichPort))

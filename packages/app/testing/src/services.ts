@@ -12,6 +12,7 @@ const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
 interface Wanted {
   readonly registry: boolean
   readonly connect: boolean
+  readonly sql: boolean
   readonly mqtt: boolean | { readonly routes?: readonly string[] }
   readonly gateway: boolean | { readonly allowedOrigins?: readonly string[] }
 }
@@ -21,6 +22,7 @@ export class Services {
   gateway: LazyService | null = null
   mqtt: { readonly url: string } | null = null
   connect: LazyService | null = null
+  sql: LazyService | null = null
   readonly #cluster: TestCluster
   readonly #clock: NodeClock
 
@@ -31,7 +33,13 @@ export class Services {
 
   /** Resolves when the services respond. Their topics exist then, so a test can kill a broker at once. */
   async start(wanted: Wanted): Promise<void> {
-    const { DEV_CONNECT_PROPS: props, startConnect, startGateway, startRegistry } = await import('@ottla/host/services')
+    const {
+      DEV_CONNECT_PROPS: props,
+      startConnect,
+      startGateway,
+      startRegistry,
+      startSql,
+    } = await import('@ottla/host/services')
     if (wanted.registry) {
       this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(OWN_CLIENTS.registry) })
       await this.registry.open()
@@ -44,6 +52,14 @@ export class Services {
       const opened = await gateway.open()
       const { routes } = typeof wanted.mqtt === 'boolean' ? {} : wanted.mqtt
       if (wanted.mqtt !== false) this.mqtt = { url: await opened.listenMqtt({ host: HTTP.host, port: 0, routes }) }
+    }
+    if (wanted.sql) {
+      this.sql = await startSql({
+        ...HTTP,
+        cluster: this.#clientOptions(OWN_CLIENTS.sql),
+        registry: this.registry?.url,
+      })
+      await this.sql.open()
     }
     if (wanted.connect) {
       const connect = async (): Promise<Kafka> => this.client(OWN_CLIENTS.connect)
@@ -78,9 +94,10 @@ export class Services {
   async close(): Promise<void> {
     const { brokers, running } = this.#cluster
     // The services write their last offsets and leave their groups. Without brokers they would try for a minute.
-    if ((this.registry ?? this.gateway ?? this.connect) !== null && running.length * 2 <= brokers.length) {
+    if ((this.registry ?? this.gateway ?? this.connect ?? this.sql) !== null && running.length * 2 <= brokers.length) {
       await Promise.all(brokers.filter(({ isRunning }) => !isRunning).map((broker) => broker.start()))
     }
+    await this.sql?.close()
     await this.gateway?.close()
     await this.connect?.close()
     await this.registry?.close()

@@ -43,6 +43,8 @@ export interface StartKafkaOptions {
   readonly mqtt?: boolean | { readonly routes?: readonly string[] }
   /** Starts a worker of Kafka Connect at `connectUrl`. */
   readonly connect?: boolean
+  /** Starts a SQL server without a login at `sqlUrl`, and a registry for it. */
+  readonly sql?: boolean
   /** The path of a project file, which is applied as by `ottla apply`. The services that it needs are started. */
   readonly project?: string | URL
   /** Default 0: any free port. Further brokers have the next ports. */
@@ -73,6 +75,8 @@ export interface RunningKafka extends AsyncDisposable {
   readonly mqttUrl: string
   /** `http://127.0.0.1:port`. Throws an error if Connect was not started. */
   readonly connectUrl: string
+  /** `http://127.0.0.1:port`. Throws an error if no SQL server was started. */
+  readonly sqlUrl: string
   readonly clock: TestClock
   readonly faults: Faults
   readonly network: TestNetwork
@@ -101,7 +105,19 @@ export interface RunningKafka extends AsyncDisposable {
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   const { brokers = 1, config = {}, port = 0, log } = options
-  const names = ['brokers', 'topics', 'config', 'registry', 'gateway', 'mqtt', 'connect', 'project', 'port', 'log']
+  const names = [
+    'brokers',
+    'topics',
+    'config',
+    'registry',
+    'gateway',
+    'mqtt',
+    'connect',
+    'sql',
+    'project',
+    'port',
+    'log',
+  ]
   const unknown = Object.keys(options).find((name) => !names.includes(name))
   if (unknown !== undefined) throw new RangeError(`startKafka has no option "${unknown}", only ${names.join(', ')}`)
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
@@ -130,7 +146,15 @@ class Run {
   }
 
   async start(options: StartKafkaOptions): Promise<void> {
-    const { topics = [], registry = false, gateway = false, mqtt = false, connect = false, project: path } = options
+    const {
+      topics = [],
+      registry = false,
+      gateway = false,
+      mqtt = false,
+      connect = false,
+      sql = false,
+      project: path,
+    } = options
     const projects = path === undefined ? null : await import('@ottla/project')
     const project = await projects?.readProject(path!, process.env)
     await this.cluster.start()
@@ -138,7 +162,8 @@ class Run {
     const wanted = {
       gateway,
       mqtt,
-      registry: registry || project?.needsRegistry === true,
+      sql,
+      registry: registry || sql || project?.needsRegistry === true,
       connect: connect || (project?.connectors.length ?? 0) > 0,
     }
     if (wanted.registry || wanted.connect || gateway !== false || mqtt !== false)
@@ -193,12 +218,12 @@ class Run {
 function runningKafka(run: Run): RunningKafka {
   const { brokers, faults, cuts } = run.cluster
   const first = brokers[0]!
-  const urlOf = (service: 'registry' | 'gateway' | 'mqtt' | 'connect'): string => {
+  const urlOf = (service: 'registry' | 'gateway' | 'mqtt' | 'connect' | 'sql'): string => {
     const url = run.services?.[service]?.url
     if (url === undefined) throw new Error(`there is no ${service}Url. Use startKafka({ ${service}: true })`)
     return url
   }
-  const running: Omit<RunningKafka, 'registryUrl' | 'gatewayUrl' | 'mqttUrl' | 'connectUrl'> = {
+  const running: Omit<RunningKafka, 'registryUrl' | 'gatewayUrl' | 'mqttUrl' | 'connectUrl' | 'sqlUrl'> = {
     bootstrapServers: brokers.map(({ address }) => address).join(','),
     brokers: brokers.map(({ address }) => address),
     host: '127.0.0.1',
@@ -232,5 +257,6 @@ function runningKafka(run: Run): RunningKafka {
     gatewayUrl: { get: () => urlOf('gateway'), enumerable: run.services?.gateway != null },
     mqttUrl: { get: () => urlOf('mqtt'), enumerable: run.services?.mqtt != null },
     connectUrl: { get: () => urlOf('connect'), enumerable: run.services?.connect != null },
+    sqlUrl: { get: () => urlOf('sql'), enumerable: run.services?.sql != null },
   }) as RunningKafka
 }

@@ -1,11 +1,14 @@
 /** Each caller gets a Kafka client with the caller's own credentials. So the broker's ACLs and quotas decide. */
 import { createHash } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
 import type { Clock, Timer } from '@ottla/base'
 import { type Kafka, KafkaError, type Producer } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
 import { MetadataRequestType } from '@ottla/protocol'
 import { RegistryClient } from '@ottla/schema'
 import { GatewayError } from './errors.ts'
+
+export { gatewayError } from './errors.ts'
 
 const MAX_CALLERS = 1000
 /** A client that nobody has used for this time in ms is closed. */
@@ -144,7 +147,7 @@ export class Callers {
     const { maxCallers = MAX_CALLERS } = this.#options
     if (this.#pool.size >= maxCallers) {
       const idle = [...this.#pool].filter(([, one]) => one.holds === 0).sort(([, a], [, b]) => a.usedAtMs - b.usedAtMs)
-      const full = new GatewayError(503, `This gateway serves ${maxCallers} users already. Use another one`)
+      const full = new GatewayError(503, `This server has ${maxCallers} users already. Use another one`)
       if (idle.length === 0) throw full
       this.#end(idle[0]![0], full)
     }
@@ -195,6 +198,17 @@ export class Callers {
   }
 }
 
+/** Throws GatewayError if the header has another form. */
+export function credentialsOf({ headers: { authorization } }: IncomingMessage): Credentials | null {
+  if (authorization === undefined) return null
+  const [, scheme = '', value = ''] = /^(\w+) +(\S+)$/.exec(authorization) ?? []
+  if (scheme.toLowerCase() === 'bearer') return { bearer: value }
+  const text = scheme.toLowerCase() === 'basic' ? Buffer.from(value, 'base64').toString() : ''
+  const colon = text.indexOf(':')
+  if (colon > 0 && !text.includes('\0')) return { name: text.slice(0, colon), password: text.slice(colon + 1) }
+  throw new GatewayError(40_101, 'Authorization must be Basic with a name and a password, or Bearer with a token')
+}
+
 const REFUSALS: readonly string[] = ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM']
 
 function idOf(credentials: Credentials | null): string {
@@ -207,5 +221,5 @@ function hash(text: string): string {
 }
 
 function stopping(): GatewayError {
-  return new GatewayError(503, 'This gateway stops')
+  return new GatewayError(503, 'This server stops')
 }

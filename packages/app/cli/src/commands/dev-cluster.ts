@@ -1,9 +1,10 @@
 /** `ottla dev --brokers N`: a cluster of N processes on this machine, to see how clients go on when a broker dies. */
 import { join, resolve } from 'node:path'
 import { Kafka, partial } from '@ottla/client'
-import { CONNECTORS_TOPIC, runConnectors, startDevServices } from '@ottla/host'
+import { CONNECTORS_TOPIC, type DevServices, runConnectors, runQueries, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
 import { lineLogger, NodeClock } from '@ottla/server'
+import { COMMANDS_TOPIC } from '@ottla/sql/client'
 import { type Style, styleFor } from '../dev/banner.ts'
 import {
   configOf,
@@ -54,12 +55,13 @@ export async function devCluster(options: DevOptions): Promise<void> {
   const addresses = (): string[] => brokers.map(({ kafka }) => kafka)
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
-  const { registry, gateway, connect } = await startDevServices(options, addresses, { clock, logger })
+  const { registry, gateway, connect, sql } = await startDevServices(options, addresses, { clock, logger })
   // The brokers inherit them, so their consoles find the schemas of the records, and the connectors.
   process.env['OTTLA_REGISTRY'] = registry.url
   process.env['OTTLA_CONNECT'] = connect.url
+  process.env['OTTLA_SQL'] = sql.url
   const stopAll = async (): Promise<void> => {
-    await Promise.all([registry.close(), gateway.close(), connect.close()])
+    await Promise.all([registry.close(), gateway.close(), connect.close(), sql.close()])
     await Promise.all(brokers.map((broker) => broker.stop()))
   }
   try {
@@ -74,13 +76,14 @@ export async function devCluster(options: DevOptions): Promise<void> {
         registry: registry.url,
         gateway: gateway.url,
         connect: connect.url,
+        sql: sql.url,
         dir,
         readyMs: Math.round(performance.now()),
         topic: topics[0]!.name,
         leader,
       }
       process.stdout.write(options.json === true ? json(ready) : banner(ready, styleFor(process.stdout, process.env)))
-      if (options.connectors && (await hasConnectors(addresses()))) runConnectors(connect)
+      await runStored(addresses(), options, { connect, sql })
     }
     print(`  stopping (${await stop.wanted})\n`)
   } finally {
@@ -97,6 +100,8 @@ interface Ready {
   readonly gateway: string
   /** The URL of Kafka Connect. */
   readonly connect: string
+  /** The URL of the SQL server. */
+  readonly sql: string
   readonly dir: string
   readonly readyMs: number
   /** A topic for the examples, and the broker that leads it. */
@@ -122,18 +127,25 @@ async function leaderOfFirst(
   }
 }
 
-async function hasConnectors(brokers: readonly string[]): Promise<boolean> {
+async function runStored(
+  brokers: readonly string[],
+  { connectors }: DevOptions,
+  { connect, sql }: Pick<DevServices, 'connect' | 'sql'>,
+): Promise<void> {
   await using kafka = new Kafka({ brokers, logger: 'error' })
-  return (await kafka.admin().topics.list()).some(({ name }) => name === CONNECTORS_TOPIC)
+  const topics = (await kafka.admin().topics.list({ internal: true })).map(({ name }) => name)
+  if (connectors && topics.includes(CONNECTORS_TOPIC)) runConnectors(connect)
+  if (topics.includes(COMMANDS_TOPIC)) runQueries(sql)
 }
 
-function json({ brokers, registry, gateway, connect, dir, readyMs }: Ready): string {
+function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: Ready): string {
   const line = {
     kafka: brokers.map(({ kafka }) => kafka).join(','),
     brokers: brokers.map(({ id, kafka, http, pid }) => ({ id, kafka, http, pid })),
     registry,
     gateway,
     connect,
+    sql,
     data: dir,
     clusterId: brokers[0]!.clusterId,
     readyMs,
@@ -141,7 +153,10 @@ function json({ brokers, registry, gateway, connect, dir, readyMs }: Ready): str
   return `${JSON.stringify(line)}\n`
 }
 
-function banner({ brokers, registry, gateway, connect, dir, readyMs, topic, leader }: Ready, style: Style): string {
+function banner(
+  { brokers, registry, gateway, connect, sql, dir, readyMs, topic, leader }: Ready,
+  style: Style,
+): string {
   const command = ottlaCommand()
   // The user kills the leader, so its console ends, too.
   const survivor = brokers.find(({ id }) => id !== leader.id) ?? leader
@@ -155,6 +170,7 @@ function banner({ brokers, registry, gateway, connect, dir, readyMs, topic, lead
     `  ${style('cyan', '➜')} schemas   ${style('bold', registry)}\n`,
     `  ${style('cyan', '➜')} gateway   ${style('bold', gateway)}\n`,
     `  ${style('cyan', '➜')} connect   ${style('bold', connect)}\n`,
+    `  ${style('cyan', '➜')} sql       ${style('bold', sql)}\n`,
     '\n',
     `  try   kill broker ${leader.id}, which leads ${topic}, and read its records from another one. It starts again after ${RESTART_MS / 1000} s:\n\n`,
     `        export OTTLA_BROKERS=${brokers.map(({ kafka }) => kafka).join(',')}\n`,

@@ -3,7 +3,14 @@
  */
 import { join, resolve } from 'node:path'
 import { type Disk, DiskError, formatAddress, MetricRegistry, type ObjectStore } from '@ottla/base'
-import { CONNECTORS_TOPIC, type DevServices, RunningNode, runConnectors, startDevServices } from '@ottla/host'
+import {
+  CONNECTORS_TOPIC,
+  type DevServices,
+  RunningNode,
+  runConnectors,
+  runQueries,
+  startDevServices,
+} from '@ottla/host'
 import { CliError, devCommand, ottlaCommand } from '@ottla/host/process'
 import { BrokerConfig } from '@ottla/metadata'
 import {
@@ -16,6 +23,7 @@ import {
   NodeDisk,
   type TopicSpec,
 } from '@ottla/server'
+import { COMMANDS_TOPIC } from '@ottla/sql/client'
 import { activityLines } from '../dev/activity.ts'
 import { banner, bannerJson, type Started, styleFor } from '../dev/banner.ts'
 import {
@@ -86,6 +94,7 @@ export async function dev(options: DevOptions): Promise<void> {
   process.stdout.write(isQuiet ? bannerJson(started) : banner(started, styleFor(process.stdout, process.env)))
   const hasConnectors = running.node.broker.metadata.image.topics.topic(CONNECTORS_TOPIC) !== undefined
   if (hasConnectors && options.connectors) runConnectors(services.connect)
+  if (running.node.broker.metadata.image.topics.topic(COMMANDS_TOPIC) !== undefined) runQueries(services.sql)
   process.exitCode = await running.untilStopped((why) => {
     if (!isQuiet) process.stdout.write(`  stopping (${why})\n`)
   })
@@ -134,7 +143,7 @@ function addressOf(running: RunningNode): string {
 
 function startedOf(
   running: RunningNode,
-  { registry, gateway, connect }: DevServices,
+  { registry, gateway, connect, sql }: DevServices,
   dataDir: string | null,
   topics: readonly TopicSpec[],
 ): Started {
@@ -144,6 +153,7 @@ function startedOf(
     registry: registry.url,
     gateway: gateway.url,
     connect: connect.url,
+    sql: sql.url,
     data: dataDir,
     shownData: dataDir === null ? null : shortest(dataDir),
     clusterId: running.node.clusterId,

@@ -14,6 +14,8 @@ export interface Started {
   readonly gateway: string
   /** Kafka Connect, also `http://host:port`. */
   readonly connect: string
+  /** The SQL server, also `http://host:port`. */
+  readonly sql: string
   /** The absolute path of the data. null if the data is in memory. */
   readonly data: string | null
   /** The same path in its shortest form. */
@@ -43,12 +45,22 @@ export function styleFor(
   return (kind, text) => `\u001b[${CODES[kind]}m${text}\u001b[0m`
 }
 
-export function bannerJson({ kafka, http, registry, gateway, connect, data, clusterId, readyMs }: Started): string {
-  return `${JSON.stringify({ kafka, http, registry, gateway, connect, data, clusterId, readyMs })}\n`
+export function bannerJson({
+  kafka,
+  http,
+  registry,
+  gateway,
+  connect,
+  sql,
+  data,
+  clusterId,
+  readyMs,
+}: Started): string {
+  return `${JSON.stringify({ kafka, http, registry, gateway, connect, sql, data, clusterId, readyMs })}\n`
 }
 
 export function banner(started: Started, style: Style): string {
-  const { kafka, http, registry, gateway, connect, shownData, readyMs, topic, command, memoryCommand } = started
+  const { kafka, http, registry, gateway, connect, sql, shownData, readyMs, topic, command, memoryCommand } = started
   const cluster = kafka === DEFAULT_CLUSTER ? '' : ` -b ${kafka}`
   const where =
     shownData === null ? 'data in memory, lost at the end' : `data in ${shownData} (in memory: ${memoryCommand})`
@@ -61,6 +73,7 @@ export function banner(started: Started, style: Style): string {
     line('Schemas', registry, 'a registry for Avro, JSON Schema and Protobuf'),
     line('Gateway', gateway, 'REST and live events for browsers and functions'),
     line('Connect', connect, 'brings data from other systems into topics, and out of them'),
+    line('SQL', sql, 'keeps queries running, with the API of ksqlDB'),
     line('Metrics', `${http}/metrics`, 'also /healthz, /readyz'),
     '\n',
     `  try   echo hello | ${command} produce ${topic}${cluster}\n`,

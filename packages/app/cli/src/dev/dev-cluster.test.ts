@@ -35,7 +35,18 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
   // The first broker does not get the HTTP port of its settings.
   await using other = createServer()
   await once(other.listen(0, '127.0.0.1'), 'listening')
-  const ports = ['--kafka-port', '0', '--registry-port', '0', '--gateway-port', '0', '--connect-port', '0']
+  const ports = [
+    '--kafka-port',
+    '0',
+    '--registry-port',
+    '0',
+    '--gateway-port',
+    '0',
+    '--connect-port',
+    '0',
+    '--sql-port',
+    '0',
+  ]
   const taken = String((other.address() as AddressInfo).port)
   const running = new Ottla(['dev', '--brokers', '3', ...ports, '--http-port', taken, '--data', scratchDir(), '--json'])
   const { kafka: addresses, registry, brokers } = JSON.parse((await running.says('}\n')).split('\n')[0]!) as Banner

@@ -10,6 +10,7 @@ export interface DevOptions {
   readonly httpPort: number
   readonly registryPort?: number
   readonly gatewayPort?: number
+  readonly sqlPort?: number
   readonly connectPort?: number
   /** Websites whose pages may use the gateway. */
   readonly allowOrigin?: readonly string[]

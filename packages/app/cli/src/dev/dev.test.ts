@@ -63,6 +63,7 @@ describe('ottla dev', () => {
       'registry',
       'gateway',
       'connect',
+      'sql',
       'data',
       'clusterId',
       'readyMs',

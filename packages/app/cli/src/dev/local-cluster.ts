@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Address, NetworkError, randomUuid } from '@ottla/base'
-import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT } from '@ottla/host/addresses'
+import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { readMetaProperties } from '@ottla/log'
 import { formatStorage } from '@ottla/raft'
@@ -107,11 +107,11 @@ function propertiesOf(
   return properties
 }
 
-/** The registry, the gateway and Connect keep their usual ports. */
+/** The services keep their usual ports. */
 function httpPortsFrom(first: number, count: number): number[] {
   const ports = [first]
   for (let port = first + 1; ports.length < count; port++) {
-    if (![REGISTRY_PORT, GATEWAY_PORT, CONNECT_PORT].includes(port)) ports.push(port)
+    if (![REGISTRY_PORT, GATEWAY_PORT, CONNECT_PORT, SQL_PORT].includes(port)) ports.push(port)
   }
   return ports
 }

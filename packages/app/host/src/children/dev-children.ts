@@ -1,10 +1,11 @@
 /** The services of `ottla dev`, inside their child processes. */
-import type { Address } from '@ottla/base'
+import { type Address, formatAddress } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { DEV_CONNECT_PROPS, openConnect } from '../services/connect-service.ts'
 import { openGateway } from '../services/gateway-service.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { openRegistry } from '../services/registry-service.ts'
+import { openSql } from '../services/sql-service.ts'
 import { withAudit } from '../services/with-audit.ts'
 import type { openChannel } from './channel.ts'
 
@@ -44,6 +45,11 @@ export async function openDevConnect(
     await openConnect({ connectors, runsConnectors, connect, props: DEV_CONNECT_PROPS }, address),
     parent,
   )
+}
+
+export async function openDevSql({ address, brokers, registry }: DevChildSettings, parent: Parent): Promise<Service> {
+  const ownUrl = `http://${formatAddress(address)}`
+  return reporting(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl }), parent)
 }
 
 /** The changes at the service go to the audit log of a broker. */

@@ -19,6 +19,7 @@ const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
   registry: async () => (await import('./dev-children.ts')).openDevRegistry,
   gateway: async () => (await import('./dev-children.ts')).openDevGateway,
   connect: async () => (await import('./dev-children.ts')).openDevConnect,
+  sql: async () => (await import('./dev-children.ts')).openDevSql,
 }
 /** The parent limits the headers of clients. It adds some of its own. */
 const MAX_HEADER_BYTES = 128 * 1024

@@ -1,7 +1,7 @@
 /** What a parent and its child process agree on. */
 
 /** The name of a service, as logs and errors show it. */
-export type ServiceName = 'console' | 'registry' | 'gateway' | 'connect'
+export type ServiceName = 'console' | 'registry' | 'gateway' | 'connect' | 'sql'
 
 /** Only the parent knows its value, so no other program of the machine can use the port of the child. */
 export const TOKEN_HEADER = 'ottla-token'

@@ -175,9 +175,9 @@ export class RunningNode {
 
   /** The console uses these services, too. The audit log of the first node that calls it gets their changes. */
   useServices(services: DevServices): void {
-    const { registry, gateway, connect } = services
+    const { registry, gateway, connect, sql } = services
     services.audit ??= this.node.audit
-    this.#services.push(registry, gateway, connect)
+    this.#services.push(sql, registry, gateway, connect)
     this.#console.registry = registry.url
     this.#console.worker = connect.url
   }

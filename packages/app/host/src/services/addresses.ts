@@ -6,6 +6,10 @@ export const REGISTRY_PORT = 8081
 export const GATEWAY_PORT = 8082
 /** The port of Kafka Connect, which tools try first. */
 export const CONNECT_PORT = 8083
+/** The port of ksqlDB. */
+export const SQL_PORT = 8088
+/** How the port of a SQL server differs from the others. */
+export const SQL_PORT_OPTIONS = { errorCode: 50_000, maxConnections: 1000, hasLongRequests: true } as const
 
 /** The registry that commands and the console use if nobody names another one. */
 export function defaultRegistry(): string {
@@ -15,4 +19,9 @@ export function defaultRegistry(): string {
 /** The worker that commands and the console use if nobody names another one. */
 export function defaultConnect(): string {
   return process.env['OTTLA_CONNECT'] ?? `http://127.0.0.1:${CONNECT_PORT}`
+}
+
+/** The SQL server that commands and the console use if nobody names another one. */
+export function defaultSql(): string {
+  return process.env['OTTLA_SQL'] ?? `http://127.0.0.1:${SQL_PORT}`
 }

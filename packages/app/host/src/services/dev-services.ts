@@ -1,24 +1,25 @@
 /**
- * The services that `ottla dev` runs beside its brokers: the schema registry, the gateway and Kafka Connect. This
- * process has their ports, and passes the requests to a child process for each of them.
+ * The services that `ottla dev` runs beside its brokers: the schema registry, the gateway, Kafka Connect and SQL.
+ * This process has their ports, and passes the requests to a child process for each of them.
  */
 import type { Clock, Logger } from '@ottla/base'
 import type { AuditFacts, AuditLog } from '@ottla/dispatch'
 import type { DevChildSettings } from '../children/dev-children.ts'
 import { errorText } from '../process/cli-error.ts'
-import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT } from './addresses.ts'
+import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT, SQL_PORT_OPTIONS } from './addresses.ts'
 import { gatewayPort as portOfGateway } from './gateway-port.ts'
 import { LazyService } from './lazy-service.ts'
 
 const HOST = '127.0.0.1'
 /** The `error_code` of a service that does not respond. */
-const ERROR_CODES = { registry: 50_001, gateway: 500, connect: 500 }
+const ERROR_CODES = { registry: 50_001, gateway: 500, connect: 500, sql: SQL_PORT_OPTIONS.errorCode }
 
 export interface DevServiceOptions {
   readonly httpPort: number
   readonly registryPort?: number
   readonly gatewayPort?: number
   readonly connectPort?: number
+  readonly sqlPort?: number
   /** Websites whose pages may use the gateway. */
   readonly allowOrigin?: readonly string[]
   /** Files or packages with connectors of the user. */
@@ -31,13 +32,23 @@ export interface DevServices {
   readonly registry: LazyService
   readonly gateway: LazyService
   readonly connect: LazyService
-  /** Gets the changes at the registry and at Connect. */
+  readonly sql: LazyService
+  /** Gets the changes at the registry, at Connect and at the SQL server. */
   audit: AuditLog | null
 }
 
 /** `brokers` is called when a service starts. */
 export async function startDevServices(
-  { httpPort, registryPort, gatewayPort, connectPort, connector, connectors, allowOrigin = [] }: DevServiceOptions,
+  {
+    httpPort,
+    registryPort,
+    gatewayPort,
+    connectPort,
+    sqlPort,
+    connector,
+    connectors,
+    allowOrigin = [],
+  }: DevServiceOptions,
   brokers: () => readonly string[],
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
@@ -67,7 +78,8 @@ export async function startDevServices(
   const registry: LazyService = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
   const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
   const gateway = await start('gateway', gatewayPort ?? defaultPort(GATEWAY_PORT), ofGateway)
-  const services: DevServices = { registry, gateway, connect, audit: null }
+  const sql = await start('sql', sqlPort ?? defaultPort(SQL_PORT), SQL_PORT_OPTIONS)
+  const services: DevServices = { registry, gateway, connect, sql, audit: null }
   return services
 }
 
@@ -78,5 +90,12 @@ export const CONNECTORS_TOPIC = 'connect-configs'
 export function runConnectors(connect: LazyService): void {
   connect.open().catch((error: unknown) => {
     process.stderr.write(`ottla: the connectors do not run: ${errorText(error)}\n`)
+  })
+}
+
+/** The same for persistent queries. */
+export function runQueries(sql: LazyService): void {
+  sql.open().catch((error: unknown) => {
+    process.stderr.write(`ottla: the persistent SQL queries do not run: ${errorText(error)}\n`)
   })
 }

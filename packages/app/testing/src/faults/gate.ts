@@ -26,6 +26,7 @@ export const OWN_CLIENTS = {
   registry: 'ottla-registry',
   gateway: 'ottla-gateway',
   connect: 'ottla-connect',
+  sql: 'ottla-sql',
 } as const
 
 export interface GateOptions {

@@ -28,17 +28,19 @@ export type Change = Extract<Statement, { readonly type: 'create' | 'insert sele
 /**
  * Checks a statement, and prepares the cluster for it: it creates the topic, registers the schemas, and commits where a
  * query begins. Resolves to null if there is nothing to do, as after `if not exists`. Rejects with SqlError, KafkaError
- * or SchemaError.
+ * or SchemaError. `check` gets the command before anything changes, and may reject.
  */
 export async function commandOf(
   statement: Change,
   catalog: Catalog,
   environment: Environment,
+  check?: (command: Command) => Promise<void>,
 ): Promise<Command | null> {
   const command = await draftOf(statement, catalog, environment)
   if (command === null) return null
   const problem = catalog.problemOf(command)
   if (problem !== null) throw new SqlError(problem)
+  await check?.(command)
   if (command.type === 'create')
     await prepare(command.source, command.query, (statement as Create).properties, environment)
   if ('query' in command && command.query !== null) await commitStart(command.query, environment)
@@ -173,9 +175,9 @@ async function prepare(
   source: Source,
   query: PersistentQuery | null,
   properties: Properties,
-  { kafka, registry }: Environment,
+  { kafka, registry, runner = kafka }: Environment,
 ): Promise<void> {
-  const { topics, groups } = kafka.admin()
+  const [{ topics }, { groups }] = [kafka.admin(), runner.admin()]
   const { topic: name, kind, window } = source
   const all = await topics.list({ internal: true })
   const countOf = (topic: string | undefined): number | undefined =>

@@ -10,6 +10,15 @@ export function jsonText(value: unknown): string {
   return JSON.stringify(mapped(value, plain))
 }
 
+/** JSON as in ksqlDB's responses: bytes are base64, and timestamps have no `Z`. */
+export function ksqlText(value: unknown): string {
+  const change = (one: unknown): unknown => {
+    if (one instanceof Time) return String(one).replace(/Z$/, '')
+    return Buffer.isBuffer(one) ? one.toString('base64') : plain(one)
+  }
+  return JSON.stringify(mapped(value, change))
+}
+
 function plain(value: unknown): unknown {
   if (typeof value === 'bigint') return jsonNumber(String(value))
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)

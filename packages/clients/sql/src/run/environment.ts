@@ -8,6 +8,8 @@ import { boundsOf, historyOf } from './history.ts'
 /** What a statement runs with. The permissions are those of the user of `kafka` and `registry`. */
 export interface Environment {
   readonly kafka: Kafka
+  /** The account that runs persistent queries. Only it needs their groups. Default: `kafka`. */
+  readonly runner?: Kafka
   /** Only formats and records with a schema ask it. */
   readonly registry: RegistryClient
   /** Where a query begins to read a stream, unless it says so itself. Default: `beginning`. */
@@ -25,10 +27,16 @@ export function withSetting(
   environment: Environment,
   { name, value }: Pick<Extract<Statement, { type: 'set' }>, 'name' | 'value'>,
 ): Environment {
+  if (name === 'ottla.unmask') return { ...environment, unmask: flagOf(name, value) }
   if (!/^(?:ksql\.streams\.)?auto\.offset\.reset$/i.test(name))
     throw new SqlError(`the setting '${name}' is not supported. There is 'auto.offset.reset'`)
   if (value !== null && !/^(?:earliest|latest)$/i.test(value)) throw new SqlError(`'${name}' is 'earliest' or 'latest'`)
   return { ...environment, start: value?.toLowerCase() === 'latest' ? 'now' : 'beginning' }
+}
+
+function flagOf(name: string, value: string | null): boolean {
+  if (value !== null && !/^(?:true|false)$/i.test(value)) throw new SqlError(`'${name}' is 'true' or 'false'`)
+  return value?.toLowerCase() === 'true'
 }
 
 /** The console finds the lineage of a topic in this name. */
@@ -39,9 +47,9 @@ export function applicationIdOf(topic: string, checksum: string): string {
 /** From now on, the same statement continues. A table is always read as a whole. */
 export async function commitStart(
   { applicationId, sources, start }: PersistentQuery,
-  { kafka }: Environment,
+  { kafka, runner = kafka }: Environment,
 ): Promise<void> {
-  const { groups } = kafka.admin()
+  const { groups } = runner.admin()
   if ((await groups.committed(applicationId)).length > 0) return
   const distinct = sources.filter(({ topic }, at) => sources.findIndex((one) => one.topic === topic) === at)
   const history = await Promise.all(

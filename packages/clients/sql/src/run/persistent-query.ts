@@ -70,9 +70,15 @@ export class RunningQuery {
     }
   }
 
-  /** Resolves when the records that the sources have now are processed and committed, or when the query has ended. */
-  async caughtUp(): Promise<void> {
-    await this.#processed(this.query.sources.map(({ topic }) => topic))
+  /**
+   * Resolves to true when the records that the sources have now are processed and committed. Resolves to false when the
+   * query has ended, or at the signal.
+   */
+  async caughtUp(signal?: AbortSignal): Promise<boolean> {
+    const until = signal === undefined ? this.#ended.signal : AbortSignal.any([signal, this.#ended.signal])
+    const topics = this.query.sources.map(({ topic }) => topic)
+    await untilProcessed(this.#kafka, this.query.applicationId, topics, until)
+    return !until.aborted
   }
 
   /** True if the result is a table whose rows `rows` can find. */

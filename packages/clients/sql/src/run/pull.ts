@@ -8,6 +8,7 @@ import { coerced, coercedFields } from '../types/coerce.ts'
 import { named } from '../types/type.ts'
 import { type Environment } from './environment.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
+import { queryReader } from './masking.ts'
 import type { RunningQuery } from './persistent-query.ts'
 import { ResultTable } from './result-table.ts'
 
@@ -17,7 +18,8 @@ const OF_RECORDS = /\b(?:row(?:time|partition|offset)|_(?:time|partition|offset|
 
 /**
  * `statement` selects from the table that `running` fills. Resolves to null unless its `where` gives each key column
- * with `=` or `in`. Then `Query` can read the topic instead. It checks no permission, and masks nothing.
+ * with `=` or `in`. Then `Query` can read the topic instead. So it must for a table with
+ * tagged fields. The caller checks the permission to read.
  */
 export async function pull(
   { select, text }: Extract<Statement, { type: 'select' }>,
@@ -31,6 +33,8 @@ export async function pull(
   const plan = withPlace(text, () => planned(select, options))
   const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
+  const reader = await queryReader(text, [sink.topic], { ...environment, onMask: undefined })
+  for (const part of ['key', 'value'] as const) if (await reader.isMasked(sink.topic, null, {}, part)) return null
   if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS)
     throw new SqlError(`a pull query has at most ${MAX_KEYS} keys`)
   const keys = choices.reduce<Value[][]>(

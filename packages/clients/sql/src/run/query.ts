@@ -41,6 +41,8 @@ export interface OpenOptions {
   readonly exit?: boolean
   /** A table with `emit changes` passes on each change, as ksqlDB does, and not only the last one of each key. */
   readonly allChanges?: boolean
+  /** Gets an estimate in bytes of what the query holds, whenever that changes. To end the query, it throws. */
+  readonly onMemory?: (bytes: number) => void
 }
 
 /**

@@ -69,6 +69,7 @@ export class KafkaStreams {
       partsOf: (store) => this.#partsOf(store),
       processId: () => this.#processId,
       threads: () => this.#others,
+      askServer: options.askServer,
     })
   }
 

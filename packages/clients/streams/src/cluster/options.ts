@@ -29,6 +29,11 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    */
   readonly applicationServer?: string
   /**
+   * Sends a GET to the `queryHandler` of another process, for example with TLS or a login. `server` is its
+   * `applicationServer`. Resolves to null if there is no response. Default: plain HTTP.
+   */
+  readonly askServer?: (server: string, path: string) => Promise<{ status: number; text: string } | null>
+  /**
    * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The
    * default `auto` uses a streams group if the broker offers them, and if the application has no pattern and sets
    * neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are settings of the group:
@@ -73,6 +78,7 @@ const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | nu
   commitIntervalMs: null,
   stateDir: null,
   applicationServer: null,
+  askServer: null,
   groupProtocol: ['auto', 'streams', 'classic'],
   numStreamThreads: null,
   threadModule: null,

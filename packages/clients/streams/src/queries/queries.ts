@@ -2,6 +2,7 @@ import { type RegistryConnection, sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey, type SerdeContext } from '@ottla/client'
 import { ask } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
+import type { KafkaStreamsOptions } from '../cluster/options.ts'
 import type { OtherThread } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
 import { GLOBAL_STORES } from '../memory-registry.ts'
@@ -31,6 +32,7 @@ export interface QueryOptions {
   /** null before the application runs. */
   readonly processId: () => string | null
   readonly threads: () => readonly OtherThread[]
+  readonly askServer: KafkaStreamsOptions['askServer']
 }
 
 /**
@@ -159,7 +161,8 @@ export class Queries {
     }
     const { key, limit, fromMs, toMs } = question
     const rest = `?limit=${limit}&fromMs=${fromMs}&toMs=${toMs}${key === null ? '' : `&key=${key}`}`
-    const response = await ask(`http://${server}/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`)
+    const path = `/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`
+    const response = await (this.#options.askServer?.(server, path) ?? ask(`http://${server}${path}`))
     return response?.status === 200 ? (JSON.parse(response.text) as SentResponse) : undefined
   }
 

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@ottla/base'
 import { type App, type Context, createApi, respond } from '@ottla/http'
 import { alreadySent } from '@ottla/http/light'
-import type { Callers, Credentials } from '../callers.ts'
+import { type Callers, credentialsOf } from '../callers.ts'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { TOKEN_PREFIX, type Tokens } from '../tokens.ts'
 import { Budget, Exchange, SAFE_HEADERS } from './exchange.ts'
@@ -78,16 +78,6 @@ async function exchangeOf(c: Context, route: Route, options: AppOptions, budget:
   }
   const caller = await callers.acquire(grant === null ? given : grant.credentials, hostOf(incoming))
   return new Exchange({ incoming, outgoing, caller, grant, params, query, clock, budget })
-}
-
-function credentialsOf({ headers: { authorization } }: IncomingMessage): Credentials | null {
-  if (authorization === undefined) return null
-  const [, scheme = '', value = ''] = /^(\w+) +(\S+)$/.exec(authorization) ?? []
-  if (scheme.toLowerCase() === 'bearer') return { bearer: value }
-  const text = scheme.toLowerCase() === 'basic' ? Buffer.from(value, 'base64').toString() : ''
-  const colon = text.indexOf(':')
-  if (colon > 0 && !text.includes('\0')) return { name: text.slice(0, colon), password: text.slice(colon + 1) }
-  throw new GatewayError(40_101, 'Authorization must be Basic with a name and a password, or Bearer with a token')
 }
 
 function errorResponse(error: Error): Response {

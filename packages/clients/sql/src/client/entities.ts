@@ -1,0 +1,137 @@
+/** What a SQL server responds. The shapes are those of ksqlDB's REST API, except where a comment says "Ottla". */
+
+/** The topic of a server's statements. If it is missing, nothing is declared. */
+export const COMMANDS_TOPIC = '_sql-commands'
+/** Ottla: a server of another cluster refuses a request with this header, with the code 40900. */
+export const CLUSTER_HEADER = 'ottla-cluster-id'
+/** Ottla: with this type in `Accept`, `/query-stream` sends a `QueryEvent` in each line. */
+export const EVENTS_TYPE = 'application/vnd.ottla.sql.events.v1'
+
+export interface ServerInfo {
+  readonly version: string
+  readonly kafkaClusterId: string
+  readonly ksqlServiceId: string
+  readonly serverStatus: 'RUNNING'
+}
+
+export interface QueryInfo {
+  readonly id: string
+  readonly queryString: string
+  readonly sinks: readonly string[]
+  readonly sinkKafkaTopics: readonly string[]
+  readonly queryType: 'PERSISTENT'
+  /** On the server that has answered. */
+  readonly state: 'RUNNING' | 'ERROR'
+  readonly statusCount: Readonly<Record<string, number>>
+  /** Ottla: the group of the query, which has its lag. */
+  readonly applicationId: string
+  /** Ottla: the names and the topics of its sources. */
+  readonly sources: readonly string[]
+  readonly sourceKafkaTopics: readonly string[]
+  /** Ottla: why the state is `ERROR`. */
+  readonly error: string | null
+  /** Ottla: the last skipped records and failed expressions. */
+  readonly problems: readonly string[]
+}
+
+export interface SourceInfo {
+  readonly type: 'STREAM' | 'TABLE'
+  readonly name: string
+  readonly topic: string
+  readonly keyFormat: string
+  readonly valueFormat: string
+  readonly isWindowed: boolean
+}
+
+export interface SchemaInfo {
+  readonly type: string
+  readonly fields: readonly FieldInfo[] | null
+  readonly memberSchema: SchemaInfo | null
+  readonly parameters?: { readonly precision: number; readonly scale: number }
+}
+
+export interface FieldInfo {
+  readonly name: string
+  readonly schema: SchemaInfo
+  readonly type?: 'KEY' | 'HEADER'
+}
+
+export interface CommandStatus {
+  readonly status: 'SUCCESS'
+  readonly message: string
+  readonly queryId: string | null
+}
+
+export type EntityBody =
+  | {
+      readonly '@type': 'currentStatus'
+      readonly commandId: string
+      readonly commandStatus: CommandStatus
+      readonly commandSequenceNumber: number
+    }
+  | { readonly '@type': 'warning_entity'; readonly message: string }
+  | { readonly '@type': 'streams'; readonly streams: readonly SourceInfo[] }
+  | { readonly '@type': 'tables'; readonly tables: readonly SourceInfo[] }
+  | { readonly '@type': 'queries'; readonly queries: readonly QueryInfo[] }
+  | {
+      readonly '@type': 'kafka_topics'
+      readonly topics: readonly { readonly name: string; readonly replicaInfo: readonly number[] }[]
+    }
+  | {
+      readonly '@type': 'function_names'
+      readonly functions: readonly { readonly name: string; readonly type: string }[]
+    }
+  | {
+      readonly '@type': 'sourceDescription'
+      readonly sourceDescription: Omit<SourceInfo, 'isWindowed'> & {
+        readonly windowType: string | null
+        readonly fields: readonly FieldInfo[]
+        readonly readQueries: readonly QueryInfo[]
+        readonly writeQueries: readonly QueryInfo[]
+        readonly timestamp: string
+        readonly statement: string
+      }
+    }
+  | {
+      readonly '@type': 'queryDescription'
+      readonly queryDescription: {
+        readonly id: string
+        readonly statementText: string
+        readonly fields: readonly FieldInfo[]
+        readonly sources: readonly string[]
+        readonly sinks: readonly string[]
+        readonly topology: string
+        readonly state: QueryInfo['state'] | null
+        readonly queryErrors: readonly { readonly errorMessage: string }[]
+      }
+    }
+
+/** The result of a statement. `set` and `insert ... values` have none. */
+export type Entity = EntityBody & {
+  readonly statementText: string
+  readonly warnings: readonly { readonly message: string }[]
+  /** Ottla: the result of `show`, `describe` or `explain` as a table for people. */
+  readonly rows?: readonly Row[]
+}
+
+/** Times are strings, and bytes are `{ base64 }`. Numbers that a double cannot hold are a bigint or a Decimal. */
+export type Row = Readonly<Record<string, unknown>>
+
+/** Ottla: a line in the response to a `select`. The first one is `columns`. */
+export type QueryEvent =
+  | {
+      readonly type: 'columns'
+      readonly queryId: string
+      /** With `*` over an undeclared topic, a row can have further fields. */
+      readonly columns: readonly { readonly name: string; readonly type: string; readonly role: string }[]
+      /** False: the query goes on until it is stopped, or until its limit. */
+      readonly ends: boolean
+    }
+  /** Further rows of the result. */
+  | { readonly type: 'rows'; readonly rows: readonly Row[] }
+  /** For a table that goes on changing: its first 1,000 rows in their order. They replace all earlier ones. */
+  | { readonly type: 'table'; readonly rows: readonly Row[]; readonly total: number }
+  /** The records that existed at the start are processed. */
+  | { readonly type: 'caught up'; readonly topic: string; readonly records: number; readonly existing: number }
+  /** A skipped record, a failed expression, or a hint at masks. */
+  | { readonly type: 'note'; readonly message: string }

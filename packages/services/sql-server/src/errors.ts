@@ -1,0 +1,37 @@
+import { gatewayError } from '@ottla/gateway/callers'
+import { SqlError } from '@ottla/sql'
+
+/** `code` is ksqlDB's `error_code`: the HTTP status, and two more digits. */
+export class ServerError extends Error {
+  override readonly name = 'ServerError'
+  readonly code: number
+  /** Further fields of the body. */
+  details: { readonly statementText: string; readonly entities: readonly unknown[] } | null = null
+
+  constructor(code: number, message: string) {
+    super(message)
+    this.code = code
+  }
+
+  get status(): number {
+    return Math.floor(this.code / 100)
+  }
+
+  get body(): object {
+    const { code, message, details } = this
+    return { '@type': details === null ? 'generic_error' : 'statement_error', error_code: code, message, ...details }
+  }
+}
+
+export const BAD_STATEMENT = 40_001
+export const FORBIDDEN = 40_301
+
+/** Gives any error its code. In a statement, a missing topic or a refused schema is a mistake of that statement. */
+export function serverError(error: unknown, statementText?: string, entities: readonly unknown[] = []): ServerError {
+  const { status, message } = gatewayError(error)
+  const isWrong = error instanceof SqlError || (statementText !== undefined && [400, 404, 409, 422].includes(status))
+  const code = isWrong ? BAD_STATEMENT : status === 403 ? FORBIDDEN : status * 100
+  const found = error instanceof ServerError ? error : new ServerError(code, message)
+  if (statementText !== undefined) found.details ??= { statementText, entities }
+  return found
+}

@@ -1,0 +1,83 @@
+import { SqlClient } from '@ottla/sql/client'
+import { startKafka } from '@ottla/testing'
+import { expect, it } from 'vitest'
+import { inserts, ORDERS, post, queriesOf, rowsOf, SALES, setUp } from '../servers.test-support.ts'
+
+it('runs statements, and responds in the shapes of ksqlDB', async () => {
+  await using cluster = await startKafka({ sql: true })
+  const url = cluster.sqlUrl
+  const sql = new SqlClient({ url, clusterId: cluster.clusterId })
+  expect(await sql.info()).toMatchObject({ kafkaClusterId: cluster.clusterId, serverStatus: 'RUNNING' })
+  expect(await (await fetch(`${url}/healthcheck`)).json()).toMatchObject({ isHealthy: true })
+  expect(await sql.execute(ORDERS + SALES + inserts('EU', 'US', 'EU'))).toMatchObject([
+    { '@type': 'currentStatus', commandId: 'stream/`ORDERS`/create', commandStatus: { message: 'Stream created' } },
+    { statementText: SALES, commandStatus: { status: 'SUCCESS', queryId: 'CTAS_SALES_1' } },
+  ])
+  expect(await (await fetch(`${url}/status/stream/ORDERS/create`)).json()).toMatchObject({ status: 'SUCCESS' })
+  expect(await queriesOf(sql)).toMatchObject([
+    {
+      id: 'CTAS_SALES_1',
+      state: 'RUNNING',
+      sinks: ['SALES'],
+      applicationId: expect.stringMatching(/^sql-SALES-/) as string,
+    },
+  ])
+  expect(await sql.execute('show streams; describe sales; explain CTAS_SALES_1')).toMatchObject([
+    { streams: [{ type: 'STREAM', name: 'ORDERS', topic: 'orders', valueFormat: 'JSON' }] },
+    { sourceDescription: { fields: [{ name: 'REGION', type: 'KEY' }, { schema: { type: 'INTEGER' } }] } },
+    { queryDescription: { sources: ['ORDERS'], state: 'RUNNING' } },
+  ])
+  await sql.caughtUp()
+  expect(await rowsOf(sql, "select * from sales where region = 'EU'")).toEqual([{ REGION: 'EU', TOTAL: 4 }])
+})
+
+it('has the formats of both APIs for queries', async () => {
+  const { sql } = await setUp()
+  await sql.execute(ORDERS + inserts('EU'))
+  const select = "select id, from_unixtime(0) as t, to_bytes('a', 'utf8') as b from orders emit changes limit 1;"
+  const row = [0, '1970-01-01T00:00:00.000', 'YQ==']
+  const queryId = expect.any(String) as string
+  const header = { queryId, columnNames: ['ID', 'T', 'B'], columnTypes: ['INTEGER', 'TIMESTAMP', 'BYTES'] }
+  const lines = (await (await post(`${sql.url}/query-stream`, { sql: select })).text()).trim().split('\n')
+  expect(lines.map((line) => JSON.parse(line) as unknown)).toEqual([header, row])
+  expect(await (await post(`${sql.url}/query-stream`, { sql: select }, 'application/json')).json()).toEqual([
+    header,
+    row,
+  ])
+  expect(await (await post(`${sql.url}/query`, { ksql: select })).json()).toEqual([
+    { header: { queryId, schema: '`ID` INTEGER, `T` TIMESTAMP, `B` BYTES' } },
+    { row: { columns: row } },
+    { finalMessage: 'Limit Reached' },
+  ])
+})
+
+it('sends a table again when it changes, until /close-query', async () => {
+  const { sql } = await setUp()
+  await sql.execute(ORDERS + inserts('EU'))
+  const events = sql.query('select region, count(*) as n from orders group by region order by n desc emit changes')
+  const next = async (): Promise<unknown> => (await events.next()).value as unknown
+  const { queryId } = (await next()) as { queryId: string }
+  expect(await next()).toEqual({ type: 'table', total: 1, rows: [{ REGION: 'EU', N: 1 }] })
+  expect(await next()).toMatchObject({ type: 'caught up', records: 1 })
+  await sql.execute(inserts('EU'))
+  expect(await next()).toEqual({ type: 'table', total: 1, rows: [{ REGION: 'EU', N: 2 }] })
+  expect((await post(`${sql.url}/close-query`, { queryId })).status).toBe(200)
+  expect(await next()).toBeUndefined()
+})
+
+it('has the error codes of ksqlDB, and refuses a statement for another cluster', async () => {
+  const { sql, kafka } = await setUp()
+  const other = new SqlClient({ url: sql.url, clusterId: 'another' })
+  await expect(other.execute(ORDERS)).rejects.toMatchObject({ code: 40_900 })
+  await expect(sql.execute('select * from orders')).rejects.toMatchObject({ code: 40_002 })
+  await expect(rowsOf(sql, 'select * from missing')).rejects.toMatchObject({ code: 40_001 })
+  await expect(sql.execute('show streams', { properties: { unknown: '1' } })).rejects.toThrow('not supported')
+  await expect(sql.execute(' '.repeat(1024 * 1024))).rejects.toMatchObject({ code: 41_300 })
+  // Only the first command creates the topic.
+  expect((await kafka.admin().topics.list()).map(({ name }) => name)).not.toContain('_sql-commands')
+  const response = await post(`${sql.url}/ksql`, { ksql: ORDERS + ORDERS })
+  expect([response.status, await response.json()]).toMatchObject([
+    400,
+    { '@type': 'statement_error', error_code: 40_001, entities: [{ '@type': 'currentStatus' }] },
+  ])
+})

@@ -1,0 +1,53 @@
+import type { ServerResponse } from 'node:http'
+import type { Clock } from '@ottla/base'
+
+/** An idle connection is probed after this time in ms, so the query of a vanished client ends. */
+const PROBE_MS = 30_000
+
+/** Writes a response in parts, as fast as the client reads it. */
+export class BodyWriter {
+  readonly #outgoing: ServerResponse
+  readonly #type: string
+  readonly #clock: Clock
+  readonly #patienceMs: number
+
+  constructor(outgoing: ServerResponse, type: string, clock: Clock, patienceMs: number) {
+    this.#outgoing = outgoing
+    this.#type = type
+    this.#clock = clock
+    this.#patienceMs = patienceMs
+  }
+
+  get hasBegun(): boolean {
+    return this.#outgoing.headersSent
+  }
+
+  /** Never rejects. If the client reads nothing for too long, it closes the connection. */
+  async write(text: string): Promise<void> {
+    const outgoing = this.#outgoing
+    if (outgoing.destroyed || outgoing.writableEnded) return
+    if (!outgoing.headersSent) {
+      outgoing.socket?.setKeepAlive(true, PROBE_MS)
+      const headers = { 'content-type': this.#type, 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
+      outgoing.writeHead(200, headers)
+    }
+    if (outgoing.write(text)) return
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        timer.cancel()
+        outgoing.off('drain', done).off('close', done)
+        resolve()
+      }
+      const timer = this.#clock.schedule(this.#patienceMs, () => {
+        outgoing.destroy()
+        done()
+      })
+      outgoing.on('drain', done).on('close', done)
+    })
+  }
+
+  async end(text: string): Promise<void> {
+    await this.write(text)
+    this.#outgoing.end()
+  }
+}

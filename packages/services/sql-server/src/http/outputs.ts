@@ -1,0 +1,142 @@
+/** The formats of the response to a `select`. */
+import { type Column, type JsonObject, jsonText, ksqlText, typeText } from '@ottla/sql'
+import { EVENTS_TYPE, type QueryEvent } from '@ottla/sql/client'
+import type { ServerError } from '../errors.ts'
+import type { Output } from '../queries/selects.ts'
+import type { BodyWriter } from './body-writer.ts'
+
+export const DELIMITED_TYPE = 'application/vnd.ksqlapi.delimited.v1'
+export const V1_TYPE = 'application/vnd.ksql.v1+json'
+/** Rows are written in parts of about so many characters. */
+const PART_LENGTH = 64 * 1024
+const MAX_TABLE_ROWS = 1000
+const MAX_TABLE_LENGTH = 1024 * 1024
+const MAX_NOTES = 20
+
+export interface FailingOutput extends Output {
+  /** For an error after the response has begun. */
+  readonly fail: (error: ServerError) => Promise<void>
+}
+
+/** The type of the response for a header `Accept`. */
+export function typeFor(path: '/query' | '/query-stream', accept: string): string {
+  if (path === '/query-stream' && accept.includes(EVENTS_TYPE)) return EVENTS_TYPE
+  if (accept.includes(DELIMITED_TYPE)) return DELIMITED_TYPE
+  if (accept.includes(V1_TYPE)) return V1_TYPE
+  return path === '/query' || accept.includes('application/json') ? 'application/json' : DELIMITED_TYPE
+}
+
+export function outputFor(path: '/query' | '/query-stream', type: string, writer: BodyWriter): FailingOutput {
+  if (type === EVENTS_TYPE) return events(writer)
+  return ksql(writer, path === '/query' || type === V1_TYPE ? FIRST_API : SECOND_API, type !== DELIMITED_TYPE)
+}
+
+/** How one of ksqlDB's APIs writes each part. */
+interface Shapes {
+  readonly header: (queryId: string, columns: readonly Column[], ends: boolean) => object
+  readonly row: (values: unknown[], isDeleted: boolean) => object
+  readonly last: (isAtLimit: boolean) => object | null
+  readonly error: (body: object) => object
+}
+
+const FIRST_API: Shapes = {
+  header: (queryId, columns, ends) => {
+    const schema = columns.map(
+      ({ name, type, role }) => `\`${name}\` ${typeText(type)}${ends && role === 'key' ? ' KEY' : ''}`,
+    )
+    return { header: { queryId, schema: schema.join(', ') } }
+  },
+  row: (columns, isDeleted) => ({ row: { columns, ...(isDeleted && { tombstone: true }) } }),
+  last: (isAtLimit) => ({ finalMessage: isAtLimit ? 'Limit Reached' : 'Query Completed' }),
+  error: (errorMessage) => ({ errorMessage }),
+}
+
+const SECOND_API: Shapes = {
+  header: (queryId, columns) => ({
+    queryId,
+    columnNames: columns.map(({ name }) => name),
+    columnTypes: columns.map(({ type }) => typeText(type)),
+  }),
+  row: (values) => values,
+  last: () => null,
+  error: (body) => body,
+}
+
+function ksql(writer: BodyWriter, shapes: Shapes, isArray: boolean): FailingOutput {
+  let columns: readonly Column[] = []
+  // Clients of an array read it line by line, so each line must be complete at once: with its comma.
+  const endsLines = !isArray || shapes === FIRST_API
+  const item = (value: object): string =>
+    endsLines ? `${ksqlText(value)}${isArray ? ',' : ''}\n` : `,\n${ksqlText(value)}`
+  const end = (last: object | null): Promise<void> => {
+    if (isArray && endsLines) return writer.end(`${ksqlText(last)}]\n`)
+    return writer.end((last === null ? '' : item(last)) + (isArray ? ']\n' : ''))
+  }
+  const textOf = (row: JsonObject): string => {
+    const isDeleted = row['_deleted'] === true && !columns.some(({ name }) => name === '_deleted')
+    const values = columns.map(({ name, role, type }) => {
+      const value = isDeleted && role !== 'key' ? null : (row[name] ?? null)
+      return type.kind === 'TIMESTAMP' && typeof value === 'string' ? value.replace(/Z$/, '') : value
+    })
+    return item(shapes.row(values, isDeleted))
+  }
+  return {
+    begin: (queryId, given, ends) => {
+      columns = given
+      const header = shapes.header(queryId, columns, ends)
+      return writer.write((isArray ? '[' : '') + (endsLines ? item(header) : ksqlText(header)))
+    },
+    rows: async (rows) => {
+      for (const part of partsOf(rows, textOf, PART_LENGTH)) await writer.write(part.join(''))
+    },
+    end: (isAtLimit) => end(shapes.last(isAtLimit)),
+    fail: ({ body }) => end(shapes.error(body)),
+  }
+}
+
+function events(writer: BodyWriter): FailingOutput {
+  const send = (event: QueryEvent): Promise<void> => writer.write(`${JSON.stringify(event)}\n`)
+  const early: string[] = []
+  let notes = 0
+  return {
+    begin: async (queryId, all, ends) => {
+      const columns = all.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
+      await send({ type: 'columns', queryId, columns, ends })
+      for (const message of early) await send({ type: 'note', message })
+    },
+    rows: async (rows) => {
+      for (const part of partsOf(rows, jsonText, PART_LENGTH))
+        await writer.write(`{"type":"rows","rows":[${part.join(',')}]}\n`)
+    },
+    table: (rows) => {
+      const [first = []] = partsOf(rows.slice(0, MAX_TABLE_ROWS), jsonText, MAX_TABLE_LENGTH)
+      return writer.write(`{"type":"table","total":${rows.length},"rows":[${first.join(',')}]}\n`)
+    },
+    caughtUp: ({ topic, records, existing }) => send({ type: 'caught up', topic, records, existing }),
+    note: (text) => {
+      if (++notes > MAX_NOTES + 1) return
+      const message = notes > MAX_NOTES ? 'There are more such problems' : text
+      if (writer.hasBegun) void send({ type: 'note', message })
+      else early.push(message)
+    },
+    end: () => writer.end(''),
+    fail: ({ body }) => writer.end(`${JSON.stringify(body)}\n`),
+  }
+}
+
+function* partsOf(
+  rows: readonly JsonObject[],
+  textOf: (row: JsonObject) => string,
+  limit: number,
+): Generator<string[]> {
+  let [part, length]: [string[], number] = [[], 0]
+  for (const row of rows) {
+    const text = textOf(row)
+    part.push(text)
+    length += text.length
+    if (length < limit) continue
+    yield part
+    ;[part, length] = [[], 0]
+  }
+  if (part.length > 0) yield part
+}

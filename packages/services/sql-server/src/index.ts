@@ -1,0 +1,1 @@
+export { SqlServer, type SqlServerOptions } from './server.ts'

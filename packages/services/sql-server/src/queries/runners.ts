@@ -1,0 +1,154 @@
+/** Each server runs each persistent query. The group of a query divides its partitions among them. */
+import { backoffMs, sleep } from '@ottla/base'
+import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
+import type { CommandLog } from '../statements/command-log.ts'
+import type { Peers } from './peers.ts'
+
+const FIRST_RETRY_MS = 1000
+const LAST_RETRY_MS = 60_000
+const CLEAN_PAUSE_MS = 200
+const KEPT_PROBLEMS = 10
+const MAX_MESSAGE_LENGTH = 2000
+
+export interface RunnersOptions {
+  /** Returns the clients of the server itself. */
+  readonly environment: () => Omit<Environment, 'onProblem'>
+  readonly log: CommandLog
+  readonly peers: Peers
+  readonly sessionTimeoutMs: number
+}
+
+class Runner {
+  running: RunningQuery | null = null
+  /** It stays until the query has passed the records that it has failed at. */
+  error: string | null = null
+  readonly problems: string[] = []
+  readonly #options: RunnersOptions
+  readonly #ended: Promise<void>
+  #isStopped = false
+  #wake = (): void => {}
+
+  constructor(query: PersistentQuery, options: RunnersOptions) {
+    this.#options = options
+    this.#ended = this.#keepRunning(query)
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#wake()
+    await this.running?.close()
+    await this.#ended
+  }
+
+  async #keepRunning(query: PersistentQuery): Promise<void> {
+    const { clock, logger, random } = this.#options.environment().kafka.engine.world
+    for (let failures = 0; !this.#isStopped; ) {
+      try {
+        await this.#run(query)
+      } catch (error) {
+        if (this.#isStopped) return
+        failures = this.error === null ? 0 : failures + 1
+        this.error = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
+        const delayMs = Math.round(backoffMs(failures, FIRST_RETRY_MS, LAST_RETRY_MS, random))
+        logger.log('error', 'a query has failed, and starts again', { query: query.id, reason: this.error, delayMs })
+        await new Promise<void>((resolve) => {
+          const timer = clock.schedule(delayMs, resolve)
+          this.#wake = () => {
+            timer.cancel()
+            resolve()
+          }
+        })
+      }
+    }
+  }
+
+  async #run(query: PersistentQuery): Promise<void> {
+    const { environment, peers, sessionTimeoutMs } = this.#options
+    const onProblem = (message: string): void => {
+      if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > KEPT_PROBLEMS) this.problems.shift()
+    }
+    await peers.announce()
+    const running = await RunningQuery.open(
+      query,
+      { ...environment(), onProblem },
+      { sessionTimeoutMs, applicationServer: peers.address, askServer: (to, path) => peers.ask(to, query.id, path) },
+    )
+    if (this.#isStopped) return
+    this.running = running
+    try {
+      const recover = async (): Promise<void> => {
+        if (this.error !== null && (await running.caughtUp())) this.error = null
+      }
+      await Promise.all([running.run(), recover()])
+    } finally {
+      this.running = null
+      await running.close()
+    }
+  }
+}
+
+export class Runners {
+  readonly #options: RunnersOptions
+  readonly #runners = new Map<string, Runner>()
+  readonly #stopping = new Set<Promise<void>>()
+  #isClosed = false
+
+  constructor(options: RunnersOptions) {
+    this.#options = options
+  }
+
+  /** Starts and stops queries, so that those of the catalog run. */
+  follow(): void {
+    const queries = this.#isClosed ? new Map<string, PersistentQuery>() : this.#options.log.catalog.queries
+    for (const [id, runner] of this.#runners) {
+      if (queries.has(id)) continue
+      this.#runners.delete(id)
+      const stopping: Promise<void> = runner
+        .stop()
+        .catch(() => {})
+        .then(() => void this.#stopping.delete(stopping))
+      this.#stopping.add(stopping)
+    }
+    for (const [id, query] of queries)
+      if (!this.#runners.has(id)) this.#runners.set(id, new Runner(query, this.#options))
+  }
+
+  stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems'>> {
+    return this.#runners.get(id) ?? { running: null, error: null, problems: [] }
+  }
+
+  /**
+   * Deletes the state of ended queries. That fails until all servers have stopped them, so it tries for `limitMs`.
+   * What remains is tried again before the next change.
+   */
+  async cleanUp(limitMs: number): Promise<void> {
+    const { environment, log } = this.#options
+    const { kafka } = environment()
+    const { clock, logger } = kafka.engine.world
+    const end = clock.monotonic() + limitMs
+    await Promise.all(this.#stopping)
+    for (const applicationId of [...log.leftovers]) {
+      while (log.leftovers.has(applicationId) && !this.#isClosed) {
+        try {
+          await cleanUp(kafka, applicationId)
+          await log.noteCleaned(applicationId)
+        } catch (error) {
+          if (clock.monotonic() >= end) {
+            logger.log('warn', 'the state of an ended query is not deleted yet', {
+              applicationId,
+              error: String(error),
+            })
+            break
+          }
+          await sleep(clock, CLEAN_PAUSE_MS)
+        }
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.follow()
+    await Promise.all(this.#stopping)
+  }
+}

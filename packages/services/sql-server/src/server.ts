@@ -1,0 +1,89 @@
+import type { IncomingMessage } from 'node:http'
+import type { Kafka } from '@ottla/client'
+import { Caller, Callers, type CallersOptions } from '@ottla/gateway/callers'
+import type { App } from '@ottla/http'
+import { sqlApp } from './http/app.ts'
+import type { Bindings } from './http/requests.ts'
+import { DEFAULT_LIMITS, type Limits } from './limits.ts'
+import { Peers } from './queries/peers.ts'
+import { Runners } from './queries/runners.ts'
+import { Selects } from './queries/selects.ts'
+import { CommandLog } from './statements/command-log.ts'
+
+const SESSION_TIMEOUT_MS = 10_000
+
+/** `kafka` and the clients of `connect` must have the option `registry`. */
+export interface SqlServerOptions extends CallersOptions {
+  /** The account of the server. It stores the commands, and runs the persistent queries. `close` closes it. */
+  readonly kafka: Kafka
+  /** Where other servers reach this one, without a slash at its end. */
+  readonly ownUrl: string
+  /** Returns the address of the sender. */
+  readonly hostOf: (request: IncomingMessage) => string
+  /** If a server dies, the others take over its work after this time, in ms. Default 10 s. */
+  readonly sessionTimeoutMs?: number | undefined
+  readonly limits?: Partial<Limits> | undefined
+}
+
+export class SqlServer {
+  readonly app: App<Bindings>
+  readonly options: SqlServerOptions
+  readonly clusterId: string
+  readonly limits: Limits
+  readonly log: CommandLog
+  readonly callers: Callers
+  readonly peers: Peers
+  readonly runners: Runners
+  readonly selects: Selects
+  #health: Promise<boolean> | null = null
+
+  /** Resolves when the stored queries have been started. Rejects with KafkaError. */
+  static async start(options: SqlServerOptions): Promise<SqlServer> {
+    let server: SqlServer | undefined
+    try {
+      server = new SqlServer(options, (await options.kafka.admin().cluster.describe()).clusterId)
+      await server.log.start()
+      return server
+    } catch (error) {
+      await (server ?? options.kafka).close()
+      throw error
+    }
+  }
+
+  private constructor(options: SqlServerOptions, clusterId: string) {
+    const { kafka, ownUrl, clock, sessionTimeoutMs = SESSION_TIMEOUT_MS } = options
+    this.options = options
+    this.clusterId = clusterId
+    this.limits = { ...DEFAULT_LIMITS, ...options.limits }
+    const log = new CommandLog(kafka)
+    const own = new Caller(null, kafka)
+    const environment = () => ({ kafka, registry: own.registry! })
+    this.log = log
+    this.peers = new Peers(ownUrl, log, clock)
+    this.runners = new Runners({ environment, log, peers: this.peers, sessionTimeoutMs })
+    this.selects = new Selects(this.limits)
+    this.callers = new Callers(options)
+    this.app = sqlApp(this)
+    log.onChange = () => this.runners.follow()
+  }
+
+  /** True if the server reaches the cluster and its commands. Questions at the same time share one check. */
+  isHealthy(): Promise<boolean> {
+    this.#health ??= this.log
+      .catchUp()
+      .then(
+        () => true,
+        () => false,
+      )
+      .finally(() => (this.#health = null))
+    return this.#health
+  }
+
+  /** The persistent queries commit, and the other servers take over. */
+  async close(): Promise<void> {
+    await this.callers.close()
+    await this.runners.close()
+    await this.log.close()
+    await this.options.kafka.close()
+  }
+}

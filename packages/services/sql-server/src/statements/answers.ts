@@ -1,0 +1,131 @@
+/** `show`, `describe` and `explain` in the shapes of ksqlDB, with only what the caller may see. */
+import {
+  type Answer,
+  answerTo,
+  type Column,
+  type PersistentQuery,
+  rowsOf,
+  type Source,
+  type SqlType,
+  type Statement,
+} from '@ottla/sql'
+import type { Entity, EntityBody, FieldInfo, QueryInfo, SchemaInfo, SourceInfo } from '@ottla/sql/client'
+import type { Call } from '../call.ts'
+import { Rights, topicsOf } from './rights.ts'
+
+type Question = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
+
+export async function answer(question: Question, call: Call): Promise<EntityBody & Pick<Entity, 'rows'>> {
+  const { log, runners } = call.server
+  const all = await answerTo(question, log.catalog, call.environment)
+  const rights = await Rights.of(call.caller.kafka, topicsIn(all))
+  const shown = visible(all, rights)
+  const infoOf = (query: PersistentQuery): QueryInfo => {
+    const { id, statement, sink, sources, applicationId } = query
+    const { error, problems } = runners.stateOf(id)
+    const state = error === null ? 'RUNNING' : 'ERROR'
+    // Messages can have values of records.
+    const mayKnow = !query.unmask && sources.every(({ topic }) => rights.mayRead(topic))
+    const isHidden = !mayKnow && call.caller.id !== ''
+    return {
+      id,
+      queryString: statement,
+      sinks: [sink.name],
+      sinkKafkaTopics: [sink.topic],
+      queryType: 'PERSISTENT',
+      state,
+      statusCount: { [state]: 1 },
+      applicationId,
+      sources: sources.map(({ name }) => name),
+      sourceKafkaTopics: sources.map(({ topic }) => topic),
+      error: error !== null && isHidden ? 'The log of the server has the reason' : error,
+      problems: isHidden ? [] : problems,
+    }
+  }
+  const body = bodyOf(shown, infoOf)
+  const states = body['@type'] === 'queries' ? body.queries.map(({ id, state, error }) => ({ id, state, error })) : []
+  return { ...body, rows: rowsOf(shown).map((row, at) => ({ ...states[at], ...row })) }
+}
+
+function topicsIn(found: Answer): string[] {
+  if ('sources' in found) return found.sources.map(({ topic }) => topic)
+  if (found.type === 'queries') return found.queries.flatMap(topicsOf)
+  if (found.type === 'plan') return found.query === null ? [] : topicsOf(found.query)
+  return found.type === 'source' ? [found.source.topic, ...[...found.readers, ...found.writers].flatMap(topicsOf)] : []
+}
+
+function visible(found: Answer, rights: Rights): Answer {
+  const only = (queries: readonly PersistentQuery[]) => queries.filter(({ sink }) => rights.maySee(sink.topic))
+  if ('sources' in found) return { ...found, sources: found.sources.filter(({ topic }) => rights.maySee(topic)) }
+  if (found.type === 'queries') return { ...found, queries: only(found.queries) }
+  const topic = found.type === 'source' ? found.source.topic : found.type === 'plan' && found.query?.sink.topic
+  if (typeof topic === 'string' && !rights.maySee(topic)) rights.need('READ', topic)
+  return found.type === 'source' ? { ...found, readers: only(found.readers), writers: only(found.writers) } : found
+}
+
+function bodyOf(found: Answer, infoOf: (query: PersistentQuery) => QueryInfo): EntityBody {
+  switch (found.type) {
+    case 'streams':
+      return { '@type': 'streams', streams: found.sources.map(sourceInfo) }
+    case 'tables':
+      return { '@type': 'tables', tables: found.sources.map(sourceInfo) }
+    case 'queries':
+      return { '@type': 'queries', queries: found.queries.map(infoOf) }
+    case 'functions':
+      return { '@type': 'function_names', functions: found.functions }
+    case 'topics': {
+      const topics = found.topics.map(({ name, partitions, replicas }) => ({
+        name,
+        replicaInfo: Array.from({ length: partitions }, () => replicas),
+      }))
+      return { '@type': 'kafka_topics', topics }
+    }
+    case 'source': {
+      const { source, readers, writers } = found
+      const sourceDescription = {
+        ...sourceInfo(source),
+        windowType: source.window?.type.toUpperCase() ?? null,
+        fields: source.columns.map(fieldOf),
+        readQueries: readers.map(infoOf),
+        writeQueries: writers.map(infoOf),
+        timestamp: source.timestamp?.column ?? '',
+        statement: source.statement,
+      }
+      return { '@type': 'sourceDescription', sourceDescription }
+    }
+    case 'plan': {
+      const info = found.query && infoOf(found.query)
+      const queryDescription = {
+        id: info?.id ?? '',
+        statementText: info?.queryString ?? '',
+        fields: found.columns.map(fieldOf),
+        sources: info?.sources ?? [],
+        sinks: info?.sinks ?? [],
+        topology: found.topology,
+        state: info?.state ?? null,
+        queryErrors: info?.error ? [{ errorMessage: info.error }] : [],
+      }
+      return { '@type': 'queryDescription', queryDescription }
+    }
+  }
+}
+
+function sourceInfo({ kind, name, topic, key, value, window }: Source): SourceInfo {
+  const type = kind === 'stream' ? 'STREAM' : 'TABLE'
+  return { type, name, topic, keyFormat: key.format, valueFormat: value.format, isWindowed: window !== null }
+}
+
+function fieldOf({ name, type, role }: Pick<Column, 'name' | 'type'> & { role?: Column['role'] }): FieldInfo {
+  const field = { name, schema: schemaOf(type) }
+  return role === undefined || role === 'value' ? field : { ...field, type: role === 'key' ? 'KEY' : 'HEADER' }
+}
+
+function schemaOf(type: SqlType): SchemaInfo {
+  return {
+    type: type.kind,
+    fields: type.kind === 'STRUCT' ? type.fields.map(fieldOf) : null,
+    memberSchema: 'item' in type ? schemaOf(type.item) : null,
+    ...(type.kind === 'DECIMAL' &&
+      type.precision !== undefined && { parameters: { precision: type.precision, scale: type.scale ?? 0 } }),
+  }
+}

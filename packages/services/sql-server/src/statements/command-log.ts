@@ -1,0 +1,150 @@
+/** The topic that all servers of a cluster share. Each command has a key of its own, so compaction keeps all. */
+import { randomUuid, type Timer } from '@ottla/base'
+import type { Kafka } from '@ottla/client'
+import { TopicLog, topicRights } from '@ottla/client/internal'
+import { Catalog, type Command } from '@ottla/sql'
+import { COMMANDS_TOPIC, type CommandStatus } from '@ottla/sql/client'
+
+/** While the topic is missing, a server looks for it after each such time in ms. */
+const LOOK_MS = 2000
+
+export interface Entry {
+  readonly command: Command
+  /** As in ksqlDB: ``stream/`ORDERS`/create``. */
+  readonly commandId: string
+  /** The id of the caller. Empty without a login. */
+  readonly author: string
+  /** If the catalog has another version, the command does not count, because its permissions were checked for this. */
+  readonly version: number | null
+}
+
+export interface Peer {
+  readonly url: string
+  readonly publicKey: string
+}
+
+export class CommandLog {
+  catalog: Catalog = Catalog.EMPTY
+  /** Who has declared each source. */
+  readonly authors: Map<string, string> = new Map()
+  /** By the ids of commands. */
+  readonly statuses: Map<string, CommandStatus> = new Map()
+  /** The application ids of ended queries whose state is not deleted yet. */
+  readonly leftovers: Set<string> = new Set()
+  /** The servers that have run queries, by `host:port`. */
+  readonly peers: Map<string, Peer> = new Map()
+  /** Called after changes of the catalog, but not for those of the past. */
+  onChange: () => void = () => {}
+  readonly #kafka: Kafka
+  /** The commands of this server that are on their way, with their offset once they count. */
+  readonly #sent = new Map<string, number | null>()
+  #log: Promise<TopicLog> | null = null
+  #isOpen = false
+  #isClosed = false
+  #timer: Timer | null = null
+
+  constructor(kafka: Kafka) {
+    this.#kafka = kafka
+  }
+
+  async start(): Promise<void> {
+    await this.catchUp()
+    this.#lookLater()
+  }
+
+  /** Resolves when the catalog has all commands of all servers. Only the first command creates the topic. */
+  async catchUp(): Promise<void> {
+    if (this.#log === null && (await topicRights(this.#kafka.engine, COMMANDS_TOPIC)).isMissing) return
+    await (await this.#open()).catchUp()
+  }
+
+  /** Resolves to the offset of the command, or to null if another one was faster and stands in its way. */
+  async append(entry: Entry): Promise<number | null> {
+    const key = `command ${randomUuid(this.#kafka.engine.world.random)}`
+    this.#sent.set(key, null)
+    try {
+      await this.#write(key, entry)
+      return this.#sent.get(key) ?? null
+    } finally {
+      this.#sent.delete(key)
+    }
+  }
+
+  async noteCleaned(applicationId: string): Promise<void> {
+    await this.#write(`cleaned ${applicationId}`, {})
+  }
+
+  async notePeer(address: string, peer: Peer): Promise<void> {
+    await this.#write(`server ${address}`, peer)
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    await (await this.#log?.catch(() => null))?.close()
+  }
+
+  async #write(key: string, value: object): Promise<void> {
+    await (await this.#open()).append([[key, JSON.stringify(value)]])
+  }
+
+  #open(): Promise<TopicLog> {
+    if (this.#isClosed) return Promise.reject(new Error('this server stops'))
+    const apply = (key: string, value: string | null, { offset }: { offset: number }): void => {
+      if (value !== null) this.#apply(key, JSON.parse(value), offset)
+    }
+    this.#log ??= TopicLog.open(this.#kafka, { topic: COMMANDS_TOPIC, apply }).then(
+      (log) => {
+        this.#isOpen = true
+        this.onChange()
+        return log
+      },
+      (error: unknown) => {
+        this.#log = null
+        this.catalog = Catalog.EMPTY
+        throw error
+      },
+    )
+    return this.#log
+  }
+
+  #lookLater(): void {
+    if (this.#isOpen || this.#isClosed) return
+    // The next request reports an error that lasts.
+    const look = (): Promise<void> => this.catchUp().catch(() => {})
+    this.#timer = this.#kafka.engine.world.clock.schedule(LOOK_MS, () => void look().then(() => this.#lookLater()))
+  }
+
+  #apply(key: string, value: unknown, offset: number): void {
+    const [kind, name = ''] = key.split(' ')
+    if (kind === 'cleaned') this.leftovers.delete(name)
+    else if (kind === 'server') this.peers.set(name, value as Peer)
+    else if (kind !== 'command') throw new Error(`the key ${key.slice(0, 100)} is unknown`)
+    else if (this.#carryOut(value as Entry) && this.#sent.has(key)) this.#sent.set(key, offset)
+  }
+
+  #carryOut({ command, commandId, author, version }: Entry): boolean {
+    const before = this.catalog
+    if ((version ?? before.version) !== before.version || before.problemOf(command) !== null) return false
+    this.statuses.set(commandId, statusOf(command))
+    this.catalog = before.with(command)
+    if (command.type === 'create') this.authors.set(command.source.name, author)
+    for (const { id, applicationId } of before.queries.values())
+      if (!this.catalog.queries.has(id)) this.leftovers.add(applicationId)
+    for (const { applicationId } of this.catalog.queries.values()) this.leftovers.delete(applicationId)
+    if (this.#isOpen) this.onChange()
+    return true
+  }
+}
+
+export function statusOf(command: Command): CommandStatus {
+  const done = (message: string, queryId: string | null = null): CommandStatus => ({
+    status: 'SUCCESS',
+    message,
+    queryId,
+  })
+  if (command.type === 'terminate') return done('Query terminated.')
+  if (command.type === 'drop') return done(`Source \`${command.name}\` was dropped.`)
+  if (command.query !== null) return done(`Created query with ID ${command.query.id}`, command.query.id)
+  return done(command.type === 'create' && command.source.kind === 'table' ? 'Table created' : 'Stream created')
+}

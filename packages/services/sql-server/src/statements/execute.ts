@@ -1,0 +1,60 @@
+import { insertValues, parseScript, type Statement, withSetting } from '@ottla/sql'
+import type { Entity, EntityBody } from '@ottla/sql/client'
+import type { Call } from '../call.ts'
+import { ServerError, serverError } from '../errors.ts'
+import { answer } from './answers.ts'
+import { change } from './changes.ts'
+
+const MAX_STATEMENTS = 1000
+
+/** Throws ServerError. */
+export function statementsOf(script: string): Statement[] {
+  try {
+    const statements = parseScript(script)
+    if (statements.length > 0 && statements.length <= MAX_STATEMENTS) return statements
+    throw new ServerError(40_001, `a request must have between 1 and ${MAX_STATEMENTS} statements`)
+  } catch (error) {
+    throw serverError(error, script)
+  }
+}
+
+/** Runs the statements of `POST /ksql`. A failure has the results of the statements before it. */
+export async function execute(script: string, given: Call): Promise<Entity[]> {
+  const statements = statementsOf(script)
+  const select = statements.find(({ type }) => type === 'select')
+  if (select !== undefined)
+    throw serverError(new ServerError(40_002, 'send a "select" to /query or to /query-stream'), select.text)
+  const entities: Entity[] = []
+  let call = given
+  for (const statement of statements) {
+    try {
+      call.signal.throwIfAborted()
+      if (statement.type === 'set') call = { ...call, environment: withSetting(call.environment, statement) }
+      const body = await bodyOf(statement, call)
+      if (body !== null) entities.push({ ...body, statementText: `${statement.text};`, warnings: [] })
+    } catch (error) {
+      throw serverError(error, `${statement.text};`, entities)
+    }
+  }
+  return entities
+}
+
+async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | null> {
+  switch (statement.type) {
+    case 'set':
+    case 'select':
+      return null
+    case 'insert values':
+      await insertValues(statement, call.server.log.catalog, call.environment)
+      return null
+    case 'show':
+    case 'describe':
+    case 'explain':
+      return await answer(statement, call)
+    case 'create':
+    case 'insert select':
+    case 'drop':
+    case 'terminate':
+      return await change(statement, call)
+  }
+}

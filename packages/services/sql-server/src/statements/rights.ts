@@ -1,0 +1,52 @@
+/**
+ * Persistent queries run with the account of the server. So the server asks the brokers what the caller may do, before
+ * it does something for the caller.
+ */
+import type { Kafka } from '@ottla/client'
+import { rightsOfTopics, type TopicRights } from '@ottla/client/internal'
+import type { PersistentQuery } from '@ottla/sql'
+import { FORBIDDEN, ServerError } from '../errors.ts'
+
+export class Rights {
+  readonly #byTopic: ReadonlyMap<string, TopicRights>
+
+  private constructor(byTopic: ReadonlyMap<string, TopicRights>) {
+    this.#byTopic = byTopic
+  }
+
+  /** All other topics are forbidden. Rejects with KafkaError. */
+  static async of(kafka: Kafka, topics: Iterable<string>): Promise<Rights> {
+    const names = [...new Set(topics)]
+    const rights = names.length === 0 ? [] : await rightsOfTopics(kafka.engine, names)
+    return new Rights(new Map(names.map((name, at) => [name, rights[at]!])))
+  }
+
+  mayRead(topic: string): boolean {
+    return this.#byTopic.get(topic)?.mayRead === true
+  }
+
+  mayWrite(topic: string): boolean {
+    return this.#byTopic.get(topic)?.mayWrite === true
+  }
+
+  /** True if the caller may know the declarations of a topic, and the queries that write to it. */
+  maySee(topic: string): boolean {
+    return this.mayRead(topic) || this.mayWrite(topic)
+  }
+
+  /** Throws ServerError. */
+  need(operation: 'READ' | 'WRITE', topic: string): void {
+    if (operation === 'READ' ? this.mayRead(topic) : this.mayWrite(topic)) return
+    throw new ServerError(FORBIDDEN, `you need the permission ${operation} for the topic ${topic}`)
+  }
+
+  /** To start or to end a query. Throws ServerError. */
+  needQuery({ sources, sink }: PersistentQuery): void {
+    for (const { topic } of sources) this.need('READ', topic)
+    this.need('WRITE', sink.topic)
+  }
+}
+
+export function topicsOf({ sources, sink }: PersistentQuery): string[] {
+  return [...sources, sink].map(({ topic }) => topic)
+}
