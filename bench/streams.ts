@@ -4,17 +4,20 @@
  *     node bench/streams.ts [--only rates|restore] [--pairs 3] [--scale 0.1] [--out FILE]
  */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { Kafka, type ProducerRecord } from '@ottla/client'
+import { avro } from '@ottla/schema/serdes'
 import { jars, nodeBinary } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
+import { startChild, stopChild, until } from '../interop/harness/process.ts'
 import { freshStart } from '../interop/harness/targets/ottla.ts'
 import { inTurn } from './in-turn.ts'
 import { type Row, rowText, writeSection } from './report.ts'
-import type { ServerKind } from './servers.ts'
+import { ottlaCommand, type ServerKind } from './servers.ts'
+import { EVENT } from './streams/event.ts'
 
 const { values: options } = parseArgs({
   options: {
@@ -24,7 +27,8 @@ const { values: options } = parseArgs({
     out: { type: 'string', default: join(import.meta.dirname, 'results.md') },
   },
 })
-install(['kafka-streams'])
+// Apicurio's serdes bring Apache Avro.
+install(['kafka-streams', 'apicurio'])
 const scaled = (count: number): number => Math.round(count * Number(options.scale))
 const [MANY, LEFT, RIGHT, STATE] = [scaled(2_000_000), scaled(400_000), scaled(100_000), scaled(1_000_000)]
 const KEYS = 50_000
@@ -32,28 +36,35 @@ const STATE_BYTES = 1000
 
 interface Program extends Omit<Row, 'kafka' | 'ottla'> {
   readonly records: number
-  /** The names of the program in `Programs.java` and in `programs.ts`. */
-  readonly names: readonly [java: string, ottla: string]
+  /** Its name in `Programs.java` and in `programs.ts`. */
+  readonly name: string
 }
 
-function rate(what: string, names: Program['names'], records: number, goal: number | null): Program {
-  const policy = names[0] === 'cached' ? 'on' : 'off'
-  return { what: `${what}, records a second`, policy, better: 'more', goal, names, records }
+function rate(what: string, name: string, records: number, goal: number): Program {
+  return {
+    what: `${what}, records a second`,
+    policy: name.endsWith('-avro') ? 'Avro' : 'text',
+    better: 'more',
+    goal,
+    name,
+    records,
+  }
 }
 
 const rates = [
-  rate('filter', ['filter', 'filter'], MANY, 1),
-  rate('count by key', ['count', 'count'], LEFT, 1),
-  rate('count by key', ['cached', 'count'], LEFT, null),
-  rate('count in windows of a minute', ['window', 'window'], LEFT, 0.7),
-  rate('join of two streams', ['join', 'join'], LEFT + RIGHT, 0.7),
+  rate('filter', 'filter', MANY, 1),
+  ...['', '-avro'].flatMap((format) => [
+    rate('count by key', `count${format}`, LEFT, 1.2),
+    rate('count in windows of a minute', `window${format}`, LEFT, 1.2),
+    rate('join of two streams', `join${format}`, LEFT + RIGHT, 1.2),
+  ]),
 ]
 const restore: Program = {
   what: `restore ${(STATE * STATE_BYTES) / 1e6} MB of state, s`,
   policy: '-',
   better: 'less',
   goal: 0.5,
-  names: ['restore', 'restore'],
+  name: 'restore',
   records: STATE,
 }
 
@@ -71,7 +82,7 @@ function mixed(n: number): number {
   return Math.imul(n ^ (n >>> 7), 0x9e3779b1) >>> 0
 }
 
-async function fillTopics(kafka: Kafka, programs: readonly Program[]): Promise<void> {
+async function fillTopics(kafka: Kafka, registry: string, programs: readonly Program[]): Promise<void> {
   const start = Date.now() - 3_600_000
   const event = (everyMs: number, seed: number) => (n: number) => ({
     key: `key-${mixed(n + seed) % KEYS}`,
@@ -87,13 +98,34 @@ async function fillTopics(kafka: Kafka, programs: readonly Program[]): Promise<v
     await fill(kafka, 'many', MANY, event(1, 0))
     await fill(kafka, 'left', LEFT, event(1, 0))
     await fill(kafka, 'right', RIGHT, event(LEFT / RIGHT, MANY))
+    const serde = avro(EVENT, { registry })
+    for (const [topic, count, make] of [
+      ['left-avro', LEFT, event(1, 0)],
+      ['right-avro', RIGHT, event(LEFT / RIGHT, MANY)],
+    ] as const) {
+      const context = { topic, part: 'value' } as const
+      await serde.prepare(context)
+      await fill(kafka, topic, count, (n) => {
+        const { key, value, timestamp } = make(n)
+        const fields = {
+          id: n,
+          customer: key,
+          state: 'PAID',
+          amount: n / 100,
+          items: n % 7,
+          note: value.slice(30),
+        } as const
+        return { key, value: serde.serialize(fields, context) as Buffer, timestamp }
+      })
+    }
   }
 }
 
 const work = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const execute = promisify(execFile)
+const classPath = [work, jars('streams-4.4.0'), ...globSync(jars('apicurio').replace('*', 'avro-*'))].join(':')
 const commands = {
-  kafka: ['java', '-Xmx2G', '-cp', `${work}:${jars('streams-4.4.0')}`, 'Programs'],
+  kafka: ['java', '-Xmx2G', '-cp', classPath, 'Programs'],
   ottla: [nodeBinary, join(import.meta.dirname, 'streams', 'programs.ts')],
 } as const
 
@@ -103,16 +135,16 @@ async function measure(
   bootstrap: string,
   run: string,
   programs: readonly Program[],
+  env: NodeJS.ProcessEnv,
 ): Promise<number[]> {
-  const wanted = programs.map(({ names, records }) => `${names[side === 'kafka' ? 0 : 1]}=${records}`)
-  const different = [...new Set(wanted)]
+  const wanted = programs.map(({ name, records }) => `${name}=${records}`)
   const [command, ...args] = commands[side]
   const state = join(work, 'state')
-  const { stdout } = await execute(command, [...args, bootstrap, state, run, ...different])
+  const { stdout } = await execute(command, [...args, bootstrap, state, run, ...wanted], { env })
   rmSync(state, { recursive: true })
   const figures = stdout.trim().split('\n').map(Number)
   if (figures.some(Number.isNaN)) throw new Error(`a program has not read all records: ${stdout}`)
-  return wanted.map((one) => figures[different.indexOf(one)]!)
+  return figures
 }
 
 const programs = [...(options.only === 'restore' ? [] : rates), ...(options.only === 'rates' ? [] : [restore])]
@@ -121,12 +153,15 @@ const broker = await freshStart({
   'group.initial.rebalance.delay.ms': 0,
   'group.streams.initial.rebalance.delay.ms': 0,
 })
+const server = startChild(nodeBinary, [...ottlaCommand(), 'registry', '-b', broker.bootstrap, '--port', '0'])
 try {
+  const registry = await until('the registry', 60_000, () => /http:\/\/[\d.:]+/.exec(server.output())?.[0])
+  const env = { ...process.env, REGISTRY: registry, EVENT_SCHEMA: JSON.stringify(EVENT) }
   await using kafka = new Kafka({ brokers: [broker.bootstrap] })
   const source = join(import.meta.dirname, 'streams', 'Programs.java')
-  await Promise.all([execute('javac', ['-cp', jars('streams-4.4.0'), '-d', work, source]), fillTopics(kafka, programs)])
+  await Promise.all([execute('javac', ['-cp', classPath, '-d', work, source]), fillTopics(kafka, registry, programs)])
   const both = await inTurn('streams', Number(options.pairs), (side, run) =>
-    measure(side, broker.bootstrap, run, programs),
+    measure(side, broker.bootstrap, run, programs, env),
   )
   const rows = programs.map((program, at) => ({ ...program, ...both((figures) => figures[at]!) }))
   const write = (heading: string, wanted: readonly Row[], text: readonly string[]): void => {
@@ -136,7 +171,7 @@ try {
       'Both have one thread and `at_least_once`, and use the same Ottla broker on this machine.',
       ...text,
       '',
-      "| | Java's cache | Kafka Streams | Ottla | ratio | goal | runs |",
+      '| | values | Kafka Streams | Ottla | ratio | goal | runs |',
       '| --- | --- | --- | --- | --- | --- | --- |',
       ...wanted.map(rowText),
     ])
@@ -146,7 +181,8 @@ try {
     rows.filter(({ better }) => better === 'more'),
     [
       `The filter reads ${MANY} records, the counts ${LEFT}, and the join ${LEFT + RIGHT}. The first quarter is not measured. A record has 100 bytes and one of ${KEYS} keys.`,
-      'With its cache, which is its default, Java writes only some of the changes of a key. Ottla has no such cache. Without it, both write the same records.',
+      'Both have their defaults: a record cache of 10 MiB, and a commit every 30 s. All keys of the count fit into the cache, so its rows show no writes. The windows do not fit.',
+      "With Avro, Ottla uses its serde with a registry. Java uses `GenericRecord` of Apache Avro without a registry, because Maven Central does not have Confluent's serde.",
     ],
   )
   write(
@@ -161,6 +197,7 @@ try {
     ],
   )
 } finally {
+  await stopChild(server)
   await broker.kill()
   for (const dir of [work, broker.dir]) rmSync(dir, { recursive: true, force: true })
 }

@@ -2,36 +2,42 @@
  * The programs that `bench/streams.ts` measures. `Programs.java` has the same ones. Prints a line for each: the records
  * a second after the first quarter, or the seconds for `restore`.
  *
- *     node programs.ts BOOTSTRAP STATE_DIR RUN NAME=RECORDS...
+ *     REGISTRY=URL node programs.ts BOOTSTRAP STATE_DIR RUN NAME=RECORDS...
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Kafka, string } from '@ottla/client'
+import { Kafka, type Serde, string } from '@ottla/client'
+import { avro } from '@ottla/schema/serdes'
 import { JoinWindows, KafkaStreams, type KStream, StreamsBuilder, TimeWindows } from '@ottla/streams'
+import { EVENT } from './event.ts'
 
 const [bootstrap, stateDir, run, ...wanted] = process.argv.slice(2) as [string, string, string, ...string[]]
 
 function build(name: string, seen: () => void): StreamsBuilder {
   const builder = new StreamsBuilder({ value: string() })
-  const input = (topic: string): KStream<string, string> => builder.stream<string, string>(topic).peek(seen)
-  if (name === 'restore') builder.table('empty', { store: 'state' })
-  else if (name === 'filter') {
-    input('many')
-      .filter((_key, value) => value[0]! < '5')
-      .to('out')
-  } else if (name === 'join') {
-    input('left')
-      .join(input('right'), (one, other) => one + other, new JoinWindows({ beforeMs: 10_000 }))
-      .to('out')
-  } else {
-    const grouped = input('left').groupByKey()
-    if (name === 'count') grouped.count().toStream().to('out')
+  const [kind, format] = name.split('-')
+  const add = <V>(suffix: string, value: Serde<V>, joiner: (one: V, other: V) => V): void => {
+    const input = (topic: string): KStream<string, V> => builder.stream<string, V>(topic + suffix, { value }).peek(seen)
+    const left = input('left')
+    if (kind === 'count') left.groupByKey().count().toStream().to('out')
+    else if (kind === 'join')
+      left.join(input('right'), joiner, new JoinWindows({ beforeMs: 10_000 })).to('out', { value })
     else
-      grouped
+      left
+        .groupByKey()
         .windowedBy(new TimeWindows({ sizeMs: 60_000 }))
         .count()
         .toStream()
         .to('out')
   }
+  if (name === 'restore') builder.table('empty', { store: 'state' })
+  else if (name === 'filter')
+    builder
+      .stream<string, string>('many')
+      .peek(seen)
+      .filter((_key, value) => value[0]! < '5')
+      .to('out')
+  else if (format === 'avro') add('-avro', avro(EVENT), (one, { note }) => ({ ...one, note }))
+  else add('', string(), (one, other) => one + other)
   return builder
 }
 
@@ -52,7 +58,7 @@ async function measure(name: string, records: number): Promise<number> {
     if (++count === quarter) began = performance.now()
     if (count === records) resolve((records - quarter) / ((performance.now() - began) / 1000))
   })
-  await using kafka = new Kafka({ brokers: [bootstrap] })
+  await using kafka = new Kafka({ brokers: [bootstrap], registry: process.env['REGISTRY']! })
   const applicationId = name === 'restore' ? name : `${name}-${run}`
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId, stateDir })
   const failed = streams.run().then(() => Number.NaN)

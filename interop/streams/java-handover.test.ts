@@ -104,6 +104,8 @@ async function ours(work: Work, numStandbyReplicas = 0): Promise<string | null> 
     groupProtocol: protocol,
     applicationServer: '127.0.0.1:7071',
     numStandbyReplicas,
+    // Without a cache, each word gives a record.
+    statestoreCacheMaxBytes: 0,
   })
   restored = () => streams.metrics().restoredRecords
   let problem: string | null = null

@@ -1,6 +1,6 @@
 // Two processes of `ottla/streams` with two threads each add up many numbers, by key and by window, with
 // exactly_once_v2 and their state on disk. One of them is killed ten times (kill -9), and starts again. Each number
-// must be in each of its sums exactly once.
+// must be in each of its sums exactly once. The sums by window go through the record cache, and those by key do not.
 
 import { join } from 'node:path'
 import { Kafka, string, topic } from '@ottla/client'
@@ -60,6 +60,9 @@ async function sendUpTo(end: number): Promise<void> {
 }
 
 const found = new Map<string, Sum>()
+const isCached = (key: string): boolean => key.includes('@')
+const repeated: string[] = []
+/** Only those without the cache. */
 let results = 0
 const reader = kafka.consumer({
   topics: [topic('sums', form)],
@@ -68,8 +71,11 @@ const reader = kafka.consumer({
 })
 const reading = reader.run({
   eachBatch: ({ records }) => {
-    for (const { key, value } of records) add(found, key!, () => value!)
-    results += records.length
+    for (const { key, value } of records) {
+      if (value! <= (found.get(key!)?.total ?? 0)) repeated.push(`${key} is ${value} again`)
+      add(found, key!, () => value!)
+      if (!isCached(key!)) results++
+    }
   },
 })
 
@@ -107,28 +113,31 @@ test(`the sums of ${RECORDS} records are exact after ${KILLS} kills in a ${group
   await until('the start of all threads', allThreadsWork)
   const part = Math.ceil(RECORDS / (KILLS + 1))
   for (let kill = 0; kill < KILLS; kill++) {
-    // Each record has two results. The kill comes in the middle of a part, while transactions are open.
-    const middle = 2 * sent + part / 2
+    // Each record has one such result. The kill comes in the middle of a part, while transactions are open.
+    const middle = sent + part / 4
     const sending = sendUpTo(sent + part)
     await until(`kill ${kill + 1}`, () => results >= middle)
     const n = kill % 2
     children[n]!.process.kill('SIGKILL')
-    console.log(`killed process ${n} after ${results} of ${2 * sent} results`)
+    console.log(`killed process ${n} after ${results} of ${sent} results`)
     await children[n]!.exited
     children[n] = launch(n)
     await sending
     // Otherwise the next kill could hit a process that has no tasks yet.
-    await until('the return of the process', async () => results >= 2 * sent && (await allThreadsWork()))
+    await until('the return of the process', async () => results >= sent && (await allThreadsWork()))
   }
   await sendUpTo(RECORDS)
-  await until('the last result', () => results >= 2 * RECORDS)
+  await until('the last result', () => results >= RECORDS)
+  await until('the last window', () => [...expected].every(([key, { total }]) => (found.get(key)?.total ?? 0) >= total))
   for (const child of children) child.process.kill('SIGKILL')
   await reader.close()
   await reading
 
   const wrong = [...new Set([...expected.keys(), ...found.keys()])].flatMap((key) => {
-    const [should, is] = [expected, found].map((sums) => JSON.stringify(sums.get(key)))
+    const [should, is] = [expected, found].map((sums) =>
+      JSON.stringify(isCached(key) ? sums.get(key)?.total : sums.get(key)),
+    )
     return should === is ? [] : `${key} is ${is}, not ${should}`
   })
-  expect(wrong).toHaveLength(0)
+  expect([...wrong, ...repeated]).toEqual([])
 })

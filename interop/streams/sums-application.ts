@@ -12,7 +12,7 @@ export default function adder(): KafkaStreams {
   const add = (sum: number, value: number): number => sum + value
   // The new key needs a repartition topic, so records also move between the threads and processes.
   const groups = builder.stream<string, number>('numbers').groupBy((key) => key.slice(-3), { name: 'groups' })
-  groups.reduce(add, { store: 'sums' }).toStream().to('sums')
+  groups.reduce(add, { store: 'sums', caching: false }).toStream().to('sums')
   groups
     .windowedBy(new TimeWindows({ sizeMs: 100_000, graceMs: 3_600_000 }))
     .reduce(add, { store: 'window-sums' })

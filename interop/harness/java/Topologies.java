@@ -66,6 +66,7 @@ import org.apache.kafka.streams.processor.api.Processor;
 import org.apache.kafka.streams.processor.api.ProcessorContext;
 import org.apache.kafka.streams.processor.api.ProcessorSupplier;
 import org.apache.kafka.streams.processor.api.Record;
+import org.apache.kafka.streams.processor.internals.StreamTask;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.StoreBuilder;
 import org.apache.kafka.streams.state.Stores;
@@ -553,37 +554,64 @@ public final class Topologies {
 
   public static void main(String[] args) throws Exception {
     List<String> input = Files.readAllLines(Path.of(args[0]), StandardCharsets.UTF_8);
-    for (Map.Entry<String, Consumer<StreamsBuilder>> entry : topologies().entrySet()) {
-      StreamsBuilder builder = new StreamsBuilder();
-      entry.getValue().accept(builder);
-      System.out.println("# " + entry.getKey());
-      run(builder.build(), input);
-    }
-    for (Map.Entry<String, Topology> entry : plainTopologies().entrySet()) {
-      System.out.println("# " + entry.getKey());
-      run(entry.getValue(), input);
+    // Each further argument is the size of the cache and the number of records for each commit: `1000,25`.
+    for (String mode : Arrays.copyOfRange(args, 1, args.length)) {
+      int[] numbers = Arrays.stream(mode.split(",")).mapToInt(Integer::parseInt).toArray();
+      for (Map.Entry<String, Consumer<StreamsBuilder>> entry : topologies().entrySet()) {
+        StreamsBuilder builder = new StreamsBuilder();
+        entry.getValue().accept(builder);
+        System.out.println("# " + mode + " " + entry.getKey());
+        run(builder.build(), input, numbers[0], numbers[1]);
+      }
+      for (Map.Entry<String, Topology> entry : plainTopologies().entrySet()) {
+        System.out.println("# " + mode + " " + entry.getKey());
+        run(entry.getValue(), input, numbers[0], numbers[1]);
+      }
     }
   }
 
-  private static void run(Topology topology, List<String> input) {
+  private static void run(Topology topology, List<String> input, int cacheBytes, int recordsPerCommit) throws Exception {
     System.out.println(topology.describe());
     Properties conf = new Properties();
     conf.put(StreamsConfig.APPLICATION_ID_CONFIG, "test");
     conf.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
     conf.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
-    // A cache would change the order of results.
-    conf.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
+    conf.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, cacheBytes);
     // Java looks for unmatched records of joins once a second of its clock, which stands still here.
     conf.put(StreamsConfig.InternalConfig.EMIT_INTERVAL_MS_KSTREAMS_OUTER_JOIN_SPURIOUS_RESULTS_FIX, 0L);
     conf.put(StreamsConfig.InternalConfig.EMIT_INTERVAL_MS_KSTREAMS_WINDOWED_AGGREGATION, 0L);
     try (TopologyTestDriver driver = new TopologyTestDriver(topology, conf, Instant.EPOCH)) {
+      String description = topology.describe().toString();
+      int processed = 0;
       for (String line : input) {
         String[] parts = line.split("\t");
-        if (!topology.describe().toString().contains(parts[0])) continue;
+        if (!description.contains(parts[0])) continue;
         Headers headers = new RecordHeaders().add("place", parts[3].getBytes(StandardCharsets.UTF_8));
+        Object partition = recordsPerCommit == 1 ? null : call(driver, "getInputTopicOrPatternPartition", parts[0]);
+        if (partition != null) {
+          // The driver commits after each record. This is its loop with fewer commits.
+          call(driver, "enqueueTaskRecord", parts[0], partition, Long.valueOf(parts[3]), bytes(parts[1]), bytes(parts[2]), headers);
+          var field = TopologyTestDriver.class.getDeclaredField("task");
+          field.setAccessible(true);
+          StreamTask task = (StreamTask) field.get(driver);
+          task.resumePollingForPartitionsWithAvailableSpace();
+          task.updateLags();
+          while (task.hasRecordsQueued() && task.isProcessable(0)) {
+            task.process(0);
+            task.maybePunctuateStreamTime();
+            if (++processed % recordsPerCommit == 0) {
+              call(driver, "commit", task.prepareCommit(true));
+              task.postCommit(true);
+            }
+            call(driver, "captureOutputsAndReEnqueueInternalResults");
+          }
+          continue;
+        }
         driver.createInputTopic(parts[0], new StringSerializer(), new StringSerializer())
             .pipeInput(new TestRecord<>(text(parts[1]), text(parts[2]), headers, Long.valueOf(parts[3])));
       }
+      // This commits.
+      driver.advanceWallClockTime(Duration.ZERO);
       driver.advanceWallClockTime(Duration.ofSeconds(1));
       for (String topic : new TreeSet<>(driver.producedTopicNames())) {
         var output = driver.createOutputTopic(topic, new ByteArrayDeserializer(), new ByteArrayDeserializer());
@@ -594,6 +622,16 @@ public final class Topologies {
           .mapToDouble(metric -> (double) metric.getValue().metricValue()).sum();
       System.out.println("dropped " + (long) dropped);
     }
+  }
+
+  private static Object call(TopologyTestDriver driver, String name, Object... args) throws Exception {
+    var method = Arrays.stream(TopologyTestDriver.class.getDeclaredMethods()).filter(one -> one.getName().equals(name)).findAny().get();
+    method.setAccessible(true);
+    return method.invoke(driver, args);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.equals("-") ? null : text.getBytes(StandardCharsets.UTF_8);
   }
 
   private static String text(String text) {

@@ -112,7 +112,7 @@ it('keeps each trace through async steps and the repartition topic of Streams', 
     .stream(topic('in', { key: string(), value: string() }))
     .mapValues((value) => inSpan(`lookup ${value}`, async () => value), { value: string() })
     .groupBy((_, value) => value, { key: string(), name: 'by' })
-    .count()
+    .count({ caching: false })
     .toStream()
     .to('out')
   const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app', commitIntervalMs: 10 })

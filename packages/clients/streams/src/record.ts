@@ -5,7 +5,7 @@ export interface Origin {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** The input record itself. Undefined after `suppress`, which keeps only its place. */
+  /** The input record itself. Undefined after `suppress` and the record cache, which keep only its place. */
   readonly record?: RawRecord
 }
 

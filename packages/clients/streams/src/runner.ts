@@ -5,6 +5,7 @@ import type { ExceptionHandlers } from './runtime/exception-handlers.ts'
 import { GlobalStore } from './runtime/global-store.ts'
 import { handled } from './runtime/ordered-calls.ts'
 import { type StreamsMetrics, Task } from './runtime/task.ts'
+import { checkCacheBytes } from './state/record-cache.ts'
 import type { StateStore } from './state/store.ts'
 import type { Topology } from './topology/topology.ts'
 
@@ -17,6 +18,12 @@ export interface TopologyRunnerOptions extends ExceptionHandlers {
   readonly now: () => number
   /** The URL of the registry for serdes of `ottla/schema`. */
   readonly registry?: string | RegistryConnection
+  /**
+   * The size of the record cache, in bytes. Default 0: no cache.
+   */
+  readonly statestoreCacheMaxBytes?: number
+  /** The number of records after which the cache is flushed, as by a commit. `punctuate` flushes too. Default 1. */
+  readonly recordsPerCommit?: number
   /** Default: no messages. */
   readonly logger?: Logger
 }
@@ -38,9 +45,12 @@ export class TopologyRunner {
   readonly #globalStores = new Map<string, StateStore>()
   readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
   #isStarted = false
+  #uncommitted = 0
 
   constructor(topology: Topology, options: TopologyRunnerOptions) {
     const { applicationId = 'local', now, logger = silentLogger } = options
+    const { statestoreCacheMaxBytes: maxBytes = 0 } = options
+    checkCacheBytes(maxBytes)
     this.#options = options
     const registry =
       typeof options.registry === 'string' ? connectRegistry({ url: options.registry }) : options.registry
@@ -54,6 +64,7 @@ export class TopologyRunner {
       ...common,
       nodes: topology.subTopologies().flatMap((part) => part.nodes),
       partition: 0,
+      cache: { maxBytes, bytes: 0 },
       globalStores: this.#globalStores,
       partitionCount: () => 1,
       send: (record) => this.#sent(record),
@@ -91,15 +102,15 @@ export class TopologyRunner {
     if (!this.reads(topic)) throw new StreamsError(`the topology does not read the topic "${topic}"`)
     if (!this.#isStarted) await this.#start()
     this.#enqueue(topic, record)
-    await this.#work()
+    await this.#work(this.#options.recordsPerCommit ?? 1)
   }
 
   /** Calls the timers of processors whose time on the wall clock has come. */
   async punctuate(): Promise<void> {
     if (!this.#isStarted) await this.#start()
     this.#task.punctuate()
-    await this.#task.settle()
-    await this.#work()
+    await this.#commit()
+    await this.#work(1)
   }
 
   /** Returns a store by its name, to look at its state. Throws StreamsError if there is none. */
@@ -110,14 +121,21 @@ export class TopologyRunner {
     throw new StreamsError(`there is no store "${name}": there are ${names.join(', ') || 'none'}`)
   }
 
-  async #work(): Promise<void> {
+  async #work(recordsPerCommit: number): Promise<void> {
     for (let next = this.#next(); next !== undefined; next = this.#next()) {
       const global = this.#globals.get(next.topic)
-      if (global === undefined) this.#task.process(next)
-      else await global.apply([next])
-      await this.#task.settle()
-      this.#task.offsetMetadata.noteCommitted()
+      if (global !== undefined) await global.apply([next])
+      else {
+        this.#task.process(next)
+        await (++this.#uncommitted < recordsPerCommit ? this.#task.finishCalls() : this.#commit())
+      }
     }
+  }
+
+  async #commit(): Promise<void> {
+    this.#uncommitted = 0
+    await this.#task.settle()
+    this.#task.offsetMetadata.noteCommitted()
   }
 
   /** Takes the oldest record of all inputs, as a task does. */

@@ -17,6 +17,29 @@ const order = typeOf({
   ],
 })
 
+it('resolves the fields once for each pair of schemas, and gives each record its own defaults', () => {
+  const recordOf = (...fields: object[]) => typeOf({ type: 'record', name: 'R', fields })
+  const [a, b] = [
+    { name: 'a', type: 'int' },
+    { name: '__proto__', type: 'int' },
+  ]
+  const reader = recordOf(a, b, { name: 'list', type: { type: 'array', items: 'int' }, default: [] })
+  let reads = 0
+  const watched = new Proxy(reader, {
+    get(target, name) {
+      if (name === 'fields') reads++
+      return Reflect.get(target, name) as unknown
+    },
+  })
+  const [writer, reversed] = [recordOf(a, b), recordOf(b, a)]
+  const read = (from: typeof writer) => decodeAvro(Buffer.of(2, 4), from, watched) as { list: number[] }
+  read(writer).list.push(1)
+  const once = reads
+  expect(JSON.stringify(read(writer))).toBe('{"a":1,"__proto__":2,"list":[]}')
+  expect(reads).toBe(once)
+  expect(JSON.stringify(read(reversed))).toBe('{"__proto__":1,"a":2,"list":[]}')
+})
+
 it('writes the bytes of the specification', () => {
   const value = { id: 'foo', state: 'SENT', lines: [{ a: null }], at: -64 }
   const bytes = encodeAvro(order, value)

@@ -6,11 +6,11 @@
 import { Decimal } from '@ottla/base'
 import { ByteReader, ByteWriter } from '../bytes.ts'
 import type { MakeTime } from '../times.ts'
-import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
-import { avroProblems } from './compatibility.ts'
+import { budgetForData, STEP, spend, withBudget } from '../work.ts'
 import { fromDefault } from './defaults.ts'
 import { decimalOf, haveSameUnit, timeUnitOf, unitName } from './logical.ts'
-import { type ArrayType, type Avro, type Enum, isNamed, type MapType, type RecordType } from './types.ts'
+import { branchFor, fieldsFor, symbolsFor } from './resolve.ts'
+import { type ArrayType, type Avro, type Enum, type MapType, type RecordType } from './types.ts'
 import { inUnion } from './unions.ts'
 
 const MAX_DEPTH = 1000
@@ -92,7 +92,7 @@ class Decoder {
       return reader === writer ? inUnion(writer, branch, this.read(branch, branch)) : this.read(branch, reader)
     }
     if (reader.kind === 'union') {
-      const branch = branchFor(reader.branches, writer)
+      const branch = branchFor(writer, reader)
       return inUnion(reader, branch, this.read(writer, branch))
     }
     switch (writer.kind) {
@@ -142,11 +142,9 @@ class Decoder {
   }
 
   #symbol(writer: Enum, reader: Enum): string {
-    const symbol = writer.symbols[Number(this.#in.long())]
+    const symbol = (reader === writer ? writer.symbols : symbolsFor(writer, reader))[Number(this.#in.long())]
     if (symbol === undefined) throw new RangeError(`the data has a symbol that "${writer.name}" does not have`)
-    return reader === writer || found(reader.symbols, (one) => one === symbol) !== undefined
-      ? symbol
-      : (reader.default ?? symbol)
+    return symbol
   }
 
   /** Blocks with a negative count also have their size in bytes. */
@@ -169,39 +167,27 @@ class Decoder {
   }
 
   #record(writer: RecordType, reader: RecordType): object {
-    const entries: [string, unknown][] = []
-    for (const field of writer.fields) {
+    const { written, missing } = fieldsFor(writer, reader)
+    const record: Record<string, unknown> = {}
+    for (const { field, wanted } of written) {
       this.field = field.name
-      const wanted =
-        reader === writer
-          ? field
-          : found(reader.fields, ({ name, aliases }) => name === field.name || aliases.includes(field.name))
-      const value = this.read(field.type, wanted?.type ?? field.type)
-      if (wanted !== undefined) entries.push([wanted.name, value])
+      const value = this.read(field.type, (wanted ?? field).type)
+      if (wanted !== undefined) setField(record, wanted.name, value)
     }
-    if (reader !== writer) {
-      spend(STEP * reader.fields.length)
-      const known = new Set(entries.map(([name]) => name))
-      for (const { name, type, default: fallback } of reader.fields) {
-        if (!known.has(name)) entries.push([name, fromDefault(type, fallback)])
-      }
-    }
-    return Object.fromEntries(entries)
+    spend(STEP * missing.length)
+    // Each record gets its own defaults, because the application may change them.
+    for (const { name, type, default: fallback } of missing) setField(record, name, fromDefault(type, fallback))
+    return record
   }
+}
+
+function setField(record: Record<string, unknown>, name: string, value: unknown): void {
+  if (name !== '__proto__') record[name] = value
+  else Object.defineProperty(record, name, { value, enumerable: true, writable: true, configurable: true })
 }
 
 /** Avro's rules of compatibility do not look at logical types, so microseconds would pass as milliseconds. */
 function checkUnits(writer: Avro, reader: Avro, field: string | null): void {
   if (haveSameUnit(writer, reader)) return
   throw new TypeError(`${field ?? 'the value'} was written as ${unitName(writer)}, but is read as ${unitName(reader)}`)
-}
-
-/** The same type is better than one that can also hold the value. */
-function branchFor(branches: readonly Avro[], writer: Avro): Avro {
-  const fitting = branches.filter((branch) => avroProblems(branch, writer).length === 0)
-  const sameKind = fitting.filter(({ kind }) => kind === writer.kind)
-  const best =
-    sameKind.find((one) => isNamed(one) && isNamed(writer) && one.name === writer.name) ?? sameKind[0] ?? fitting[0]
-  if (best === undefined) throw new TypeError(`the reader does not accept the type ${writer.kind}`)
-  return best
 }

@@ -47,6 +47,8 @@ export class RunningQuery {
     const waitingTopics = (): readonly string[] => this.#waiting
     this.streams = new KafkaStreams(topology, {
       processingGuarantee: 'exactly_once_v2',
+      // `emit changes` has a row for each change.
+      statestoreCacheMaxBytes: 0,
       ...options,
       kafka,
       applicationId,

@@ -59,7 +59,7 @@ test.each(['a restart', 'a standby replica'])(
       .groupByKey()
       .windowedBy(new TimeWindows({ sizeMs: 10 }))
       .emitStrategy('onWindowClose')
-      .count({ store: 'counts' })
+      .count({ store: 'counts', caching: false })
       .toStream()
       .forEach(({ key, window }, count) => found.push(`${key}@${window.start}: ${count}`))
     const start = (): KafkaStreams => {

@@ -39,7 +39,12 @@ test.each(['at_least_once', 'exactly_once_v2'] as const)(
     await using kafka = new Kafka({ brokers: server.brokers })
     const producer = kafka.producer()
     const order = (n: number) => ({ key: `${n}`, value: { region: n % 2 === 0 ? 'EU' : 'US' } })
-    const options = { applicationId: 'sales', processingGuarantee, repartitionPurgeIntervalMs: 0 }
+    const options = {
+      applicationId: 'sales',
+      processingGuarantee,
+      repartitionPurgeIntervalMs: 0,
+      statestoreCacheMaxBytes: 0,
+    }
     await producer.sendBatch(
       orders,
       Array.from({ length: 100 }, (_, n) => order(n)),

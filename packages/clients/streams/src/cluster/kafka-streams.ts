@@ -6,6 +6,7 @@ import { type Parts, Queries } from '../queries/queries.ts'
 import type { WindowRange } from '../queries/sent.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
+import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Window } from '../windows.ts'
 import { GlobalStores } from './global-stores.ts'
@@ -210,6 +211,7 @@ export class KafkaStreams {
     const { clock, logger } = kafka.engine.world
     const isExact = processingGuarantee === 'exactly_once_v2'
     const commitIntervalMs = this.#options.commitIntervalMs ?? (isExact ? 100 : 30_000)
+    const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
     const oldMembers = new OldMembers(clock, logger, applicationId)
     const transactionalId = isExact ? `${applicationId}-${threadId}` : null
@@ -241,6 +243,8 @@ export class KafkaStreams {
           reportIntervalMs,
           transactionalId,
           commitIntervalMs,
+          cacheMaxBytes: Math.floor(statestoreCacheMaxBytes / numStreamThreads),
+          flushesWhenIdle: !isExact && this.#options.commitIntervalMs === undefined,
           purgeIntervalMs,
           sessionTimeoutMs: this.#options.sessionTimeoutMs,
           applicationServer: this.#options.applicationServer,

@@ -1,6 +1,7 @@
 import type { Kafka } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 
 export interface KafkaStreamsOptions extends ExceptionHandlers {
@@ -16,8 +17,16 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * faster.
    */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
-  /** The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. */
+  /**
+   * The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. Each commit flushes the record
+   * cache. With the default of 30 s, the cache is also flushed when all input is processed.
+   */
   readonly commitIntervalMs?: number
+  /**
+   * The size of the record cache, in bytes. It combines the changes of each key of a table, so that the changelog and
+   * the next steps get only the last one. The threads of a process get equal parts. Default 10 MiB. 0 turns it off.
+   */
+  readonly statestoreCacheMaxBytes?: number
   /**
    * A directory for the state. After a restart, the application reads only the changes that it does not have. Without a
    * directory, the state is in memory, and the application reads all of it from the changelog topics.
@@ -76,6 +85,7 @@ const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | nu
   applicationId: null,
   processingGuarantee: ['at_least_once', 'exactly_once_v2'],
   commitIntervalMs: null,
+  statestoreCacheMaxBytes: null,
   stateDir: null,
   applicationServer: null,
   askServer: null,
@@ -109,6 +119,7 @@ function checkNames(options: KafkaStreamsOptions): void {
 /** Throws an error that says what to change. */
 export function checkOptions(options: KafkaStreamsOptions): void {
   checkNames(options)
+  checkCacheBytes(options.statestoreCacheMaxBytes ?? 0)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
   if (kafka?.engine === undefined) throw new StreamsError('set `kafka` to a `new Kafka({ brokers })` of ottla/client')
   if (applicationId === undefined) throw new StreamsError('set `applicationId` to a name for the application')

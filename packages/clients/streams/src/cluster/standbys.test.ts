@@ -1,4 +1,5 @@
 import { json, Kafka, string, topic } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
@@ -22,6 +23,18 @@ function start(kafka: Kafka, type: string) {
   return { streams, close, [Symbol.asyncDispose]: close }
 }
 
+/** Returns the number of records with the count 100, and that of all records. */
+async function readChangelog(kafka: Kafka): Promise<[last: number, all: number]> {
+  const ends = await kafka.admin().offsets.list('app-counts-changelog', 'end')
+  const counts: number[] = []
+  const ranges = ends.map(({ topic, partition, offset }) => ({ topic, partition, from: 0, to: offset }))
+  await readRanges(kafka, ranges, (records) => {
+    for (const { value } of records) counts.push(value!.readInt32BE(4))
+    return Promise.resolve(null)
+  })
+  return [counts.filter((count) => count === 100).length, counts.length]
+}
+
 test.each(['classic', 'streams'])(
   'a process of a %s group continues the tasks of another from its replicas',
   async (type) => {
@@ -41,7 +54,13 @@ test.each(['classic', 'streams'])(
       )
     await send(1000)
     const restored = () => [one, other].map(({ streams }) => streams.metrics().restoredRecords)
-    await vi.waitFor(() => expect(restored()[0]! + restored()[1]!).toBe(1000), patience)
+    await vi.waitFor(async () => {
+      const counts = [one, other].flatMap(({ streams }) => [...streams.store<string, number>('counts').all()])
+      expect(counts.map(({ value }) => value)).toEqual(Array.from({ length: 10 }, () => 100))
+      // The cache combines the changes. The replicas are complete when they have read the last one of each key.
+      const [last, all] = await readChangelog(kafka)
+      expect([last, restored()[0]! + restored()[1]!]).toEqual([10, all])
+    }, patience)
     const [, before] = restored()
     expect(before).toBeGreaterThan(0)
 

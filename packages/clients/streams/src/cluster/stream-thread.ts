@@ -5,6 +5,7 @@ import type { StateDir } from '@ottla/streams-state'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
 import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
 import { sourceTopics, topicName } from '../runtime/topic-names.ts'
+import type { CacheBudget } from '../state/record-cache.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 import { ActiveTask } from './active-task.ts'
@@ -37,6 +38,9 @@ export interface ThreadOptions {
   /** Set for exactly once. */
   readonly transactionalId: string | null
   readonly commitIntervalMs: number
+  readonly cacheMaxBytes: number
+  /** True if the record cache does not wait for a commit when all input is processed. Not for exactly once. */
+  readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
   readonly sessionTimeoutMs: number | undefined
   readonly globals: GlobalStores
@@ -53,6 +57,8 @@ export interface ThreadOptions {
 const RECORDS_AT_A_TIME = 500
 /** While records wait for others, look again after this time, in ms. */
 const LOOK_MS = 20
+/** The least time between two flushes of the record cache without a commit, in ms. */
+const IDLE_FLUSH_MS = 100
 
 /**
  * One member of the group, with its tasks. Rounds of processing, commits, and changes of the assignment never happen at
@@ -73,6 +79,8 @@ export class StreamThread {
   readonly #inputs = new Map<string, Input>()
   readonly #counts = new Map<string, StepCounts>()
   readonly #reports: Reports
+  readonly #cache: CacheBudget
+  #nextIdleFlush = 0
   #transaction: Transaction | null = null
   #last: Promise<unknown> = Promise.resolve()
   #nextCommit: number
@@ -86,6 +94,7 @@ export class StreamThread {
   constructor(options: ThreadOptions) {
     const { kafka, topology, applicationId, transactionalId, sessionTimeoutMs } = options
     this.#options = options
+    this.#cache = { maxBytes: options.cacheMaxBytes, bytes: 0 }
     this.#clock = kafka.engine.world.clock
     this.#parts = topology.subTopologies().map((part) => ({
       ...part,
@@ -216,11 +225,26 @@ export class StreamThread {
     const hasWork = !this.#outbox.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#begin()
     const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now))
+    if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
     await this.#outbox.send(this.#transaction)
     // The disk gets changes only after a commit.
     const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
     if (now >= this.#nextCommit || isFull) await this.#commit()
     return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  get #wantsIdleFlush(): boolean {
+    return this.#options.flushesWhenIdle && this.#cache.bytes > 0
+  }
+
+  /** Otherwise the first result of a new application would come after 30 s. */
+  #flushIfIdle(now: number): void {
+    if (!this.#wantsIdleFlush || now < this.#nextIdleFlush) return
+    const { paused } = this.#consumer
+    const isPaused = ({ topic }: TopicPartition): boolean => paused.some((one) => one.topic === topic)
+    if (this.#consumer.lag().some((lag) => (lag.records ?? 0) > 0 && !isPaused(lag))) return
+    this.#nextIdleFlush = now + IDLE_FLUSH_MS
+    for (const { task } of this.tasks.values()) task.flushCaches()
   }
 
   #resumeWaiting(): void {
@@ -236,7 +260,7 @@ export class StreamThread {
 
   /** Waits for new records, or until something else is due. */
   async #rest(): Promise<void> {
-    const isWaiting = [...this.tasks.values()].some((task) => task.isWaiting)
+    const isWaiting = this.#wantsIdleFlush || [...this.tasks.values()].some((task) => task.isWaiting)
     const untilCommit = Math.max(0, this.#nextCommit - this.#clock.monotonic())
     if (!this.#isAwake) {
       await new Promise<void>((resolve) => {
@@ -270,7 +294,11 @@ export class StreamThread {
 
   /** Stores the offsets of all tasks. Before that, all their output must be stored. */
   async #commit(isLast = false): Promise<void> {
-    for (const { task } of this.tasks.values()) await task.finishCalls()
+    for (const { task } of this.tasks.values()) await task.drain()
+    // Tasks that were lost have not given their part back.
+    this.#cache.bytes = 0
+    // A timer may have changed a cache without any output, and so without a transaction.
+    if (!this.#outbox.isEmpty) await this.#begin()
     // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are
     // not stored before.
     if (this.#transaction === null) await this.#outbox.flush(null)
@@ -353,6 +381,7 @@ export class StreamThread {
       handlers,
       metrics,
       counts: this.#counts,
+      cache: this.#cache,
       spans: new Spans(kafka.engine, applicationId),
       partitionCount: (topic) =>
         kafka.engine.metadata.topic(topic)?.partitions.length ??

@@ -25,5 +25,7 @@ const streams = new KafkaStreams(builder.build(), {
   processingGuarantee: 'exactly_once_v2',
   stateDir: stateDir!,
   sessionTimeoutMs: 2000,
+  // The test looks at each sum.
+  statestoreCacheMaxBytes: 0,
 })
 process.stdin.resume().once('end', () => void streams.run())

@@ -1,9 +1,10 @@
 import { NO_HEADERS, type StreamRecord } from '../record.ts'
-import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
+import type { ProcessorSupplier, Step } from '../runtime/processor.ts'
 import type { Session, SessionStore } from '../state/session-store.ts'
 import type { SessionWindows, Window } from '../windows.ts'
 import type { Aggregation } from './aggregate.ts'
 import type { Awaitable } from './stream-steps.ts'
+import { forwarder } from './table-steps.ts'
 
 export interface SessionAggregation<K, V, A> extends Aggregation<K, V, A> {
   /** Combines the results of two sessions that have become one. */
@@ -24,6 +25,7 @@ export function aggregateSessions<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<SessionStore<K, A>>(storeName)
+    const forward = forwarder(context, store)
     let newestTime = -1
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
@@ -43,7 +45,7 @@ export function aggregateSessions<K, V, A>(
       }
       return context.call(record, run, (update) => {
         if (update === null) context.drop(record, 'its session is closed')
-        else replace(context, store, record as StreamRecord<K, V>, update)
+        else replace(forward, store, record as StreamRecord<K, V>, update)
       })
     }
   }
@@ -66,14 +68,14 @@ function combine<K, V, A>(
 
 /** Deletes the old sessions, and stores the new one. */
 function replace<K, V, A>(
-  context: ProcessorContext,
+  pass: Step,
   store: SessionStore<K, A>,
   record: StreamRecord<K, V>,
   { window, merged, value }: Update<A>,
 ): void {
   const { key, timestamp } = record
   const forward = (of: Window, newValue: A | null, oldValue: A | null): void =>
-    context.forward({
+    pass({
       ...record,
       key: { key, window: of },
       value: { newValue, oldValue },
@@ -82,10 +84,10 @@ function replace<K, V, A>(
     })
   if (window.start !== timestamp || window.end !== timestamp) {
     for (const old of merged) {
-      store.put(key, old.window, null, timestamp)
+      store.put(key, old.window, null, timestamp, record)
       forward(old.window, null, old.value)
     }
   }
-  store.put(key, window, value, timestamp)
+  store.put(key, window, value, timestamp, record)
   forward(window, value, null)
 }

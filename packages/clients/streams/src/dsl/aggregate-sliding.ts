@@ -5,6 +5,7 @@ import type { WindowStore } from '../state/window-store.ts'
 import type { SlidingWindows } from '../windows.ts'
 import type { Aggregation } from './aggregate.ts'
 import { type Awaitable, after, allOf } from './stream-steps.ts'
+import { forwarder } from './table-steps.ts'
 
 /** A window that the record changes or creates. */
 interface Change<A> {
@@ -27,6 +28,7 @@ export function aggregateSliding<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
+    const forward = forwarder(context, store)
     let newestTime = -1
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
@@ -53,9 +55,9 @@ export function aggregateSliding<K, V, A>(
             context.drop(record, 'its window is closed')
             continue
           }
-          store.put(key, start, newValue, newValue === null ? timestamp : newest)
+          store.put(key, start, newValue, newValue === null ? timestamp : newest, record)
           const oldValue = isAdding ? old : null
-          context.forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })
+          forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })
         }
       })
     }

@@ -6,6 +6,7 @@ import type { ValueAndTimestamp } from '../state/store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { TimeWindows, Window } from '../windows.ts'
 import type { Awaitable } from './stream-steps.ts'
+import { forwarder } from './table-steps.ts'
 
 export interface Aggregation<K, V, A> {
   /** The old value of a new key. */
@@ -26,6 +27,7 @@ export function reducing<K, V>(reducer: (old: V, value: V) => Awaitable<V>): Agg
 export function aggregate<K, V, A>(storeName: string, { initial, next }: Aggregation<K, V, A>): ProcessorSupplier {
   return (context) => {
     const store = context.store<KeyValueStore<K, A>>(storeName)
+    const forward = forwarder(context, store)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined || value === null || value === undefined) {
@@ -41,8 +43,8 @@ export function aggregate<K, V, A>(storeName: string, { initial, next }: Aggrega
       return context.call(record, run, (newValue) => {
         const newest = Math.max(timestamp, stored?.timestamp ?? timestamp)
         // Java's changelog has the time of the record for deleted keys.
-        store.put(key, newValue, newValue === null ? timestamp : newest)
-        context.forward({ ...record, value: { newValue, oldValue }, timestamp: newest })
+        store.update(key, newValue, newValue === null ? timestamp : newest, record)
+        forward({ ...record, value: { newValue, oldValue }, timestamp: newest })
       })
     }
   }
@@ -55,6 +57,7 @@ export function aggregateWindows<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
+    const forward = forwarder(context, store)
     let newestTime = -1
     const update = (record: StreamRecord<K, V>, window: Window): void => {
       const { key, value, timestamp } = record
@@ -67,8 +70,8 @@ export function aggregateWindows<K, V, A>(
       }
       context.call(record, run, (newValue) => {
         const newest = Math.max(timestamp, stored?.timestamp ?? timestamp)
-        store.put(key, window.start, newValue, newValue === null ? timestamp : newest)
-        context.forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })
+        store.put(key, window.start, newValue, newValue === null ? timestamp : newest, record)
+        forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })
       })
     }
     return (record) => {

@@ -1,6 +1,7 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
+import { withCache } from '../state/record-cache.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows, type Windowed } from '../windows.ts'
 import { type Aggregation, aggregate } from './aggregate.ts'
@@ -52,7 +53,7 @@ export class CogroupedKStream<K, A> {
   aggregate(initializer: () => A, options: StoreOptions<A> = {}): KTable<K, A> {
     return this.#table(options, (store, form) => ({
       form,
-      store: keyValueStore(store, form),
+      store: withCache(keyValueStore(store, form), options),
       view: storeView(store),
       step: (next) => aggregate(store, { initial: initializer, next }),
     }))

@@ -8,7 +8,7 @@ import type { Graph, GraphNode } from './graph.ts'
 import type { ProcessorOptions, StoreOptions } from './options.ts'
 import type { TableParts } from './source-table.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change, type TableStep } from './table-steps.ts'
+import { bothOf, type Change, forwarder, type TableStep } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
 
 /** Returns the new value of a key. `record.value` is null if the key is deleted. */
@@ -36,7 +36,7 @@ export function derivedTable<K, V, V2>(
   const isVersioned = before.isVersioned === true
   // In a versioned table, each delete is a version.
   const state = { oldValues: isFilter && before.sendOldValues(false), skipsDeletes: isFilter && !isVersioned }
-  const kept = store === undefined ? [] : [tableStore(store, form, historyRetentionMs)]
+  const kept = store === undefined ? [] : [tableStore(store, form, derivation)]
   const node = graph.add({
     name,
     store,
@@ -65,6 +65,7 @@ function derivedStep<K, V, V2>(
   return (context) => {
     const derive = open(context)
     const store = storeName === undefined ? null : context.store<KeyValueStore<K, V2>>(storeName)
+    const forward = forwarder(context, store, state.oldValues)
     return (untyped) => {
       const record = untyped as StreamRecord<K, Change<V>>
       const { key, value: change, timestamp } = record
@@ -76,10 +77,10 @@ function derivedStep<K, V, V2>(
       context.call(isAlone ? { ...record, key: null } : record, run, ([newValue, derived]) => {
         const oldValue = state.oldValues && store !== null ? (store.get(key)?.value ?? null) : derived
         if (state.skipsDeletes && state.oldValues && newValue === null && oldValue === null) return
-        const result = store?.put(key, newValue, timestamp)
+        const result = store?.update(key, newValue, timestamp, record)
         if (result === 'refused') return context.drop(record, 'it is older than the history of its table')
         const isOlder = result === undefined ? change.isOlder : result === 'older'
-        return context.forward({ ...record, value: { newValue, oldValue, isOlder } })
+        return forward({ ...record, value: { newValue, oldValue, isOlder } })
       })
     }
   }
@@ -89,8 +90,8 @@ function derivedStep<K, V, V2>(
 function derivedView<K, V, V2>(view: TableView<K, V>, { open, stores = [] }: Derivation<K, V, V2>): TableView<K, V2> {
   return {
     stores: [...view.stores, ...stores.map((store) => (typeof store === 'string' ? store : store.name))],
-    open: (context) => {
-      const get = view.open(context)
+    open: (context, reading) => {
+      const get = view.open(context, reading)
       const derive = open(context)
       return (key, asOf) =>
         after(get(key, asOf), (stored) => {

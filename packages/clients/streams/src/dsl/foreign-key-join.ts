@@ -73,7 +73,7 @@ export function joinForeignKey<K, V, F, O, R>(
   const name = named('-result', `${PREFIX}OUTPUT-`)
   const result = graph.storeName(`${PREFIX}OUTPUT-`, options.store)
   const form = { key: left.form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, R>
-  return sourceTable(graph, { name, parent, store: result, isStored: options.store !== undefined, form })
+  return sourceTable(graph, { ...options, name, parent, store: result, isStored: options.store !== undefined, form })
 }
 
 function step(

@@ -91,7 +91,7 @@ export function keepSubscriptions<F, K>(storeName: string): ProcessorSupplier {
 /** Answers a new subscription with the current value of the second table. */
 export function answerSubscription<F, K, O>(view: TableView<F, O>): ProcessorSupplier {
   return (context) => {
-    const get = view.open(context)
+    const get = view.open(context, 'flushed')
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<F | null, Subscription<K>>
       const { hash, instruction, primaryKey, partition } = value
@@ -135,7 +135,7 @@ export function joinResponse<K, V, O>(
   isLeft: boolean,
 ): ProcessorSupplier {
   return (context) => {
-    const get = view.open(context)
+    const get = view.open(context, 'flushed')
     const hash = hashOf(context)
     return (record) => {
       const { key, value: response } = record as StreamRecord<K, SubscriptionResponse<O>>

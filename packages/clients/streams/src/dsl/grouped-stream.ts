@@ -1,5 +1,6 @@
 import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
+import { withCache } from '../state/record-cache.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
 import { type Aggregation, aggregate, counting, reducing } from './aggregate.ts'
 import { Aggregates, type Grouping } from './aggregates.ts'
@@ -72,7 +73,7 @@ export class KGroupedStream<K, V> {
     return this.#aggregates.table(prefix, options, (store, value) => {
       const form = { key: this.#aggregates.form.key, value }
       const supplier = aggregate(store, aggregation)
-      return { form, store: keyValueStore(store, form), supplier, view: storeView(store) }
+      return { form, store: withCache(keyValueStore(store, form), options), supplier, view: storeView(store) }
     })
   }
 }

@@ -1,5 +1,6 @@
 import { type KeyValueSerdes, long } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
+import { withCache } from '../state/record-cache.ts'
 import { changeSerde } from './change-serde.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
@@ -79,7 +80,9 @@ export class KGroupedTable<K, V> {
       store: options.store,
       parents: [parent],
       write: (topology, parents) => {
-        topology.addStep({ name, supplier, parents }).addStateStore(keyValueStore(store, form), name)
+        topology
+          .addStep({ name, supplier, parents })
+          .addStateStore(withCache(keyValueStore(store, form), options), name)
       },
     })
     return this.#newTable(node, form, { sendOldValues: () => true, view: () => storeView(store) })

@@ -2,7 +2,7 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change, OLDER } from './table-steps.ts'
+import { bothOf, type Change, forwarder, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Tells which values a join needs. An inner join needs both, an outer join any of them. */
@@ -23,7 +23,7 @@ export function joinChanges<K, V, O>(
   state: { oldValues: boolean },
 ): ProcessorSupplier {
   return (context) => {
-    const get = other.open(context)
+    const get = other.open(context, 'flushed')
     return (record) => {
       const { key, value: change, timestamp } = record as StreamRecord<K, Change<V>>
       if (change.isOlder === true) return context.drop(record, OLDER)
@@ -51,10 +51,11 @@ export function mergeChanges<K, V>(storeName: string | undefined): ProcessorSupp
   return (context) => {
     if (storeName === undefined) return context.forward
     const store = context.store<KeyValueStore<K, V>>(storeName)
+    const forward = forwarder(context, store)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, Change<V>>
-      store.put(key, value.newValue, timestamp)
-      context.forward(record)
+      store.update(key, value.newValue, timestamp, record)
+      forward(record)
     }
   }
 }
@@ -68,9 +69,9 @@ export function joinedView<K, V, O, R>(
 ): TableView<K, R> {
   return {
     stores: [...new Set([...left.stores, ...right.stores])],
-    open: (context) => {
-      const getLeft = left.open(context)
-      const getRight = right.open(context)
+    open: (context, reading) => {
+      const getLeft = left.open(context, reading)
+      const getRight = right.open(context, reading)
       return (key) =>
         after(bothOf(getLeft(key), getRight(key)), ([one, other]) => {
           if ((one === null && (needs.left || other === null)) || (other === null && needs.right)) return null

@@ -47,6 +47,11 @@ export interface StoreOptions<V> extends ValueOptions<V> {
    * choose a name before you run the application with real data.
    */
   readonly store?: string
+  /**
+   * With false, the store does not use the record cache, so the next steps get each change at once. This is Java's
+   * `withCachingDisabled`. Default: true. A versioned table never uses the cache.
+   */
+  readonly caching?: boolean
 }
 
 /** Options for results by window or session. */

@@ -14,6 +14,7 @@ interface SourceTableOptions<K, V> {
   readonly form: KeyValueSerdes<K, V>
   /** Set if the table is versioned. */
   readonly historyRetentionMs?: number | undefined
+  readonly caching?: boolean | undefined
   /** Writes the source of the records, if it is a part of this operation. Returns its name. */
   readonly writeSource?: (topology: Topology) => string
 }
@@ -24,7 +25,7 @@ export type TableParts<K, V> = [node: GraphNode, form: KeyValueSerdes<K, V>, ste
 /** Makes a table of the newest value of each key. */
 export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V>): TableParts<K, V> {
   const { name, parent, store, isStored, form, historyRetentionMs, writeSource } = options
-  const builder = tableStore(store, form, historyRetentionMs)
+  const builder = tableStore(store, form, options)
   const state: { store: string | null; oldValues: boolean } = { store: isStored ? store : null, oldValues: false }
   const node = graph.add({
     name,

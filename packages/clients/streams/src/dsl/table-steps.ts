@@ -1,6 +1,7 @@
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorSupplier } from '../runtime/processor.ts'
+import type { ProcessorContext, ProcessorSupplier, Step } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
+import type { CachingStore } from '../state/record-cache.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
@@ -25,17 +26,33 @@ export interface TableStep<K, V> {
   sendOldValues(force: boolean): boolean
 }
 
+/**
+ * Returns the function with which a step passes on the changes of its store. If the store has a cache, this function
+ * does nothing, and the cache passes them on later.
+ */
+export function forwarder<V>(context: ProcessorContext, store: CachingStore<V> | null, oldValues = true): Step {
+  if (store === null || store.cache === null) return context.forward
+  store.cache.listener = (bytes, { value, old, timestamp: time, headers }, origin) => {
+    const { key, timestamp } = store.flushed(bytes, time)
+    const newValue = value && store.decode({ value, timestamp })
+    const oldValue = oldValues && old !== null ? store.decode(old) : null
+    context.forward({ key, value: { newValue, oldValue }, timestamp, headers, origin })
+  }
+  return () => {}
+}
+
 /** Keeps the newest value of each key, if a store is needed. */
 export function tableSource<K, V>(state: { store: string | null; oldValues: boolean }): ProcessorSupplier {
   return (context) => {
     const store = state.store === null ? null : context.store<KeyValueStore<K, V>>(state.store)
+    const forward = forwarder(context, store, state.oldValues)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')
-      const oldValue = state.oldValues ? (store?.get(key)?.value ?? null) : null
-      const result = store?.put(key, value, timestamp)
+      const oldValue = state.oldValues && !store?.cache ? (store?.get(key)?.value ?? null) : null
+      const result = store?.update(key, value, timestamp, record)
       if (result === 'refused') return context.drop(record, 'it is older than the history of its table')
-      return context.forward({ ...record, value: { newValue: value ?? null, oldValue, isOlder: result === 'older' } })
+      return forward({ ...record, value: { newValue: value ?? null, oldValue, isOlder: result === 'older' } })
     }
   }
 }

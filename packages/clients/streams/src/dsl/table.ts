@@ -3,6 +3,7 @@ import { openTransformer, type ValueTransformer } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
+import { withCache } from '../state/record-cache.ts'
 import { suppressBuffer } from '../state/suppress-buffer.ts'
 import type { Suppressed } from '../suppressed.ts'
 import { type Derivation, type Derive, derivedTable } from './derived-table.ts'
@@ -225,7 +226,7 @@ export class KTable<K, V> {
     other: KTable<K, O>,
     joiner: (value: V | null, otherValue: O | null, key: K) => Awaitable<R>,
     needs: Needs,
-    { name, store, value }: StoreOptions<R>,
+    { name, store, value, caching }: StoreOptions<R>,
   ): KTable<K, R> {
     const graph = this.#graph
     const merge = graph.name('KTABLE-MERGE-', name)
@@ -249,7 +250,7 @@ export class KTable<K, V> {
           .addStep({ name: joinThis, supplier: forLeft, parents: [this.#node.name] })
           .addStep({ name: joinOther, supplier: forRight, parents: [other.#node.name] })
           .addStep({ name: merge, supplier: mergeChanges(store), parents: [joinThis, joinOther] })
-        if (store !== undefined) topology.addStateStore(keyValueStore(store, form), merge)
+        if (store !== undefined) topology.addStateStore(withCache(keyValueStore(store, form), { caching }), merge)
         topology.connectStores(joinThis, right.stores).connectStores(joinOther, left.stores).copartition(merge)
       },
     })

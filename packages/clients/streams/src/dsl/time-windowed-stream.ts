@@ -69,7 +69,7 @@ export class TimeWindowedKStream<K, V> {
 
   #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: WindowStoreOptions<A>): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.form
-    const keeping = { emit: this.#emit, retentionMs: options.retentionMs }
+    const keeping = { ...options, emit: this.#emit }
     return this.#aggregates.table(prefix, options, (store, value) => {
       const { step, closing, ...parts } = timeWindowParts<K, V, A>(this.#windows, store, { key, value }, keeping)
       const supplier = step(aggregation)

@@ -2,6 +2,7 @@
 import { StreamsError } from '../errors.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { type KeyValueSerdes, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
+import { withCache } from '../state/record-cache.ts'
 import { type SessionStore, sessionStore } from '../state/session-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { type WindowStore, windowStore } from '../state/window-store.ts'
@@ -26,6 +27,7 @@ interface Keeping {
   /** Default: each update. */
   readonly emit?: EmitStrategy
   readonly retentionMs?: number | undefined
+  readonly caching?: boolean | undefined
 }
 
 /** `needed` is the time for which records can change a window. */
@@ -45,7 +47,7 @@ export function timeWindowParts<K, V, A>(
   windows: TimeWindows | SlidingWindows,
   store: string,
   { key, value }: KeyValueSerdes<K, A>,
-  { emit, retentionMs: wanted }: Keeping,
+  { emit, retentionMs: wanted, caching = true }: Keeping,
 ): WindowParts<K, A, Aggregation<K, V, A>> {
   const { graceMs } = windows
   const isSliding = windows instanceof SlidingWindows
@@ -54,9 +56,12 @@ export function timeWindowParts<K, V, A>(
   const closesAfterMs = isSliding ? sizeMs + 1 : sizeMs
   // A record can begin a sliding window after one that ended up to twice the size ago.
   const retentionMs = retentionOf(store, wanted, isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs)
+  const byTime = emit === 'onWindowClose'
   return {
     form: { key: new WindowedSerde(key, sizeMs), value },
-    store: windowStore(store, { key, value }, { sizeMs, retentionMs, byTime: emit === 'onWindowClose' }),
+    store: withCache(windowStore(store, { key, value }, { sizeMs, retentionMs, byTime }), {
+      caching: caching && !(byTime && isSliding),
+    }),
     view: windowView(store),
     graceMs,
     step: (aggregation) =>
@@ -81,13 +86,14 @@ export function sessionParts<K, V, A>(
   windows: SessionWindows,
   store: string,
   { key, value }: KeyValueSerdes<K, A>,
-  { emit, retentionMs: wanted }: Keeping,
+  { emit, retentionMs: wanted, caching = true }: Keeping,
 ): WindowParts<K, A, SessionAggregation<K, V, A>> {
   const closesAfterMs = windows.gapMs + windows.graceMs
   const retentionMs = retentionOf(store, wanted, closesAfterMs)
+  const byTime = emit === 'onWindowClose'
   return {
     form: { key: new SessionWindowedSerde(key), value },
-    store: sessionStore(store, { key, value }, { retentionMs, byTime: emit === 'onWindowClose' }),
+    store: withCache(sessionStore(store, { key, value }, { retentionMs, byTime }), { caching: caching && !byTime }),
     view: sessionView(store),
     graceMs: closesAfterMs,
     step: (aggregation) => aggregateSessions(store, windows, aggregation),

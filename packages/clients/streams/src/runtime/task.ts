@@ -4,6 +4,7 @@ import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
 import { isRegistryFailure, ProcessingError } from '../errors.ts'
 import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type StreamRecord, TIMER } from '../record.ts'
+import { type CacheBudget, StoreCache } from '../state/record-cache.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
 import { Codecs } from '../state/store-codec.ts'
 import { MemoryTable } from '../state/table.ts'
@@ -45,6 +46,8 @@ export interface TaskOptions {
   readonly partitionCount: (topic: string) => Awaitable<number>
   /** Opens the table of a store. Undefined: all state is only in memory. */
   readonly openTable?: ((store: string) => StateTable) | undefined
+  /** Without it, or with 0 bytes, no store has a record cache. */
+  readonly cache?: CacheBudget
   /** Gets the output and the changes of the stores, in their order. */
   readonly send: (record: OutputRecord) => void
   /** True if the owner restores the stores first, and then calls `start`. */
@@ -90,6 +93,8 @@ export class Task {
   readonly #sources = new Map<string, Source>()
   readonly #patterns: { readonly node: SourceNode; readonly context: ProcessorContext }[] = []
   readonly #calls = new Map<string, OrderedCalls>()
+  /** In the order of the topology. */
+  readonly #caches: StoreCache[] = []
   readonly #counts: Map<string, StepCounts>
   readonly #byStreamTime = new Punctuations()
   readonly #byWallClock = new Punctuations()
@@ -189,8 +194,28 @@ export class Task {
    * function has failed.
    */
   async settle(): Promise<void> {
-    await this.finishCalls()
+    await this.drain()
     for (const store of this.stores.values()) store.flush?.()
+  }
+
+  /** Resolves when the caches are empty, and no async function runs any more. Rejects if a function has failed. */
+  async drain(): Promise<void> {
+    await this.finishCalls()
+    // A flush can fill the caches after it, also through async functions.
+    for (let next = this.#nextCache(); next !== undefined; next = this.#nextCache()) {
+      next.flush()
+      await this.finishCalls()
+    }
+  }
+
+  /** Passes on the changes in the caches, as far as that needs no waiting. */
+  flushCaches(): void {
+    if (this.#error !== null) throw this.#error
+    for (const cache of this.#caches) if (!this.isFull) cache.flush()
+  }
+
+  #nextCache(): StoreCache | undefined {
+    return this.#caches.find(({ isEmpty }) => !isEmpty)
   }
 
   /** Resolves when no async function runs any more. Rejects if a function has failed. */
@@ -209,14 +234,18 @@ export class Task {
 
   #openStore(name: string): void {
     if (this.stores.has(name) || this.#options.globalStores.has(name)) return
-    const { topology, applicationId, partition, send, openTable } = this.#options
+    const { topology, applicationId, partition, send, openTable, cache: budget } = this.#options
     const topic = changelogTopic(applicationId, name)
     const table = openTable?.(name)
     if (table !== undefined) this.tables.set(name, table)
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
       send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
     }
-    this.stores.set(name, topology.storeOf(name).create(this.codecs.of(topic), log, table ?? new MemoryTable()))
+    const builder = topology.storeOf(name)
+    const isCached = builder.isCached === true && budget !== undefined && budget.maxBytes > 0
+    const cache = isCached ? new StoreCache(budget, log, () => this.isFull) : undefined
+    if (cache !== undefined) this.#caches.push(cache)
+    this.stores.set(name, builder.create(this.codecs.of(topic), log, table ?? new MemoryTable(), cache))
   }
 
   #addStep(node: TopologyNode): void {

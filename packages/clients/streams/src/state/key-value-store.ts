@@ -1,5 +1,6 @@
 import type { RawRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
+import type { CachingStore, Cause, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
@@ -8,7 +9,9 @@ import { AFTER_ALL, type Table } from './table.ts'
 export type PutResult = 'newest' | 'older' | 'refused'
 
 /** The newest value of each key. */
-export class KeyValueStore<K, V> implements StateStore {
+export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
+  /** @internal */
+  readonly cache: StoreCache | null
   /** @internal */
   protected readonly table: Table
   /** @internal */
@@ -16,7 +19,8 @@ export class KeyValueStore<K, V> implements StateStore {
   readonly #log: Changelog
 
   /** @internal */
-  constructor(form: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache) {
+    this.cache = cache ?? null
     this.table = table
     this.codec = codecOf(form)
     this.#log = log
@@ -24,13 +28,19 @@ export class KeyValueStore<K, V> implements StateStore {
 
   /** A versioned store returns the value that the key had at the time `asOf`. Other stores ignore this time. */
   get(key: K, asOf?: number): ValueAndTimestamp<V> | null {
-    const stored = this.getBytes(this.codec.encodeKey(key), asOf)
+    const stored = this.getById(this.codec.idOf(key), asOf)
     return stored && this.codec.read(stored)
   }
 
   /** @internal */
-  getBytes(key: Buffer, _asOf?: number): Stored | null {
-    return this.table.get(key.toString('latin1'))
+  getById(id: string, _asOf?: number): Stored | null {
+    return this.table.get(id)
+  }
+
+  /** @internal Returns the value that the next steps know. The cache may have a newer one. */
+  getFlushed(key: K, asOf?: number): ValueAndTimestamp<V> | null {
+    const pending = this.cache?.get(this.codec.idOf(key))
+    return pending === undefined ? this.get(key, asOf) : pending.old && this.codec.read(pending.old)
   }
 
   /** `value` null deletes the key. */
@@ -38,8 +48,29 @@ export class KeyValueStore<K, V> implements StateStore {
     const bytes = this.codec.encodeKey(key)
     const stored = this.codec.encodeValue(value)
     const result = this.set(bytes, stored, timestamp)
-    this.#log(bytes, stored, timestamp)
+    if (this.cache?.replace(bytes.toString('latin1'), stored, timestamp) !== true) this.#log(bytes, stored, timestamp)
     return result
+  }
+
+  /** @internal As `put`, for the step that makes the table. With a cache, the change waits there. */
+  update(key: K, value: V | null, timestamp: number, cause: Cause): PutResult {
+    if (this.cache === null) return this.put(key, value, timestamp)
+    const id = this.codec.idOf(key)
+    const stored = this.codec.encodeValue(value)
+    const old = this.table.get(id)
+    this.table.set(id, stored, timestamp)
+    this.cache.put(id, old, stored, timestamp, cause)
+    return 'newest'
+  }
+
+  /** @internal */
+  flushed(key: Buffer, timestamp: number): { key: K; timestamp: number } {
+    return { key: this.codec.decodeKey(key), timestamp }
+  }
+
+  /** @internal */
+  decode(stored: Stored): V {
+    return this.codec.read(stored).value
   }
 
   /** @internal All keys with their values as bytes, in the order of the keys. */
@@ -57,7 +88,7 @@ export class KeyValueStore<K, V> implements StateStore {
   /** @internal */
   lookUp(key: Buffer | null): Iterable<Entry> {
     if (key === null) return this.entries()
-    const stored = this.getBytes(key)
+    const stored = this.getById(key.toString('latin1'))
     return stored === null ? [] : [{ key, value: stored.value, timestamp: stored.timestamp }]
   }
 
@@ -80,6 +111,6 @@ export function keyValueStore<K, V>(name: string, form: KeyValueSerdes<K, V>): S
     form: form as unknown as KeyValueSerdes<unknown, unknown>,
     restoreOnlyWrites: true,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (codecOf, log, table) => new KeyValueStore(form, codecOf, log, table),
+    create: (codecOf, log, table, cache) => new KeyValueStore(form, codecOf, log, table, cache),
   }
 }

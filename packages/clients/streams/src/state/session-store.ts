@@ -1,7 +1,8 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, withTimes } from '../serdes.ts'
-import type { Window } from '../windows.ts'
-import type { Changelog, Entry, StateStore, StoreBuilder } from './store.ts'
+import type { Window, Windowed } from '../windows.ts'
+import type { CachingStore, Cause, StoreCache } from './record-cache.ts'
+import type { Changelog, Entry, StateStore, StoreBuilder, Stored } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, type TimedRow, TimedTable } from './timed-table.ts'
@@ -15,13 +16,22 @@ export interface Session<V> {
 const SUFFIX = 16
 
 /** The sessions of each key. Forgets sessions that ended more than the retention before the newest one. */
-export class SessionStore<K, V> implements StateStore {
+export class SessionStore<K, V> implements StateStore, CachingStore<V> {
+  readonly cache: StoreCache | null
   /** `time` is the end of a session, and `extra` is its start. */
   readonly rows: TimedTable
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
 
-  constructor(form: KeyValueSerdes<K, V>, options: TimedOptions, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(
+    form: KeyValueSerdes<K, V>,
+    options: TimedOptions,
+    codecOf: CodecOf,
+    log: Changelog,
+    table: Table,
+    cache?: StoreCache,
+  ) {
+    this.cache = cache ?? null
     this.#codec = codecOf(form)
     this.rows = new TimedTable(table, options)
     this.#log = log
@@ -44,12 +54,38 @@ export class SessionStore<K, V> implements StateStore {
     return this.rows.between(from, to).map((row) => ({ key: this.#codec.keyOf(row.key), ...this.#read(row) }))
   }
 
-  /** `value` null deletes the session. */
-  put(key: K, window: Window, value: V | null, timestamp: number): void {
+  /** Returns the value of a session that the next steps know. The cache may have a newer one. */
+  fetchFlushed(key: K, window: Window): V | null {
+    const pending = this.cache?.get(
+      withTimes(this.#codec.encodeKey(key), [window.end, window.start]).toString('latin1'),
+    )
+    return pending === undefined ? this.fetch(key, window) : pending.old && this.decode(pending.old)
+  }
+
+  fetch(key: K, window: Window): V | null {
+    return this.findSessions(key, window.end, window.start).find((one) => one.window.end === window.end)?.value ?? null
+  }
+
+  /** `value` null deletes the session. With a cache, the change waits there. */
+  put(key: K, window: Window, value: V | null, timestamp: number, cause: Cause): void {
     const logged = withTimes(this.#codec.encodeKey(key), [window.end, window.start])
     const bytes = this.#codec.encodeValue(value)
+    const old =
+      this.cache && this.rows.get(logged.toString('latin1', 0, logged.length - SUFFIX), window.end, window.start)
     this.restore({ key: logged, value: bytes })
-    this.#log(logged, bytes, timestamp)
+    if (this.cache === null) this.#log(logged, bytes, timestamp)
+    // Java's key has a segment, but its value has no timestamp.
+    else this.cache.put(logged.toString('latin1'), old, bytes, timestamp, cause, bytes === null ? 8 : 0)
+  }
+
+  flushed(key: Buffer): { key: Windowed<K>; timestamp: number } {
+    const split = key.length - SUFFIX
+    const window = { start: readLong(key, split + 8), end: readLong(key, split) }
+    return { key: { key: this.#codec.decodeKey(key.subarray(0, split)), window }, timestamp: window.end }
+  }
+
+  decode({ value }: Stored): V {
+    return this.#codec.decodeValue(value)!
   }
 
   *lookUp(key: Buffer | null): Generator<Entry> {
@@ -80,6 +116,6 @@ export function sessionStore<K, V>(
     hasWindows: true,
     layout: layoutOf('sessions', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': String(options.retentionMs + DAY_MS) },
-    create: (codecOf, log, table) => new SessionStore(form, options, codecOf, log, table),
+    create: (codecOf, log, table, cache) => new SessionStore(form, options, codecOf, log, table, cache),
   }
 }

@@ -1,7 +1,8 @@
 import type { RegistryConnection } from '@ottla/base'
 import type { Serde, SerdeContext } from '@ottla/client'
 import { isRegistryFailure, StreamsError } from '../errors.ts'
-import { decode, encode, type KeyValueSerdes } from '../serdes.ts'
+import { handled, isPromise } from '../runtime/ordered-calls.ts'
+import { decode, encode, type KeyValueSerdes, toBuffer } from '../serdes.ts'
 import type { Serialized, Stored, ValueAndTimestamp } from './store.ts'
 
 /** The codecs of a task. They are prepared together, before the first record. */
@@ -90,6 +91,12 @@ export class StoreCodec<K, V> {
 
   /** Returns a key as tables need it. */
   idOf(key: K): string {
+    const encoded = key === null || key === undefined ? null : this.#key.serialize(key, this.#keyContext)
+    // A text with only ASCII is its own bytes. This saves two copies for each access to a store.
+    if (typeof encoded === 'string' && Buffer.byteLength(encoded) === encoded.length) return encoded
+    if (encoded !== null && !isPromise(encoded)) return toBuffer(encoded).toString('latin1')
+    void handled(encoded)
+    // This throws the right error.
     return this.encodeKey(key).toString('latin1')
   }
 

@@ -2,6 +2,7 @@ import type { RecordHeaders } from '@ottla/client'
 import type { RawRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { Window } from '../windows.ts'
+import type { StoreCache } from './record-cache.ts'
 import type { CodecOf } from './store-codec.ts'
 import type { Table } from './table.ts'
 
@@ -45,10 +46,12 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly layout?: string
   /** @internal True if `restore` never reads the table. Then an empty table on disk can be filled much faster. */
   readonly restoreOnlyWrites?: boolean
+  /** @internal True if the changes of the store wait in the record cache. */
+  readonly isCached?: boolean
   /** @internal The configuration of the changelog topic. */
   readonly topicConfigs: Readonly<Record<string, string>>
   /** @internal `table` keeps the state, in memory or on disk. */
-  create(codecOf: CodecOf, log: Changelog, table: Table): S
+  create(codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache): S
 }
 
 /** A value with the time of the newest record that it contains. */

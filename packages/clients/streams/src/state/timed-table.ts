@@ -54,6 +54,8 @@ export class TimedTable {
   readonly #newest: KeptNumber
   /** The segments before this one are deleted. */
   #firstSegment = Number.NEGATIVE_INFINITY
+  /** A step reads a row and then writes it. With the same string, a `Map` needs to hash it only once. */
+  #last = { key: '', time: Number.NaN, extra: 0, id: '' }
 
   constructor(table: Table, { retentionMs, byTime = false }: TimedOptions) {
     this.#table = table
@@ -74,7 +76,7 @@ export class TimedTable {
 
   /** Finds also old rows, as long as they are not deleted. */
   get(key: string, time: number, extra: number): Stored | null {
-    return this.#table.get(this.#prefix(this.#segmentOf(time), key) + timeId(time) + timeId(extra))
+    return this.#table.get(this.#idOf(key, time, extra))
   }
 
   /** `value` null deletes the row. */
@@ -82,9 +84,9 @@ export class TimedTable {
     if (time > this.#newest.value) this.#advance(time)
     const segment = this.#segmentOf(time)
     if (segment < this.#firstSegment) return
-    const times = timeId(time) + timeId(extra)
-    this.#table.set(this.#prefix(segment, key) + times, value, timestamp)
-    if (this.#byTime) this.#table.set(timeId(segment) + BY_TIME + times + key, value && NO_BYTES, 0)
+    this.#table.set(this.#idOf(key, time, extra), value, timestamp)
+    if (this.#byTime)
+      this.#table.set(timeId(segment) + BY_TIME + timeId(time) + timeId(extra) + key, value && NO_BYTES, 0)
   }
 
   /**
@@ -149,6 +151,14 @@ export class TimedTable {
     if (first <= this.#firstSegment) return
     this.#firstSegment = first
     this.#table.deleteBefore(timeId(first))
+  }
+
+  #idOf(key: string, time: number, extra: number): string {
+    const last = this.#last
+    if (last.time === time && last.extra === extra && last.key === key) return last.id
+    const id = this.#prefix(this.#segmentOf(time), key) + timeId(time) + timeId(extra)
+    this.#last = { key, time, extra, id }
+    return id
   }
 
   #segmentOf(time: number): number {

@@ -1,6 +1,7 @@
 import { StreamsError } from '../errors.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.ts'
+import { withCache } from './record-cache.ts'
 import type { Changelog, StoreBuilder, Stored } from './store.ts'
 import type { CodecOf } from './store-codec.ts'
 import { afterPrefix, KeptNumber, type Row, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
@@ -24,10 +25,10 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
     this.#newest = new KeptNumber(table, 'newest', -1)
   }
 
-  override getBytes(key: Buffer, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
+  override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
     // Before the history, only the newest value is certain.
     const hasHistory = asOf >= this.#newest.value - this.#historyMs
-    const [row] = this.#versions(sizedId(key.toString('latin1')), hasHistory ? asOf : Number.POSITIVE_INFINITY)
+    const [row] = this.#versions(sizedId(id), hasHistory ? asOf : Number.POSITIVE_INFINITY)
     return row === undefined || row.timestamp > asOf ? null : storedIn(row)
   }
 
@@ -64,14 +65,15 @@ function storedIn({ value, timestamp }: Row): Stored | null {
   return value.equals(DELETED) ? null : { value: value.subarray(1), timestamp }
 }
 
-/** Returns the store of a table. With `historyMs`, it is versioned. */
+/** Returns the store of a table. With `historyRetentionMs`, it is versioned, and has no cache. */
 export function tableStore<K, V>(
   name: string,
   form: KeyValueSerdes<K, V>,
-  historyMs: number | undefined,
+  options: { readonly historyRetentionMs?: number | undefined; readonly caching?: boolean | undefined },
 ): StoreBuilder<KeyValueStore<K, V>> {
+  const { historyRetentionMs: historyMs } = options
   const plain = keyValueStore(name, form)
-  if (historyMs === undefined) return plain
+  if (historyMs === undefined) return withCache(plain, options)
   if (!(historyMs >= 0)) throw new StreamsError(`\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
   return {
     ...plain,

@@ -1,6 +1,8 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
-import type { Changelog, Entry, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
+import type { Windowed } from '../windows.ts'
+import type { CachingStore, Cause, StoreCache } from './record-cache.ts'
+import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
@@ -21,19 +23,54 @@ export function windowKey(key: Buffer, start: number, number: number): Buffer {
   return bytes
 }
 
+/** Java's cache has the number of a segment before each key. */
+const SEGMENT_BYTES = 8
+
+/** `windowKey` of the first value, as `latin1`. */
+function windowId(id: string, start: number): string {
+  const high = Math.floor(start / 2 ** 32)
+  const low = start >>> 0
+  return (
+    id +
+    String.fromCharCode(
+      high >>> 24,
+      (high >>> 16) & 255,
+      (high >>> 8) & 255,
+      high & 255,
+      low >>> 24,
+      (low >>> 16) & 255,
+      (low >>> 8) & 255,
+      low & 255,
+      0,
+      0,
+      0,
+      0,
+    )
+  )
+}
+
 interface WindowOptions extends TimedOptions {
   readonly sizeMs: number
 }
 
 /** One value for each key and window. Forgets windows that began more than the retention before the newest one. */
-export class WindowStore<K, V> implements StateStore {
+export class WindowStore<K, V> implements StateStore, CachingStore<V> {
+  readonly cache: StoreCache | null
   /** Their times are the starts of the windows. */
   readonly rows: TimedTable
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
   readonly #sizeMs: number
 
-  constructor(form: KeyValueSerdes<K, V>, options: WindowOptions, codecOf: CodecOf, log: Changelog, table: Table) {
+  constructor(
+    form: KeyValueSerdes<K, V>,
+    options: WindowOptions,
+    codecOf: CodecOf,
+    log: Changelog,
+    table: Table,
+    cache?: StoreCache,
+  ) {
+    this.cache = cache ?? null
     this.#codec = codecOf(form)
     this.rows = new TimedTable(table, options)
     this.#log = log
@@ -60,12 +97,31 @@ export class WindowStore<K, V> implements StateStore {
       .map((row) => ({ key: codec.keyOf(row.key), start: row.time, ...codec.read(row) }))
   }
 
-  /** `value` null deletes the value. */
-  put(key: K, start: number, value: V | null, timestamp: number): void {
-    const keyBytes = this.#codec.encodeKey(key)
+  /** Returns the value that the next steps know. The cache may have a newer one. */
+  fetchFlushed(key: K, start: number): ValueAndTimestamp<V> | null {
+    const pending = this.cache?.get(windowId(this.#codec.idOf(key), start))
+    return pending === undefined ? this.fetch(key, start) : pending.old && this.#codec.read(pending.old)
+  }
+
+  /** `value` null deletes the value. With a cache, the change waits there. */
+  put(key: K, start: number, value: V | null, timestamp: number, cause: Cause): void {
+    const id = this.#codec.idOf(key)
     const bytes = this.#codec.encodeValue(value)
-    if (!this.rows.isOld(start)) this.rows.set(keyBytes.toString('latin1'), start, 0, bytes, timestamp)
-    this.#log(windowKey(keyBytes, start, 0), bytes, timestamp)
+    const old = this.cache && this.rows.get(id, start, 0)
+    if (!this.rows.isOld(start)) this.rows.set(id, start, 0, bytes, timestamp)
+    if (this.cache === null) this.#log(Buffer.from(windowId(id, start), 'latin1'), bytes, timestamp)
+    else this.cache.put(windowId(id, start), old, bytes, timestamp, cause, SEGMENT_BYTES)
+  }
+
+  flushed(key: Buffer, timestamp: number): { key: Windowed<K>; timestamp: number } {
+    const split = key.length - WINDOW_SUFFIX
+    const start = readLong(key, split)
+    const window = { start, end: Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER) }
+    return { key: { key: this.#codec.decodeKey(key.subarray(0, split)), window }, timestamp }
+  }
+
+  decode(stored: Stored): V {
+    return this.#codec.read(stored).value
   }
 
   *lookUp(key: Buffer | null): Generator<Entry> {
@@ -96,6 +152,6 @@ export function windowStore<K, V>(
     hasWindows: true,
     layout: layoutOf('windows', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': retention },
-    create: (codecOf, log, table) => new WindowStore(form, options, codecOf, log, table),
+    create: (codecOf, log, table, cache) => new WindowStore(form, options, codecOf, log, table, cache),
   }
 }

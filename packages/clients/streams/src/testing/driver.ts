@@ -5,6 +5,7 @@ import { memoryRegistry } from '../memory-registry.ts'
 import type { RawRecord } from '../record.ts'
 import { TopologyRunner } from '../runner.ts'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { StateStore } from '../state/store.ts'
 import type { Topology } from '../topology/topology.ts'
 import { TestInputTopic, TestOutputTopic } from './topics.ts'
@@ -14,6 +15,12 @@ export interface TopologyTestDriverOptions extends ExceptionHandlers {
   readonly applicationId?: string
   /** The time at the start, in ms since 1970. Default 0. */
   readonly startMs?: number
+  /**
+   * The size of the record cache, in bytes. Default 10 MiB. 0 turns it off.
+   */
+  readonly statestoreCacheMaxBytes?: number
+  /** The number of records after which the cache is flushed, as by a commit. `advanceWallClockTime` flushes too. Default 1, as in Java. */
+  readonly recordsPerCommit?: number
   /** Default: no messages. */
   readonly logger?: Logger
 }
@@ -41,6 +48,7 @@ export class TopologyTestDriver {
     }
     this.#runner = new TopologyRunner(topology, {
       applicationId: 'test',
+      statestoreCacheMaxBytes: DEFAULT_CACHE_BYTES,
       ...options,
       now: () => this.#now,
       output,

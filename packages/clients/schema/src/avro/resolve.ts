@@ -1,0 +1,57 @@
+/** Schema resolution: which part of the reader's schema gets each part of the writer's. It is done once for each pair. */
+import { found, STEP, spend } from '../work.ts'
+import { avroProblems } from './compatibility.ts'
+import { type Avro, type Enum, isNamed, type RecordType } from './types.ts'
+
+type Field = RecordType['fields'][number]
+
+interface Fields {
+  /** In the order of the bytes. Without `wanted`, the reader skips the field. */
+  readonly written: readonly { readonly field: Field; readonly wanted: Field | undefined }[]
+  /** The fields that only the reader has. */
+  readonly missing: readonly Field[]
+}
+
+/** A result is forgotten with either of its schemas. */
+function oncePerPair<W extends object, R extends object, T>(
+  resolve: (writer: W, reader: R) => T,
+): (writer: W, reader: R) => T {
+  const byReader = new WeakMap<R, WeakMap<W, T>>()
+  return (writer, reader) => {
+    let byWriter = byReader.get(reader)
+    if (byWriter === undefined) byReader.set(reader, (byWriter = new WeakMap()))
+    let result = byWriter.get(writer)
+    if (result === undefined) byWriter.set(writer, (result = resolve(writer, reader)))
+    return result
+  }
+}
+
+export const fieldsFor: (writer: RecordType, reader: RecordType) => Fields = oncePerPair((writer, reader) => {
+  if (reader === writer) return { written: writer.fields.map((field) => ({ field, wanted: field })), missing: [] }
+  const written = writer.fields.map((field) => ({
+    field,
+    wanted: found(reader.fields, ({ name, aliases }) => name === field.name || aliases.includes(field.name)),
+  }))
+  spend(STEP * reader.fields.length)
+  const known = new Set(written.map(({ wanted }) => wanted))
+  return { written, missing: reader.fields.filter((field) => !known.has(field)) }
+})
+
+/** Returns the reader's symbol for each one of the writer. */
+export const symbolsFor: (writer: Enum, reader: Enum) => readonly string[] = oncePerPair((writer, reader) => {
+  spend(writer.symbols.length + reader.symbols.length)
+  const known = new Set(reader.symbols)
+  return writer.symbols.map((symbol) => (known.has(symbol) ? symbol : (reader.default ?? symbol)))
+})
+
+/** The same type is better than one that can also hold the value. Throws TypeError if no branch fits. */
+export const branchFor: (writer: Avro, reader: Avro & { readonly kind: 'union' }) => Avro = oncePerPair(
+  (writer, { branches }) => {
+    const fitting = branches.filter((branch) => avroProblems(branch, writer).length === 0)
+    const sameKind = fitting.filter(({ kind }) => kind === writer.kind)
+    const best =
+      sameKind.find((one) => isNamed(one) && isNamed(writer) && one.name === writer.name) ?? sameKind[0] ?? fitting[0]
+    if (best === undefined) throw new TypeError(`the reader does not accept the type ${writer.kind}`)
+    return best
+  },
+)

@@ -1,0 +1,169 @@
+// The record cache (KIP-63). A store changes its table at once, so all reads see the newest value. Only the changelog
+// and the next steps wait, and get one change for each key.
+import type { RecordHeaders } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
+import { NO_HEADERS, type Origin, type StreamRecord } from '../record.ts'
+import type { Changelog, StoreBuilder, Stored } from './store.ts'
+
+/** Java's default. */
+export const DEFAULT_CACHE_BYTES: number = 10 * 1024 * 1024
+/** What Java counts for an entry, besides its key, value, topic and headers. */
+const ENTRY_BYTES = 53
+
+/** The caches of all stores of a thread share it. */
+export interface CacheBudget {
+  readonly maxBytes: number
+  bytes: number
+}
+
+/** Throws StreamsError if this is no size. */
+export function checkCacheBytes(bytes: number): void {
+  if (Number.isSafeInteger(bytes) && bytes >= 0) return
+  throw new StreamsError(`\`statestoreCacheMaxBytes\` is ${bytes}: it must be an integer, and 0 turns the cache off`)
+}
+
+/** Gives a store of the DSL its cache, unless the application has turned that off. */
+export function withCache<B extends StoreBuilder>(store: B, options: { readonly caching?: boolean | undefined }): B {
+  return { ...store, isCached: options.caching !== false }
+}
+
+/** The record that has changed a store. */
+export type Cause = Pick<StreamRecord, 'headers' | 'origin'>
+
+/** All changes of a key since the last flush. Everything but `old` is from the last one. */
+interface Pending {
+  readonly id: string
+  /** The value that the changelog and the next steps know. */
+  readonly old: Stored | null
+  value: Buffer | null
+  timestamp: number
+  headers: RecordHeaders
+  topic: string
+  partition: number
+  offset: number
+  bytes: number
+  before: Pending | null
+  after: Pending | null
+}
+
+/** A store whose changes can wait in a cache. */
+export interface CachingStore<V> {
+  /** @internal */
+  readonly cache: StoreCache | null
+  /** @internal Returns the key and the time for the next steps. `key` is that of the changelog. */
+  flushed(key: Buffer, timestamp: number): Pick<StreamRecord, 'key' | 'timestamp'>
+  /** @internal */
+  decode(stored: Stored): V
+}
+
+/** The changes of one store that wait. An `id` is a key of the changelog, as `latin1`. */
+export class StoreCache {
+  /** Gets each change after the changelog. */
+  listener: (key: Buffer, change: Pending, origin: Origin) => void = () => {}
+  readonly #pending = new Map<string, Pending>()
+  /** The ends of a list in the order of the last changes. */
+  #oldest: Pending | null = null
+  #newest: Pending | null = null
+  readonly #budget: CacheBudget
+  readonly #log: Changelog
+  readonly #isTaskFull: () => boolean
+
+  constructor(budget: CacheBudget, log: Changelog, isTaskFull: () => boolean) {
+    this.#budget = budget
+    this.#log = log
+    this.#isTaskFull = isTaskFull
+  }
+
+  get isEmpty(): boolean {
+    return this.#pending.size === 0
+  }
+
+  get(id: string): Pending | undefined {
+    return this.#pending.get(id)
+  }
+
+  /**
+   * Notes a change that the table has already. `old` is the value before it, and counts only for the first change of a
+   * key. `extraBytes` is what Java counts differently for this kind of store.
+   */
+  put(id: string, old: Stored | null, value: Buffer | null, timestamp: number, cause: Cause, extraBytes = 0): void {
+    const { topic, partition, offset } = cause.origin
+    let bytes = ENTRY_BYTES + extraBytes + id.length + (value?.length ?? -8) + topic.length
+    // The bytes of a record are a part of its whole fetch, which the cache must not keep in memory.
+    let headers: Record<string, RecordHeaders[string]> | null = null
+    for (const name in cause.headers) {
+      const header = cause.headers[name] as Buffer | null | (Buffer | null)[]
+      const copy = (one: Buffer | null): Buffer | null => {
+        bytes += name.length + (one?.length ?? 0)
+        return one && Buffer.from(one)
+      }
+      headers ??= Object.create(null) as Record<string, RecordHeaders[string]>
+      headers[name] = Array.isArray(header) ? header.map(copy) : copy(header)
+    }
+    let change = this.#pending.get(id)
+    if (change === undefined) {
+      change = {
+        id,
+        old,
+        value,
+        timestamp,
+        headers: NO_HEADERS,
+        topic,
+        partition,
+        offset,
+        bytes: 0,
+        before: null,
+        after: null,
+      }
+      this.#pending.set(id, change)
+    } else this.#unlink(change)
+    this.#budget.bytes += bytes - change.bytes
+    change.value = value
+    change.timestamp = timestamp
+    change.headers = headers ?? NO_HEADERS
+    change.topic = topic
+    change.partition = partition
+    change.offset = offset
+    change.bytes = bytes
+    this.#append(change)
+    // As in Java, the store that needs the space makes it, and evicts all its changes with the oldest one.
+    if (this.#budget.bytes > this.#budget.maxBytes) this.flush()
+  }
+
+  /** For a change that the next steps need not get. Returns false if the key has no change that it could replace. */
+  replace(id: string, value: Buffer | null, timestamp: number): boolean {
+    const pending = this.#pending.get(id)
+    if (pending !== undefined) Object.assign(pending, { value, timestamp })
+    return pending !== undefined
+  }
+
+  /** Passes the changes on. Stops early if too many of them wait for async functions. */
+  flush(): void {
+    for (let change = this.#oldest; change !== null; change = this.#oldest) {
+      this.#unlink(change)
+      this.#pending.delete(change.id)
+      this.#budget.bytes -= change.bytes
+      // Nobody has heard of a key that came and went.
+      if (change.value === null && change.old === null) continue
+      const key = Buffer.from(change.id, 'latin1')
+      this.#log(key, change.value, change.timestamp)
+      this.listener(key, change, { topic: change.topic, partition: change.partition, offset: change.offset })
+      if (this.#isTaskFull()) return
+    }
+  }
+
+  #append(change: Pending): void {
+    change.before = this.#newest
+    change.after = null
+    if (this.#newest === null) this.#oldest = change
+    else this.#newest.after = change
+    this.#newest = change
+  }
+
+  #unlink({ before, after }: Pending): void {
+    if (before === null) this.#oldest = after
+    else before.after = after
+    if (after === null) this.#newest = before
+    else after.before = before
+  }
+}
