@@ -1,4 +1,4 @@
-/** Schema resolution: which part of the reader's schema gets each part of the writer's. It is done once for each pair. */
+/** Schema resolution: which part of the reader gets each part of the writer. It is done once for each pair. */
 import { found, STEP, spend } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { type Avro, type Enum, isNamed, type RecordType } from './types.ts'

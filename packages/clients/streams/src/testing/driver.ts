@@ -19,7 +19,7 @@ export interface TopologyTestDriverOptions extends ExceptionHandlers {
    * The size of the record cache, in bytes. Default 10 MiB. 0 turns it off.
    */
   readonly statestoreCacheMaxBytes?: number
-  /** The number of records after which the cache is flushed, as by a commit. `advanceWallClockTime` flushes too. Default 1, as in Java. */
+  /** The number of records between commits, which flush the cache. `advanceWallClockTime` commits too. Default 1. */
   readonly recordsPerCommit?: number
   /** Default: no messages. */
   readonly logger?: Logger
