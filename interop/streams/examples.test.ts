@@ -1,4 +1,5 @@
-// Starts the four examples of streams as their READMEs say. Each must show results on its page, and end after ctrl-c.
+// Starts the four examples of streams as their READMEs say. Each must write results to the topic of its page, and
+// end after ctrl-c.
 
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
@@ -27,15 +28,18 @@ test.concurrent.for(['sales', 'fraud', 'sensors', 'recommendations'])('%s', asyn
   const port = await freePort()
   const main = join(rootDir, 'examples', name, 'main.ts')
   const child = startChild(nodeBinary, [main, '--brokers', server.bootstrapServers, '--port', String(port)])
-  const rows = (): Promise<unknown> =>
-    fetch(`http://127.0.0.1:${port}/rows`).then(
-      (response) => response.json(),
-      () => [],
+  const hasResults = async (): Promise<boolean> => {
+    const script = await fetch(`http://127.0.0.1:${port}/page.js`).then(
+      (response) => response.text(),
+      () => '',
     )
-  for (const end = Date.now() + LIMIT_MS; ((await rows()) as unknown[]).length === 0; await sleep(200)) {
+    const topic = /settings = \{.*"?topic"?: ?"([^"]+)"/.exec(script)?.[1]
+    return topic !== undefined && (await kafka.admin().offsets.list(topic, 'end')).some(({ offset }) => offset > 0)
+  }
+  for (const end = Date.now() + LIMIT_MS; !(await hasResults()); await sleep(200)) {
     if (child.ended() || Date.now() > end) {
       child.process.kill('SIGKILL')
-      throw new Error(`the page has no rows: ${child.output()}`)
+      throw new Error(`the topic of the page has no results: ${child.output()}`)
     }
   }
   child.process.kill('SIGINT')

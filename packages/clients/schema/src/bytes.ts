@@ -21,6 +21,13 @@ export class ByteWriter {
 
   /** A zigzag number with seven bits in each byte. */
   long(value: number | bigint): void {
+    // This is several times faster than the way through a bigint.
+    if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < 2 ** 48) {
+      let small = value < 0 ? -2 * value - 1 : 2 * value
+      for (; small > 0x7f; small = Math.floor(small / 0x80)) this.byte((small & 0x7f) | 0x80)
+      this.byte(small)
+      return
+    }
     let rest = BigInt.asUintN(64, (BigInt(value) << 1n) ^ (BigInt(value) >> 63n))
     while (rest > 0x7fn) {
       this.byte(Number(rest & 0x7fn) | 0x80)
@@ -82,8 +89,22 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + length)
   }
 
+  /** Reads UTF-8. */
+  text(length: number): string {
+    const at = this.#take(length)
+    return this.#bytes.toString('utf8', at, at + length)
+  }
+
   /** Returns a bigint if a number would lose digits. */
   long(): number | bigint {
+    // Seven bytes fit into a number, which is several times faster than a bigint.
+    const begin = this.position
+    for (let small = 0, factor = 1; factor < 2 ** 49; factor *= 0x80) {
+      const byte = this.byte()
+      small += (byte & 0x7f) * factor
+      if (byte < 0x80) return (small & 1) === 0 ? small / 2 : -(small + 1) / 2
+    }
+    this.position = begin
     let value = 0n
     for (let shift = 0n; shift < 70n; shift += 7n) {
       const byte = this.byte()

@@ -40,6 +40,16 @@ it('resolves the fields once for each pair of schemas, and gives each record its
   expect(JSON.stringify(read(reversed))).toBe('{"__proto__":1,"a":2,"list":[]}')
 })
 
+it('writes a number as it writes the same bigint, and reads it back', () => {
+  const long = typeOf('long')
+  for (let bits = 0; bits < 53; bits++) {
+    for (const value of [2 ** bits - 1, 2 ** bits, -(2 ** bits), -(2 ** bits) - 1]) {
+      expect(encodeAvro(long, value)).toEqual(encodeAvro(long, BigInt(value)))
+      expect(decodeAvro(encodeAvro(long, value), long)).toBe(value)
+    }
+  }
+})
+
 it('writes the bytes of the specification', () => {
   const value = { id: 'foo', state: 'SENT', lines: [{ a: null }], at: -64 }
   const bytes = encodeAvro(order, value)

@@ -114,8 +114,8 @@ class Decoder {
         return this.#in.double()
       case 'bytes':
       case 'string': {
-        const bytes = this.#in.raw(this.#in.size())
-        return reader.kind === 'string' ? bytes.toString() : this.#bytes(bytes, writer, reader)
+        const size = this.#in.size()
+        return reader.kind === 'string' ? this.#in.text(size) : this.#bytes(this.#in.raw(size), writer, reader)
       }
       case 'fixed':
         return this.#bytes(this.#in.raw(writer.size), writer, reader)
@@ -125,7 +125,7 @@ class Decoder {
         return this.#items(() => this.read(writer.items, (reader as ArrayType).items))
       case 'map': {
         const entry = (): [string, unknown] => [
-          this.#in.raw(this.#in.size()).toString(),
+          this.#in.text(this.#in.size()),
           this.read(writer.values, (reader as MapType).values),
         ]
         return Object.fromEntries(this.#items(entry))

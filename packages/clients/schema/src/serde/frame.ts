@@ -49,7 +49,7 @@ export function frameOf(bytes: Buffer): Frame | null {
   if (reader.left === 0) return null
   const magic = reader.byte()
   if (magic === WITH_ID && reader.left >= ID_LENGTH) {
-    const id = reader.raw(ID_LENGTH).readInt32BE()
+    const id = bytes.readInt32BE(1)
     return { schema: { id }, rest: () => new ByteReader(bytes, 1 + ID_LENGTH) }
   }
   if (magic !== WITH_GUID || reader.left < GUID_LENGTH) return null
