@@ -124,7 +124,7 @@ export class Callers {
     if (credentials === null) throw new GatewayError(40_101, 'Log in with the credentials of a Kafka client')
     // A look into the pool compares the password too, so it waits for its turn like every other comparison.
     const find = async (): Promise<Caller | null> => {
-      const key = hash(JSON.stringify(credentials))
+      const key = keyOf(credentials)
       if (!this.#pool.has(key) && !(await this.#isAccepted(credentials))) return null
       if (this.#isClosed) throw stopping()
       return (this.#pool.get(key) ?? this.#add(key, new Caller(credentials, connect(credentials)))).hold()
@@ -134,6 +134,14 @@ export class Callers {
     if (caller === null) throw new GatewayError(40_101, 'The cluster does not accept these credentials')
     if (typeof caller === 'symbol') throw new GatewayError(429, 'Too many logins have failed. Try again in a minute')
     return caller
+  }
+
+  /**
+   * Like `acquire`, for the credentials in a token. They are no guess, so they need not wait behind the wrong passwords
+   * that strangers send for this user.
+   */
+  async acquireSealed(credentials: Credentials | null, host: string): Promise<Caller> {
+    return this.#pool.get(keyOf(credentials))?.hold() ?? (await this.acquire(credentials, host))
   }
 
   async close(): Promise<void> {
@@ -214,6 +222,10 @@ const REFUSALS: readonly string[] = ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_
 function idOf(credentials: Credentials | null): string {
   if (credentials === null) return ''
   return 'name' in credentials ? `user ${credentials.name}` : `bearer ${hash(credentials.bearer)}`
+}
+
+function keyOf(credentials: Credentials | null): string {
+  return hash(JSON.stringify(credentials))
 }
 
 function hash(text: string): string {

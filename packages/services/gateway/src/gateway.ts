@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import type { Metrics } from '@ottla/base'
 import type { App } from '@ottla/http'
 import { Callers, type CallersOptions } from './callers.ts'
 import { gatewayApp } from './http/app.ts'
@@ -6,6 +7,7 @@ import { eventRoutes } from './http/event-routes.ts'
 import { queueRoutes } from './http/queue-routes.ts'
 import { recordRoutes } from './http/record-routes.ts'
 import { Live } from './live/live.ts'
+import { Meters, metricId } from './meters.ts'
 import type { MqttOptions, MqttServer } from './mqtt/server.ts'
 import { Queues } from './queue/queues.ts'
 import { consumerRoutes } from './rest/consumer-routes.ts'
@@ -23,6 +25,7 @@ export interface GatewayOptions extends CallersOptions {
   readonly secret: string | null
   /** The URL that reaches this gateway and no other, without a slash at its end. null: the one that a caller uses. */
   readonly ownUrl: string | null
+  readonly metrics: Metrics
   /** Returns the address of the sender. */
   readonly hostOf: (request: IncomingMessage) => string
 }
@@ -31,27 +34,34 @@ export class Gateway {
   readonly app: App
   readonly callers: Callers
   readonly #clock: GatewayOptions['clock']
+  readonly #meters: Meters
   readonly #mqtt: MqttServer[] = []
 
   constructor(options: GatewayOptions) {
     this.#clock = options.clock
     const callers = new Callers(options)
     const tokens = new Tokens(options.secret)
+    const live = new Live(options.checkMs)
+    this.#meters = new Meters(options.metrics)
+    options.metrics.gauge(metricId('Listeners'), () => live.listeners)
     const routes = [
       ...recordRoutes,
-      ...eventRoutes(new Live(options.checkMs), tokens),
+      ...eventRoutes(live, tokens),
       ...queueRoutes(new Queues()),
       ...inVersion2([...metadataRoutes, ...produceRoutes, ...consumerRoutes(new Instances(), options.ownUrl)]),
       ...version3Routes,
     ]
     this.callers = callers
-    this.app = gatewayApp(routes, { ...options, callers, tokens })
+    this.app = gatewayApp(routes, { ...options, callers, tokens, meters: this.#meters })
   }
 
   /** Opens a port for MQTT, and resolves to its URL. Rejects for a wrong option, or if the port is in use. */
   async listenMqtt(options: MqttOptions): Promise<string> {
     const { MqttServer: Server } = await import('./mqtt/server.ts')
-    const server = await Server.start(this.callers, this.#clock, options)
+    const server = await Server.start(
+      { callers: this.callers, clock: this.#clock, written: this.#meters.written },
+      options,
+    )
     this.#mqtt.push(server)
     return server.url
   }

@@ -12,7 +12,14 @@ export const TOKEN_PREFIX = 'ottla_'
 const MAX_TOKEN_LENGTH = 4000
 const [NONCE_BYTES, TAG_BYTES] = [12, 16]
 
+/** With idempotency keys, a token may leave so many producers in partitions at once, and one more each second. */
+const PRODUCERS_AT_ONCE = 500
+const PRODUCER_MS = 1000
+const MAX_COUNTED_TOKENS = 100_000
+
 export interface Grant {
+  /** Its own for each token. The text of a token is not, because base64 can be written in many ways. */
+  readonly id: string
   readonly credentials: Credentials | null
   /** The names of topics. */
   readonly read: readonly string[]
@@ -31,7 +38,7 @@ export class Tokens {
   }
 
   /** Throws GatewayError 400 if the token would be too long. */
-  seal(grant: Grant): string {
+  seal(grant: Omit<Grant, 'id'>): string {
     const nonce = randomBytes(NONCE_BYTES)
     const cipher = createCipheriv('aes-256-gcm', this.#key, nonce)
     const text = JSON.stringify(grant)
@@ -52,12 +59,33 @@ export class Tokens {
       const decipher = createDecipheriv('aes-256-gcm', this.#key, nonce, { authTagLength: TAG_BYTES })
       decipher.setAuthTag(sealed.subarray(-TAG_BYTES))
       const plain = Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()])
-      grant = JSON.parse(plain.toString()) as Grant
+      grant = { ...(JSON.parse(plain.toString()) as Grant), id: nonce.toString('base64url') }
     } catch {
       throw new GatewayError(40_101, 'The token is not valid. All gateways need the same OTTLA_GATEWAY_SECRET')
     }
     if (nowMs >= grant.expiresAt) throw expired()
     return grant
+  }
+}
+
+/** A broker keeps each producer for a day. So a page must not make any number of them. */
+export class TokenProducers {
+  /** By token, the time in ms since 1970 at which it has its full allowance again. The last used one is last. */
+  readonly #fullAt = new Map<string, number>()
+
+  /** Throws GatewayError 429, or 413 for a count that is never allowed. */
+  take({ id }: Grant, count: number, nowMs: number): void {
+    const fullAt = Math.max(nowMs, this.#fullAt.get(id) ?? 0) + count * PRODUCER_MS
+    if (fullAt > nowMs + PRODUCERS_AT_ONCE * PRODUCER_MS) {
+      const message = 'This token has used too many idempotency keys. Wait, and write to fewer partitions at once'
+      throw new GatewayError(count > PRODUCERS_AT_ONCE ? 413 : 429, message)
+    }
+    this.#fullAt.delete(id)
+    for (const [oldest, atMs] of this.#fullAt) {
+      if (atMs > nowMs && this.#fullAt.size < MAX_COUNTED_TOKENS) break
+      this.#fullAt.delete(oldest)
+    }
+    this.#fullAt.set(id, fullAt)
   }
 }
 

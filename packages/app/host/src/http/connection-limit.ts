@@ -1,4 +1,4 @@
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { ByAddress } from '@ottla/base'
 import { connectionKey } from '@ottla/io-node'
@@ -6,6 +6,8 @@ import { connectionKey } from '@ottla/io-node'
 const MAX_CONNECTIONS = 200
 /** So many of the newest connections of an address may still be sending their first request. */
 const NEWEST = 20
+/** The requests of one connection that may wait for earlier ones. */
+const MAX_PIPELINED = 256
 
 interface Connection {
   readonly socket: Socket
@@ -43,6 +45,25 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
     const connection = byKey.get(connectionKey(request.socket))
     if (connection !== undefined) connection.response = response
   })
+}
+
+/**
+ * Lets a pipelined request begin only when the response before it has ended. Otherwise one connection could have any
+ * number of open requests. And Node never closes a response that still waits for its socket, so what it holds would leak.
+ */
+export function oneAtATime(listener: RequestListener): RequestListener {
+  const waiting = new WeakMap<Socket, number>()
+  return (request, response) => {
+    if (response.socket !== null) return listener(request, response)
+    const { socket } = request
+    const count = (waiting.get(socket) ?? 0) + 1
+    if (count > MAX_PIPELINED) return void socket.destroy()
+    waiting.set(socket, count)
+    response.once('socket', () => {
+      waiting.set(socket, waiting.get(socket)! - 1)
+      listener(request, response)
+    })
+  }
 }
 
 /** True if a whole request has arrived, and its response is not complete yet. */

@@ -7,7 +7,7 @@ import { createServer as createSecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
 import type { App } from '@ottla/http'
-import { limitConnections } from './connection-limit.ts'
+import { limitConnections, oneAtATime } from './connection-limit.ts'
 
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
@@ -70,10 +70,10 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   }
   // Hono and Node's `Response` take tens of ms to load, so they must not delay the start of a broker.
   let listener: Promise<RequestListener> | null = null
-  const onRequest: RequestListener = (request, response) => {
+  const onRequest = oneAtATime((request, response) => {
     listener ??= import('./app.ts').then(({ serverListener }) => serverListener(options))
     listener.then((handle) => handle(request, response)).catch(() => response.destroy())
-  }
+  })
   const server =
     options.tls === undefined
       ? createServer(limits, onRequest)

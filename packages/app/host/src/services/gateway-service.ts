@@ -1,4 +1,5 @@
 /** A gateway on its own HTTP port. */
+import { MetricRegistry } from '@ottla/base'
 import type { Gateway } from '@ottla/gateway'
 import { type CallerSettings, callerOptions, checkCallers, checkUrls, proxyOptions, wrong } from './callers.ts'
 import { gatewayPort } from './gateway-port.ts'
@@ -27,12 +28,16 @@ export async function startGateway(options: GatewayServerOptions): Promise<LazyS
   }
   checkUrls(options.registry, options.ownUrl)
   const served = { ...gatewayPort(options.allowedOrigins), host, port, keepAlive, ...(tls && { tls }) }
-  return await LazyService.start({ ...served, ...proxyOptions(options) }, () => openGateway(options))
+  const metrics = new MetricRegistry()
+  return await LazyService.start({ ...served, ...proxyOptions(options), metrics }, () => openGateway(options, metrics))
 }
 
-export async function openGateway(settings: GatewaySettings): Promise<Gateway> {
+export async function openGateway(
+  settings: GatewaySettings,
+  metrics: MetricRegistry = new MetricRegistry(),
+): Promise<Gateway> {
   const { allowedOrigins = [], secret = null } = settings
   const { Gateway: Opened } = await import('@ottla/gateway')
   const ownUrl = settings.ownUrl?.replace(/\/$/, '') ?? null
-  return new Opened({ ...callerOptions(settings, 'ottla-gateway'), allowedOrigins, secret, ownUrl })
+  return new Opened({ ...callerOptions(settings, 'ottla-gateway'), allowedOrigins, secret, ownUrl, metrics })
 }

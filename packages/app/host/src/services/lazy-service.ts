@@ -27,6 +27,8 @@ export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {
   readonly errorCode: number
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: HttpOptions['tls']
+  /** What `/metrics` shows. Default: nothing. */
+  readonly metrics?: MetricRegistry
   readonly keepAlive?: HttpOptions['keepAlive']
 }
 
@@ -58,7 +60,7 @@ export class LazyService<S extends Service = Service> {
     server.#http = await startHttp({
       ...port,
       ...(tls === undefined ? {} : { tls }),
-      metrics: new MetricRegistry(),
+      metrics: options.metrics ?? new MetricRegistry(),
       notReady: () => server.#notReady(),
       others: () => ({ fetch: (...args) => server.#fetch(...args) }),
     })

@@ -1,6 +1,9 @@
+import { readFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
+import { get as getSecurely } from 'node:https'
+import { text } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { ask, basic, SECURED, setUp } from '../gateways.test-support.ts'
+import { ask, basic, listen, SECURED, setUp } from '../gateways.test-support.ts'
 
 it('refuses other websites unless they are allowed, and other names of the host', async () => {
   const { url } = await (await setUp({ topics: ['a'] })).another({ allowedOrigins: ['https://shop.example'] })
@@ -24,6 +27,51 @@ it('refuses other websites unless they are allowed, and other names of the host'
     get(`${url}/topics`, { headers: { host: 'evil.example' } }, done),
   )
   expect(rebound.resume().statusCode).toBe(403)
+})
+
+it('refuses links, frames and images of other websites, which have no origin', async () => {
+  const { url } = await setUp({ topics: ['a'] })
+  const statusOf = async (path: string, site: string, mode: string): Promise<number | undefined> => {
+    const headers = { 'sec-fetch-site': site, 'sec-fetch-mode': mode }
+    return (await new Promise<IncomingMessage>((done) => get(url + path, { headers }, done))).resume().statusCode
+  }
+  expect(await statusOf('/topics', 'cross-site', 'navigate')).toBe(403)
+  expect(await statusOf('/topics', 'same-site', 'no-cors')).toBe(403)
+  expect(await statusOf('/topics', 'none', 'navigate')).toBe(200)
+  expect(await statusOf('/openapi.json', 'cross-site', 'navigate')).toBe(200)
+})
+
+it('has HTTPS', async () => {
+  const pem = (name: string): Buffer =>
+    readFileSync(new URL(`../../../../cluster/server/testdata/tls/${name}.pem`, import.meta.url))
+  const { url: plain, another } = await setUp({ topics: ['a'], config: SECURED })
+  const { url } = await another({ tls: { cert: pem('node'), key: pem('node') } })
+  await ask(`POST ${plain}/topics/a/records`, { records: [{ value: 'one' }] }, basic('admin'))
+  const open = (path: string): Promise<IncomingMessage> =>
+    new Promise((done, fail) =>
+      getSecurely(url + path, { ca: pem('ca'), headers: basic('admin') }, done).on('error', fail),
+    )
+  expect(await text(await open('/topics'))).toBe('["a"]')
+  let events = ''
+  for await (const chunk of await open('/topics/a/events?from=earliest')) {
+    if ((events += String(chunk)).includes('data:')) break
+  }
+  expect(events).toContain('"value":"one"')
+})
+
+it('has metrics', async () => {
+  const { url } = await setUp({ topics: ['a'] })
+  const stream = await listen(`${url}/topics/a/events`)
+  await ask(`POST ${url}/topics/a/records`, { records: [{ value: 1 }, { value: 2 }] })
+  await ask(`GET ${url}/topics/b`)
+  await stream.take(2)
+  expect((await ask(`GET ${url}/metrics`)).text.match(/^ottla.*/gm)?.sort()).toEqual([
+    'ottla_gateway_gateway_listeners 1',
+    'ottla_gateway_gateway_recordsstreamed_total 2',
+    'ottla_gateway_gateway_recordswritten_total 2',
+    'ottla_gateway_gateway_responses_total{status="200"} 2',
+    'ottla_gateway_gateway_responses_total{status="404"} 1',
+  ])
 })
 
 it('does not start with settings that would let strangers in', async () => {
@@ -88,6 +136,7 @@ it('names what is wrong with a request', async () => {
     ],
     ['POST /topics/a/records', `[${'1,'.repeat(3e5)}1]`, 413, 'JSON values'],
     ['POST /topics/a/records', JSON.stringify('x'.repeat(9e6)), 413, 'more than 8388608 bytes'],
+    ['POST /topics/a/records', { records: [{ key: '\uD800', value: 1 }] }, 42_203, 'surrogate'],
     ['POST /topics/a', { records: [{ value: 'a b' }] }, 400, 'must be base64'],
     ['POST /consumers/g', { format: 'xml' }, 42_204, '`format`'],
     ['GET /topics/a/events?form=earliest', undefined, 400, '"form" is unknown'],

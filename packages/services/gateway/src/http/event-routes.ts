@@ -1,6 +1,6 @@
 /** Server-sent events, and the tokens for them. */
 import type { ServerResponse } from 'node:http'
-import { type Clock, stringifyJson, type Timer } from '@ottla/base'
+import { type Clock, type Meter, stringifyJson, type Timer } from '@ottla/base'
 import { rightsOfTopics } from '@ottla/client/internal'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
@@ -92,11 +92,17 @@ async function stream(exchange: Exchange, live: Live): Promise<null> {
   // A listener that loses its connection before the first record goes on at this id.
   outgoing.write(`retry: 1000\nid: ${listener.cursor}\n\n`)
   // The request ends here, so that an open stream keeps less memory.
-  void send(listener, outgoing, clock, grant?.expiresAt ?? null)
+  void send(listener, outgoing, clock, grant?.expiresAt ?? null, exchange.shared.meters.streamed)
   return null
 }
 
-async function send(listener: Listener, outgoing: ServerResponse, clock: Clock, endMs: number | null): Promise<void> {
+async function send(
+  listener: Listener,
+  outgoing: ServerResponse,
+  clock: Clock,
+  endMs: number | null,
+  streamed: Meter,
+): Promise<void> {
   let stalled = 0
   const beat = (): void => {
     stalled = outgoing.writableNeedDrain ? stalled + 1 : 0
@@ -117,6 +123,7 @@ async function send(listener: Listener, outgoing: ServerResponse, clock: Clock, 
   if (outgoing.destroyed) listener.end()
   for (let events = await listener.next(); events !== null; events = await listener.next()) {
     if (outgoing.writableEnded) return
+    if (events[0]!.type === 'record') streamed.mark(events.length)
     if (outgoing.write(events.map(eventText).join(''))) continue
     await drained(outgoing)
     stalled = 0

@@ -9,34 +9,36 @@ import { checked } from '@ottla/http'
 import type * as v from 'valibot'
 import type { Caller } from '../callers.ts'
 import { GatewayError } from '../errors.ts'
-import { fingerprintOf } from '../records/write.ts'
-import type { Grant } from '../tokens.ts'
+import type { Meters } from '../meters.ts'
+import { type Holder, Pool } from '../pool.ts'
+import { fingerprintOf, type Outgoing, type Written, write } from '../records/write.ts'
+import { type Grant, TokenProducers } from '../tokens.ts'
 
 export const MAX_BODY_BYTES: number = 8 * 1024 * 1024
 export const MAX_VALUES = 250_000
 const BODY_TIMEOUT_MS = 30_000
 /** The memory for the bodies of all open requests and responses. */
 const MAX_HELD_BYTES = 128 * 1024 * 1024
+/** As many as the port has connections. */
+const MAX_REQUESTS = 20_000
+const REQUESTS_OF_TOKEN = 100
 const SMALL_BYTES = 16 * 1024
 const MAX_IDEMPOTENCY_KEY = 255
 const NO_BODY = Buffer.alloc(0)
 
 /** What all requests of a gateway share. */
-export class Budget {
-  #bytes = 0
+export class Shared {
+  readonly requests: Pool = new Pool('open requests and streams', MAX_REQUESTS, REQUESTS_OF_TOKEN)
+  readonly bytes: Pool = new Pool('bytes in open requests and responses', MAX_HELD_BYTES, 2 * MAX_BODY_BYTES)
+  readonly tokenProducers: TokenProducers = new TokenProducers()
+  readonly meters: Meters
 
-  /** Throws GatewayError 503. */
-  take(bytes: number): void {
-    if (this.#bytes + bytes > MAX_HELD_BYTES) throw new GatewayError(503, 'The gateway is busy. Try again soon')
-    this.#bytes += bytes
-  }
-
-  give(bytes: number): void {
-    this.#bytes -= bytes
+  constructor(meters: Meters) {
+    this.meters = meters
   }
 }
 
-type Facts = Pick<Exchange, 'incoming' | 'outgoing' | 'caller' | 'grant' | 'params' | 'query' | 'clock' | 'budget'>
+type Facts = Pick<Exchange, 'incoming' | 'outgoing' | 'caller' | 'grant' | 'params' | 'query' | 'clock' | 'shared'>
 
 export class Exchange {
   readonly incoming: IncomingMessage
@@ -47,10 +49,13 @@ export class Exchange {
   readonly params: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly clock: Clock
-  readonly budget: Budget
+  readonly shared: Shared
+  readonly #holder: Holder
+  #hasWritten = false
   #held = 0
   #body: Buffer = NO_BODY
 
+  /** Throws GatewayError 429 or 503 if too many requests are open. */
   constructor(facts: Facts) {
     this.incoming = facts.incoming
     this.outgoing = facts.outgoing
@@ -59,34 +64,38 @@ export class Exchange {
     this.params = facts.params
     this.query = facts.query
     this.clock = facts.clock
-    this.budget = facts.budget
+    this.shared = facts.shared
+    this.#holder = { user: facts.caller.id, token: facts.grant?.id }
+    if (!this.isGone) countUntilClosed(facts.outgoing, facts.shared.requests, this.#holder)
   }
 
   get isGone(): boolean {
     return this.outgoing.destroyed
   }
 
-  /** Counts bytes of this request until it ends. A negative number gives them back. Throws GatewayError 503. */
+  /** Counts bytes of this request until it ends. A negative number gives them back. Throws like `Pool.take`. */
   hold(bytes: number): void {
-    this.budget.take(bytes)
+    this.shared.bytes.take(this.#holder, bytes)
     this.#held += bytes
   }
 
   [Symbol.dispose](): void {
-    this.budget.give(this.#held)
+    this.shared.bytes.give(this.#holder, this.#held)
     this.caller.release()
   }
 
-  /** A large response counts until it has left, and must leave in time. Throws GatewayError 503. */
+  /** A large response counts until it has left, and must leave in time. Throws like `Pool.take`. */
   respond(status: number, type: string, json: string): void {
-    const { outgoing, budget } = this
+    const { outgoing, shared } = this
     const size = Buffer.byteLength(json)
     if (size > SMALL_BYTES && !this.isGone) {
-      budget.take(size)
+      // After a refusal, the caller would write the same records again.
+      if (!this.#hasWritten) shared.bytes.check(this.#holder, size)
+      shared.bytes.force(this.#holder, size)
       const timer = this.clock.schedule(BODY_TIMEOUT_MS, () => outgoing.destroy())
       outgoing.once('close', () => {
         timer.cancel()
-        budget.give(size)
+        shared.bytes.give(this.#holder, size)
       })
     }
     outgoing.writeHead(status, { 'content-type': type, 'content-length': size, ...SAFE_HEADERS }).end(json)
@@ -97,6 +106,18 @@ export class Exchange {
     this.#body = await this.#read()
     const value = this.#body.length === 0 ? {} : jsonOf(this.#body)
     return checked(schema, value, (message) => new GatewayError(code, message))
+  }
+
+  /** Like `write` for the topic in the path. */
+  async write(records: readonly Outgoing[], fingerprint: Buffer | null): Promise<Written[]> {
+    const { caller, grant, topic, shared, clock } = this
+    const onProducers = (count: number): void => {
+      if (grant !== null) shared.tokenProducers.take(grant, count, clock.now())
+    }
+    const results = await write(caller, topic, records, fingerprint, onProducers)
+    this.#hasWritten = true
+    shared.meters.written.mark(results.filter((one) => !(one instanceof GatewayError)).length)
+    return results
   }
 
   /** null without `Idempotency-Key`. By default, it is for the body that `json` has read. */
@@ -161,6 +182,12 @@ export class Exchange {
       else incoming.on('data', onData).on('end', onEnd).on('close', onClose)
     })
   }
+}
+
+/** It is no method, so that an open stream does not keep its Exchange. */
+function countUntilClosed(outgoing: ServerResponse, requests: Pool, holder: Holder): void {
+  requests.take(holder)
+  outgoing.on('close', () => requests.give(holder))
 }
 
 export function tooLarge(): GatewayError {

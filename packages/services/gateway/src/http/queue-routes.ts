@@ -45,7 +45,7 @@ export function queueRoutes(queues: Queues): Route[] {
   ]
 }
 
-async function receive(exchange: Exchange, queues: Queues): Promise<Reply> {
+async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null> {
   const { caller } = exchange
   const group = exchange.params['group']!
   const body = await exchange.json(Receive)
@@ -56,15 +56,17 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply> {
   const release = (): void =>
     void queues.acknowledge(caller, group, decided(received.receipt, 'release', [])).catch(() => {})
   const records: string[] = []
+  const receipt = receiptText(received.receipt)
   try {
     for (const { record, deliveryCount } of received.records) {
       records.push((await recordJson(caller, record, view, `,"deliveryCount":${deliveryCount}`)).json)
     }
+    const json = `{"records":[${records.join()}],"receipt":"${receipt}","lockMs":${received.lockMs}}`
+    if (exchange.isGone) release()
+    exchange.respond(200, 'application/json', json)
+    return null
   } catch (error) {
     release()
     throw error
   }
-  if (exchange.isGone) release()
-  const receipt = receiptText(received.receipt)
-  return { json: `{"records":[${records.join()}],"receipt":"${receipt}","lockMs":${received.lockMs}}` }
 }

@@ -6,7 +6,7 @@ import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
 import { readAt, topicWith } from '../records/read.ts'
 import { mayDecrypt, type Part, partJson, recordJson } from '../records/to-json.ts'
-import { type Outgoing, write } from '../records/write.ts'
+import type { Outgoing } from '../records/write.ts'
 import { checkGrant, expired, grantedKeys } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
@@ -92,7 +92,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
       ...(timestamp !== undefined && { timestamp }),
     })
   }
-  const results = await write(caller, topic, outgoing, exchange.fingerprint())
+  const results = await exchange.write(outgoing, exchange.fingerprint())
   const failed = results.filter((one) => one instanceof GatewayError)
   if (failed.length === results.length) throw failed[0]!
   const json = results.map((one) => (one instanceof GatewayError ? one.json : JSON.stringify(one)))

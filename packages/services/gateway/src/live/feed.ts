@@ -64,6 +64,10 @@ export class Feed {
     this.#onEmpty = onEmpty
   }
 
+  get listeners(): number {
+    return [...this.#audiences.values()].reduce((sum, { followers }) => sum + followers.size, 0)
+  }
+
   /** The caller has passed `checkReader`. */
   join(follower: Follower, decrypts: boolean, partitionCount: number): void {
     const audience = this.#audiences.get(follower.caller) ?? { followers: new Set(), decrypts }

@@ -2,6 +2,7 @@
 import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
 import type { Caller } from '../callers.ts'
 import { GatewayError } from '../errors.ts'
+import { Pool } from '../pool.ts'
 import { topicNow } from '../records/read.ts'
 import { Backlog } from './backlog.ts'
 import { type Cursor, parseCursor, shortId } from './cursor.ts'
@@ -31,12 +32,18 @@ interface Start extends Omit<Followed, 'feed'> {
 export class Live {
   /** By name and id of the topic. */
   readonly #feeds = new Map<string, Feed>()
+  readonly #places = new Pool('topics with listeners', MAX_FEEDS)
   readonly #backlog = new Backlog()
   readonly #checkMs: number
 
   /** The rights of each listener are checked again after `checkMs`. */
   constructor(checkMs: number) {
     this.#checkMs = checkMs
+  }
+
+  /** A listener of several topics counts for each. */
+  get listeners(): number {
+    return [...this.#feeds.values()].reduce((sum, feed) => sum + feed.listeners, 0)
   }
 
   /** Call `end` of the listener after its use. Rejects with GatewayError or a KafkaError. */
@@ -52,22 +59,27 @@ export class Live {
     if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
       throw new GatewayError(400, `One stream has at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
     }
-    if (this.#feeds.size + starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length > MAX_FEEDS) {
-      throw new GatewayError(503, `This gateway streams ${MAX_FEEDS} topics already. Use another one`)
-    }
+    this.#places.check({ user: caller.id }, starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length)
     if (caller.reason !== null) throw caller.reason
     const topics = starts.map(({ info, ends, name, id, offsets, stateEnds, starts: first }) => {
-      return { name, id, offsets, stateEnds, starts: first, feed: this.#feedOf(info, ends) }
+      return { name, id, offsets, stateEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
     })
     const listener = new Listener(caller, topics, isInState, options, this.#backlog)
     for (const [at, { decrypts, ends }] of starts.entries()) topics[at]!.feed.join(listener, decrypts, ends.length)
     return listener
   }
 
-  #feedOf(topic: TopicInfo, ends: readonly number[]): Feed {
+  /** A feed counts for the user who has begun it. */
+  #feedOf({ id: user }: Caller, topic: TopicInfo, ends: readonly number[]): Feed {
     const key = keyOf(topic)
-    const feed = this.#feeds.get(key) ?? new Feed(topic, ends, this.#checkMs, () => this.#feeds.delete(key))
+    const known = this.#feeds.get(key)
+    if (known !== undefined) return known
+    const feed = new Feed(topic, ends, this.#checkMs, () => {
+      this.#feeds.delete(key)
+      this.#places.give({ user })
+    })
     this.#feeds.set(key, feed)
+    this.#places.force({ user }, 1)
     return feed
   }
 }

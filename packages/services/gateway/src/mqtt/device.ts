@@ -1,6 +1,6 @@
 /** The connection of one device, from CONNECT to its end. */
 import { randomUUID } from 'node:crypto'
-import type { Clock } from '@ottla/base'
+import type { Clock, Meter } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
 import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
 import type { Caller, Callers } from '../callers.ts'
@@ -20,15 +20,25 @@ const MAX_CONNECT_BYTES = 16 * 1024
 /** The unacknowledged bytes of one connection. A message counts with OVERHEAD_BYTES more. */
 const DEVICE_BYTES = 1024 * 1024
 const OVERHEAD_BYTES = 2048
+/** Each connection may read one packet of this size without a budget. The buffer of its socket is larger. */
+const SMALL_BYTES = 16 * 1024
 const MAX_REASON_LENGTH = 200
+
+/** A device that stops inside a packet holds only `arriving`. So it does not hold up the small packets of others. */
+export interface Budgets {
+  readonly unacknowledged: Budget
+  /** For packets above SMALL_BYTES that are not complete yet. */
+  readonly arriving: Budget
+}
 
 export interface DeviceHost {
   readonly callers: Callers
   readonly clock: Clock
+  readonly written: Meter
   readonly routes: Routes
   readonly maxPacketBytes: number
-  /** Ends an older connection of this user with the same client id. Returns the budget of the user. */
-  readonly enter: (device: Device, caller: Caller, clientId: string) => Budget
+  /** Ends an older connection of this user with the same client id. Returns the budgets of the user. */
+  readonly enter: (device: Device, caller: Caller, clientId: string) => Budgets
 }
 
 interface Outgoing {
@@ -58,8 +68,9 @@ export class Device {
     let refusal: Refusal | null = null
     try {
       const connect = await this.#within(CONNECT_MS, this.#readConnect())
-      const budget = new Budget(DEVICE_BYTES, await this.#accept(connect, address))
-      while (!this.#isEnded && (await this.#next(budget, (connect.keepalive ?? 0) * 1500)));
+      const { unacknowledged, arriving } = await this.#accept(connect, address)
+      const budgets = { unacknowledged: new Budget(DEVICE_BYTES, unacknowledged), arriving }
+      while (!this.#isEnded && (await this.#next(budgets, (connect.keepalive ?? 0) * 1500)));
     } catch (error) {
       if (!(error instanceof Gone)) refusal = refusalOf(error)
     }
@@ -91,8 +102,8 @@ export class Device {
     return packet
   }
 
-  /** Logs in, and resolves to the budget of the user. */
-  async #accept(connect: IConnectPacket, address: string): Promise<Budget> {
+  /** Logs in, and resolves to the budgets of the user. */
+  async #accept(connect: IConnectPacket, address: string): Promise<Budgets> {
     const { clientId, username: name, password = '', will, properties = {} } = connect
     this.#wantsReasons =
       properties.requestProblemInformation !== false && (properties.maximumPacketSize ?? 1024) >= 1024
@@ -112,31 +123,37 @@ export class Device {
     caller.onEnd.add(this.#onCallerEnd)
     const last = will === undefined ? null : await this.#outgoing(will)
     if (this.#isEnded) throw new Gone()
-    const budget = this.#host.enter(this, caller, this.#clientId)
+    const budgets = this.#host.enter(this, caller, this.#clientId)
     this.#will = last
     this.#isAccepted = true
     const limits = { maximumQoS: 1, maximumPacketSize: this.#host.maxPacketBytes, sessionExpiryInterval: 0 }
     const assigned = clientId === '' && { assignedClientIdentifier: this.#clientId }
     const codes = { returnCode: 0, reasonCode: 0 }
     this.#wire.send({ cmd: 'connack', sessionPresent: false, ...codes, properties: { ...limits, ...assigned } })
-    return budget
+    return budgets
   }
 
-  /** Handles one packet. Resolves to false after DISCONNECT. While the budget is used up, nothing is read. */
-  async #next(budget: Budget, silenceMs: number): Promise<boolean> {
+  /** Handles one packet. Resolves to false after DISCONNECT. While the budget is used up, no further one is read. */
+  async #next({ unacknowledged, arriving }: Budgets, silenceMs: number): Promise<boolean> {
     const { maxPacketBytes } = this.#host
     const size = await this.#within(silenceMs, this.#wire.nextSize())
     if (size > maxPacketBytes) throw new Refusal(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
-    // A ping must not wait for the messages of others.
-    const cost = size <= 2 ? 0 : size + OVERHEAD_BYTES
-    if (cost > 0) await budget.take(cost)
+    const isLarge = size > SMALL_BYTES
+    if (isLarge) await arriving.take(size)
+    let packet: Packet
     try {
-      const packet = await this.#within(PACKET_MS, this.#wire.packet(size))
+      packet = await this.#within(PACKET_MS, this.#wire.packet(size))
+      // A ping must not wait for the messages of others.
       if (packet.cmd !== 'publish') return this.#respond(packet)
+      await unacknowledged.take(size + OVERHEAD_BYTES)
+    } finally {
+      if (isLarge) arriving.give(size)
+    }
+    try {
       await this.#publish(packet)
       return true
     } finally {
-      void this.#responses.then(() => budget.give(cost))
+      void this.#responses.then(() => unacknowledged.give(size + OVERHEAD_BYTES))
     }
   }
 
@@ -192,6 +209,7 @@ export class Device {
   async #write({ topic, record }: Outgoing): Promise<Refusal | null> {
     try {
       await this.#caller!.producer.send(topic, record)
+      this.#host.written.mark(1)
       return null
     } catch (error) {
       return refusalOf(error)

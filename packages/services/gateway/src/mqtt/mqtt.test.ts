@@ -208,6 +208,27 @@ it('stops reading from a device whose messages wait, and serves others', async (
   await vi.waitUntil(() => device.got.length === 21, WAIT)
 })
 
+it('devices that stop inside large packets do not hold up the others of their user', async () => {
+  await using cluster = await startKafka({ mqtt: true, topics: ['heat'] })
+  const large = {
+    cmd: 'publish',
+    topic: 'heat',
+    payload: Buffer.alloc(250_000),
+    qos: 0,
+    dup: false,
+    retain: false,
+  } as const
+  const start = generate(large, { protocolVersion: 5 }).subarray(0, 100)
+  const stalled = Array.from({ length: 80 }, () => new Probe(cluster.mqttUrl))
+  await Promise.all(stalled.map((one, at) => one.connect({ clientId: `${at}` })))
+  for (const one of stalled) one.socket.write(start)
+  const device = new Probe(cluster.mqttUrl)
+  await device.connect()
+  device.publish('heat', 'a')
+  expect(await device.next()).toMatchObject({ cmd: 'puback', reasonCode: 0 })
+  expect(stalled.flatMap(({ got }) => got)).toEqual([])
+})
+
 it('survives hostile bytes, and refuses a large packet before it arrives', async () => {
   await using cluster = await startKafka({ topics: ['heat'] })
   const url = await gatewayOf(cluster, {})

@@ -2,17 +2,17 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
-import { ByAddress, type Clock, formatAddress } from '@ottla/base'
-import type { Caller, Callers } from '../callers.ts'
+import { ByAddress, formatAddress } from '@ottla/base'
+import type { Caller } from '../callers.ts'
 import { GatewayError } from '../errors.ts'
 import { Budget } from './budget.ts'
-import { Device, type DeviceHost } from './device.ts'
+import { type Budgets, Device, type DeviceHost } from './device.ts'
 import { Reason, Refusal } from './refusal.ts'
 import { Routes } from './routes.ts'
 import { Wire } from './wire.ts'
 
 const MIB = 1024 * 1024
-/** The unacknowledged bytes of all devices, and of those of one user. */
+/** The unacknowledged bytes of all devices, and of those of one user. Large packets that are still arriving have as many. */
 const TOTAL_BYTES = 64 * MIB
 const USER_BYTES = 16 * MIB
 /** The system finds a device that has vanished, also if the device has switched off the keep alive of MQTT. */
@@ -33,8 +33,9 @@ export interface MqttOptions {
   readonly maxConnections?: number | undefined
 }
 
-interface User {
-  readonly budget: Budget
+type OfGateway = Pick<DeviceHost, 'callers' | 'clock' | 'written'>
+
+interface User extends Budgets {
   /** By client id. Each user has its own ids, so nobody can end the connection of another. */
   readonly devices: Map<string, Device>
 }
@@ -45,6 +46,7 @@ export class MqttServer {
   readonly #tls: SecureContext | null
   readonly #maxConnections: number
   readonly #budget = new Budget(TOTAL_BYTES)
+  readonly #arriving = new Budget(TOTAL_BYTES)
   readonly #users = new Map<string, User>()
   /** With the address of each. */
   readonly #sockets = new Map<Socket, string>()
@@ -52,15 +54,15 @@ export class MqttServer {
   readonly #strangers = new ByAddress<Socket>()
   readonly #devices = new Set<Device>()
 
-  private constructor(callers: Callers, clock: Clock, options: MqttOptions) {
-    if (!callers.needsLogin && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
+  private constructor(gateway: OfGateway, options: MqttOptions) {
+    if (!gateway.callers.needsLogin && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
       throw new GatewayError(400, `without authentication, MQTT listens only on loopback, not on ${options.host}`)
     }
     const { tls, routes = [], maxPacketBytes = 256 * 1024, maxConnections = 10_000 } = options
     if (!Number.isInteger(maxPacketBytes) || maxPacketBytes < 128 || maxPacketBytes > USER_BYTES / 2) {
       throw new GatewayError(400, `the largest packet of MQTT must have 128 to ${USER_BYTES / 2} bytes`)
     }
-    this.#host = { callers, clock, routes: new Routes(routes), maxPacketBytes }
+    this.#host = { ...gateway, routes: new Routes(routes), maxPacketBytes }
     this.#tls = tls === undefined ? null : createSecureContext(tls)
     this.#maxConnections = maxConnections
     const settings = { noDelay: true, keepAlive: true, keepAliveInitialDelay: TCP_KEEP_ALIVE_MS }
@@ -68,8 +70,8 @@ export class MqttServer {
   }
 
   /** Rejects with GatewayError for a wrong option, or with the error of the system if the port is in use. */
-  static async start(callers: Callers, clock: Clock, options: MqttOptions): Promise<MqttServer> {
-    const started = new MqttServer(callers, clock, options)
+  static async start(gateway: OfGateway, options: MqttOptions): Promise<MqttServer> {
+    const started = new MqttServer(gateway, options)
     await once(started.#server.listen({ host: options.host, port: options.port, backlog: BACKLOG }), 'listening')
     // A connection that cannot be accepted, for example for lack of file descriptors, must not end the process.
     started.#server.on('error', () => {})
@@ -98,9 +100,13 @@ export class MqttServer {
     this.#strangers.add(address, socket)
     socket.once('close', () => this.#forget(socket))
     let leave = (): void => {}
-    const enter = (entering: Device, caller: Caller, clientId: string): Budget => {
+    const enter = (entering: Device, caller: Caller, clientId: string): Budgets => {
       this.#strangers.delete(address, socket)
-      const user = this.#users.get(caller.id) ?? { budget: new Budget(USER_BYTES, this.#budget), devices: new Map() }
+      const user = this.#users.get(caller.id) ?? {
+        unacknowledged: new Budget(USER_BYTES, this.#budget),
+        arriving: new Budget(USER_BYTES, this.#arriving),
+        devices: new Map(),
+      }
       this.#users.set(caller.id, user)
       const { devices }: User = user
       devices.get(clientId)?.end(new Refusal(Reason.takenOver, 'Another connection has the same client id'))
@@ -110,7 +116,7 @@ export class MqttServer {
         devices.delete(clientId)
         if (devices.size === 0) this.#users.delete(caller.id)
       }
-      return user.budget
+      return user
     }
     const device = new Device(new Wire(socket, this.#host.clock), { ...this.#host, enter })
     this.#devices.add(device)

@@ -9,6 +9,7 @@ import { Acknowledge, acquiredIn, broker, brokerError, ShareMember } from '@ottl
 import { ErrorCode, ShareAcknowledgeRequestType, ShareFetchRequestType, type ShareFetchResponse } from '@ottla/protocol'
 import type { Caller } from '../callers.ts'
 import { GatewayError, gatewayError } from '../errors.ts'
+import { Pool } from '../pool.ts'
 import { topicNow } from '../records/read.ts'
 import { addOffset, endSession, type Receipt } from './receipt.ts'
 
@@ -50,8 +51,8 @@ interface Membership {
 
 export class Queues {
   readonly #memberships = new Map<Caller, Map<string, Membership>>()
-  #members = 0
-  #sessions = 0
+  readonly #members = new Pool('queues', MAX_MEMBERS)
+  readonly #sessions = new Pool('open receives', MAX_SESSIONS)
   /** By member: ends the wait for its acknowledgement. */
   readonly #watched = new Map<string, () => void>()
   #turn = 0
@@ -59,16 +60,14 @@ export class Queues {
   /** Resolves to null if there is no record within `waitMs`. Rejects with GatewayError or a KafkaError. */
   async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
     const { engine } = caller.kafka
-    if (this.#sessions >= MAX_SESSIONS) {
-      throw new GatewayError(429, `${MAX_SESSIONS} receives are open here. Acknowledge sooner, or use more gateways`)
-    }
+    const holder = { user: caller.id }
+    this.#sessions.take(holder)
     const memberId = randomUuid(engine.world.random)
     const end = (): void => {
       engine.closeLane(memberId)
-      this.#sessions--
+      this.#sessions.give(holder)
       caller.release()
     }
-    this.#sessions++
     caller.hold()
     try {
       const received = await this.#poll(caller, memberId, options)
@@ -123,14 +122,15 @@ export class Queues {
     let membership = all.get(key)
     if (membership === undefined) {
       if (caller.reason !== null) throw caller.reason
-      if (this.#members >= MAX_MEMBERS) throw new GatewayError(429, `This gateway serves ${MAX_MEMBERS} queues already`)
+      const holder = { user: caller.id }
+      this.#members.check(holder, 1)
       const member = new ShareMember(engine, group, [topic], () => {})
       const leave = (): void => {
         if (!caller.onEnd.delete(leave)) return
         joined.idle?.cancel()
         all.delete(key)
         if (all.size === 0) this.#memberships.delete(caller)
-        this.#members--
+        this.#members.give(holder)
         void member.leave()
       }
       const joined: Membership = { error: null, idle: null, leave }
@@ -139,7 +139,7 @@ export class Queues {
         leave()
       })
       caller.onEnd.add(leave)
-      this.#members++
+      this.#members.take(holder)
       this.#memberships.set(caller, all.set(key, joined))
       membership = joined
     }

@@ -106,7 +106,11 @@ export async function encodeWith(
 export function plainBytes(value: unknown, format: Format, name: string): Buffer {
   if (format === 'json') return jsonBytes(value)
   if (isObject(value) && Object.keys(value).length === 1 && 'base64' in value) return base64Bytes(value['base64'], name)
-  if (typeof value === 'string' && format !== 'binary') return Buffer.from(value)
+  if (typeof value === 'string' && format !== 'binary') {
+    // UTF-8 would get U+FFFD in its place, so different keys would become the same.
+    if (!value.isWellFormed()) throw new GatewayError(42_203, `${name} has half of a surrogate pair, so it is no text`)
+    return Buffer.from(value)
+  }
   if (format === 'auto') return jsonBytes(value)
   throw new GatewayError(42_203, `${name} must be ${format === 'string' ? 'a string or ' : ''}like {"base64":"AP8="}`)
 }

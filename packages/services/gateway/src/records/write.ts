@@ -34,18 +34,22 @@ export function fingerprintOf(caller: Caller, idempotencyKey: string, request: s
     .digest()
 }
 
-/** Has one result for each record. Rejects before it sends any if the topic or a partition is missing. */
+/**
+ * Has one result for each record. Rejects before it sends any if the topic or a partition is missing, or if
+ * `onProducers` throws. That gets the number of partitions that will remember the fingerprint.
+ */
 export async function write(
   caller: Caller,
   topic: string,
   records: readonly Outgoing[],
   fingerprint: Buffer | null,
+  onProducers: (count: number) => void,
 ): Promise<Written[]> {
   const { kafka } = caller
   await ensureTopic(caller, topic)
   const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0)
   const info = await topicWith(kafka, topic, highest)
-  if (fingerprint !== null) return await writeOnce(caller, info, records, fingerprint)
+  if (fingerprint !== null) return await writeOnce(caller, info, records, fingerprint, onProducers)
   const { producer } = caller
   return await Promise.all(
     records.map((record) =>
@@ -77,6 +81,7 @@ async function writeOnce(
   { name: topic, id, partitions: { length: partitionCount } }: TopicInfo,
   records: readonly Outgoing[],
   fingerprint: Buffer,
+  onProducers: (count: number) => void,
 ): Promise<Written[]> {
   const producer = {
     producerId: FIRST_PRODUCER_ID + (fingerprint.readBigUInt64BE(0) % PRODUCER_IDS),
@@ -105,11 +110,8 @@ async function writeOnce(
       results[at] = typeof first === 'number' ? { partition, offset: first + delta } : first
     }
   }
-  await Promise.all(
-    Array.from(
-      Map.groupBy(records.entries(), ([, record]) => partitionOf(record)),
-      send,
-    ),
-  )
+  const byPartition = Map.groupBy(records.entries(), ([, record]) => partitionOf(record))
+  onProducers(byPartition.size)
+  await Promise.all(Array.from(byPartition, send))
   return results
 }

@@ -5,7 +5,7 @@ import type { Exchange } from '../http/exchange.ts'
 import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route } from '../http/route.ts'
 import { base64Bytes, encodeWith, jsonBytes, plainBytes, type Writer, writerOf } from '../records/from-json.ts'
 import type { Part } from '../records/to-json.ts'
-import { ensureTopic, type Outgoing, write } from '../records/write.ts'
+import { ensureTopic, type Outgoing } from '../records/write.ts'
 import { EMBEDDED, type Embedded, SCHEMA_TYPES, sentFormat, typeOf } from './media-types.ts'
 
 /** Java's parser takes a number in a string, too. */
@@ -74,7 +74,7 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     const [key, value] = [await bytesOf(record.key, 'key', at), await bytesOf(record.value, 'value', at)]
     records.push(partition === null ? { key, value } : { key, value, partition })
   }
-  const results = await write(caller, topic, records, exchange.fingerprint())
+  const results = await exchange.write(records, exchange.fingerprint())
   const offsets = results.map((one) =>
     one instanceof GatewayError
       ? { partition: null, offset: null, error_code: one.status === 503 ? 2 : 1, error: one.message }

@@ -17,7 +17,7 @@ import {
 } from '../records/from-json.ts'
 import { topicWith } from '../records/read.ts'
 import type { Part } from '../records/to-json.ts'
-import { ensureTopic, write } from '../records/write.ts'
+import { ensureTopic } from '../records/write.ts'
 import { JsonObjects } from './json-stream.ts'
 import { SCHEMA_TYPES } from './media-types.ts'
 
@@ -139,7 +139,7 @@ async function send(
   const place = body.partition_id == null ? {} : { partition: body.partition_id }
   if (body.partition_id != null) await topicWith(caller.kafka, topic, body.partition_id)
   const record = { key: key.bytes, value: value.bytes, headers, timestamp, ...place }
-  const result = write(caller, topic, [record], fingerprint).then(([written]) => {
+  const result = exchange.write([record], fingerprint).then(([written]) => {
     if (written instanceof GatewayError) return written.json
     const names = { error_code: 200, cluster_id: params['cluster'], topic_name: topic }
     const where = { partition_id: written!.partition, offset: written!.offset, timestamp: new Date(timestamp) }
