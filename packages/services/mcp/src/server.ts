@@ -64,7 +64,7 @@ async function callTool(
   options: McpOptions,
   cancelled: AbortSignal,
 ): Promise<CallToolResult> {
-  const { console, sql, timeoutMs, maxResultBytes } = options
+  const { console, sql, hasTags, timeoutMs, maxResultBytes } = options
   const ended = new AbortController()
   const signal = AbortSignal.any([cancelled, ended.signal])
   const late = new Error(`The call has not ended within ${timeoutMs} ms. Ask for less, or check cluster_health`)
@@ -72,7 +72,10 @@ async function callTool(
   const timers = [setTimeout(() => ended.abort(late), timeoutMs), setTimeout(givenUp.reject, timeoutMs + GRACE_MS)]
   const get = <T>(route: string, path = {}): Promise<T> => console.call('GET', route, { path, signal })
   try {
-    const result = await Promise.race([tool.run(input as never, { console, sql, get, signal }), givenUp.promise])
+    const result = await Promise.race([
+      tool.run(input as never, { console, sql, hasTags, get, signal }),
+      givenUp.promise,
+    ])
     return { content: [resultText(result, maxResultBytes), NOTICE].map((text) => ({ type: 'text', text })) }
   } catch (error) {
     if (!ended.signal.aborted) return failure((error as Error).message)

@@ -14,6 +14,7 @@ afterAll(async () => {
   await kafka.close()
   await server.stop()
 })
+const WAIT = { timeout: 60_000 }
 const CLUSTER = ['-b', server.bootstrapServers, '--registry', server.registryUrl]
 const fields = [
   { name: 'id', type: 'long' },
@@ -81,6 +82,27 @@ it('shows the cluster, masks tagged fields, and leaves no trace', async () => {
   await expect(call('search_records', { topic: 'connect-configs' })).rejects.toThrow('can hold secrets')
   await expect(call('query_sql', { query: 'select * from _schemas' })).rejects.toThrow('can hold secrets')
   await expect(call('search_records', { topic: 'none' })).rejects.toThrow('none')
+})
+
+it('masks the error of a connector whose topic has tagged fields, because it can quote a record', async () => {
+  const { call } = await agent()
+  await kafka.producer().send('notes', { value: 'a' })
+  for (const topic of ['people', 'notes']) {
+    // This converter cannot read the records.
+    const settings = ['connector.class=HttpSink', `topics=${topic}`, 'http.url=http://127.0.0.1:1']
+    const converter = 'value.converter=org.apache.kafka.connect.json.JsonConverter'
+    await runWith('', 'connect', 'create', topic, ...settings, converter, '-u', server.connectUrl).catch(() => {})
+    onTestFinished(async () => void (await fetch(`${server.connectUrl}/connectors/${topic}`, { method: 'DELETE' })))
+    await expect.poll(() => call('describe_connector', { connector: topic }), WAIT).toContain('"failedTasks":1')
+  }
+  expect(await call('describe_connector', { connector: 'notes' })).toContain('JSON')
+  const masked = await call('describe_connector', { connector: 'people' })
+  expect(masked).toContain(MASKED)
+  expect(masked).not.toContain('JSON')
+  const { connectors } = JSON.parse(await call('list_connectors')) as { connectors: { reason: string }[] }
+  expect(connectors.filter(({ reason }) => reason.includes(MASKED))).toMatchObject([{ name: 'people' }])
+  await expect.poll(() => call('cluster_health'), WAIT).toContain('"subject":"people"')
+  expect(await call('cluster_health')).not.toContain('JSON')
 })
 
 it('limits each result, and says what is left out', async () => {

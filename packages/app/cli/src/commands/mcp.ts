@@ -2,12 +2,13 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
+import { hasNoSchemas } from '@ottla/client/internal'
 import { Console, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
 import { hasCredentials } from '@ottla/host/login'
 import { CliError, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
 import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
-import { RegistryClient } from '@ottla/schema'
+import { Masks, RegistryClient } from '@ottla/schema'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, withCluster } from '../client/cluster.ts'
@@ -28,6 +29,7 @@ interface Options extends ClusterOptions {
 }
 
 const HOST = '127.0.0.1'
+const PARTS = ['key', 'value'] as const
 
 export function mcp(command: Command): void {
   withRegistry(withCluster(command))
@@ -88,9 +90,16 @@ async function serve(options: Options): Promise<void> {
     registry,
     worker,
   })
+  const masks = new Masks(new RegistryClient(registry!), () => clock.monotonic())
+  const hasTags: McpOptions['hasTags'] = async (topics) => {
+    const source = { schema: null, hasNoSchemas: await hasNoSchemas(kafka.engine) }
+    const all = topics.flatMap((topic) => PARTS.map((part) => masks.of({ ...source, topics: [topic], part })))
+    return (await Promise.all(all)).some(({ isNeeded }) => isNeeded)
+  }
   const server: McpOptions = {
     console: shown,
     sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), text, call),
+    hasTags,
     version: VERSION,
     allowWrites: options.allowWrites === true,
     maxResultBytes,

@@ -5,6 +5,7 @@ import type {
   GroupList,
   GroupPage,
   Overview,
+  Problem,
   Settings,
   TopicList,
   TopicPage,
@@ -24,7 +25,17 @@ export const clusterTools: readonly Tool[] = [
       const { clusterId, topics, partitions, groups, problems, outage } = await get<Overview>('/api/overview')
       const { brokers, quorum } = await get<ClusterPage>('/api/cluster')
       const isHealthy = outage === null && problems.length === 0
-      return { clusterId, isHealthy, outage, problems, topics, partitions, groups, brokers, quorum }
+      return {
+        clusterId,
+        isHealthy,
+        outage,
+        problems: problems.map(withoutQuote),
+        topics,
+        partitions,
+        groups,
+        brokers,
+        quorum,
+      }
     },
   ),
   tool(
@@ -92,6 +103,11 @@ export const clusterTools: readonly Tool[] = [
     },
   ),
 ]
+
+/** The error of a connector can quote a tagged field. */
+function withoutQuote(problem: Problem): Problem {
+  return problem.kind === 'connector' ? { ...problem, text: 'has failed. See describe_connector' } : problem
+}
 
 function changedConfigs({ entries }: Settings): Record<string, string | null> {
   return Object.fromEntries(

@@ -3,6 +3,9 @@ import type { ConnectorList, ConnectorPage, SchemaVersion, SubjectList, SubjectP
 import * as v from 'valibot'
 import { CONTAINS, integer, type Tool, text, tool } from './tool.ts'
 
+/** An error can quote a record, and a position can be the key of one. */
+const HIDDEN = '<MASKED>, because a topic of this connector has tagged fields. A person can see it in the console'
+
 export const CONNECTOR: v.GenericSchema<string> = text('The name of a connector')
 
 export const serviceTools: readonly Tool[] = [
@@ -25,16 +28,30 @@ export const serviceTools: readonly Tool[] = [
       return { ...schema, versions, compatibility: ownLevel ?? defaultLevel }
     },
   ),
-  tool('list_connectors', 'The connectors of Kafka Connect with their status and lag', {}, async (_, { get }) => ({
-    connectors: (await get<ConnectorList>('/api/connectors')).connectors,
-  })),
+  tool(
+    'list_connectors',
+    'The connectors of Kafka Connect with their status and lag',
+    {},
+    async (_, { get, hasTags }) => {
+      const { connectors } = await get<ConnectorList>('/api/connectors')
+      const shown = connectors.map(async (one) =>
+        one.reason !== null && (await hasTags(one.topics)) ? { ...one, reason: HIDDEN } : one,
+      )
+      return { connectors: await Promise.all(shown) }
+    },
+  ),
   tool(
     'describe_connector',
     'One connector with its tasks, the error of each failed task, and its position. Its config is left out, because it can hold passwords',
     { connector: CONNECTOR },
-    async (path, { get }) => {
+    async (path, { get, hasTags }) => {
       const { connector, parts, positions } = await get<ConnectorPage>('/api/connectors/{connector}', path)
-      return { connector, tasks: parts, positions }
+      if (!(await hasTags(connector.topics))) return { connector, tasks: parts, positions }
+      return {
+        connector: { ...connector, reason: connector.reason && HIDDEN },
+        tasks: parts.map((one) => ({ ...one, reason: one.reason && HIDDEN, trace: null })),
+        positions: positions && HIDDEN,
+      }
     },
   ),
 ]

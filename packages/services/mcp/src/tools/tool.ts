@@ -20,6 +20,8 @@ export interface Cluster {
     text: string,
     options: { readonly limit: number; readonly signal: AbortSignal; readonly checkTopic: (topic: string) => void },
   ) => Promise<SqlRows>
+  /** True if the keys or values of one of the topics have tagged fields, or if that is not known. */
+  readonly hasTags: (topics: readonly string[]) => Promise<boolean>
 }
 
 export interface ToolCall extends Cluster {
@@ -52,7 +54,12 @@ export const text = (description: string): v.GenericSchema<string> =>
 export const integer = (description: string, min: number, max: number): v.GenericSchema<number> =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max), v.description(description))
 
-export const TOPIC: v.GenericSchema<string> = text('The name of a topic')
+export const TOPIC: v.GenericSchema<string> = v.pipe(
+  v.string(),
+  v.minLength(1),
+  v.maxLength(249),
+  v.description('The name of a topic'),
+)
 export const PARTITION: v.GenericSchema<number> = integer('The number of a partition', 0, 2 ** 31 - 1)
 export const CONTAINS: v.OptionalSchema<v.GenericSchema<string>, undefined> = v.optional(
   text('Only names that contain this string'),
