@@ -11,6 +11,7 @@ import { compressedBatch, readOfStoredBatches } from './hostile/batches.ts'
 import { gatewayRead, gatewayWrite } from './hostile/gateway.ts'
 import { hostileDocument, hostileSchema, unfinished } from './hostile/http.ts'
 import type { Generator } from './hostile/input.ts'
+import { mqttPackets } from './hostile/mqtt.ts'
 import { WatchedNode } from './hostile/node.ts'
 import { wideRequest } from './hostile/requests.ts'
 
@@ -20,13 +21,14 @@ const QUIET_MS = 5000
 const PROGRESS_EVERY = 500
 /** Each generator with its share of 100 inputs. */
 const SHARES: readonly (readonly [Generator, number])[] = [
-  [wideRequest, 58],
+  [wideRequest, 55],
   [compressedBatch, 12],
   [readOfStoredBatches, 6],
   [hostileSchema, 6],
   [hostileDocument, 8],
   [gatewayWrite, 4],
   [gatewayRead, 4],
+  [mqttPackets, 3],
   [unfinished, 2],
 ]
 

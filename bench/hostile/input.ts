@@ -7,6 +7,8 @@ export interface Target {
   readonly http: string
   readonly registry: string
   readonly gateway: string
+  /** It belongs to a second gateway, because that of `ottla dev` has no MQTT. */
+  readonly mqtt: string
   readonly connect: string
   readonly clusterId: string
 }

@@ -23,13 +23,15 @@ export class WatchedNode {
   /** The errors of the quiet client. */
   readonly errors: string[] = []
   readonly #child: Child
+  readonly #devices: Child
   readonly #dir: string
   readonly #kafka: Kafka
   #worst: Worst = { stretchMs: 0, latencyMs: 0 }
   #isStopping = false
 
-  private constructor(child: Child, dir: string, target: Target) {
+  private constructor(child: Child, devices: Child, dir: string, target: Target) {
     this.#child = child
+    this.#devices = devices
     this.#dir = dir
     this.target = target
     this.#kafka = new Kafka({ brokers: [target.kafka], logger: 'error' })
@@ -44,7 +46,11 @@ export class WatchedNode {
     const ports = ['kafka', 'http', 'registry', 'gateway', 'connect'].flatMap((name) => [`--${name}-port`, '0'])
     const child = startChild(process.execPath, [...program, 'dev', '--json', ...ports], {}, dir)
     const line = await until('ottla dev', START_MS, () => /^.*"kafka":.*$/m.exec(child.output())?.[0])
-    const node = new WatchedNode(child, dir, JSON.parse(line) as Target)
+    const target = JSON.parse(line) as Omit<Target, 'mqtt'>
+    const gateway = ['gateway', '-b', target.kafka, '--port', '0', '--mqtt-port', '0']
+    const devices = startChild(process.execPath, [...program, ...gateway], {}, dir)
+    const mqtt = await until('ottla gateway', START_MS, () => /mqtt:\/\/\S+/.exec(devices.output())?.[0])
+    const node = new WatchedNode(child, devices, dir, { ...target, mqtt })
     await node.#prepare()
     return node
   }
@@ -59,12 +65,12 @@ export class WatchedNode {
     return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.#child.process.pid}/status`, 'utf8'))![1]) / 1024
   }
 
-  /** False if the gateway does not respond, or has lost its consumer, because its process has started again. */
+  /** False if a gateway has ended, does not respond, or has lost its consumer, because its process has started again. */
   async isGatewayIntact(): Promise<boolean> {
     const url = `${this.target.gateway}/consumers/quiet/instances/quiet/subscription`
     const response = await fetch(url, { signal: AbortSignal.timeout(START_MS) }).catch(() => null)
     await response?.arrayBuffer()
-    return response?.ok === true
+    return response?.ok === true && !this.#devices.ended()
   }
 
   take(): Worst {
@@ -76,6 +82,7 @@ export class WatchedNode {
   async stop(): Promise<void> {
     this.#isStopping = true
     if (!this.#child.ended()) await this.#kafka.close()
+    await stopChild(this.#devices)
     await stopChild(this.#child)
     rmSync(this.#dir, { recursive: true, force: true })
   }

@@ -6,11 +6,20 @@ export const PATIENCE_MS = 400
 
 /** Sends `bytes`, and closes at the first byte of a response or after `ms`. `address` is `host:port`. Never rejects. */
 export function sendBytes(address: string, bytes: Buffer, ms: number = PATIENCE_MS): Promise<void> {
+  return send(address, bytes, ms, true)
+}
+
+/** Like `sendBytes`, but it stays and reads the responses. */
+export function sendAll(address: string, bytes: Buffer): Promise<void> {
+  return send(address, bytes, PATIENCE_MS, false)
+}
+
+function send(address: string, bytes: Buffer, ms: number, endsAtResponse: boolean): Promise<void> {
   const { hostname, port } = new URL(address.includes('//') ? address : `tcp://${address}`)
   return new Promise((resolve) => {
     const socket = connect({ host: hostname, port: Number(port) })
     const timer = setTimeout(() => socket.destroy(), ms)
-    socket.on('data', () => socket.destroy())
+    socket.on('data', () => endsAtResponse && socket.destroy())
     // A reset is a legal response to hostile input.
     socket.on('error', () => {})
     socket.on('close', () => {
