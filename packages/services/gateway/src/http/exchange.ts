@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type Clock, hasMoreJsonValues, parseJson } from '@ottla/base'
+import { type Clock, Decimal, hasMoreJsonValues, mayLoseDigits, parseJson } from '@ottla/base'
 import { checked } from '@ottla/http'
 import type * as v from 'valibot'
 import type { Caller } from '../callers.ts'
@@ -22,6 +22,9 @@ const MAX_HELD_BYTES = 128 * 1024 * 1024
 /** As many as the port has connections. */
 const MAX_REQUESTS = 20_000
 const REQUESTS_OF_TOKEN = 100
+/** The digits of all numbers may be so many times the size of their body. */
+const MAX_GROWTH = 4
+const MAX_ENCODED_BYTES = 2 * MAX_BODY_BYTES
 const SMALL_BYTES = 16 * 1024
 const MAX_IDEMPOTENCY_KEY = 255
 const NO_BODY = Buffer.alloc(0)
@@ -53,6 +56,7 @@ export class Exchange {
   readonly #holder: Holder
   #hasWritten = false
   #held = 0
+  #encoded = 0
   #body: Buffer = NO_BODY
 
   /** Throws GatewayError 429 or 503 if too many requests are open. */
@@ -77,6 +81,15 @@ export class Exchange {
   hold(bytes: number): void {
     this.shared.bytes.take(this.#holder, bytes)
     this.#held += bytes
+  }
+
+  /** The defaults of a schema can make records much larger than their body. Throws GatewayError. */
+  holdRecord({ key, value }: Outgoing): void {
+    this.#encoded += (key?.length ?? 0) + (value?.length ?? 0)
+    if (this.#encoded > MAX_ENCODED_BYTES) {
+      throw new GatewayError(413, `The encoded records have more than ${MAX_ENCODED_BYTES} bytes. Send fewer at once`)
+    }
+    if (this.#encoded > this.#held) this.hold(this.#encoded - this.#held)
   }
 
   [Symbol.dispose](): void {
@@ -199,10 +212,29 @@ export function jsonOf(bytes: Buffer): unknown {
   if (hasMoreJsonValues(bytes, MAX_VALUES)) {
     throw new GatewayError(413, `The request has more than ${MAX_VALUES} JSON values`)
   }
+  if (!isUtf8(bytes)) throw new GatewayError(400, 'The body is not JSON, because it is not UTF-8')
+  const text = bytes.toString()
+  let value: unknown
   try {
-    if (isUtf8(bytes)) return parseJson(bytes.toString())
-  } catch {}
-  throw new GatewayError(400, 'The body is not JSON')
+    value = parseJson(text)
+  } catch (error) {
+    throw new GatewayError(400, error instanceof RangeError ? `In the body, ${error.message}` : 'The body is not JSON')
+  }
+  if (mayLoseDigits(text) && scalesIn(value) > MAX_GROWTH * bytes.length + 4096) {
+    throw new GatewayError(413, 'The numbers of the request have too large exponents. Send them as strings')
+  }
+  return value
+}
+
+/** A Decimal is written without its exponent. So 1e-999 gets a thousand digits. */
+function scalesIn(whole: unknown): number {
+  let sum = 0
+  for (const left = [whole]; left.length > 0; ) {
+    const value = left.pop()
+    if (value instanceof Decimal) sum += Math.abs(value.scale)
+    else if (typeof value === 'object' && value !== null) for (const one of Object.values(value)) left.push(one)
+  }
+  return sum
 }
 
 export const TOPIC_NAME: RegExp = /^[\w.-]{1,249}$/

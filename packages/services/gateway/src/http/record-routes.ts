@@ -91,6 +91,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
       ...(partition !== undefined && { partition }),
       ...(timestamp !== undefined && { timestamp }),
     })
+    exchange.holdRecord(outgoing[at]!)
   }
   const results = await exchange.write(outgoing, exchange.fingerprint())
   const failed = results.filter((one) => one instanceof GatewayError)

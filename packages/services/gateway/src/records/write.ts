@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import { sleep } from '@ottla/base'
 import { partitionOfKey, type TopicInfo } from '@ottla/client'
 import { leaderOf } from '@ottla/client/internal'
-import { BatchBuilder, ErrorCode, ProduceRequestType } from '@ottla/protocol'
+import { BatchBuilder, ErrorCode, ProduceRequestType, type ProduceResponse } from '@ottla/protocol'
 import type { Caller } from '../callers.ts'
-import { type GatewayError, gatewayError } from '../errors.ts'
-import { topicWith } from './read.ts'
+import { GatewayError, gatewayError } from '../errors.ts'
+import { topicNow, topicWith } from './read.ts'
 
 const TIMEOUT_MS = 15_000
 const CREATION_LOOKS = 10
@@ -14,6 +14,7 @@ const CREATION_LOOK_MS = 100
 /** Brokers count their producer ids up from 0, and those of a mirror from at most 2^52. */
 const FIRST_PRODUCER_ID = 3n * 2n ** 51n
 const PRODUCER_IDS = 2n ** 51n
+const UNKNOWN_ID = new GatewayError(503, 'The broker does not know the id of the topic')
 
 export interface Outgoing {
   readonly key: Buffer | null
@@ -49,7 +50,14 @@ export async function write(
   await ensureTopic(caller, topic)
   const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0)
   const info = await topicWith(kafka, topic, highest)
-  if (fingerprint !== null) return await writeOnce(caller, info, records, fingerprint, onProducers)
+  if (fingerprint !== null) {
+    const results = await writeOnce(caller, info, records, fingerprint, { onProducers, doubtsId: true })
+    if (!results.includes(UNKNOWN_ID)) return results
+    // Either the topic was created again, or a broker does not know it yet. It is harmless to send all again.
+    const isSame = (await topicNow(kafka, topic)).id === info.id
+    const now = isSame ? info : await topicWith(kafka, topic, highest)
+    return await writeOnce(caller, now, records, fingerprint, { onProducers: () => {}, doubtsId: false })
+  }
   const { producer } = caller
   return await Promise.all(
     records.map((record) =>
@@ -75,13 +83,14 @@ export async function ensureTopic({ kafka: { engine } }: Caller, topic: string):
  * The request becomes a producer of its own, whose id follows from the fingerprint, and sends one batch with sequence
  * 0 to each partition. A broker that knows this batch returns its first offsets and stores nothing. So no gateway has
  * to remember the key. The epoch has 14 more bits of the fingerprint, in case two requests get the same id.
+ * With `doubtsId`, a record gets UNKNOWN_ID at once if its broker does not know the id of the topic.
  */
 async function writeOnce(
   { kafka: { engine } }: Caller,
   { name: topic, id, partitions: { length: partitionCount } }: TopicInfo,
   records: readonly Outgoing[],
   fingerprint: Buffer,
-  onProducers: (count: number) => void,
+  { onProducers, doubtsId }: { readonly onProducers: (count: number) => void; readonly doubtsId: boolean },
 ): Promise<Written[]> {
   const producer = {
     producerId: FIRST_PRODUCER_ID + (fingerprint.readBigUInt64BE(0) % PRODUCER_IDS),
@@ -92,6 +101,9 @@ async function writeOnce(
   const partitionOf = ({ partition, key }: Outgoing): number =>
     partition ?? (key === null ? withoutKey : partitionOfKey(key, partitionCount))
   const results: Written[] = []
+  const codeOf = ({ responses }: ProduceResponse): number =>
+    responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
+  const isStale = (response: ProduceResponse): boolean => doubtsId && codeOf(response) === ErrorCode.UNKNOWN_TOPIC_ID
   const send = async ([partition, entries]: [number, [number, Outgoing][]]): Promise<void> => {
     const batch = new BatchBuilder(producer)
     for (const [, { timestamp = engine.world.clock.now(), key, value, headers = {} }] of entries) {
@@ -103,9 +115,13 @@ async function writeOnce(
     const body = ProduceRequestType.create({ acks: -1, timeoutMs: TIMEOUT_MS, topicData })
     const first = await engine
       .call(ProduceRequestType, body, leaderOf(topic, partition), {
-        errorOf: ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+        errorOf: (response) => (isStale(response) ? ErrorCode.NONE : codeOf(response)),
       })
-      .then(({ responses }) => Number(responses[0]!.partitionResponses[0]!.baseOffset), gatewayError)
+      .then(
+        (response) =>
+          isStale(response) ? UNKNOWN_ID : Number(response.responses[0]!.partitionResponses[0]!.baseOffset),
+        gatewayError,
+      )
     for (const [delta, [at]] of entries.entries()) {
       results[at] = typeof first === 'number' ? { partition, offset: first + delta } : first
     }

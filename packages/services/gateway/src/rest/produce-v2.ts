@@ -73,6 +73,7 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     const partition = inPath ?? record.partition ?? null
     const [key, value] = [await bytesOf(record.key, 'key', at), await bytesOf(record.value, 'value', at)]
     records.push(partition === null ? { key, value } : { key, value, partition })
+    exchange.holdRecord(records[at]!)
   }
   const results = await exchange.write(records, exchange.fingerprint())
   const offsets = results.map((one) =>

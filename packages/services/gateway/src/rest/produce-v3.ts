@@ -89,17 +89,18 @@ async function stream(exchange: Exchange): Promise<null> {
         idle.cancel()
         idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
         const fingerprint = exchange.fingerprint(bytes, count++)
-        const { result } = await send(exchange, bytes, fingerprint).catch((error: unknown) => ({
+        const { result, size } = await send(exchange, bytes, fingerprint).catch((error: unknown) => ({
           result: gatewayError(error).json,
+          size: bytes.length,
         }))
         inRecords += bytes.length
         waiting++
-        waitingBytes += bytes.length
+        waitingBytes += size
         answered = answered.then(async () => {
           line(await result)
           waiting--
-          waitingBytes -= bytes.length
-          exchange.hold(-bytes.length)
+          waitingBytes -= size
+          exchange.hold(-size)
         })
         // With a key, each record is a producer of its own. Only waiting keeps their order.
         if (fingerprint !== null || waiting >= MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES) await answered
@@ -120,12 +121,12 @@ async function stream(exchange: Exchange): Promise<null> {
   return null
 }
 
-/** Resolves when the record has its place in the order. `result` is its line. */
+/** Resolves when the record has its place in the order. `result` is its line, and the exchange holds `size` for it. */
 async function send(
   exchange: Exchange,
   bytes: Buffer,
   fingerprint: Buffer | null,
-): Promise<{ readonly result: Promise<string> }> {
+): Promise<{ readonly result: Promise<string>; readonly size: number }> {
   const { caller, topic, params, clock } = exchange
   const body = checked(Produce, jsonOf(bytes))
   const [key, value] = [await encode(exchange, body.key, 'key'), await encode(exchange, body.value, 'value')]
@@ -139,13 +140,15 @@ async function send(
   const place = body.partition_id == null ? {} : { partition: body.partition_id }
   if (body.partition_id != null) await topicWith(caller.kafka, topic, body.partition_id)
   const record = { key: key.bytes, value: value.bytes, headers, timestamp, ...place }
+  const size = Math.max(bytes.length, (key.bytes?.length ?? 0) + (value.bytes?.length ?? 0))
+  exchange.hold(size - bytes.length)
   const result = exchange.write([record], fingerprint).then(([written]) => {
     if (written instanceof GatewayError) return written.json
     const names = { error_code: 200, cluster_id: params['cluster'], topic_name: topic }
     const where = { partition_id: written!.partition, offset: written!.offset, timestamp: new Date(timestamp) }
     return JSON.stringify({ ...names, ...where, key: key.facts, value: value.facts })
   })
-  return { result: result.catch((error: unknown) => gatewayError(error).json) }
+  return { result: result.catch((error: unknown) => gatewayError(error).json), size }
 }
 
 async function encode(
