@@ -5,6 +5,7 @@
 import { ByteReader } from '../bytes.ts'
 import type { Schema } from '../format.ts'
 import { isPlainObject } from '../plain-object.ts'
+import { spend } from '../work.ts'
 import { isAvro } from './avro.ts'
 import { decodeAvroRecord } from './decode.ts'
 import { type Avro, isNamed, type Union } from './types.ts'
@@ -43,19 +44,25 @@ function text(type: Avro, from: ByteReader): string {
     case 'fixed':
       return string('latin1', type.size)
     case 'enum':
-      return JSON.stringify(type.symbols[Number(from.long())])
+      return nameText(type.symbols[Number(from.long())]!)
     case 'array':
       return `[${blocks(from, () => text(type.items, from))}]`
     case 'map':
       return `{${blocks(from, () => `${string('utf8')}:${text(type.values, from)}`)}}`
     case 'record':
-      return `{${type.fields.map((field) => `${JSON.stringify(field.name)}:${text(field.type, from)}`).join()}}`
+      return `{${type.fields.map((field) => `${nameText(field.name)}:${text(field.type, from)}`).join()}}`
     case 'union': {
       const branch = type.branches[Number(from.long())]!
       if (branch.kind === 'null') return 'null'
-      return `{${JSON.stringify(isNamed(branch) ? branch.name : branch.kind)}:${text(branch, from)}}`
+      return `{${nameText(isNamed(branch) ? branch.name : branch.kind)}:${text(branch, from)}}`
     }
   }
+}
+
+/** A long name can stand for a single byte. Inside a budget, the names of a record have at most 12 million characters. */
+function nameText(name: string): string {
+  spend(4 * name.length)
+  return JSON.stringify(name)
 }
 
 function blocks(from: ByteReader, item: () => string): string {

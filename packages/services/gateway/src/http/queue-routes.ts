@@ -7,6 +7,10 @@ import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, RECORD_EXAMPLE } from './formats.ts'
 import { fields, int32, list, MAX_RECORDS, type Reply, type Route, topicField, whole } from './route.ts'
 
+/** After so many characters, a response has no more decoded records. */
+const MAX_LENGTH = 32 * 1024 * 1024
+const AS_BYTES = { key: 'binary', value: 'binary', decrypts: false } as const
+
 const action = v.picklist(['accept', 'release', 'reject'])
 const Receive = fields({
   topic: topicField,
@@ -58,8 +62,14 @@ async function receive(exchange: Exchange, queues: Queues): Promise<Reply | null
   const records: string[] = []
   const receipt = receiptText(received.receipt)
   try {
+    let length = 0
     for (const { record, deliveryCount } of received.records) {
-      records.push((await recordJson(caller, record, view, `,"deliveryCount":${deliveryCount}`)).json)
+      // As bytes, the rest cannot be much larger than it is in Kafka.
+      const shown = length > MAX_LENGTH ? AS_BYTES : view
+      const error = length > MAX_LENGTH ? ',"error":"the response is too large to decode it. Lower maxRecords"' : ''
+      const { json } = await recordJson(caller, record, shown, `,"deliveryCount":${deliveryCount}${error}`)
+      records.push(json)
+      length += json.length
     }
     const json = `{"records":[${records.join()}],"receipt":"${receipt}","lockMs":${received.lockMs}}`
     if (exchange.isGone) release()

@@ -3,11 +3,15 @@ import type { Caller } from '../callers.ts'
 import { sizeOf } from '../records/read.ts'
 import { partJson, recordJson, type Shown, type View } from '../records/to-json.ts'
 
+/** An entry keeps JSON up to so many times its size. Many views, or the names of a schema, could make much more. */
+const MAX_GROWTH = 4
+
 /** A record with its JSON. All listeners with the same view share one encoding. */
 export class Entry {
   readonly record: ConsumerRecord
   /** About its memory with one encoding, in bytes. */
   readonly size: number
+  #length = 0
   readonly #shown = new Map<string, Shown | Promise<Shown>>()
 
   constructor(record: ConsumerRecord) {
@@ -34,8 +38,12 @@ export class Entry {
       this.#shown.set(name, showing)
       return showing.then(
         (shown) => {
-          if (shown.isPersonal === true) this.#shown.delete(name)
-          else this.#shown.set(name, shown)
+          const length = this.#length + shown.json.length
+          if (shown.isPersonal === true || length > MAX_GROWTH * this.size) this.#shown.delete(name)
+          else {
+            this.#shown.set(name, shown)
+            this.#length = length
+          }
           return shown.json
         },
         (error: unknown) => {

@@ -6,6 +6,20 @@ interface Received {
   readonly receipt: string
 }
 
+it('stops decoding when the names of a schema make the response huge', async () => {
+  const { kafka, cluster, url } = await setUp({ topics: ['a'], registry: true })
+  await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })
+  const schema = JSON.stringify({ type: 'enum', name: 'Long', symbols: ['x'.repeat(100_000)] })
+  await ask(`POST ${cluster.registryUrl}/subjects/a-value/versions`, { schema })
+  const records = Array.from({ length: 400 }, () => ({ value: Buffer.of(0, 0, 0, 0, 1, 0) }))
+  await kafka.producer().sendBatch('a', records)
+  const { json } = await ask(`POST ${url}/share-groups/g/receive`, { topic: 'a', maxRecords: 400, waitMs: 30_000 })
+  expect(json.records.map(({ value }) => typeof value)).toEqual([
+    ...Array(336).fill('string'),
+    ...Array(64).fill('object'),
+  ])
+})
+
 it('receives on one gateway, acknowledges on another, and delivers again after the first has died', async () => {
   const { kafka, url, another } = await setUp({ brokers: 3, topics: [{ name: 'a', partitions: 3 }] })
   await kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } })

@@ -8,6 +8,7 @@ import {
   type Framed,
   framed,
   headerName,
+  isObject,
   namedSchema,
   readableText,
   SchemaError,
@@ -15,6 +16,9 @@ import {
 } from '@ottla/schema'
 import type { Caller } from '../callers.ts'
 import { remembered } from './remembered.ts'
+
+/** What the names in a schema may add to one record, in characters. */
+const MAX_NAMES_LENGTH = 16 * 1024 * 1024
 
 export type Part = 'key' | 'value'
 
@@ -97,9 +101,23 @@ export async function withSchema(
   return await registry.contracts.read(framed(named, known), { topic: record.topic, part, keepsCiphertext: !decrypts })
 }
 
+/** Throws SchemaError or RangeError. */
 export function decodedJson(plain: Framed): string {
   const value = withBudget('decoding', () => decoded(plain))
+  checkLength(value, plain.data.length + MAX_NAMES_LENGTH)
   return typeof value === 'string' ? JSON.stringify(value) : readableText(value)
+}
+
+/** A schema can have a long name for a single byte, so the text must be measured before it is made. */
+function checkLength(whole: unknown, maxLength: number): void {
+  let length = 0
+  for (const left = [whole]; left.length > 0; ) {
+    const value = left.pop()
+    if (typeof value === 'string') length += value.length
+    else if (Array.isArray(value)) for (const one of value) left.push(one)
+    else if (isObject(value) && !Buffer.isBuffer(value)) for (const name in value) left.push(name, value[name])
+    if (length > maxLength) throw new RangeError(`its JSON would have more than ${maxLength} characters`)
+  }
 }
 
 /** The message of a SchemaError has the address of the registry. */

@@ -41,3 +41,19 @@ it('refuses records that the defaults of a schema make huge', async () => {
   const { text } = await ask(`POST ${url}/v3/clusters/${cluster!.cluster_id}/topics/a/records`, stream)
   expect(text.match(/"error_code":200/g)).toHaveLength(100)
 })
+
+it('does not decode a small record whose schema makes it huge', async () => {
+  const { kafka, cluster, url } = await setUp({ topics: ['a'], registry: true })
+  const items = { type: 'enum', name: 'Long', symbols: ['x'.repeat(100_000)] }
+  const schema = JSON.stringify({ type: 'array', items })
+  await ask(`POST ${cluster.registryUrl}/subjects/a-value/versions`, { schema })
+  // The id 1, and a list of 500 symbols.
+  await kafka.producer().send('a', { value: Buffer.concat([Buffer.of(0, 0, 0, 0, 1, 0xe8, 7), Buffer.alloc(501)]) })
+  const read = await ask(`GET ${url}/topics/a/partitions/0/records`)
+  expect(read.text.slice(0, 2000)).toContain('cannot be decoded: its JSON')
+  const { base_uri: consumer } = (
+    await ask(`POST ${url}/consumers/g`, { format: 'avro', 'auto.offset.reset': 'earliest' })
+  ).json
+  await ask(`POST ${consumer}/assignments`, { partitions: [{ topic: 'a', partition: 0 }] })
+  expect((await ask(`GET ${consumer}/records?timeout=30000`)).status).toBe(422)
+})
