@@ -23,6 +23,7 @@ const CLUSTER = [...BROKER, ...CLIENT]
 const CONNECT = [...CLIENT, ...APP, 'packages/services/connect/']
 const REGISTRY = [...CORE, ...APP, 'packages/services/registry/', 'packages/clients/schema/']
 const STREAMS = [...CLIENT, 'packages/clients/streams/', 'packages/clients/streams-state/']
+const SQL = [...STREAMS, 'packages/clients/sql/', 'packages/services/sql-server/', 'packages/app/host/']
 const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json']
 
 const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'
@@ -128,6 +129,8 @@ export const stages: readonly Stage[] = [
   interop('registry/contracts', 40, REGISTRY),
   interop('registry/json-schema-suite', 5, REGISTRY),
   interop('registry/karapace', 5, 'all'),
+  interop('sql/clients', 25, SQL),
+  interop('sql/kills', 80, SQL),
   interop('sql/tutorials', 5, 'all'),
   interop('security/acls', 40, BROKER),
   interop('security/authentication', 70, 'all'),

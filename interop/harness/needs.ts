@@ -69,6 +69,8 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'registry/confluent-python': ['kafka', 'python-schemas'],
   'registry/contracts': ['npm-schemas', 'python-rules', 'vault', 'kcat'],
   'registry/karapace': [],
+  'sql/clients': ['npm-ksqldb', 'python-ksqldb'],
+  'sql/kills': [],
   'sql/tutorials': [],
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],

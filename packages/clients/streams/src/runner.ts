@@ -24,6 +24,8 @@ export interface TopologyRunnerOptions extends ExceptionHandlers {
   readonly statestoreCacheMaxBytes?: number
   /** The number of records after which the cache is flushed, as by a commit. `punctuate` flushes too. Default 1. */
   readonly recordsPerCommit?: number
+  /** Gets an estimate of the bytes by which the state grows or shrinks. Global stores do not count. */
+  readonly onStateChange?: ((bytes: number) => void) | undefined
   /** Default: no messages. */
   readonly logger?: Logger
 }
@@ -68,6 +70,7 @@ export class TopologyRunner {
       globalStores: this.#globalStores,
       partitionCount: () => 1,
       send: (record) => this.#sent(record),
+      onStateChange: options.onStateChange,
       startsLater: true,
     })
     for (const topic of this.#task.topics) this.#inputOf(topic)

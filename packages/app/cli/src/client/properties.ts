@@ -5,8 +5,12 @@ import type { KafkaOptions } from '@ottla/client'
 import { kafkaOptionsOf as convert } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 
-/** The properties with which a profile names its services for `ottla console`. */
-export const CONSOLE_URLS = { registry: 'console.registry.url', connect: 'console.connect.url' } as const
+/** The properties with which a profile names its services for `ottla console` and `ottla sql`. */
+export const CONSOLE_URLS = {
+  registry: 'console.registry.url',
+  connect: 'console.connect.url',
+  sql: 'console.sql.url',
+} as const
 
 /**
  * Throws CliError for a property that the client does not support. Without it, a command could do something unexpected.

@@ -94,3 +94,15 @@ it('deletes only what a query has made', async () => {
   expect((await run('sql', 'drop table web-orders delete topic')).err).toContain('add --yes if you are sure')
   expect((await run('sql', '--yes', 'drop table web-orders')).err).toContain('no query has made web-orders')
 })
+
+it('leaves a persistent query on the server, but never on that of another cluster', async () => {
+  await using other = await startKafka({ sql: true })
+  const there = ['sql', '-b', other.bootstrapServers, '--server', other.sqlUrl]
+  const script = `create stream a (k string key, n int) with (kafka_topic = 'a', partitions = 1, value_format = 'json');
+    create table sums as select k, sum(n) as n from a group by k`
+  expect((await run('sql', '--server', other.sqlUrl, script)).err).toContain('belongs to another cluster')
+  expect((await run(...there, script)).err).toContain('CTAS_SUMS_1 runs on the SQL server')
+  expect(await output(...there, "insert into a values ('x', 2); select * from sums")).toBe('{"K":"x","N":2}\n')
+  expect(await output(...there, 'show queries')).toContain('"id":"CTAS_SUMS_1","state":"RUNNING"')
+  expect((await run(...there, '--no-server', 'show queries')).err).toContain('there are no queries')
+}, 60_000)

@@ -3,20 +3,34 @@
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import type { Kafka } from '@ottla/client'
+import { SQL_PORT } from '@ottla/host/addresses'
 import { CliError, StopWish } from '@ottla/host/process'
 import type { Mask } from '@ottla/schema'
-import { type Outcome, parseScript, type Query, rowsOf, Session, SqlError, type Statement, type View } from '@ottla/sql'
+import {
+  type JsonObject,
+  parseScript,
+  type Query,
+  rowsOf,
+  Session,
+  SqlError,
+  type Statement,
+  type View,
+} from '@ottla/sql'
+import type { Entity } from '@ottla/sql/client'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { escaped, note } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { suggestingTopics } from '../client/suggest.ts'
+import { port } from '../input/port.ts'
 import { LiveTable } from '../sql/live-table.ts'
+import { type ServerOption, type ServerOutcome, ServerSession, serverFor } from '../sql/server-session.ts'
 import { changes, nothingFound, rowWriter } from '../sql/views.ts'
+import type { SqlServerOptions } from './sql-server.ts'
 
-interface SqlOptions extends ClusterOptions, RegistryOption {
+interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
   readonly exit?: boolean
   readonly file?: string
   readonly unmask?: boolean
@@ -51,8 +65,28 @@ export function sql(command: Command): void {
     )
     .option('--unmask', 'show tagged fields. It needs ALTER_CONFIGS for the topic name _unmask.TOPIC')
     .option('-y, --yes', 'do not ask before `drop ... delete topic`')
+    .option('--server <url>', `the SQL server (default: the profile, $OTTLA_SQL, then http://127.0.0.1:${SQL_PORT})`)
+    .option('--no-server', 'declarations and persistent queries last only as long as this command')
     .addHelpText('after', EXAMPLES)
     .action(run)
+  addServer(command.enablePositionalOptions())
+}
+
+function addServer(parent: Command): void {
+  withRegistry(withCluster(parent.command('server')))
+    .description('keeps persistent queries running, and answers the REST API of ksqlDB')
+    .option('--port <port>', 'port of the server; if it is in use, the next free one from 8090 on', port, SQL_PORT)
+    .option('--host <address>', 'the address of the server; other machines need a cluster with SASL', '127.0.0.1')
+    .option('--advertised-url <url>', 'where the other SQL servers reach this one')
+    .option('--certificate <file>', 'a PEM file with the certificate and its private key: the server has HTTPS')
+    .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
+    .option('--allow-plaintext', 'other machines may use the server without TLS')
+    .option('--set <key=value>', 'a limit, such as max.persistent.queries=200; may be repeated', collect, [])
+    .action(async (options: SqlServerOptions) => {
+      if (parent.options.some((one) => parent.getOptionValueSource(one.attributeName()) === 'cli'))
+        throw new CliError('write the options after `server`', { exitCode: 2 })
+      await (await import('./sql-server.ts')).runSqlServer(options)
+    })
 }
 
 async function run(given: string | undefined, options: SqlOptions): Promise<void> {
@@ -84,13 +118,16 @@ async function execute(
   const exit = options.exit === true
   let problems = 0
   const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escaped(message)))
-  await using session = new Session({
+  const environment = {
     kafka,
     registry: registryOf(options),
     unmask: options.unmask === true,
     onMask: maskNotes(),
     onProblem,
-  })
+  }
+  const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|terminate)/.test(type))
+  const server = await serverFor(kafka, options, hasChanges)
+  await using session = server === null ? new Session(environment) : new ServerSession(server, environment)
   const signal = AbortSignal.any([interrupted, session.failed])
   // This also ends a wait for the persistent queries.
   signal.addEventListener('abort', () => void session.close())
@@ -103,7 +140,9 @@ async function execute(
     })
     await print(statement, outcome, options, signal)
   }
-  const topics = [...new Set(Array.from(session.running.values(), ({ query }) => query.sink.topic))]
+  const topics = [
+    ...new Set(Array.from(session instanceof Session ? session.running.values() : [], ({ query }) => query.sink.topic)),
+  ]
   if (exit) await session.caughtUp()
   else if (topics.length > 0 && !signal.aborted) {
     const names = `${topics.join(' and ')} ${topics.length === 1 ? 'gets' : 'get'}`
@@ -114,8 +153,14 @@ async function execute(
   session.failed.throwIfAborted()
 }
 
-async function print(statement: Statement, outcome: Outcome, options: SqlOptions, signal: AbortSignal): Promise<void> {
+async function print(
+  statement: Statement,
+  outcome: ServerOutcome,
+  options: SqlOptions,
+  signal: AbortSignal,
+): Promise<void> {
   if (outcome.type === 'query') await show(outcome.query, options, signal)
+  else if (outcome.type === 'entities') for (const entity of outcome.entities) await printEntity(entity, options)
   else if (outcome.type === 'answer') {
     const { answer } = outcome
     const rows = rowsOf(answer)
@@ -123,10 +168,26 @@ async function print(statement: Statement, outcome: Outcome, options: SqlOptions
     if (rows.length === 0 && answer.type !== 'plan' && answer.type !== 'source')
       note(`there are no ${answer.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
     await rowWriter(isForPeople(options))(rows)
-    if (answer.type !== 'plan') return
-    const { topology } = answer
-    await (isForPeople(options) ? writeOut(Buffer.from(`\n${topology}`)) : rowWriter(false)([{ topology }]))
+    if (answer.type === 'plan') await printTopology(answer.topology, options)
   } else if (statement.type === 'drop') note(`dropped ${statement.name.text}`)
+}
+
+async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
+  if (entity['@type'] === 'warning_entity') return note(escaped(entity.message))
+  if (entity['@type'] === 'currentStatus') {
+    const { message, queryId } = entity.commandStatus
+    return note(
+      escaped(queryId === null ? message : `${queryId} runs on the SQL server. \`terminate ${queryId}\` ends it`),
+    )
+  }
+  const { rows = [] } = entity
+  if (rows.length === 0 && !entity['@type'].endsWith('Description')) note('there are none')
+  await rowWriter(isForPeople(options))(rows as JsonObject[])
+  if (entity['@type'] === 'queryDescription') await printTopology(entity.queryDescription.topology, options)
+}
+
+async function printTopology(topology: string, options: SqlOptions): Promise<void> {
+  await (isForPeople(options) ? writeOut(Buffer.from(`\n${topology}`)) : rowWriter(false)([{ topology }]))
 }
 
 /** One note for each topic. */

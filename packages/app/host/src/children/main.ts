@@ -35,7 +35,7 @@ async function open(token: string, settings: never): Promise<number> {
   service = await (await SERVICES[name]())(settings, parent)
   const listener = listenerOf(service.app)
   const expected = Buffer.from(token)
-  const limits = { maxHeaderSize: MAX_HEADER_BYTES, keepAliveTimeout: 0 }
+  const limits = { maxHeaderSize: MAX_HEADER_BYTES, keepAliveTimeout: 0, requestTimeout: 0 }
   const server = createServer(limits, (request, response) => {
     const given = Buffer.from(String(request.headers[TOKEN_HEADER]))
     if (given.length === expected.length && timingSafeEqual(given, expected)) listener(request, response)

@@ -32,6 +32,8 @@ export function proxy(
     sent.on('response', (response) => {
       const { connection: _, 'keep-alive': __, 'transfer-encoding': ___, ...passed } = response.headers
       outgoing.writeHead(response.statusCode!, passed)
+      // A client may wait for the headers before it sends the rest of its request.
+      if (!incoming.complete) outgoing.flushHeaders()
       // If the child dies, the client sees a broken response, and not a shorter one.
       pipeline(response, outgoing, () => {})
       resolve(alreadySent())

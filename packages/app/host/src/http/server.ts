@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream'
 import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
 import type { App } from '@ottla/http'
 import { limitConnections, oneAtATime } from './connection-limit.ts'
+import { addHttp2 } from './http2.ts'
 
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
@@ -48,6 +49,8 @@ export interface HttpOptions {
   readonly maxConnections?: number
   /** True if a request may take any time after its headers. Then the app must limit the time for a body. */
   readonly hasLongRequests?: boolean
+  /** True if clients may also speak HTTP/2. */
+  readonly hasHttp2?: boolean
   /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
   readonly others?: () => Served | Promise<Served>
   /** Called once, when the first Kafka client connects to this port by mistake. */
@@ -74,11 +77,16 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     listener ??= import('./app.ts').then(({ serverListener }) => serverListener(options))
     listener.then((handle) => handle(request, response)).catch(() => response.destroy())
   })
+  const protocols = options.hasHttp2 === true && { ALPNProtocols: ['http/1.1', 'h2'] }
   const server =
     options.tls === undefined
       ? createServer(limits, onRequest)
-      : createSecureServer({ ...limits, handshakeTimeout: REQUEST_TIMEOUT_MS, ...options.tls }, onRequest)
+      : createSecureServer({ ...limits, handshakeTimeout: REQUEST_TIMEOUT_MS, ...protocols, ...options.tls }, onRequest)
   if (options.keepAlive === false) server.maxRequestsPerSocket = 1
+  const closeSecond =
+    options.hasHttp2 === true
+      ? addHttp2(server, options.tls === undefined ? 'connection' : 'secureConnection', onRequest, REQUEST_TIMEOUT_MS)
+      : null
   limitConnections(server, options.maxConnections)
   let isKafkaClientKnown = false
   server.on('clientError', (error: ClientError, socket) => {
@@ -97,6 +105,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       new Promise((resolve) => {
         server.close(() => resolve())
         server.closeAllConnections()
+        closeSecond?.()
       }),
   }
 }

@@ -9,7 +9,12 @@ export const CONNECT_PORT = 8083
 /** The port of ksqlDB. */
 export const SQL_PORT = 8088
 /** How the port of a SQL server differs from the others. */
-export const SQL_PORT_OPTIONS = { errorCode: 50_000, maxConnections: 1000, hasLongRequests: true } as const
+export const SQL_PORT_OPTIONS = {
+  errorCode: 50_000,
+  maxConnections: 1000,
+  hasLongRequests: true,
+  hasHttp2: true,
+} as const
 
 /** The registry that commands and the console use if nobody names another one. */
 export function defaultRegistry(): string {

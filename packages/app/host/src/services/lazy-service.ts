@@ -17,7 +17,13 @@ export interface Service {
   close(): Promise<void>
 }
 
-type PortOptions = 'allowedOrigins' | 'maxConnections' | 'hasLongRequests' | 'isBehindProxy' | 'checkReader'
+type PortOptions =
+  | 'allowedOrigins'
+  | 'maxConnections'
+  | 'hasLongRequests'
+  | 'hasHttp2'
+  | 'isBehindProxy'
+  | 'checkReader'
 
 export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {
   readonly host: string

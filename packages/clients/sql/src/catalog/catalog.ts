@@ -18,6 +18,9 @@ export interface PersistentQuery {
   readonly start: Start
   /** True if its author was allowed to copy tagged fields. */
   readonly unmask: boolean
+  /** The settings at its start. Missing: the defaults. */
+  readonly commitIntervalMs?: number | undefined
+  readonly cacheBytes?: number | undefined
 }
 
 /** A change of the catalog. It is plain JSON, with all that came from a registry or from records. */

@@ -137,7 +137,7 @@ async function insertOf(
   return queryOf({ id, statement: text, ownsSink: false, sources, sink }, select, environment)
 }
 
-export function writable(name: Drop['name'], catalog: Catalog): Source {
+export function writable(name: Pick<Drop['name'], 'text' | 'isQuoted'>, catalog: Catalog): Source {
   const sink = catalog.source(name)
   if (sink === undefined)
     throw new SqlError(`there is no stream or table ${declaredName(name)}. Declare it with "create stream"`)
@@ -151,6 +151,7 @@ function queryOf(
   environment: Environment,
 ): PersistentQuery {
   const { statement, sources, sink } = parts
+  const { commitIntervalMs, cacheBytes } = environment
   if (sources.some(({ topic }) => topic === sink.topic))
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
   const declarations = [...sources, ...(parts.ownsSink ? [] : [sink])].map((source) => source.statement)
@@ -160,6 +161,8 @@ function queryOf(
     applicationId,
     start: select.start ?? environment.start ?? 'beginning',
     unmask: environment.unmask === true,
+    ...(commitIntervalMs !== undefined && { commitIntervalMs }),
+    ...(cacheBytes !== undefined && { cacheBytes }),
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Kafka } from '@ottla/client'
+import type { Kafka, Producer } from '@ottla/client'
 import type { Mask, RegistryClient } from '@ottla/schema'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { SqlError } from '../errors.ts'
@@ -10,12 +10,17 @@ export interface Environment {
   readonly kafka: Kafka
   /** The account that runs persistent queries. Only it needs their groups. Default: `kafka`. */
   readonly runner?: Kafka
+  /** For `insert into ... values`. Default: a new one for each statement. */
+  readonly producer?: Producer
   /** Only formats and records with a schema ask it. */
   readonly registry: RegistryClient
   /** Where a query begins to read a stream, unless it says so itself. Default: `beginning`. */
   readonly start?: Start | undefined
   /** Shows and copies tagged fields, if the user has the permission. */
   readonly unmask?: boolean
+  /** For new persistent queries: the time between commits, and the size of the record cache. */
+  readonly commitIntervalMs?: number | undefined
+  readonly cacheBytes?: number | undefined
   /** Called for each key or value that gets a mask. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
   /** Gets each skipped record and each failed expression, as ksqlDB's processing log does. */
@@ -27,16 +32,43 @@ export function withSetting(
   environment: Environment,
   { name, value }: Pick<Extract<Statement, { type: 'set' }>, 'name' | 'value'>,
 ): Environment {
-  if (name === 'ottla.unmask') return { ...environment, unmask: flagOf(name, value) }
-  if (!/^(?:ksql\.streams\.)?auto\.offset\.reset$/i.test(name))
-    throw new SqlError(`the setting '${name}' is not supported. There is 'auto.offset.reset'`)
-  if (value !== null && !/^(?:earliest|latest)$/i.test(value)) throw new SqlError(`'${name}' is 'earliest' or 'latest'`)
-  return { ...environment, start: value?.toLowerCase() === 'latest' ? 'now' : 'beginning' }
+  const key = name.toLowerCase().replace(/^ksql\.streams\./, '')
+  if (!Object.hasOwn(SETTINGS, key))
+    throw new SqlError(`the setting '${name}' is not supported. There are: ${Object.keys(SETTINGS).join(', ')}`)
+  return { ...environment, ...SETTINGS[key]!(name, value) }
 }
 
-function flagOf(name: string, value: string | null): boolean {
-  if (value !== null && !/^(?:true|false)$/i.test(value)) throw new SqlError(`'${name}' is 'true' or 'false'`)
-  return value?.toLowerCase() === 'true'
+const MAX_COMMIT_INTERVAL_MS = 60_000
+const MAX_CACHE_BYTES = 64 * 1024 * 1024
+
+/** `value` is null for `unset`. */
+const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => Partial<Environment>>> = {
+  'auto.offset.reset': (name, value) => ({
+    start: choiceOf(name, value, ['earliest', 'latest']) === 'latest' ? 'now' : 'beginning',
+  }),
+  'commit.interval.ms': (name, value) => ({ commitIntervalMs: integerOf(name, value, MAX_COMMIT_INTERVAL_MS) }),
+  'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: integerOf(name, value, MAX_CACHE_BYTES) }),
+  'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: integerOf(name, value, MAX_CACHE_BYTES) }),
+  'ottla.unmask': (name, value) => ({ unmask: choiceOf(name, value, ['true', 'false']) === 'true' }),
+  // These two are always so.
+  'processing.guarantee': (name, value) => only(name, value, ['exactly_once_v2', 'exactly_once']),
+  'ksql.query.pull.table.scan.enabled': (name, value) => only(name, value, ['true']),
+}
+
+function choiceOf(name: string, value: string | null, choices: readonly string[]): string | undefined {
+  if (value === null || choices.includes(value.toLowerCase())) return value?.toLowerCase()
+  throw new SqlError(`'${name}' is ${choices.map((one) => `'${one}'`).join(' or ')}`)
+}
+
+function only(name: string, value: string | null, choices: readonly string[]): object {
+  choiceOf(name, value, choices)
+  return {}
+}
+
+function integerOf(name: string, value: string | null, max: number): number | undefined {
+  if (value === null) return undefined
+  if (/^\d+$/.test(value) && Number(value) <= max) return Number(value)
+  throw new SqlError(`'${name}' is a number from 0 to ${max}`)
 }
 
 /** The console finds the lineage of a topic in this name. */

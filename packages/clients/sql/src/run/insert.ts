@@ -1,25 +1,27 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import { writable } from '../catalog/commands.ts'
-import { keyColumns } from '../catalog/source.ts'
+import { keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError, withPlace } from '../errors.ts'
 import { rowTime } from '../formats/reader.ts'
-import { writerFor } from '../formats/writer.ts'
+import { type Writer, writerFor } from '../formats/writer.ts'
 import type { Statement, Value } from '../language/syntax.ts'
 import { compiled, type Meaning } from '../plan/evaluate.ts'
+import type { JsonObject } from '../plan/row.ts'
 import { coerced } from '../types/coerce.ts'
-import { BIGINT, named } from '../types/type.ts'
+import { BIGINT, type Field, named } from '../types/type.ts'
 import type { Environment } from './environment.ts'
 
 const ROWTIME = { name: 'ROWTIME', type: BIGINT }
+
+type SinkRecord = Awaited<ReturnType<Writer>> & { readonly topic: string; readonly timestamp?: number }
 
 /** Writes the record of `insert into ... values`. Rejects with SqlError, KafkaError or SchemaError. */
 export async function insertValues(
   { name, columns, values, text }: Extract<Statement, { type: 'insert values' }>,
   catalog: Catalog,
-  { kafka, registry }: Environment,
+  { kafka, registry, producer }: Environment,
 ): Promise<void> {
-  const sink = writable(name, catalog)
-  if (sink.window !== null) throw new SqlError(`${sink.name} has windows, so only a query can write to it`)
+  const sink = sinkOf(name, catalog)
   const own = sink.columns.filter(({ role }) => role !== 'header')
   const meaning: Meaning<null> = {
     now: () => kafka.engine.world.clock.now(),
@@ -29,14 +31,7 @@ export async function insertValues(
     },
   }
   const row = withPlace(text, () => {
-    const targets = columns.map((column) => {
-      const found = named([...own, ROWTIME], column.text)
-      if (found !== undefined) return found
-      throw new SqlError(
-        `unknown column \`${column.text}\`. ${sink.name} has: ${own.map((one) => one.name).join(', ')}`,
-        column.at,
-      )
-    })
+    const targets = columns.map((column) => targetOf(sink, column.text, column.at))
     if (targets.length === 0) targets.push(...own)
     if (targets.length !== values.length || new Set(targets).size < targets.length)
       throw new SqlError(
@@ -49,11 +44,56 @@ export async function insertValues(
       ]),
     )
   })
-  const { ROWTIME: time = null, ...fields } = row
-  const key = keyColumns(sink).map((column) => fields[column.name] ?? null)
+  const { topic, ...record } = await recordOf(row, sink, await writerFor(sink, registry))
+  await using fresh = producer === undefined ? kafka.producer() : null
+  await (producer ?? fresh!).send(topic, record)
+}
+
+/**
+ * Resolves to a function that makes the record of a row of JSON. `target` and the fields are names as in a statement.
+ * Both reject with SqlError or SchemaError.
+ */
+export async function rowEncoder(
+  target: string,
+  catalog: Catalog,
+  { registry }: Environment,
+): Promise<(row: JsonObject) => Promise<SinkRecord>> {
+  const text = unquoted(target)
+  const sink = sinkOf({ text, isQuoted: text !== target }, catalog)
+  const write = await writerFor(sink, registry)
+  return async (row) => {
+    const fields = Object.entries(row).map(([field, value]): [string, Value] => {
+      const { name, type } = targetOf(sink, unquoted(field))
+      return [name, coerced(value, type, name)]
+    })
+    return await recordOf(Object.fromEntries(fields), sink, write)
+  }
+}
+
+function unquoted(name: string): string {
+  return /^(?:`.+`|".+")$/.test(name) ? name.slice(1, -1) : name
+}
+
+function sinkOf(name: Parameters<typeof writable>[0], catalog: Catalog): Source {
+  const sink = writable(name, catalog)
+  if (sink.window !== null) throw new SqlError(`${sink.name} has windows, so only a query can write to it`)
+  return sink
+}
+
+function targetOf(sink: Source, name: string, at: number | null = null): Field {
+  const own = sink.columns.filter(({ role }) => role !== 'header')
+  const found = named([...own, ROWTIME], name)
+  if (found !== undefined) return found
+  throw new SqlError(`unknown column \`${name}\`. ${sink.name} has: ${own.map((one) => one.name).join(', ')}`, at)
+}
+
+async function recordOf(
+  { ROWTIME: time = null, ...row }: JsonObject,
+  sink: Source,
+  write: Writer,
+): Promise<SinkRecord> {
+  const key = keyColumns(sink).map((column) => row[column.name] ?? null)
   if (sink.kind === 'table' && key.includes(null)) throw new SqlError('a row of a table needs its primary key')
-  const record = await (await writerFor(sink, registry))({ row: fields, key })
-  await kafka
-    .producer()
-    .send(sink.topic, { ...record, ...(time !== null && { timestamp: rowTime(time, 'ROWTIME', null) }) })
+  const timestamp = time !== null && { timestamp: rowTime(time, 'ROWTIME', null) }
+  return { topic: sink.topic, ...(await write({ row, key })), ...timestamp }
 }

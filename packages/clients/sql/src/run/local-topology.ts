@@ -38,9 +38,10 @@ export function localRows(builder: StreamsBuilder, at: number): KStream<string, 
 export class LocalTopology {
   readonly #runner: TopologyRunner
 
-  constructor(topology: Topology) {
+  /** `onStateChange` gets the bytes by which the state grows or shrinks. */
+  constructor(topology: Topology, onStateChange?: (bytes: number) => void) {
     // Queries use only the times of their rows.
-    this.#runner = new TopologyRunner(topology, { now: () => 0 })
+    this.#runner = new TopologyRunner(topology, { onStateChange, now: () => 0 })
   }
 
   /** `at` is the number of the source. */

@@ -36,7 +36,7 @@ export class RunningQuery {
   }
 
   private constructor(query: PersistentQuery, kafka: Kafka, parts: QueryTopology, options: StreamsOptions) {
-    const { applicationId, sources } = query
+    const { applicationId, sources, commitIntervalMs, cacheBytes } = query
     const { lookups, topology } = parts
     this.query = query
     this.#kafka = kafka
@@ -50,6 +50,8 @@ export class RunningQuery {
       // `emit changes` has a row for each change.
       statestoreCacheMaxBytes: 0,
       ...options,
+      ...(commitIntervalMs !== undefined && { commitIntervalMs }),
+      ...(cacheBytes !== undefined && { statestoreCacheMaxBytes: cacheBytes }),
       kafka,
       applicationId,
       waitingTopics,

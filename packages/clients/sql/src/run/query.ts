@@ -14,7 +14,11 @@ import { type Inputs, inputsOf } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
 import { ResultTable } from './result-table.ts'
+import { sizeOf } from './size.ts'
 import { TimeOrder } from './time-order.ts'
+
+const TURN_MS = 5
+const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
 
 export interface Progress {
   readonly topic: string
@@ -41,7 +45,10 @@ export interface OpenOptions {
   readonly exit?: boolean
   /** A table with `emit changes` passes on each change, as ksqlDB does, and not only the last one of each key. */
   readonly allChanges?: boolean
-  /** Gets an estimate in bytes of what the query holds, whenever that changes. To end the query, it throws. */
+  /**
+   * For a query that shares its process with others. It gets an estimate in bytes of what the query holds, and throws
+   * to end it. Such a query also fetches less at once, and lets other work run every few ms.
+   */
   readonly onMemory?: (bytes: number) => void
 }
 
@@ -65,6 +72,12 @@ export class Query {
   /** The rows of the result that the view has not got yet. */
   #results: (readonly [key: string, result: Result])[] = []
   #changes: JsonObject[] = []
+  readonly #onMemory: OpenOptions['onMemory']
+  #stateBytes = 0
+  /** Of the results and the changes. */
+  #waitingBytes = 0
+  #order: TimeOrder | null = null
+  #signal: AbortSignal | null = null
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
 
   /** Rejects with SqlError if the query is wrong, and with KafkaError if a topic is missing. */
@@ -72,7 +85,7 @@ export class Query {
     { select, text }: Extract<Statement, { type: 'select' }>,
     catalog: Catalog,
     environment: Environment,
-    { exit = false, allChanges = false }: OpenOptions = {},
+    { exit = false, allChanges = false, onMemory }: OpenOptions = {},
   ): Promise<Query> {
     const inputs = await inputsOf(select, catalog, environment, (topics) => queryReader(text, topics, environment))
     const now = (): number => environment.kafka.engine.world.clock.now()
@@ -81,26 +94,27 @@ export class Query {
     const plan = withPlace(text, () => planned(select, { ...options, life: ends ? 'ends' : 'goes on' }))
     // As in ksqlDB, the limit of a push query counts its changes.
     const isLog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
-    return new Query(plan, inputs, environment, { ends, isLog })
+    return new Query(plan, inputs, environment, { ends, isLog, onMemory })
   }
 
   private constructor(
     plan: Planned,
     inputs: Inputs,
     environment: Environment,
-    { ends, isLog }: { ends: boolean; isLog: boolean },
+    { ends, isLog, onMemory }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory'] },
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
     this.kind = kind
     this.columns = columns
     this.ends = ends
-    this.#rows = new ResultTable(select)
+    this.#rows = new ResultTable(select, onMemory !== undefined)
+    this.#onMemory = onMemory
     this.table = !isLog && (kind === 'table' || select.orderBy.length > 0) ? this.#rows : null
     this.#environment = environment
     this.#inputs = inputs
     results.forEach((key, result) => this.#take(key, result), { name: 'result' })
-    this.#topology = new LocalTopology(builder.build())
+    this.#topology = new LocalTopology(builder.build(), onMemory && ((bytes) => void (this.#stateBytes += bytes)))
     const bounds = inputs.bounds[0]!
     const existing = bounds.ends.reduce((sum, { offset }, at) => sum + offset - bounds.starts[at]!.offset, 0)
     this.#progress = { topic: inputs.sources[0]!.topic, records: 0, existing, rows: 0 }
@@ -110,7 +124,8 @@ export class Query {
   async run(view: View, signal: AbortSignal): Promise<void> {
     const { kafka } = this.#environment
     const { sources, bounds } = this.#inputs
-    const reading: ReadOptions = { signal, isolationLevel: 'read_committed' }
+    const reading: ReadOptions = { signal, isolationLevel: 'read_committed', ...(this.#onMemory && SMALL_FETCHES) }
+    this.#signal = signal
     const all = sources.map((_, at) => at).toReversed()
     // Otherwise old records would not find their partners.
     const first = all.filter((at) => at > 0 && this.select.joins[at - 1]!.within === null)
@@ -121,6 +136,7 @@ export class Query {
     const others = all.filter((at) => !first.includes(at))
     const history = distinct((await Promise.all(others.map((at) => this.#historyOf(at)))).flat())
     const order = this.kind === 'stream' && others.length === 1 && this.table === null ? null : new TimeOrder(history)
+    this.#order = order
     if (!this.#isFull)
       await readRanges(
         kafka,
@@ -159,6 +175,13 @@ export class Query {
       const row = this.kind === 'table' ? this.#rows.change(key, result) : result.row
       if (row !== null) this.#changes.push(row)
     }
+    if (this.#onMemory === undefined) return
+    this.#waitingBytes += sizeOf(result)
+    this.#reportMemory()
+  }
+
+  #reportMemory(): void {
+    this.#onMemory?.(this.#stateBytes + this.#waitingBytes + this.#rows.bytes + (this.#order?.bytes ?? 0))
   }
 
   /** Gives the records to those of the sources with these numbers that have their topic. Not null at the limit. */
@@ -169,7 +192,15 @@ export class Query {
     isCaughtUp: boolean,
   ): Promise<ConsumerRecord | null> {
     const { sources, reader } = this.#inputs
+    const { clock } = this.#environment.kafka.engine.world
+    let turnEndMs = clock.monotonic() + TURN_MS
     for (const record of records) {
+      if (this.#onMemory !== undefined && clock.monotonic() > turnEndMs) {
+        await this.#passOn(view, isCaughtUp)
+        await new Promise<void>((resolve) => clock.defer(resolve))
+        if (this.#signal?.aborted === true) break
+        turnEndMs = clock.monotonic() + TURN_MS
+      }
       if (this.#isFull) break
       for (const at of numbers) {
         if (sources[at]!.topic !== record.topic) continue
@@ -181,13 +212,19 @@ export class Query {
             .catch((error: unknown) => Promise.reject(explained(error, record) as Error))
       }
     }
+    await this.#passOn(view, isCaughtUp)
+    return this.#isFull ? (records.at(-1) ?? null) : null
+  }
+
+  async #passOn(view: View, isCaughtUp: boolean): Promise<void> {
     const rows = this.table === null ? this.#changes : this.#changed(this.table)
     this.#changes = []
     this.#results = []
+    this.#waitingBytes = 0
     this.#rows.forgetOld()
+    this.#reportMemory()
     this.#progress.rows += rows.length
     if (rows.length > 0) await view.add(rows, isCaughtUp)
-    return this.#isFull ? (records.at(-1) ?? null) : null
   }
 
   /** Only the last change of each key counts. */

@@ -1,6 +1,7 @@
 import { order } from '../functions/other.ts'
 import type { Order, Select } from '../language/syntax.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
+import { sizeOf } from './size.ts'
 
 /** Old windows of a query that runs for weeks are forgotten. */
 const MOST_WINDOWS = 100_000
@@ -9,9 +10,13 @@ const MOST_WINDOWS = 100_000
 export class ResultTable {
   readonly #select: Select
   readonly #results = new Map<string, Result>()
+  readonly #isMeasured: boolean
   #appended = 0
+  /** An estimate of its memory, if it is measured. */
+  bytes = 0
 
-  constructor(select: Select) {
+  constructor(select: Select, isMeasured = false) {
+    this.#isMeasured = isMeasured
     this.#select = select
   }
 
@@ -23,20 +28,20 @@ export class ResultTable {
   change(key: string, result: Result): JsonObject | null {
     const old = this.#results.get(key)
     if (result.row === null) {
-      this.#results.delete(key)
+      this.#set(key, null)
       return old === undefined ? null : { ...old.row, _deleted: true }
     }
-    this.#results.set(key, result)
+    this.#set(key, result)
     return result.row
   }
 
   /** Adds rows that belong to no group, and returns them. With a limit, it keeps only those that can be the first. */
   append(results: readonly Result[]): JsonObject[] {
-    for (const result of results) this.#results.set(String(this.#appended++), result)
+    for (const result of results) this.#set(String(this.#appended++), result)
     const { orderBy, limit } = this.#select
     if (limit !== null && this.#results.size > 2 * limit) {
       const sorted = [...this.#results].sort(([, one], [, other]) => compare(orderBy, one, other))
-      for (const [key] of sorted.slice(limit)) this.#results.delete(key)
+      for (const [key] of sorted.slice(limit)) this.#set(key, null)
     }
     return results.map(({ row }) => row!)
   }
@@ -45,8 +50,17 @@ export class ResultTable {
     if (this.#select.window === null) return
     for (const key of this.#results.keys()) {
       if (this.#results.size <= MOST_WINDOWS) return
-      this.#results.delete(key)
+      this.#set(key, null)
     }
+  }
+
+  #set(key: string, result: Result | null): void {
+    if (this.#isMeasured) {
+      const old = this.#results.get(key)
+      this.bytes += (result === null ? 0 : sizeOf([key, result])) - (old === undefined ? 0 : sizeOf([key, old]))
+    }
+    if (result === null) this.#results.delete(key)
+    else this.#results.set(key, result)
   }
 
   /** All rows in their order, up to the limit of the query. */

@@ -3,6 +3,9 @@ import type { PartitionRange } from '@ottla/client/internal'
 
 /** If partitions are further apart, the order is not perfect, but the memory is limited. */
 const MOST_RECORDS = 200_000
+const MOST_BYTES = 64 * 1024 * 1024
+
+const bytesOf = ({ key, value }: ConsumerRecord): number => (key?.length ?? 0) + (value?.length ?? 0)
 
 interface Queue {
   readonly to: number
@@ -19,6 +22,8 @@ interface Queue {
 export class TimeOrder {
   readonly #queues: ReadonlyMap<string, Queue>
   #count = 0
+  /** Of the keys and values of the records that wait. */
+  bytes = 0
 
   constructor(ranges: readonly PartitionRange[]) {
     const full = ranges.filter(({ from, to }) => to !== null && from < to)
@@ -38,8 +43,9 @@ export class TimeOrder {
     queue.at = 0
     queue.isRead = last.offset >= queue.to - 1
     this.#count += records.length
+    for (const record of records) this.bytes += bytesOf(record)
     const ready: ConsumerRecord[] = []
-    while (this.#count > MOST_RECORDS || this.#areAllHere()) {
+    while (this.#count > MOST_RECORDS || this.bytes > MOST_BYTES || this.#areAllHere()) {
       const next = this.#take()
       if (next === null) break
       ready.push(next)
@@ -67,6 +73,7 @@ export class TimeOrder {
     }
     if (oldest === null) return null
     this.#count--
+    this.bytes -= bytesOf(oldest.records[oldest.at]!)
     return oldest.records[oldest.at++]!
   }
 }

@@ -247,6 +247,7 @@ export class KafkaStreams {
           flushesWhenIdle: !isExact && this.#options.commitIntervalMs === undefined,
           purgeIntervalMs,
           sessionTimeoutMs: this.#options.sessionTimeoutMs,
+          transactionTimeoutMs: this.#options.transactionTimeoutMs,
           applicationServer: this.#options.applicationServer,
           numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
           waitingTopics: this.#options.waitingTopics,

@@ -64,6 +64,11 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly numStandbyReplicas?: number
   /** If a process dies, the others take over its work after this time, in ms. Default 45 s. */
   readonly sessionTimeoutMs?: number
+  /**
+   * With `exactly_once_v2`: the broker aborts a transaction after this time, in ms. If a process dies, the others wait
+   * for that. It must be longer than `commitIntervalMs`. Default 60 s.
+   */
+  readonly transactionTimeoutMs?: number
   /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
   readonly repartitionPurgeIntervalMs?: number
   /**
@@ -94,6 +99,7 @@ const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | nu
   threadModule: null,
   numStandbyReplicas: null,
   sessionTimeoutMs: null,
+  transactionTimeoutMs: null,
   repartitionPurgeIntervalMs: null,
   reportIntervalMs: null,
   waitingTopics: null,

@@ -43,6 +43,7 @@ export interface ThreadOptions {
   readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
   readonly sessionTimeoutMs: number | undefined
+  readonly transactionTimeoutMs: number | undefined
   readonly globals: GlobalStores
   /** null: the state is only in memory. */
   readonly stateDir: StateDir | null
@@ -92,7 +93,7 @@ export class StreamThread {
   #error: unknown = null
 
   constructor(options: ThreadOptions) {
-    const { kafka, topology, applicationId, transactionalId, sessionTimeoutMs } = options
+    const { kafka, topology, applicationId, sessionTimeoutMs } = options
     this.#options = options
     this.#cache = { maxBytes: options.cacheMaxBytes, bytes: 0 }
     this.#clock = kafka.engine.world.clock
@@ -101,7 +102,7 @@ export class StreamThread {
       topics: sourceTopics(applicationId, topology, part),
       hasState: storesOf(topology, part).length > 0,
     }))
-    this.#producer = kafka.producer({ traced: 'adopted', ...(transactionalId === null ? {} : { transactionalId }) })
+    this.#producer = producerOf(options)
     this.#saved = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
     this.#restoring = { kafka, applicationId, isolationLevel: this.#isolationLevel, saved: this.#saved, metrics }
@@ -452,4 +453,9 @@ export class StreamThread {
       this.#standbys.deactivate(id)
     }
   }
+}
+
+function producerOf({ kafka, transactionalId, transactionTimeoutMs }: ThreadOptions): Producer {
+  const timeout = transactionTimeoutMs !== undefined && { transactionTimeoutMs }
+  return kafka.producer({ traced: 'adopted', ...(transactionalId !== null && { transactionalId, ...timeout }) })
 }

@@ -7,7 +7,7 @@ import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type Stre
 import { type CacheBudget, StoreCache } from '../state/record-cache.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
 import { Codecs } from '../state/store-codec.ts'
-import { MemoryTable } from '../state/table.ts'
+import { MeasuredTable, MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
 import { originOf, type Place, reader, sinkStep, sourceStep } from './edges.ts'
@@ -44,6 +44,8 @@ export interface TaskOptions {
   /** Gets the numbers of each step. Tasks can share it. */
   readonly counts?: Map<string, StepCounts>
   readonly partitionCount: (topic: string) => Awaitable<number>
+  /** Gets the bytes by which the state in memory grows or shrinks. */
+  readonly onStateChange?: ((bytes: number) => void) | undefined
   /** Opens the table of a store. Undefined: all state is only in memory. */
   readonly openTable?: ((store: string) => StateTable) | undefined
   /** Without it, or with 0 bytes, no store has a record cache. */
@@ -236,6 +238,8 @@ export class Task {
     if (this.stores.has(name) || this.#options.globalStores.has(name)) return
     const { topology, applicationId, partition, send, openTable, cache: budget } = this.#options
     const topic = changelogTopic(applicationId, name)
+    const { onStateChange } = this.#options
+    const inMemory = (): MemoryTable => (onStateChange ? new MeasuredTable(onStateChange) : new MemoryTable())
     const table = openTable?.(name)
     if (table !== undefined) this.tables.set(name, table)
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
@@ -245,7 +249,7 @@ export class Task {
     const isCached = builder.isCached === true && budget !== undefined && budget.maxBytes > 0
     const cache = isCached ? new StoreCache(budget, log, () => this.isFull) : undefined
     if (cache !== undefined) this.#caches.push(cache)
-    this.stores.set(name, builder.create(this.codecs.of(topic), log, table ?? new MemoryTable(), cache))
+    this.stores.set(name, builder.create(this.codecs.of(topic), log, table ?? inMemory(), cache))
   }
 
   #addStep(node: TopologyNode): void {

@@ -108,3 +108,30 @@ export class MemoryTable implements Table {
     this.#rows.deleteBefore(id)
   }
 }
+
+/** What a row takes besides its key and its value. */
+const ROW_BYTES = 200
+
+/** It reports the bytes by which it grows or shrinks. */
+export class MeasuredTable extends MemoryTable {
+  readonly #onChange: (bytes: number) => void
+
+  constructor(onChange: (bytes: number) => void) {
+    super()
+    this.#onChange = onChange
+  }
+
+  override set(id: string, value: Buffer | null, timestamp: number): void {
+    this.#onChange(bytesOf(id, value) - bytesOf(id, this.get(id)?.value ?? null))
+    super.set(id, value, timestamp)
+  }
+
+  override deleteBefore(id: string): void {
+    for (const row of this.range('', id)) this.#onChange(-bytesOf(row.id, row.value))
+    super.deleteBefore(id)
+  }
+}
+
+function bytesOf(id: string, value: Buffer | null): number {
+  return value === null ? 0 : ROW_BYTES + id.length + value.length
+}

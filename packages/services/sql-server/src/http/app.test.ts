@@ -81,3 +81,18 @@ it('has the error codes of ksqlDB, and refuses a statement for another cluster',
     { '@type': 'statement_error', error_code: 40_001, entities: [{ '@type': 'currentStatus' }] },
   ])
 })
+
+it('acknowledges each row of /inserts-stream, up to the first wrong one', async () => {
+  const { sql } = await setUp()
+  await sql.execute(ORDERS)
+  const send = (...lines: object[]): Promise<Response> =>
+    fetch(`${sql.url}/inserts-stream`, { method: 'POST', body: lines.map((one) => JSON.stringify(one)).join('\n') })
+  const acks = await (await send({ target: 'orders' }, { id: 1, total: 5 }, { totl: 1 }, { id: 3 })).text()
+  expect(acks.split('\n', 3)).toEqual([
+    '{"status":"ok","seq":0}',
+    expect.stringContaining('{"status":"error","seq":1,"error_code":40001,"message":"unknown column `totl`'),
+    '',
+  ])
+  expect(await rowsOf(sql, 'select * from orders')).toEqual([{ ID: 1, REGION: null, TOTAL: 5 }])
+  expect((await send({ target: 'missing' })).status).toBe(400)
+})

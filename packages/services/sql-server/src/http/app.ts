@@ -11,6 +11,7 @@ import type { SqlServer } from '../server.ts'
 import { execute, statementsOf } from '../statements/execute.ts'
 import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
+import { insertStream } from './inserts.ts'
 import { outputFor, typeFor } from './outputs.ts'
 import { type Bindings, bodyOf, NoVariables, Properties, prepared, withCall } from './requests.ts'
 
@@ -52,6 +53,13 @@ export function sqlApp(server: SqlServer): App<Bindings> {
   })
   for (const path of ['/query', '/query-stream'] as const)
     app.post(path, (c) => withCall(c, server, (call) => select(path, c, call, slots)))
+  app.post('/inserts-stream', (c) =>
+    withCall(c, server, async (call) => {
+      using _slot = slots.take(call.caller.id)
+      await insertStream(c, call)
+      return alreadySent()
+    }),
+  )
   route('POST', '/close-query', async (call, c) => {
     server.selects.close((await bodyOf(c, call, Close)).queryId, call.caller.id)
     return {}

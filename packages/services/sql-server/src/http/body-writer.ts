@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import { Socket } from 'node:net'
 import type { Clock } from '@ottla/base'
 
 /** An idle connection is probed after this time in ms, so the query of a vanished client ends. */
@@ -27,9 +28,10 @@ export class BodyWriter {
     const outgoing = this.#outgoing
     if (outgoing.destroyed || outgoing.writableEnded) return
     if (!outgoing.headersSent) {
-      outgoing.socket?.setKeepAlive(true, PROBE_MS)
+      // A stream of HTTP/2 has no socket of its own.
+      if (outgoing.socket instanceof Socket) outgoing.socket.setKeepAlive(true, PROBE_MS)
       const headers = { 'content-type': this.#type, 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
-      outgoing.writeHead(200, headers)
+      outgoing.writeHead(200, headers).flushHeaders()
     }
     if (outgoing.write(text)) return
     await new Promise<void>((resolve) => {

@@ -8,7 +8,7 @@ import type { Call } from '../call.ts'
 import { ServerError } from '../errors.ts'
 import type { SqlServer } from '../server.ts'
 
-const MAX_BODY_BYTES = 1024 * 1024
+export const MAX_BODY_BYTES: number = 1024 * 1024
 
 /** What the audit log of `ottla dev` passes in. */
 export interface Bindings {
@@ -33,11 +33,11 @@ export async function withCall<T>(
   using caller = await callers.acquire(credentials, options.hostOf(incoming))
   caller.onEnd.add(end)
   try {
-    const { kafka, registry } = caller
+    const { kafka, registry, producer } = caller
     return await work({
       server,
       caller,
-      environment: { kafka, registry: registry!, runner: options.kafka, onProblem: () => {} },
+      environment: { kafka, registry: registry!, producer, runner: options.kafka, onProblem: () => {} },
       signal: ended.signal,
       onChange: (type, commandId) => onChange?.(`SQL ${type}`, 'SQL', commandId),
     })

@@ -67,11 +67,18 @@ class Runner {
     const onProblem = (message: string): void => {
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > KEPT_PROBLEMS) this.problems.shift()
     }
+    // Readers of the results wait for the open transaction of a dead server.
+    const transactionTimeoutMs = sessionTimeoutMs + (query.commitIntervalMs ?? 0)
     await peers.announce()
     const running = await RunningQuery.open(
       query,
       { ...environment(), onProblem },
-      { sessionTimeoutMs, applicationServer: peers.address, askServer: (to, path) => peers.ask(to, query.id, path) },
+      {
+        sessionTimeoutMs,
+        transactionTimeoutMs,
+        applicationServer: peers.address,
+        askServer: (to, path) => peers.ask(to, query.id, path),
+      },
     )
     if (this.#isStopped) return
     this.running = running

@@ -1,0 +1,104 @@
+// Two public clients of ksqlDB use the SQL server of the built `ottla dev`. Both speak HTTP/2 without TLS.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { cacheDir } from '../harness/cache.ts'
+import { type Child, runCommand, stopChild, until } from '../harness/process.ts'
+import { ottlaChild } from '../harness/targets/ottla.ts'
+
+interface Result {
+  readonly status: number
+  readonly data?: { readonly rows: readonly object[] }
+  readonly error?: unknown
+}
+
+interface Client {
+  connect(): Promise<void>
+  disconnect(): Promise<void>
+  executeStatement(sql: string): Promise<Result>
+  query(sql: string): Promise<Result>
+  streamQuery(sql: string, each: (part: { rows?: object[]; metadata: { queryId: string } }) => void): Promise<Result>
+  terminatePushQuery(id: string): Promise<Result>
+  insertInto(target: string, row: object): Promise<Result>
+  listStreams(): Promise<Result>
+  listTables(): Promise<Result>
+  listTopics(): Promise<Result>
+  listQueries(): Promise<Result>
+  describeSource(name: string): Promise<Result>
+}
+
+const SOON = { timeout: 60_000, interval: 200 }
+const KsqldbClient = createRequire(join(cacheDir, 'npm-ksqldb/'))('ksqldb-client') as new (options: object) => Client
+const data = mkdtempSync(join(tmpdir(), 'interop-sql-'))
+
+async function startDev(): Promise<{ child: Child; kafka: string; sql: string }> {
+  const child = ottlaChild(['dev', '--kafka-port', '0', '--http-port', '0', '--data', data, '--json'])
+  const line = await until('the banner', 60_000, () => /^\{.*\}$/m.exec(child.output())?.[0], child.output)
+  return { child, ...(JSON.parse(line) as { kafka: string; sql: string }) }
+}
+
+let dev = await startDev()
+afterAll(async () => {
+  await stopChild(dev.child)
+  rmSync(data, { recursive: true })
+})
+
+test('ksqldb-client of npm', async () => {
+  const client = new KsqldbClient({ host: 'http://127.0.0.1', port: Number(new URL(dev.sql).port) })
+  await client.connect()
+  onTestFinished(() => client.disconnect())
+  for (const sql of [
+    "create stream orders (region string, total int) with (kafka_topic = 'orders', partitions = 2, value_format = 'json');",
+    'create table sales as select region, sum(total) as total from orders group by region emit changes;',
+  ])
+    expect(await client.executeStatement(sql)).toMatchObject({ status: 200, error: undefined })
+  for (const total of [1, 2, 3])
+    expect((await client.insertInto('orders', { region: 'EU', total })).data?.rows).toEqual([{ status: 'ok', seq: 0 }])
+  await vi.waitFor(async () => {
+    const { data } = await client.query("select * from sales where region = 'EU';")
+    expect(data?.rows).toEqual([{ REGION: 'EU', TOTAL: 6 }])
+  }, SOON)
+  const rows: object[] = []
+  await client.streamQuery('select total from orders emit changes;', (part) => {
+    if (rows.push(...(part.rows ?? [])) === 3) void client.terminatePushQuery(part.metadata.queryId)
+  })
+  expect(rows).toEqual(expect.arrayContaining([{ TOTAL: 1 }, { TOTAL: 2 }, { TOTAL: 3 }]))
+  expect(JSON.stringify((await client.listStreams()).data)).toContain('"name":"ORDERS"')
+  expect(JSON.stringify((await client.listTables()).data)).toContain('"name":"SALES"')
+  expect(JSON.stringify((await client.listTopics()).data)).toContain('"replicaInfo":[1,1]')
+  expect(JSON.stringify((await client.listQueries()).data)).toContain('"state":"RUNNING"')
+  expect(JSON.stringify((await client.describeSource('sales')).data)).toContain('"type":"KEY"')
+  expect(await client.query('select wrong from orders;')).toMatchObject({ status: 400, error: { error_code: 40_001 } })
+})
+
+test('ksqldb of PyPI', async () => {
+  const script = join(import.meta.dirname, 'ksqldb_judge.py')
+  const env = { PYTHONPATH: join(cacheDir, 'python-ksqldb'), NO_PROXY: '127.0.0.1' }
+  const { stdout, stderr, code } = await runCommand('python3', [script, dev.sql], { env })
+  expect(code, stderr).toBe(0)
+  expect(JSON.parse(stdout)).toMatchObject({
+    created: [{ commandStatus: { status: 'SUCCESS' } }],
+    acks: [0, 1, 2].map((seq) => ({ status: 'ok', seq })),
+    rows: [{ columnNames: ['NAME', 'N'], columnTypes: ['STRING', 'INTEGER'] }, ['b', 1]],
+    changes: [{ columnTypes: ['STRING', 'BIGINT'] }, ['a', 1], ['b', 1], ['a', 2]],
+  })
+})
+
+test('after a restart, the query runs before anybody asks the server', async () => {
+  await stopChild(dev.child)
+  dev = await startDev()
+  await using kafka = new Kafka({ brokers: [dev.kafka], logger: 'error' })
+  await kafka.producer().send('orders', { value: '{"region":"EU","total":10}' })
+  await using consumer = kafka.consumer({ isolationLevel: 'read_committed', signal: AbortSignal.timeout(SOON.timeout) })
+  consumer.assign([0, 1].map((partition) => ({ topic: 'SALES', partition, offset: 'earliest' })))
+  const values: string[] = []
+  await consumer.run({
+    eachBatch: ({ records }) => {
+      if (values.push(...records.map(({ value }) => String(value))) === 4) consumer.stop()
+    },
+  })
+  expect(values.at(-1)).toBe('{"TOTAL":16}')
+})

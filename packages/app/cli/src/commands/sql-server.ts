@@ -1,0 +1,69 @@
+/** `ottla sql server`: runs persistent queries for any Kafka cluster. */
+import { startSql } from '@ottla/host'
+import { CliError, StopWish } from '@ottla/host/process'
+import { type ClusterOptions, clusterOf, withKafka } from '../client/cluster.ts'
+import type { RegistryOption } from '../client/registry-options.ts'
+import { keyValues } from '../input/key-values.ts'
+import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
+
+export interface SqlServerOptions extends ClusterOptions, ServicePortOptions, RegistryOption {
+  readonly port: number
+  readonly host: string
+  readonly advertisedUrl?: string
+  readonly trustedProxies?: string
+  readonly set: readonly string[]
+}
+
+const LIMITS = {
+  'max.persistent.queries': 'persistentQueries',
+  'max.sources': 'sources',
+  'max.queries': 'queries',
+  'max.queries.per.user': 'queriesPerUser',
+  'max.query.bytes': 'queryBytes',
+  'max.all.queries.bytes': 'allQueriesBytes',
+  'client.timeout.ms': 'patienceMs',
+  'session.timeout.ms': 'sessionTimeoutMs',
+} as const
+
+export async function runSqlServer(options: SqlServerOptions): Promise<void> {
+  const { host, port, registry, advertisedUrl: ownUrl, trustedProxies } = options
+  const { sessionTimeoutMs, ...limits } = settingsOf(options.set)
+  const { options: cluster } = await clusterOf(options)
+  // Without SASL, a certificate does not help, so the other error is the better advice.
+  const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
+  const server = await startSql({
+    host,
+    port,
+    tls,
+    cluster,
+    registry,
+    ownUrl,
+    trustedProxies,
+    limits,
+    sessionTimeoutMs,
+  })
+  const stop = new StopWish()
+  try {
+    // Without this, a wrong address would be tried for a minute.
+    await withKafka(options, async () => {})
+    await server.open()
+    const [bootstrap] = cluster.brokers as readonly [string]
+    const note = port === 0 || server.address.port === port ? '' : `   (port ${port} is in use)`
+    process.stdout.write(`SQL server of ${bootstrap}: ${server.url}${note}\n`)
+    await stop.wanted
+  } finally {
+    stop.close()
+    await server.close()
+  }
+}
+
+function settingsOf(given: readonly string[]): Partial<Record<(typeof LIMITS)[keyof typeof LIMITS], number>> {
+  return Object.fromEntries(
+    Array.from(keyValues('--set', given), ([key, value]) => {
+      if (!Object.hasOwn(LIMITS, key))
+        throw new CliError(`there is no setting ${key}, only ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
+      if (!/^[1-9]\d{0,14}$/.test(value)) throw new CliError(`${key} must be a positive integer`, { exitCode: 2 })
+      return [LIMITS[key as keyof typeof LIMITS], Number(value)]
+    }),
+  )
+}

@@ -1,0 +1,130 @@
+/** Statements that go to a SQL server, so that declarations and persistent queries outlive the command. */
+import type { Kafka } from '@ottla/client'
+import { topicRights } from '@ottla/client/internal'
+import { defaultSql } from '@ottla/host/addresses'
+import { CliError } from '@ottla/host/process'
+import { Catalog, type Environment, type Outcome, Query, SqlError, type Statement, withSetting } from '@ottla/sql'
+import { COMMANDS_TOPIC, type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
+
+import { type ClusterOptions, clusterOf, propertiesOf } from '../client/cluster.ts'
+import { note } from '../client/print.ts'
+import { CONSOLE_URLS } from '../client/properties.ts'
+
+/** The first request to the server of `ottla dev` starts its process. */
+const START_MS = 30_000
+
+export interface ServerOption {
+  /** False: use no server. */
+  readonly server?: string | false
+}
+
+/**
+ * Resolves to the server of the cluster, or to null. Without `changes`, only a server that has declarations counts, so
+ * a plain query needs none. Rejects with CliError if the user has named a server that cannot be used.
+ */
+export async function serverFor(
+  kafka: Kafka,
+  options: ClusterOptions & ServerOption,
+  changes: boolean,
+): Promise<SqlClient | null> {
+  if (options.server === false) return null
+  const { isMissing, mayRead } = await topicRights(kafka.engine, COMMANDS_TOPIC).catch(() => OLD_BROKER)
+  if (isMissing && !changes && options.server === undefined) return null
+  const named = options.server ?? (await propertiesOf(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
+  const url = named ?? defaultSql()
+  const { clusterId } = await kafka.admin().cluster.describe()
+  const problem = await problemOf(url, clusterId)
+  if (problem === null) return new SqlClient({ url, clusterId, authorization: named && (await loginFor(url, options)) })
+  if (named !== undefined && (changes || options.server !== undefined))
+    throw new CliError(`${problem}. To run the statements in this process, add --no-server`)
+  if (!isMissing && (mayRead || named !== undefined))
+    note(`${problem}, so the streams and tables of this cluster are not known. Name its server with --server`)
+  return null
+}
+
+/** It cannot tell permissions. */
+const OLD_BROKER = { isMissing: false, mayRead: false }
+
+async function problemOf(url: string, clusterId: string): Promise<string | null> {
+  try {
+    const client = new SqlClient({ url })
+    const { kafkaClusterId } = await client.info(AbortSignal.timeout(START_MS))
+    return kafkaClusterId === clusterId ? null : `the SQL server at ${client.url} belongs to another cluster`
+  } catch (error) {
+    return error instanceof SqlServerError ? error.message : 'the SQL server does not respond'
+  }
+}
+
+/** The password for the brokers goes only to a server that the user has named, and not in the clear over a network. */
+async function loginFor(url: string, options: ClusterOptions): Promise<string | undefined> {
+  const { protocol, hostname } = new URL(url)
+  const { sasl } = (await clusterOf(options)).options
+  if (sasl === undefined || (protocol !== 'https:' && !/^(?:127(?:\.\d+){3}|localhost|\[::1\])$/.test(hostname)))
+    return undefined
+  if ('password' in sasl) return `Basic ${Buffer.from(`${sasl.username}:${sasl.password}`).toString('base64')}`
+  return 'token' in sasl ? `Bearer ${(await sasl.token()).value}` : undefined
+}
+
+export type ServerOutcome = Outcome | { readonly type: 'entities'; readonly entities: readonly Entity[] }
+
+/** Like `Session`. A `select` still runs in this process, with the declarations of the server. */
+export class ServerSession {
+  readonly client: SqlClient
+  /** The queries run on the server, so none of them can fail here. */
+  readonly failed: AbortSignal = new AbortController().signal
+  readonly #closed = new AbortController()
+  readonly #properties: Record<string, string>
+  #environment: Environment
+  #hasWritten = false
+
+  constructor(client: SqlClient, environment: Environment) {
+    this.client = client
+    this.#environment = environment
+    this.#properties = environment.unmask === true ? { 'ottla.unmask': 'true' } : {}
+  }
+
+  /** The streams and tables, without the queries. */
+  async catalog(): Promise<Catalog> {
+    const sources = await this.client.sources(this.#closed.signal).catch(explained)
+    return Catalog.of(sources.map((source) => ({ type: 'create', source, query: null, replaces: false })))
+  }
+
+  async execute(statement: Statement, options?: Parameters<typeof Query.open>[3]): Promise<ServerOutcome> {
+    if (statement.type === 'select') {
+      await this.caughtUp()
+      return { type: 'query', query: await Query.open(statement, await this.catalog(), this.#environment, options) }
+    }
+    if (statement.type === 'set') {
+      this.#environment = withSetting(this.#environment, statement)
+      if (statement.value === null) delete this.#properties[statement.name]
+      else this.#properties[statement.name] = statement.value
+      return { type: 'done', command: null }
+    }
+    const entities = await this.client.execute(statement.text, { properties: this.#properties }).catch(explained)
+    this.#hasWritten ||= statement.type.startsWith('insert') || statement.type === 'create'
+    return { type: 'entities', entities }
+  }
+
+  /** Resolves when the persistent queries have processed what this session has started or written. */
+  async caughtUp(): Promise<void> {
+    const { signal } = this.#closed
+    if (this.#hasWritten)
+      await this.client.caughtUp(signal).catch((error: unknown) => signal.aborted || explained(error))
+    this.#hasWritten = false
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort(new CliError('the statement was interrupted'))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+}
+
+function explained(error: unknown): never {
+  if (!(error instanceof SqlServerError)) throw error
+  if (error.code === 40_001) throw new SqlError(error.message)
+  const advice = '. To send your credentials, name the server with --server. On another machine, it needs https'
+  throw new CliError(error.message + (error.code === 40_100 ? advice : ''), { cause: error })
+}

@@ -1,0 +1,89 @@
+/** `POST /inserts-stream`: a line with the target, and then a line of JSON for each row. Each row gets an ack. */
+import { parseJson } from '@ottla/base'
+import { anyObject, type Context, checked, jsonObject } from '@ottla/http'
+import { type JsonObject, rowEncoder } from '@ottla/sql'
+import * as v from 'valibot'
+import type { Call } from '../call.ts'
+import { ServerError, serverError } from '../errors.ts'
+import { BodyWriter } from './body-writer.ts'
+import { DELIMITED_TYPE } from './outputs.ts'
+import { type Bindings, MAX_BODY_BYTES, Properties, prepared } from './requests.ts'
+
+const Target = jsonObject({ target: v.string(), properties: Properties })
+
+export async function insertStream(c: Context<Bindings>, call: Call): Promise<void> {
+  const { incoming, outgoing } = c.env
+  const { log, options, limits } = call.server
+  const isArray = c.req.header('accept')?.includes('application/json') === true
+  const writer = new BodyWriter(
+    outgoing,
+    isArray ? 'application/json' : DELIMITED_TYPE,
+    options.clock,
+    limits.patienceMs,
+  )
+  let encode: Awaited<ReturnType<typeof rowEncoder>> | null = null
+  let [seq, acks] = [0, 0]
+  const ack = (body: object): string =>
+    (isArray && acks++ > 0 ? ',' : '') + JSON.stringify(body) + (isArray ? '' : '\n')
+  const refusal = (error: unknown, at: number): string => {
+    const { code, message } = serverError(error, '')
+    return ack({ status: 'error', seq: at, error_code: code, message })
+  }
+  // After an error, the rest of the request is not read.
+  outgoing.setHeader('connection', 'close')
+  for await (const lines of linesOf(incoming.iterator({ destroyOnReturn: false }))) {
+    if (encode === null) {
+      const first = lines.shift()!
+      try {
+        const { target, properties } = checked(Target, objectOf(first))
+        const { environment } = await prepared(call, properties)
+        encode = await rowEncoder(target, log.catalog, environment)
+      } catch (error) {
+        throw serverError(error, '')
+      }
+      await writer.write(isArray ? '[' : '')
+    }
+    // The rows that have arrived together are sent together, in their order.
+    const sent: Promise<unknown>[] = []
+    for (const line of lines) {
+      try {
+        const { topic, ...record } = await encode(objectOf(line))
+        sent.push(call.caller.producer.send(topic, record).then(() => null, serverError))
+      } catch (error) {
+        sent.push(Promise.resolve(error))
+        break
+      }
+    }
+    const errors = await Promise.all(sent)
+    await writer.write(
+      errors.map((error) => (error === null ? ack({ status: 'ok', seq: seq++ }) : refusal(error, seq++))).join(''),
+    )
+    if (errors.some((error) => error !== null)) break
+  }
+  if (encode === null) throw new ServerError(40_000, 'the first line must be like {"target":"ORDERS"}')
+  await writer.end(isArray ? ']' : '')
+}
+
+function objectOf(line: string): JsonObject {
+  try {
+    if (line.length <= MAX_BODY_BYTES) return checked(anyObject, parseJson(line)) as JsonObject
+  } catch {
+    throw new ServerError(40_000, 'each line must be a JSON object')
+  }
+  throw new ServerError(41_300, `a line has more than ${MAX_BODY_BYTES} characters`)
+}
+
+/** Yields the lines that are not empty, as they arrive. It ends with a line that is too long. */
+async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string[]> {
+  const decoder = new TextDecoder()
+  let rest = ''
+  for await (const chunk of chunks) {
+    const lines = decoder.decode(chunk, { stream: true }).split('\n')
+    lines[0] = rest + lines[0]!
+    rest = lines.pop()!
+    const full = lines.filter((line) => line.trim() !== '')
+    if (full.length > 0) yield full
+    if (rest.length > MAX_BODY_BYTES) break
+  }
+  if (rest.length > MAX_BODY_BYTES || rest.trim() !== '') yield [rest]
+}

@@ -1,0 +1,65 @@
+import { request } from 'node:http'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { clientOf, inserts, ORDERS, rowsOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
+
+const PUSH = 'select * from orders emit changes'
+
+it('limits the queries of each user and of all, and frees the place of a client that has left', async () => {
+  const { sql, first, kafka } = await setUp({ config: SECURED }, { limits: { queries: 3, queriesPerUser: 2 } })
+  await kafka.admin().acls.create([{ principal: 'User:bob', operation: 'read', resource: 'topic', name: 'orders' }])
+  const bob = clientOf(first, 'bob')
+  await sql.execute(ORDERS)
+  const running = [sql.query(PUSH), sql.query(PUSH), bob.query(PUSH)]
+  for (const one of running) await one.next()
+  await expect(sql.query(PUSH).next()).rejects.toThrow('you have 2 running queries')
+  await expect(bob.query(PUSH).next()).rejects.toMatchObject({ code: 42_900 })
+  for (const one of running) await one.return(null)
+  await vi.waitFor(() => rowsOf(sql, 'select * from orders'), SOON)
+})
+
+it('limits the persistent queries, before it creates a topic', async () => {
+  const { sql, kafka } = await setUp({}, { limits: { persistentQueries: 1 } })
+  await expect(sql.execute(`${ORDERS} ${SALES} create stream copy as select * from orders`)).rejects.toThrow(
+    'there are 1 persistent queries already',
+  )
+  expect((await kafka.admin().topics.list()).map(({ name }) => name)).not.toContain('COPY')
+})
+
+it.each([{ queryBytes: 200_000 }, { allQueriesBytes: 200_000 }])('ends a query beyond %o', async (limits) => {
+  const { sql, kafka } = await setUp({ topics: ['a', 'b'] }, { limits })
+  const records = Array.from({ length: 3000 }, (_, n) => ({ value: JSON.stringify({ n, text: 'x'.repeat(100) }) }))
+  const producer = kafka.producer()
+  for (let at = 0; at < records.length; at += 100) await producer.sendBatch('a', records.slice(at, at + 100))
+  await producer.send('b', records[0]!)
+  for (const select of [
+    'select n, count(*) from a group by n',
+    'select * from a order by n',
+    'select b.n from b join a on b.n = a.n',
+  ])
+    await expect(rowsOf(sql, select)).rejects.toThrow('memory')
+  expect(await rowsOf(sql, 'select n from b')).toEqual([{ n: 0 }])
+})
+
+it('cuts off a client that does not read', async () => {
+  const { sql } = await setUp({}, { limits: { queries: 1, patienceMs: 500 } })
+  await sql.execute(ORDERS + inserts('EU'))
+  const large = "select explode(generate_series(1, 900)), rpad('x', 50000, 'x') from orders emit changes"
+  const sent = request(`${sql.url}/query-stream`, { method: 'POST' }).on('error', () => {})
+  onTestFinished(() => void sent.destroy())
+  await new Promise((resolve) => sent.on('response', resolve).end(JSON.stringify({ sql: large })))
+  await vi.waitFor(() => rowsOf(sql, 'select * from orders'), SOON)
+})
+
+it('answers a small query while a heavy one runs', async () => {
+  const { sql, kafka } = await setUp({ topics: ['many'] })
+  await sql.execute(ORDERS + inserts('EU'))
+  await kafka.producer().sendBatch(
+    'many',
+    Array.from({ length: 20_000 }, () => ({ value: '{"n":900}' })),
+  )
+  const sum = 'reduce(generate_series(1, cast(n as int)), 0, (s, x) => s + array_length(generate_series(1, x)))'
+  const heavy = sql.query(`select n from many where ${sum} < 0`)
+  await heavy.next()
+  const small = rowsOf(sql, 'select id from orders')
+  expect(await Promise.race([heavy.next().catch(() => null), small])).toEqual([{ ID: 0 }])
+})
