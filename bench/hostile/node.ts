@@ -65,7 +65,7 @@ export class WatchedNode {
     return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${this.#child.process.pid}/status`, 'utf8'))![1]) / 1024
   }
 
-  /** False if a gateway has ended, does not respond, or has lost its consumer, because its process has started again. */
+  /** False if a gateway has ended or hangs, or has lost its consumer, because its process has started again. */
   async isGatewayIntact(): Promise<boolean> {
     const url = `${this.target.gateway}/consumers/quiet/instances/quiet/subscription`
     const response = await fetch(url, { signal: AbortSignal.timeout(START_MS) }).catch(() => null)

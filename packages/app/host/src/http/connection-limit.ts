@@ -49,7 +49,7 @@ export function limitConnections(server: Server, maxConnections: number = MAX_CO
 
 /**
  * Lets a pipelined request begin only when the response before it has ended. Otherwise one connection could have any
- * number of open requests. And Node never closes a response that still waits for its socket, so what it holds would leak.
+ * number of open requests. And Node never closes a response that still waits for its socket, so it would leak.
  */
 export function oneAtATime(listener: RequestListener): RequestListener {
   const waiting = new WeakMap<Socket, number>()

@@ -59,7 +59,7 @@ function text(type: Avro, from: ByteReader): string {
   }
 }
 
-/** A long name can stand for a single byte. Inside a budget, the names of a record have at most 12 million characters. */
+/** A long name can stand for a single byte. MAX_WORK allows 12 million characters of names. */
 function nameText(name: string): string {
   spend(4 * name.length)
   return JSON.stringify(name)

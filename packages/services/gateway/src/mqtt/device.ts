@@ -22,6 +22,8 @@ const DEVICE_BYTES = 1024 * 1024
 const OVERHEAD_BYTES = 2048
 /** Each connection may read one packet of this size without a budget. The buffer of its socket is larger. */
 const SMALL_BYTES = 16 * 1024
+/** Packets that have arrived need no waiting. So after this many, the other connections get a turn. */
+const TURN_PACKETS = 64
 const MAX_REASON_LENGTH = 200
 
 /** A device that stops inside a packet holds only `arriving`. So it does not hold up the small packets of others. */
@@ -70,7 +72,10 @@ export class Device {
       const connect = await this.#within(CONNECT_MS, this.#readConnect())
       const { unacknowledged, arriving } = await this.#accept(connect, address)
       const budgets = { unacknowledged: new Budget(DEVICE_BYTES, unacknowledged), arriving }
-      while (!this.#isEnded && (await this.#next(budgets, (connect.keepalive ?? 0) * 1500)));
+      const silenceMs = (connect.keepalive ?? 0) * 1500
+      for (let count = 1; !this.#isEnded && (await this.#next(budgets, silenceMs)); count++) {
+        if (count % TURN_PACKETS === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))
+      }
     } catch (error) {
       if (!(error instanceof Gone)) refusal = refusalOf(error)
     }

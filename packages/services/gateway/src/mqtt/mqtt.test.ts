@@ -229,6 +229,17 @@ it('devices that stop inside large packets do not hold up the others of their us
   expect(stalled.flatMap(({ got }) => got)).toEqual([])
 })
 
+it('a flood of pings leaves turns for the rest of the process', async () => {
+  await using cluster = await startKafka({ mqtt: true })
+  const device = new Probe(cluster.mqttUrl)
+  await device.connect()
+  device.socket.write(Buffer.alloc(40_000, Buffer.of(0xc0, 0)))
+  // The gateway runs in this process. Without turns, all responses would arrive at once.
+  await once(device.socket, 'data')
+  expect(device.got.length).toBeLessThan(10_000)
+  await vi.waitUntil(() => device.got.length === 20_000, WAIT)
+})
+
 it('survives hostile bytes, and refuses a large packet before it arrives', async () => {
   await using cluster = await startKafka({ topics: ['heat'] })
   const url = await gatewayOf(cluster, {})

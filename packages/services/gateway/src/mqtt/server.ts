@@ -12,7 +12,7 @@ import { Routes } from './routes.ts'
 import { Wire } from './wire.ts'
 
 const MIB = 1024 * 1024
-/** The unacknowledged bytes of all devices, and of those of one user. Large packets that are still arriving have as many. */
+/** The unacknowledged bytes of all devices, and of those of one user. Incomplete packets have as many. */
 const TOTAL_BYTES = 64 * MIB
 const USER_BYTES = 16 * MIB
 /** The system finds a device that has vanished, also if the device has switched off the keep alive of MQTT. */

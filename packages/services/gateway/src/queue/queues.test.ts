@@ -15,8 +15,8 @@ it('stops decoding when the names of a schema make the response huge', async () 
   await kafka.producer().sendBatch('a', records)
   const { json } = await ask(`POST ${url}/share-groups/g/receive`, { topic: 'a', maxRecords: 400, waitMs: 30_000 })
   expect(json.records.map(({ value }) => typeof value)).toEqual([
-    ...Array(336).fill('string'),
-    ...Array(64).fill('object'),
+    ...Array<string>(336).fill('string'),
+    ...Array<string>(64).fill('object'),
   ])
 })
 
