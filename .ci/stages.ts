@@ -130,7 +130,7 @@ export const stages: readonly Stage[] = [
   interop('registry/json-schema-suite', 5, REGISTRY),
   interop('registry/karapace', 5, 'all'),
   interop('sql/clients', 25, SQL),
-  interop('sql/kills', 80, SQL),
+  interop('sql/kills', 90, SQL),
   interop('sql/tutorials', 5, 'all'),
   interop('security/acls', 40, BROKER),
   interop('security/authentication', 70, 'all'),

@@ -23,11 +23,11 @@ interface Client {
   streamQuery(sql: string, each: (part: { rows?: object[]; metadata: { queryId: string } }) => void): Promise<Result>
   terminatePushQuery(id: string): Promise<Result>
   insertInto(target: string, row: object): Promise<Result>
-  listStreams(): Promise<Result>
-  listTables(): Promise<Result>
-  listTopics(): Promise<Result>
-  listQueries(): Promise<Result>
-  describeSource(name: string): Promise<Result>
+  listStreams(): Promise<unknown>
+  listTables(): Promise<unknown>
+  listTopics(): Promise<unknown>
+  listQueries(): Promise<unknown>
+  describeSource(name: string): Promise<unknown>
 }
 
 const SOON = { timeout: 60_000, interval: 200 }
@@ -66,11 +66,11 @@ test('ksqldb-client of npm', async () => {
     if (rows.push(...(part.rows ?? [])) === 3) void client.terminatePushQuery(part.metadata.queryId)
   })
   expect(rows).toEqual(expect.arrayContaining([{ TOTAL: 1 }, { TOTAL: 2 }, { TOTAL: 3 }]))
-  expect(JSON.stringify((await client.listStreams()).data)).toContain('"name":"ORDERS"')
-  expect(JSON.stringify((await client.listTables()).data)).toContain('"name":"SALES"')
-  expect(JSON.stringify((await client.listTopics()).data)).toContain('"replicaInfo":[1,1]')
-  expect(JSON.stringify((await client.listQueries()).data)).toContain('"state":"RUNNING"')
-  expect(JSON.stringify((await client.describeSource('sales')).data)).toContain('"type":"KEY"')
+  expect(await client.listStreams()).toMatchObject([{ name: 'ORDERS', topic: 'orders' }])
+  expect(await client.listTables()).toMatchObject([{ name: 'SALES' }])
+  expect(await client.listTopics()).toContainEqual({ name: 'orders', replicaInfo: [1, 1] })
+  expect(await client.listQueries()).toMatchObject([{ sinks: ['SALES'], state: 'RUNNING' }])
+  expect(await client.describeSource('sales')).toMatchObject({ fields: [{ type: 'KEY' }, { name: 'TOTAL' }] })
   expect(await client.query('select wrong from orders;')).toMatchObject({ status: 400, error: { error_code: 40_001 } })
 })
 

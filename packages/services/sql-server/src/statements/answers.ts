@@ -42,7 +42,8 @@ export async function answer(question: Question, call: Call): Promise<EntityBody
       problems: isHidden ? [] : problems,
     }
   }
-  const body = bodyOf(shown, infoOf)
+  const isDraft = question.type === 'explain' && 'type' in question.subject
+  const body = bodyOf(shown, infoOf, isDraft)
   const states = body['@type'] === 'queries' ? body.queries.map(({ id, state, error }) => ({ id, state, error })) : []
   return { ...body, rows: rowsOf(shown).map((row, at) => ({ ...states[at], ...row })) }
 }
@@ -63,7 +64,7 @@ function visible(found: Answer, rights: Rights): Answer {
   return found.type === 'source' ? { ...found, readers: only(found.readers), writers: only(found.writers) } : found
 }
 
-function bodyOf(found: Answer, infoOf: (query: PersistentQuery) => QueryInfo): EntityBody {
+function bodyOf(found: Answer, infoOf: (query: PersistentQuery) => QueryInfo, isDraft: boolean): EntityBody {
   switch (found.type) {
     case 'streams':
       return { '@type': 'streams', streams: found.sources.map(sourceInfo) }
@@ -102,7 +103,7 @@ function bodyOf(found: Answer, infoOf: (query: PersistentQuery) => QueryInfo): E
         sources: info?.sources ?? [],
         sinks: info?.sinks ?? [],
         topology: found.topology,
-        state: info?.state ?? null,
+        state: isDraft ? null : (info?.state ?? null),
         queryErrors: info?.error ? [{ errorMessage: info.error }] : [],
       }
       return { '@type': 'queryDescription', queryDescription }
