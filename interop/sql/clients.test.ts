@@ -36,7 +36,12 @@ const data = mkdtempSync(join(tmpdir(), 'interop-sql-'))
 
 async function startDev(): Promise<{ child: Child; kafka: string; sql: string }> {
   const child = ottlaChild(['dev', '--kafka-port', '0', '--http-port', '0', '--data', data, '--json'])
-  const line = await until('the banner', 60_000, () => /^\{.*\}$/m.exec(child.output())?.[0], child.output)
+  const line = await until(
+    'the banner',
+    60_000,
+    () => /^\{.*\}$/m.exec(child.output())?.[0],
+    () => child.output(),
+  )
   return { child, ...(JSON.parse(line) as { kafka: string; sql: string }) }
 }
 

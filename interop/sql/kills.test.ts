@@ -33,7 +33,12 @@ test('ten kills lose no order, and count none twice', { timeout: 400_000 }, asyn
       'session.timeout.ms=2000',
     ])
     onTestFinished(async () => void (await stopChild(child)))
-    const url = await until('the server', 60_000, () => /http:\S+(?=\n)/.exec(child.output())?.[0], child.output)
+    const url = await until(
+      'the server',
+      60_000,
+      () => /http:\S+(?=\n)/.exec(child.output())?.[0],
+      () => child.output(),
+    )
     return { child, client: new SqlClient({ url }) }
   }
   const servers = await Promise.all([start(), start()])

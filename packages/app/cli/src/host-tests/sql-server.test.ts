@@ -6,32 +6,37 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
 import { CertificateAuthority } from '../secure/certificates.ts'
 
-it.each(['http', 'https'])('has HTTP/2 with %s, behind the same guard, and ends the query of a reset stream', async (scheme) => {
-  const cluster = await startKafka({ topics: ['a'] })
-  onTestFinished(() => cluster.stop())
-  const authority = new CertificateAuthority('test', new Date())
-  const { certificate: cert, key } = authority.issueNode('node', ['127.0.0.1'])
-  const server = await startSql({
-    host: '127.0.0.1',
-    port: 0,
-    cluster: { brokers: cluster.brokers, logger: 'error' },
-    limits: { queries: 1 },
-    ...(scheme === 'https' && { tls: { cert, key } }),
-  })
-  onTestFinished(() => server.close())
-  const session = connect(server.url, { ca: authority.identity.certificate })
-  onTestFinished(() => session.destroy())
-  const streams: ClientHttp2Stream[] = []
-  const status = async (headers = {}): Promise<unknown> => {
-    const stream = session.request({ ':method': 'POST', ':path': '/query-stream', ...headers })
-    streams.push(stream.end('{"sql":"select * from a emit changes"}'))
-    return ((await once(stream, 'response')) as [Record<string, unknown>])[0][':status']
-  }
-  expect([await status(), await status()]).toEqual([200, 429])
-  expect([await status({ ':authority': 'evil.example' }), await status({ origin: 'https://evil.example' })]).toEqual([403, 403])
-  streams[0]!.destroy()
-  await vi.waitFor(async () => expect(await status()).toBe(200), { timeout: 20_000 })
-})
+it.each(['http', 'https'])(
+  'has HTTP/2 with %s, behind the same guard, and ends the query of a reset stream',
+  async (scheme) => {
+    const cluster = await startKafka({ topics: ['a'] })
+    onTestFinished(() => cluster.stop())
+    const authority = new CertificateAuthority('test', new Date())
+    const { certificate: cert, key } = authority.issueNode('node', ['127.0.0.1'])
+    const server = await startSql({
+      host: '127.0.0.1',
+      port: 0,
+      cluster: { brokers: cluster.brokers, logger: 'error' },
+      limits: { queries: 1 },
+      ...(scheme === 'https' && { tls: { cert, key } }),
+    })
+    onTestFinished(() => server.close())
+    const session = connect(server.url, { ca: authority.identity.certificate })
+    onTestFinished(() => session.destroy())
+    const streams: ClientHttp2Stream[] = []
+    const status = async (headers = {}): Promise<unknown> => {
+      const stream = session.request({ ':method': 'POST', ':path': '/query-stream', ...headers })
+      streams.push(stream.end('{"sql":"select * from a emit changes"}'))
+      return ((await once(stream, 'response')) as [Record<string, unknown>])[0][':status']
+    }
+    expect([await status(), await status()]).toEqual([200, 429])
+    expect([await status({ ':authority': 'evil.example' }), await status({ origin: 'https://evil.example' })]).toEqual([
+      403, 403,
+    ])
+    streams[0]!.destroy()
+    await vi.waitFor(async () => expect(await status()).toBe(200), { timeout: 20_000 })
+  },
+)
 
 it('gets the login of `ottla sql`, and refuses other machines without one', async () => {
   const cluster = await startKafka({
@@ -46,7 +51,12 @@ it('gets the login of `ottla sql`, and refuses other machines without one', asyn
   const sasl = { mechanism: 'plain', username: 'ann', password: 'secret' } as const
   const server = await startSql({ host: '127.0.0.1', port: 0, cluster: { brokers: cluster.brokers, sasl } })
   onTestFinished(() => server.close())
-  const login = ['security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=PLAIN', 'sasl.username=ann', 'sasl.password=secret']
+  const login = [
+    'security.protocol=SASL_PLAINTEXT',
+    'sasl.mechanism=PLAIN',
+    'sasl.username=ann',
+    'sasl.password=secret',
+  ]
   const properties = [...login, `console.sql.url=${server.url}`].flatMap((one) => ['-X', one])
   const args = ['sql', '-b', cluster.bootstrapServers, ...properties]
   await output(...args, "create stream a (n int) with (kafka_topic = 'a', partitions = 1, value_format = 'json')")

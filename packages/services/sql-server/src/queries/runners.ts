@@ -134,7 +134,7 @@ export class Runners {
     const { clock, logger } = kafka.engine.world
     const end = clock.monotonic() + limitMs
     await Promise.all(this.#stopping)
-    for (const applicationId of [...log.leftovers]) {
+    for (const applicationId of log.leftovers) {
       while (log.leftovers.has(applicationId) && !this.#isClosed) {
         try {
           await cleanUp(kafka, applicationId)
