@@ -55,7 +55,7 @@ export const recordTools: readonly Tool[] = [
 
 /** They hold the passwords of connectors, encryption keys, and the audit log. None of that belongs into a prompt. */
 export function checkTopic(topic: string): void {
-  if (!topic.startsWith('_') && !/connect.*configs?$|^mm2-configs\./.test(topic)) return
+  if (!topic.startsWith('_') && !/connect.*configs?$|^mm2-configs\./i.test(topic)) return
   throw new Error(
     `${topic} is an internal topic, which can hold secrets. This server neither reads nor writes its records`,
   )

@@ -1,0 +1,63 @@
+/** What Tab offers in the prompt of `ottla sql`. */
+
+export interface Names {
+  /** Streams, tables and topics. */
+  readonly sources: () => Promise<readonly string[]>
+  readonly columns: (source: string) => Promise<readonly string[]>
+  readonly functions: () => Promise<readonly string[]>
+}
+
+const STATEMENTS = 'select show describe explain create insert drop terminate set help exit'.split(' ')
+const AFTER: Readonly<Record<string, string>> = {
+  show: 'topics streams tables queries functions',
+  create: 'stream table',
+  drop: 'stream table',
+  insert: 'into',
+  emit: 'changes final',
+  window: 'tumbling hopping session',
+  group: 'by',
+  order: 'by',
+  partition: 'by',
+}
+const KEYWORDS =
+  `from where group order having limit emit window join left full within on as and or not like between is null
+  case when then else end distinct with values partition size grace period advance desc seconds minutes hours days`.split(
+    /\s+/,
+  )
+const BEFORE_SOURCE = /\b(from|join|into|describe|drop\s+(stream|table))\s+$/i
+const SOURCE = /\b(?:from|join|into)\s+(?:table\s+)?([\w.-]+)/gi
+
+/**
+ * `before` and `after` are the text on both sides of the cursor. Resolves to the candidates, and to the part that they
+ * replace. If the cluster does not respond, only keywords are left: the next statement gives the reason.
+ */
+export async function completionsOf(before: string, after: string, names: Names): Promise<[string[], string]> {
+  const statement = before.slice(before.lastIndexOf(';') + 1)
+  const name = /[\w.-]*$/.exec(statement)![0]
+  const orNone = (list: Promise<readonly string[]>): Promise<readonly string[]> => list.catch(() => [])
+  if (BEFORE_SOURCE.test(statement.slice(0, statement.length - name.length)))
+    return matching(await orNone(names.sources()), name)
+  const word = /\w*$/.exec(statement)![0]
+  const head = statement.slice(0, statement.length - word.length)
+  if (head.trim() === '') return matching(STATEMENTS, word)
+  const previous = /(\w+)\s+$/.exec(head)?.[1]?.toLowerCase() ?? ''
+  if (Object.hasOwn(AFTER, previous)) return matching(AFTER[previous]!.split(' '), word)
+  const sources = new Set(Array.from((statement + after).matchAll(SOURCE), ([, source]) => source!))
+  const columns = (await Promise.all([...sources].map((source) => orNone(names.columns(source))))).flat()
+  // All keywords and functions together would fill the screen.
+  if (word === '') return matching(columns, word)
+  const functions = (await orNone(names.functions())).map((one) => `${one.toLowerCase()}(`)
+  const found = matching(columns, word)
+  return found[0].length > 0 ? found : matching([...KEYWORDS, ...functions], word)
+}
+
+/** A name that has only capitals was declared without quotes, so the user may write it in lower case. */
+function matching(all: readonly string[], begin: string): [string[], string] {
+  const isUpper = /[A-Z]/.test(begin) && begin === begin.toUpperCase()
+  const found = all.flatMap((one) => {
+    if (one.startsWith(begin)) return one
+    const other = isUpper ? one.toUpperCase() : one === one.toUpperCase() ? one.toLowerCase() : one
+    return other.startsWith(begin) ? other : []
+  })
+  return [[...new Set(found)].sort(), begin]
+}
