@@ -103,6 +103,12 @@ export const stages: readonly Stage[] = [
   interop('connect/runtime', 80, CONNECT),
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),
+  interop('console/sql', 40, [
+    ...APP,
+    'packages/services/console/',
+    'packages/services/sql-server/',
+    'packages/clients/sql/',
+  ]),
   interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
   interop('gateway/brokers', 40, ['packages/services/gateway/']),
   interop('gateway/browser', 30, [

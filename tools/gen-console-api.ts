@@ -13,6 +13,7 @@ const FILES = [
   'team-types.ts',
   'flow-types.ts',
   'mirror-types.ts',
+  'sql-types.ts',
 ]
 
 type Schema = Readonly<Record<string, unknown>>

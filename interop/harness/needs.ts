@@ -45,6 +45,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/runtime': ['kafka-connect'],
   'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
   'connect/transforms': ['kafka-connect', 'debezium'],
+  'console/sql': ['npm', 'chromium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/browser': ['npm', 'chromium'],
   'gateway/brokers': ['kafka'],

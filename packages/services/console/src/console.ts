@@ -35,6 +35,8 @@ export interface ConsoleOptions {
   readonly registry: string | null
   /** The URL of a worker of Kafka Connect. null: the console does not manage connectors. */
   readonly worker: string | null
+  /** The URL of a SQL server, with the login of the user. Without it, the console runs no SQL. */
+  readonly sql?: string | null
   /** All consoles of a cluster in one process get the same one. */
   readonly searchLimit: SearchLimit
   /** The person who has logged in. Missing if the console has no login. */
@@ -126,6 +128,7 @@ export class Console {
       ...this.#tools,
       isAdministrator: rights.isAdministrator,
       brokers: rights.maySeeCluster ? this.#tools.brokers : null,
+      sql: options.sql ?? null,
       user: options.user ?? null,
       authorizer: options.authorizer ?? null,
     }

@@ -22,7 +22,7 @@ import type { ChildService } from '../children/child-service.ts'
 import type { Exchange } from '../children/proxy.ts'
 import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
-import { defaultConnect, defaultRegistry } from '../services/addresses.ts'
+import { defaultConnect, defaultRegistry, defaultSql } from '../services/addresses.ts'
 import { ConnectedClients } from './connected-clients.ts'
 import type { ConsolesSettings, Sender, UserSettings } from './user-consoles.ts'
 
@@ -45,6 +45,8 @@ export class LazyConsole {
   registry: string = defaultRegistry()
   /** The URL of Kafka Connect. */
   worker: string = defaultConnect()
+  /** The URL of the SQL server. */
+  sql: string = defaultSql()
   /** null if everybody may see everything. */
   readonly login: NodeLogin | null
   readonly #options: LazyConsoleOptions
@@ -149,6 +151,9 @@ export class LazyConsole {
       // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the
       // worker.
       worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
+      // With a login in the URL, all users would read the topics as that account.
+      sql:
+        user === null ? this.sql : isNamed('OTTLA_SQL') ? withLogin(this.sql.replace(/\/\/[^/]*@/, '//'), user) : null,
     }
   }
 }

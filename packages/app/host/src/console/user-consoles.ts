@@ -21,7 +21,7 @@ export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'auth
 }
 
 /** What differs between users. */
-export interface UserSettings extends Pick<ConsoleOptions, 'registry' | 'worker'> {
+export interface UserSettings extends Pick<ConsoleOptions, 'registry' | 'worker' | 'sql'> {
   /** The listener that knows the user. Without a login, `host:port` for clients. */
   readonly broker: OwnListener | string
 }
@@ -108,7 +108,7 @@ class UserConsoles {
 
   async #open(user: KnownUser | null): Promise<Console> {
     const { command, authorizer } = this.#settings
-    const { broker, registry, worker } = (await this.#parent('settingsOf', user)) as UserSettings
+    const { broker, registry, worker, sql = null } = (await this.#parent('settingsOf', user)) as UserSettings
     const bootstrap = typeof broker === 'string' ? broker : formatAddress(broker.advertised)
     const login =
       user === null || typeof broker === 'string' ? {} : { sasl: user.sasl, world: await this.#worldOf(broker) }
@@ -121,6 +121,7 @@ class UserConsoles {
       searchLimit: this.#searchLimit,
       registry,
       worker,
+      sql,
       ...(user === null ? {} : { user: user.principal }),
       ...(authorizer === undefined ? {} : { authorizer }),
       own: this.#ownBroker(user),

@@ -180,6 +180,7 @@ export class RunningNode {
     this.#services.push(sql, registry, gateway, connect)
     this.#console.registry = registry.url
     this.#console.worker = connect.url
+    this.#console.sql = sql.url
   }
 
   async close(): Promise<void> {

@@ -54,6 +54,7 @@ export const screens: readonly Screen[] = [
   { path: '/topics', title: 'Topics', show: Topics, key: 't' },
   { path: '/groups', title: 'Consumers', show: Groups, key: 'c' },
   { path: '/flow', title: 'Flow', show: lazy(async () => (await import('./flow/flow.tsx')).Flow), key: 'f' },
+  { path: '/sql', title: 'SQL', show: lazy(async () => (await import('./sql/sql.tsx')).Sql), key: 'q' },
   { path: '/schemas', title: 'Schemas', show: schemaPage('Subjects'), key: 's' },
   { path: '/connectors', title: 'Connect', show: Connectors, key: 'n' },
   { path: '/clients', title: 'Clients', show: Clients, key: 'l' },

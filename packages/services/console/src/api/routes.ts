@@ -22,6 +22,7 @@ import { recordRoutes } from './records.ts'
 import { schemaRoutes } from './schemas.ts'
 import { settingRoutes } from './settings.ts'
 import { sharedFilterRoutes } from './shared-filters.ts'
+import { sqlRoutes } from './sql.ts'
 import { topicRoutes } from './topics.ts'
 import { topologyRoutes } from './topology.ts'
 import { writeRoutes } from './write.ts'
@@ -67,6 +68,7 @@ export const routes: readonly Route[] = [
   ...settingRoutes,
   ...connectorRoutes,
   ...schemaRoutes,
+  ...sqlRoutes,
   ...recordRoutes.map(withoutTeamTopic),
   ...failureRoutes.map(withoutTeamTopic),
   ...sharedFilterRoutes,

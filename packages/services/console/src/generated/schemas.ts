@@ -4961,5 +4961,248 @@ export const schemas: Readonly<Record<string, object>> = {
       "reason",
       "gap"
     ]
+  },
+  "SqlPage": {
+    "type": "object",
+    "properties": {
+      "queries": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SqlQueryRow"
+        }
+      },
+      "sources": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SqlSourceRow"
+        },
+        "description": "The declared streams and tables."
+      }
+    },
+    "required": [
+      "queries",
+      "sources"
+    ]
+  },
+  "SqlQueryRow": {
+    "type": "object",
+    "properties": {
+      "id": {
+        "type": "string"
+      },
+      "statement": {
+        "type": "string"
+      },
+      "failure": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why it does not run. null if it does."
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The last record that it has skipped, or expression that has failed."
+      },
+      "reads": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "writes": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "group": {
+        "type": "string"
+      },
+      "unread": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The lag in records. null before the first commit."
+      },
+      "lagMs": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "perSecond": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The records that it reads."
+      }
+    },
+    "required": [
+      "id",
+      "statement",
+      "failure",
+      "problem",
+      "reads",
+      "writes",
+      "group",
+      "unread",
+      "lagMs",
+      "perSecond"
+    ],
+    "description": "A persistent query."
+  },
+  "SqlSourceRow": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "kind": {
+        "anyOf": [
+          {
+            "const": "stream"
+          },
+          {
+            "const": "table"
+          }
+        ]
+      },
+      "topic": {
+        "type": "string"
+      },
+      "columns": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      }
+    },
+    "required": [
+      "name",
+      "kind",
+      "topic",
+      "columns"
+    ]
+  },
+  "SqlProgress": {
+    "type": "object",
+    "properties": {
+      "result": {
+        "$ref": "#/components/schemas/SqlResult",
+        "description": "If it is there, it replaces the earlier result."
+      },
+      "note": {
+        "type": "string",
+        "description": "What a statement has done, a skipped record, or a hint at masks."
+      }
+    },
+    "required": [],
+    "description": "A line of the response to statements."
+  },
+  "SqlResult": {
+    "type": "object",
+    "properties": {
+      "columns": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SqlColumn"
+        }
+      },
+      "rows": {
+        "type": "array",
+        "items": {
+          "type": "array",
+          "items": {
+            "anyOf": [
+              {
+                "type": "string"
+              },
+              {
+                "type": "null"
+              }
+            ]
+          }
+        },
+        "description": "Each has a string or null for each column. Long strings are cut off."
+      },
+      "total": {
+        "type": "number",
+        "description": "Also counts the rows that are left out."
+      },
+      "kind": {
+        "anyOf": [
+          {
+            "const": "whole"
+          },
+          {
+            "const": "first"
+          },
+          {
+            "const": "newest"
+          },
+          {
+            "const": "table"
+          }
+        ],
+        "description": "`first`: further rows are left out. `newest`: the rows of a stream, the newest first. `table`: rows that change."
+      },
+      "isCaughtUp": {
+        "type": "boolean",
+        "description": "False while the query reads the records that existed at its start."
+      }
+    },
+    "required": [
+      "columns",
+      "rows",
+      "total",
+      "kind",
+      "isCaughtUp"
+    ]
+  },
+  "SqlColumn": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "isNumber": {
+        "type": "boolean"
+      },
+      "isKey": {
+        "type": "boolean",
+        "description": "True if it is a key of a group, or a bound of its window."
+      }
+    },
+    "required": [
+      "name",
+      "isNumber",
+      "isKey"
+    ]
   }
 }

@@ -51,6 +51,8 @@ export interface Call {
   readonly command: string
   /** The URL of the schema registry. null if the cluster has none. */
   readonly registry: string | null
+  /** The URL of a SQL server, with the login of the user. null if the cluster has none. */
+  readonly sql: string | null
   /** The parts of the path in braces. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams

@@ -1,0 +1,97 @@
+// A real browser uses the SQL page of `ottla dev`. With SCREENSHOTS=folder, it saves pictures.
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { afterAll, expect, test } from 'vitest'
+import { currentBundle } from '../../tools/command.mjs'
+import { nodeBinary } from '../harness/cache.ts'
+import { startChild, stopChild, until } from '../harness/process.ts'
+import { accessProblems, launchBrowser } from './browser.ts'
+
+const WAIT = { timeout: 15_000 }
+const command = join(await currentBundle(), 'command.js')
+const dev = startChild(nodeBinary, [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'])
+const banner = await until('the banner', WAIT.timeout, () => /^\{.*\}$/m.exec(dev.output())?.[0])
+const addresses = JSON.parse(banner) as { kafka: string; http: string }
+const kafka = new Kafka({ brokers: [addresses.kafka], logger: 'error' })
+const browser = await launchBrowser()
+afterAll(async () => {
+  await browser.close()
+  await kafka.close()
+  await stopChild(dev)
+})
+const page = await browser.newPage({
+  baseURL: addresses.http,
+  reducedMotion: 'reduce',
+  viewport: { width: 1440, height: 1000 },
+})
+page.setDefaultTimeout(WAIT.timeout)
+const errors: string[] = []
+page.on('pageerror', (error) => errors.push(error.message))
+
+const REGIONS = ['EU', 'US', 'EU', 'Asia', 'EU', 'US']
+const producer = kafka.producer()
+const order = (region: string, total: number, timestamp = Date.now()) => ({
+  value: JSON.stringify({ region, total }),
+  timestamp,
+})
+await producer.sendBatch(
+  'orders',
+  Array.from({ length: 1200 }, (_, n) => order(REGIONS[n % 6]!, 10, Date.now() - (1200 - n) ** 2)),
+)
+
+async function run(statements: string): Promise<void> {
+  await page.getByLabel('Statements').fill(statements)
+  await page.getByRole('button', { name: 'Run' }).click()
+}
+
+const row = (name: string | RegExp): Promise<void> => page.getByRole('row', { name }).first().waitFor()
+
+async function check(name: string): Promise<void> {
+  expect([...(await accessProblems(page, name)), ...errors]).toEqual([])
+  const into = process.env['SCREENSHOTS']
+  if (into !== undefined) await page.screenshot({ path: join(into, `sql-${name}.png`) })
+}
+
+test('results follow new records, with a chart', async () => {
+  await page.goto('/sql')
+  await page.getByRole('button', { name: /window tumbling/ }).waitFor()
+  await check('empty')
+  await page.getByRole('button', { name: /window tumbling/ }).click()
+  await page.getByRole('img', { name: /^records, from 0/ }).waitFor()
+  await check('windows')
+  await run('select * from orders')
+  await page.getByText('the first 1,000 rows').waitFor()
+  await run('select * from orders emit changes')
+  await page.getByText('1,200 rows, of which the newest 200 are shown').waitFor()
+  await producer.send('orders', order('<b>Mars</b>', 5))
+  await row('<b>Mars</b> 5')
+  await run('select regio from orders')
+  await page.getByText(/regio.*region/s).waitFor()
+  await check('error')
+})
+
+test('a persistent query shows its lag, and a topic is deleted only after a question', async () => {
+  await run(`create table sales as select region, sum(total) as total from orders group by region;
+select region, count(*) as orders, sum(total) as total from orders group by region order by total desc emit changes`)
+  await row('EU 600 6000')
+  await producer.send('orders', order('EU', 1))
+  await row('EU 601 6001')
+  await row(/Running orders sales \S+ 0 /i)
+  await check('groups')
+  await page.setViewportSize({ width: 390, height: 800 })
+  expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true)
+  await page.setViewportSize({ width: 1440, height: 1000 })
+  await page.getByRole('button', { name: 'Terminate' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Terminate' }).click()
+  await page.getByText('None runs.').waitFor()
+
+  const topics = async (): Promise<string[]> =>
+    (await kafka.admin().topics.list()).map(({ name }) => name.toLowerCase())
+  await page.goto(`/sql?q=${encodeURIComponent('drop table sales delete topic')}`)
+  await page.getByRole('button', { name: 'Run' }).click()
+  await page.getByRole('button', { name: 'Delete' }).click()
+  expect(await topics()).toContain('sales')
+  await page.getByLabel('Type delete to go on').fill('delete')
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+  await expect.poll(topics, WAIT).not.toContain('sales')
+})

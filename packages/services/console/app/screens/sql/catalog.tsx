@@ -1,0 +1,113 @@
+/** The persistent queries, and the declared streams and tables. */
+import type { VNode } from 'preact'
+import { hrefOf } from '../../../src/http/group-path.ts'
+import type { SqlQueryRow, SqlSourceRow } from '../../../src/sql-types.ts'
+import { count, rate } from '../../format.ts'
+import { Action } from '../../parts/action.tsx'
+import { TimeLag } from '../../parts/lag.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { changes } from '../../state/api.ts'
+import { readLines } from '../../state/lines.ts'
+
+const topicLinks = (topics: readonly string[]): VNode[] =>
+  topics.map((topic, at) => (
+    <span key={topic}>
+      {at > 0 && ', '}
+      <a href={hrefOf('/topics/', topic)}>{topic}</a>
+    </span>
+  ))
+
+async function terminate(id: string): Promise<void> {
+  const request = {
+    method: 'POST',
+    body: { statements: `terminate \`${id}\`` },
+    signal: new AbortController().signal,
+  } as const
+  await readLines('/api/sql', request, () => {})
+  changes.dispatchEvent(new Event('change'))
+}
+
+const queryColumns: readonly Column<SqlQueryRow>[] = [
+  {
+    id: 'id',
+    head: 'Query',
+    cell: ({ id, group, statement }) => (
+      <a class="name" href={hrefOf('/groups/', group)} title={statement}>
+        {id}
+      </a>
+    ),
+  },
+  {
+    id: 'status',
+    head: 'Status',
+    cell: ({ failure }) => (failure === null ? <span class="is ok">Running</span> : <span class="is bad">Failed</span>),
+  },
+  { id: 'reads', head: 'Reads', kind: 'wide cut', cell: ({ reads }) => topicLinks(reads) },
+  { id: 'writes', head: 'Writes', kind: 'wide cut', cell: ({ writes }) => topicLinks(writes) },
+  { id: 'speed', head: 'Records/s', kind: 'n wide', cell: ({ perSecond }) => rate(perSecond) },
+  { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => count(unread) },
+  { id: 'behind', head: 'Time lag', kind: 'n wide', cell: ({ lagMs }) => <TimeLag ms={lagMs} /> },
+  {
+    id: 'end',
+    head: 'Action',
+    kind: 'n wide',
+    cell: ({ id, statement }) => (
+      <Action label="Terminate" kind="small" title={`Terminate ${id}`} run={() => terminate(id)}>
+        <p>The query stops, and its state is deleted. Its topic keeps the results.</p>
+        <p class="notes">{statement}</p>
+      </Action>
+    ),
+  },
+]
+
+export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] }): VNode {
+  return (
+    <section aria-labelledby="queries">
+      <h2 id="queries">Persistent queries</h2>
+      {queries.length === 0 ? (
+        <p class="soft">
+          None runs. <code>create table NAME as select …</code> starts one, which goes on when you close this page.
+        </p>
+      ) : (
+        <Table label="Persistent queries" kind="" columns={queryColumns} rows={queries} keyOf={({ id }) => id} />
+      )}
+      {queries.map(({ id, failure, problem }) =>
+        (failure ?? problem) === null ? null : (
+          <p key={id} class={`notes ${failure === null ? 'warn-text' : 'bad-text'}`}>
+            {id}: {failure ?? problem}
+          </p>
+        ),
+      )}
+    </section>
+  )
+}
+
+interface SourcesProps {
+  readonly sources: readonly SqlSourceRow[]
+  readonly tryOut: (statement: string) => void
+}
+
+export function Sources({ sources, tryOut }: SourcesProps): VNode {
+  const columns: readonly Column<SqlSourceRow>[] = [
+    { id: 'name', head: 'Name', cell: ({ name }) => <span class="name">{name}</span> },
+    { id: 'kind', head: 'Kind', kind: 'wide', cell: ({ kind }) => kind },
+    { id: 'topic', head: 'Topic', kind: 'wide cut', cell: ({ topic }) => topicLinks([topic]) },
+    { id: 'columns', head: 'Columns', kind: 'soft wide cut', cell: (source) => source.columns.join(', ') },
+    {
+      id: 'show',
+      head: 'Action',
+      kind: 'n',
+      cell: ({ name }) => (
+        <button class="button small" type="button" onClick={() => tryOut(`select * from \`${name}\` emit changes`)}>
+          Show rows
+        </button>
+      ),
+    },
+  ]
+  return (
+    <section aria-labelledby="sources">
+      <h2 id="sources">Streams and tables</h2>
+      <Table label="Streams and tables" kind="" columns={columns} rows={sources} keyOf={({ name }) => name} />
+    </section>
+  )
+}

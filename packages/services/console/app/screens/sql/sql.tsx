@@ -1,0 +1,148 @@
+/** An editor for SQL, its live result, and the persistent queries. */
+import { useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import type { TopicList } from '../../../src/api-types.ts'
+import type { SqlPage, SqlProgress, SqlResult } from '../../../src/sql-types.ts'
+import { Action } from '../../parts/action.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { CallError, changes } from '../../state/api.ts'
+import { readLines } from '../../state/lines.ts'
+import { useLive } from '../../state/live.ts'
+import { go, query, withQuery } from '../../state/route.ts'
+import { Queries, Sources } from './catalog.tsx'
+import { Result } from './result.tsx'
+
+/** A longer address would not fit into a request. */
+const MAX_ADDRESS_CHARS = 2000
+const NOTES = 8
+
+interface Run {
+  readonly isRunning: boolean
+  readonly result: SqlResult | null
+  readonly notes: readonly string[]
+  readonly error: CallError | null
+}
+
+const NO_RUN: Run = { isRunning: false, result: null, notes: [], error: null }
+
+export function Sql(): VNode {
+  const { data, error } = useLive<SqlPage>('/api/sql').value
+  // A link only fills the editor. Otherwise it could drop a table.
+  const text = useSignal(query('q'))
+  const unmask = useSignal(false)
+  const run = useSignal(NO_RUN)
+  const running = useRef<AbortController | null>(null)
+  useEffect(() => () => running.current?.abort(), [])
+
+  const start = async (mayDelete = false): Promise<void> => {
+    running.current?.abort()
+    const own = (running.current = new AbortController())
+    const update = (change: Partial<Run>): void => {
+      if (running.current === own) run.value = { ...run.value, ...change }
+    }
+    update({ ...NO_RUN, isRunning: true })
+    go(withQuery({ q: text.value.length > MAX_ADDRESS_CHARS ? '' : text.value, sort: '' }), true)
+    const body = { statements: text.value, unmask: unmask.value, mayDelete }
+    try {
+      await readLines<SqlProgress>('/api/sql', { method: 'POST', body, signal: own.signal }, ({ result, note }) => {
+        if (result !== undefined) update({ result })
+        if (note !== undefined) update({ notes: [...run.value.notes, note].slice(-NOTES) })
+      })
+    } catch (failure) {
+      update({ error: failure as CallError })
+    }
+    update({ isRunning: false })
+    changes.dispatchEvent(new Event('change'))
+  }
+  const tryOut = (statement: string): void => {
+    text.value = statement
+    window.scrollTo(0, 0)
+    void start()
+  }
+
+  const { isRunning, result, notes, error: failure } = run.value
+  return (
+    <div class="sql">
+      <div class="head">
+        <h1>SQL</h1>
+      </div>
+      {error !== null && <Failure text={error} />}
+      <textarea
+        class="field"
+        aria-label="Statements"
+        rows={Math.min(16, Math.max(4, text.value.split('\n').length + 1))}
+        spellcheck={false}
+        placeholder="select region, count(*) from orders group by region emit changes"
+        value={text.value}
+        onInput={({ currentTarget }) => (text.value = currentTarget.value)}
+        onKeyDown={({ key, ctrlKey, metaKey }) => void (key === 'Enter' && (ctrlKey || metaKey) && start())}
+      />
+      <div class="bar">
+        <button class="button main" type="button" title="Ctrl+Enter" onClick={() => void start()}>
+          Run
+        </button>
+        <button class="button" type="button" disabled={!isRunning} onClick={() => running.current?.abort()}>
+          Stop
+        </button>
+        <label class="check">
+          <input type="checkbox" onChange={({ currentTarget }) => (unmask.value = currentTarget.checked)} />
+          Unmask tagged fields
+        </label>
+      </div>
+      {failure?.code === 'DELETES_TOPIC' ? (
+        <p class="bar">
+          <span class="warn-text">{failure.message}</span>
+          <Action
+            label="Delete"
+            kind="danger"
+            title="Delete the topic"
+            typed="delete"
+            run={async () => void start(true)}
+          >
+            <p>{failure.message} This cannot be undone.</p>
+          </Action>
+        </p>
+      ) : (
+        failure !== null && <Failure text={failure.message} />
+      )}
+      {notes.length > 0 && (
+        <p class="notes soft" role="status">
+          {notes.join('\n')}
+        </p>
+      )}
+      {result !== null && <Result result={result} isRunning={isRunning} />}
+      {run.value === NO_RUN && error === null && <Examples tryOut={tryOut} />}
+      {data !== null && <Queries queries={data.queries} />}
+      {data !== null && data.sources.length > 0 && <Sources sources={data.sources} tryOut={tryOut} />}
+    </div>
+  )
+}
+
+/** They use the topic that was written last, so that they have a result. */
+function Examples({ tryOut }: { readonly tryOut: (statement: string) => void }): VNode | null {
+  const topics = useLive<TopicList>('/api/topics').value.data?.topics
+  const chosen = useRef<string | undefined>(undefined)
+  if (topics === undefined) return null
+  const usable = topics.filter(
+    ({ name, isDeadLetter, records }) => /^[a-z]/i.test(name) && !isDeadLetter && Number(records) > 0,
+  )
+  chosen.current ??= usable.toSorted((a, b) => (b.lastWrite ?? 0) - (a.lastWrite ?? 0))[0]?.name
+  const examples =
+    chosen.current === undefined
+      ? ['show topics']
+      : [
+          `select * from \`${chosen.current}\` emit changes`,
+          `select count(*) as records from \`${chosen.current}\` from 1 hour ago window tumbling (size 10 seconds) emit changes`,
+        ]
+  return (
+    <section aria-label="Examples">
+      <p class="soft">A topic needs no declaration. The language is that of ksqlDB. Try one of these:</p>
+      {examples.map((example) => (
+        <button key={example} class="button quiet example" type="button" onClick={() => tryOut(example)}>
+          {example}
+        </button>
+      ))}
+    </section>
+  )
+}

@@ -1,0 +1,124 @@
+/** The calls about SQL. A SQL server does the work, and checks the permissions of the user. */
+import { checked, jsonObject } from '@ottla/http'
+import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
+import * as v from 'valibot'
+import { flag } from '../http/fields.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
+import { progressOf, tableOf } from '../sql/results.ts'
+import type { SqlPage, SqlProgress } from '../sql-types.ts'
+import { timeLagOf, unreadOf } from '../watch/group-status.ts'
+
+const LIMIT_MS = 15_000
+const Script = jsonObject({ statements: v.pipe(v.string(), v.maxLength(100_000)), unmask: flag, mayDelete: flag })
+
+export const sqlRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/api/sql',
+    summary: 'The persistent queries of the SQL server with their lag, and its streams and tables',
+    answer: 'SqlPage',
+    run: (call) => page(call).catch(explained),
+  },
+  {
+    method: 'POST',
+    path: '/api/sql',
+    summary:
+      'Runs `statements`, of which only the last can be a select. `unmask` shows tagged fields. `drop ... delete topic` needs `mayDelete`',
+    answer: 'SqlProgress',
+    isStream: true,
+    run: async function* (call) {
+      try {
+        yield* run(call)
+      } catch (error) {
+        explained(error)
+      }
+    },
+  },
+]
+
+async function clientOf({ sql, authorizer, watcher }: Call): Promise<SqlClient> {
+  if (sql !== null) return new SqlClient({ url: sql, clusterId: (await watcher.latest()).cluster.clusterId })
+  const advice =
+    authorizer === null ? 'start the console with --sql NAME=URL' : 'start the broker with its URL in OTTLA_SQL'
+  throw new ApiError(404, 'NO_SQL_SERVER', `The console knows no SQL server for this cluster: ${advice}`)
+}
+
+function explained(error: unknown): never {
+  if (error instanceof SqlServerError && error.code === 0)
+    throw new ApiError(502, 'NO_SQL_SERVER', `${error.message}. Start one with \`ottla sql server\``)
+  const isRefusal = error instanceof SqlServerError || (error as Error).name === 'SqlError'
+  throw isRefusal ? new ApiError(400, 'SQL_REFUSED', (error as Error).message) : error
+}
+
+async function page(call: Call): Promise<SqlPage> {
+  const client = await clientOf(call)
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(LIMIT_MS)])
+  const [[answer], sources, round] = await Promise.all([
+    client.execute('show queries;', { signal }),
+    client.sources(signal),
+    call.watcher.latest(),
+  ])
+  const { queries } = answer as Extract<Entity, { '@type': 'queries' }>
+  return {
+    sources: sources.map(({ name, kind, topic, columns }) => ({
+      name,
+      kind,
+      topic,
+      columns: columns.map((one) => one.name),
+    })),
+    queries: queries.map(({ id, queryString, error, problems, sourceKafkaTopics, sinkKafkaTopics, applicationId }) => {
+      const group = round.groups.get(applicationId)
+      const unread = group === undefined || group.lag?.length === 0 ? null : unreadOf(group)
+      return {
+        id,
+        statement: queryString,
+        failure: error,
+        problem: problems.at(-1) ?? null,
+        reads: sourceKafkaTopics,
+        writes: sinkKafkaTopics,
+        group: applicationId,
+        unread: unread === null ? null : String(unread),
+        lagMs: group === undefined ? null : timeLagOf(group),
+        perSecond: call.watcher.history.speed(`read ${applicationId}`, round.time),
+      }
+    }),
+  }
+}
+
+async function* run(call: Call): AsyncGenerator<SqlProgress> {
+  const { signal, logger, watcher, clock } = call
+  const { statements: script, unmask, mayDelete } = checked(Script, call.body)
+  const statements = (await import('@ottla/sql')).parseScript(script)
+  if (statements.length === 0) throw new ApiError(400, 'INVALID_REQUEST', 'Write a statement, such as: show topics')
+  if (statements.slice(0, -1).some(({ type }) => type === 'select'))
+    throw new ApiError(400, 'INVALID_REQUEST', 'The page shows one result, so only the last statement can be a select')
+  const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
+  if (deleted.length > 0 && !mayDelete)
+    throw new ApiError(409, 'DELETES_TOPIC', `This deletes the topic of ${deleted.join(' and ')} with all its records.`)
+  const client = await clientOf(call)
+  const properties: Record<string, string> = unmask ? { 'ottla.unmask': 'true' } : {}
+  for (const statement of statements) {
+    if (statement.type === 'select') {
+      if (statements.some(({ type }) => type === 'create' || type.startsWith('insert'))) await client.caughtUp(signal)
+      return yield* progressOf(client.query(statement.text, { properties, signal }), clock)
+    }
+    const [entity] = await client.execute(statement.text, { properties, signal })
+    if (statement.type === 'set') {
+      if (statement.value === null) delete properties[statement.name]
+      else properties[statement.name] = statement.value
+    } else if (entity?.rows === undefined) {
+      // The text is not logged, because it can have the values of records.
+      logger.log('info', 'console: SQL statement run', { statement: statement.type })
+      watcher.outdate()
+    }
+    yield progressOfEntity(entity)
+  }
+}
+
+function progressOfEntity(entity: Entity | undefined): SqlProgress {
+  if (entity?.['@type'] === 'currentStatus') return { note: entity.commandStatus.message }
+  if (entity?.['@type'] === 'warning_entity') return { note: entity.message }
+  if (entity?.rows === undefined) return { note: 'Done' }
+  const result = { ...tableOf(entity.rows), total: entity.rows.length, kind: 'whole', isCaughtUp: true } as const
+  return entity['@type'] === 'queryDescription' ? { result, note: entity.queryDescription.topology } : { result }
+}

@@ -1,0 +1,60 @@
+/** What the API answers about SQL. This file must not import anything except other types of the API. */
+import type { Int64 } from './api-types.ts'
+
+export interface SqlPage {
+  readonly queries: readonly SqlQueryRow[]
+  /** The declared streams and tables. */
+  readonly sources: readonly SqlSourceRow[]
+}
+
+/** A persistent query. */
+export interface SqlQueryRow {
+  readonly id: string
+  readonly statement: string
+  /** Why it does not run. null if it does. */
+  readonly failure: string | null
+  /** The last record that it has skipped, or expression that has failed. */
+  readonly problem: string | null
+  readonly reads: readonly string[]
+  readonly writes: readonly string[]
+  readonly group: string
+  /** The lag in records. null before the first commit. */
+  readonly unread: Int64 | null
+  readonly lagMs: number | null
+  /** The records that it reads. */
+  readonly perSecond: number | null
+}
+
+export interface SqlSourceRow {
+  readonly name: string
+  readonly kind: 'stream' | 'table'
+  readonly topic: string
+  readonly columns: readonly string[]
+}
+
+/** A line of the response to statements. */
+export interface SqlProgress {
+  /** If it is there, it replaces the earlier result. */
+  readonly result?: SqlResult
+  /** What a statement has done, a skipped record, or a hint at masks. */
+  readonly note?: string
+}
+
+export interface SqlResult {
+  readonly columns: readonly SqlColumn[]
+  /** Each has a string or null for each column. Long strings are cut off. */
+  readonly rows: readonly (readonly (string | null)[])[]
+  /** Also counts the rows that are left out. */
+  readonly total: number
+  /** `first`: further rows are left out. `newest`: the rows of a stream, the newest first. `table`: rows that change. */
+  readonly kind: 'whole' | 'first' | 'newest' | 'table'
+  /** False while the query reads the records that existed at its start. */
+  readonly isCaughtUp: boolean
+}
+
+export interface SqlColumn {
+  readonly name: string
+  readonly isNumber: boolean
+  /** True if it is a key of a group, or a bound of its window. */
+  readonly isKey: boolean
+}

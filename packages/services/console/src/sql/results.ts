@@ -1,0 +1,102 @@
+/** Turns the events of a query into results that a page can draw. A fast query does not flood the browser. */
+import { type Clock, Decimal, settledWithin, stringifyJson } from '@ottla/base'
+import type { QueryEvent, Row } from '@ottla/sql/client'
+import type { SqlProgress, SqlResult } from '../sql-types.ts'
+
+const MAX_ROWS = 1000
+/** Of a stream that goes on. */
+const NEWEST_ROWS = 200
+const MAX_COLUMNS = 100
+const MAX_CELL_CHARS = 300
+const PICTURE_MS = 250
+
+type Declared = Extract<QueryEvent, { type: 'columns' }>['columns']
+
+export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clock): AsyncGenerator<SqlProgress> {
+  let declared: Declared = []
+  let rows: readonly Row[] = []
+  let state: Omit<SqlResult, 'columns' | 'rows'> = { total: 0, kind: 'whole', isCaughtUp: false }
+  for await (const event of withPictures(events, clock)) {
+    if (event === 'picture') {
+      yield { result: { ...state, ...tableOf(rows, declared) } }
+      continue
+    }
+    if (event.type === 'note') {
+      yield { note: event.message }
+      continue
+    }
+    if (event.type === 'columns') {
+      declared = event.columns
+      if (!event.ends) state = { ...state, kind: 'newest' }
+    } else if (event.type === 'caught up') state = { ...state, isCaughtUp: true }
+    else if (event.type === 'table') [rows, state] = [event.rows, { ...state, kind: 'table', total: event.total }]
+    else {
+      state = { ...state, total: state.total + event.rows.length }
+      if (state.kind === 'newest') rows = [...event.rows.toReversed(), ...rows].slice(0, NEWEST_ROWS)
+      else rows = [...rows, ...event.rows].slice(0, MAX_ROWS)
+      if (state.kind === 'whole' && state.total > MAX_ROWS) {
+        state = { ...state, kind: 'first' }
+        break
+      }
+    }
+  }
+  yield { result: { ...state, isCaughtUp: true, ...tableOf(rows, declared) } }
+}
+
+/** Passes all items on at once, and adds `picture` a moment after the first of several. */
+async function* withPictures<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGenerator<T | 'picture'> {
+  let dueAt = Infinity
+  try {
+    for (let next = items.next(); ; ) {
+      const restMs = dueAt - clock.monotonic()
+      const isDue = restMs <= 0 || (restMs < Infinity && (await isLater(next, restMs, clock)))
+      if (isDue) {
+        dueAt = Infinity
+        yield 'picture'
+      }
+      const item = await next
+      if (item.done === true) return
+      dueAt = Math.min(dueAt, clock.monotonic() + PICTURE_MS)
+      yield item.value
+      next = items.next()
+      // It can fail while a picture is sent. The loop gets the error later.
+      next.catch(() => {})
+    }
+  } finally {
+    // This waits for a pending `next`, which only the signal of the query ends.
+    items.return(undefined).catch(() => {})
+  }
+}
+
+async function isLater(work: Promise<unknown>, ms: number, clock: Clock): Promise<boolean> {
+  let isPending = true
+  await settledWithin(
+    clock,
+    ms,
+    work.finally(() => (isPending = false)),
+  )
+  return isPending
+}
+
+/** With `*` over an undeclared topic, the rows can have more columns than `declared`. */
+export function tableOf(rows: readonly Row[], declared: Declared = []): Pick<SqlResult, 'columns' | 'rows'> {
+  const names = new Set([...declared.map(({ name }) => name), ...rows.flatMap((row) => Object.keys(row))])
+  const shown = [...names].slice(0, MAX_COLUMNS)
+  const values = rows.map((row) => shown.map((name) => (Object.hasOwn(row, name) ? (row[name] ?? null) : null)))
+  const columns = shown.map((name, at) => ({
+    name,
+    isNumber: values.some((row) => row[at] !== null) && values.every((row) => row[at] === null || isNumber(row[at])),
+    isKey: declared.some((one) => one.name === name && one.role !== 'value'),
+  }))
+  return { columns, rows: values.map((row) => row.map(cellOf)) }
+}
+
+function isNumber(value: unknown): boolean {
+  return typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
+}
+
+function cellOf(value: unknown): string | null {
+  if (value === null) return null
+  const text = typeof value === 'string' ? value : stringifyJson(value)
+  return text.length <= MAX_CELL_CHARS ? text : `${text.slice(0, MAX_CELL_CHARS)}…`
+}
