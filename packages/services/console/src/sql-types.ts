@@ -46,7 +46,7 @@ export interface SqlResult {
   readonly rows: readonly (readonly (string | null)[])[]
   /** Also counts the rows that are left out. */
   readonly total: number
-  /** `first`: further rows are left out. `newest`: the rows of a stream, the newest first. `table`: rows that change. */
+  /** `first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: rows that change. */
   readonly kind: 'whole' | 'first' | 'newest' | 'table'
   /** False while the query reads the records that existed at its start. */
   readonly isCaughtUp: boolean

@@ -1,6 +1,6 @@
 /** Which clusters `ottla console` shows, and the registry and the worker of each. */
 import { isClusterName } from '@ottla/console'
-import { defaultConnect, defaultRegistry } from '@ottla/host/addresses'
+import { defaultConnect, defaultRegistry, defaultSql } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { type ClusterOptions, propertiesOf } from './cluster.ts'
 import { CONSOLE_URLS } from './properties.ts'
@@ -10,6 +10,7 @@ export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile
   readonly profile?: readonly string[]
   readonly registry?: readonly string[]
   readonly connect?: readonly string[]
+  readonly sql?: readonly string[]
 }
 
 export interface ChosenCluster {
@@ -17,6 +18,7 @@ export interface ChosenCluster {
   readonly options: ClusterOptions
   readonly registry: string | null
   readonly worker: string | null
+  readonly sql: string | null
 }
 
 /**
@@ -28,6 +30,7 @@ export async function chosenClusters(choice: ClusterChoice): Promise<ChosenClust
   const names = clusters.map(({ name }) => name)
   const isOne = clusters.length === 1
   const [registries, workers] = [urlsOf('registry', choice, names), urlsOf('connect', choice, names)]
+  const sqlServers = urlsOf('sql', choice, names)
   if (!isOne) checkSeveral(names, choice)
   return await Promise.all(
     clusters.map(async ({ name, options }) => {
@@ -39,6 +42,7 @@ export async function chosenClusters(choice: ClusterChoice): Promise<ChosenClust
         options,
         registry: registry ?? (isOne ? defaultRegistry() : null),
         worker: worker ?? (isOne ? defaultConnect() : null),
+        sql: sqlServers.get(name) ?? properties.get(CONSOLE_URLS.sql) ?? (isOne ? defaultSql() : null),
       }
     }),
   )
@@ -83,7 +87,11 @@ function checkSeveral(names: readonly string[], { X, config }: ClusterChoice): v
   }
 }
 
-function urlsOf(option: 'registry' | 'connect', choice: ClusterChoice, names: readonly string[]): Map<string, string> {
+function urlsOf(
+  option: 'registry' | 'connect' | 'sql',
+  choice: ClusterChoice,
+  names: readonly string[],
+): Map<string, string> {
   const urls = new Map<string, string>()
   for (const { name = names.length === 1 ? names[0] : undefined, value } of (choice[option] ?? []).map(named)) {
     if (name === undefined || !names.includes(name)) {

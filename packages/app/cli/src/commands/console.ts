@@ -33,6 +33,11 @@ export function webConsole(command: Command): void {
       collect,
     )
     .option(
+      '--sql <[name=]url>',
+      'a SQL server (default for one cluster: $OTTLA_SQL, then http://127.0.0.1:8088)',
+      collect,
+    )
+    .option(
       '--search-bytes-per-second <bytes>',
       'the limit for all searches in a cluster together, or unlimited (default: 50000000)',
     )
@@ -102,7 +107,7 @@ interface Opened {
 
 /** It connects with the first request, so a cluster that is down does not delay the others. */
 function open(
-  { name, registry, worker }: ChosenCluster,
+  { name, registry, worker, sql }: ChosenCluster,
   client: KafkaOptions,
   path: string,
   bytesPerSecond: number,
@@ -120,6 +125,7 @@ function open(
     searchLimit: new SearchLimit(clock, bytesPerSecond),
     registry,
     worker,
+    sql,
     ...(login === null ? {} : { user: login.principal }),
   })
   return {

@@ -2,11 +2,13 @@
 
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
+import { settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { SQL_PORT } from '@ottla/host/addresses'
 import { CliError, StopWish } from '@ottla/host/process'
 import type { Mask } from '@ottla/schema'
 import {
+  type Catalog,
   type JsonObject,
   parseScript,
   type Query,
@@ -25,7 +27,9 @@ import { writeOut } from '../client/read-range.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 import { suggestingTopics } from '../client/suggest.ts'
 import { port } from '../input/port.ts'
+import { namesIn } from '../sql/completions.ts'
 import { LiveTable } from '../sql/live-table.ts'
+import { prompt } from '../sql/prompt.ts'
 import { type ServerOption, type ServerOutcome, ServerSession, serverFor } from '../sql/server-session.ts'
 import { changes, nothingFound, rowWriter } from '../sql/views.ts'
 import type { SqlServerOptions } from './sql-server.ts'
@@ -44,6 +48,8 @@ const PATIENCE_MS = 60_000
 const MAX_PROBLEMS = 20
 
 const EXAMPLES = `
+Without statements, it is a prompt with a history and completion.
+
 Examples:
   ottla sql "show topics"
   ottla sql "select * from orders where total > 100 emit changes"
@@ -90,23 +96,91 @@ function addServer(parent: Command): void {
 }
 
 async function run(given: string | undefined, options: SqlOptions): Promise<void> {
-  const statements = parseScript(await scriptOf(given, options))
-  if (statements.length === 0) throw new CliError('there is no statement', { exitCode: 2 })
-  const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
-  if (deleted.length > 0)
-    await confirm(`this deletes the topic of ${deleted.join(' and ')} with all its records`, options.yes)
+  const isPrompt = given === undefined && options.file === undefined && process.stdin.isTTY && process.stdout.isTTY
+  const statements = isPrompt ? null : parseScript(await scriptOf(given, options))
+  if (statements?.length === 0) throw new CliError('there is no statement', { exitCode: 2 })
+  const loss = lossOf(statements ?? [])
+  if (loss !== null) await confirm(loss, options.yes)
   using stop = new StopWish()
   const interrupted = new AbortController()
   void stop.wanted.then(() => interrupted.abort())
   // A query runs for long, so it waits longer for a broker than other commands.
-  const isLong = statements.some(
+  const isLong = statements?.some(
     (one) => (one.type === 'create' && one.select !== null) || one.type === 'insert select',
   )
-  await withKafka(
-    options,
-    (kafka) => suggestingTopics(kafka, () => execute(kafka, statements, options, interrupted.signal)),
-    isLong ? { callTimeoutMs: PATIENCE_MS } : {},
+  const work = (kafka: Kafka): Promise<void> =>
+    statements === null
+      ? converse(kafka, options, interrupted.signal)
+      : suggestingTopics(kafka, () => execute(kafka, statements, options, interrupted.signal))
+  await withKafka(options, work, isLong === true ? { callTimeoutMs: PATIENCE_MS } : {})
+}
+
+/** What the user must agree to, or null. */
+function lossOf(statements: readonly Statement[]): string | null {
+  const deleted = statements.flatMap((one) => (one.type === 'drop' && one.deletesTopic ? one.name.text : []))
+  return deleted.length === 0 ? null : `this deletes the topic of ${deleted.join(' and ')} with all its records`
+}
+
+async function openSession(
+  kafka: Kafka,
+  options: SqlOptions,
+  hasChanges: boolean,
+  onProblem: (message: string) => void,
+): Promise<Session | ServerSession> {
+  const environment = {
+    kafka,
+    registry: registryOf(options),
+    unmask: options.unmask === true,
+    onMask: maskNotes(),
+    onProblem,
+  }
+  const server = await serverFor(kafka, options, hasChanges)
+  return server === null ? new Session(environment) : new ServerSession(server, environment)
+}
+
+async function runEach(
+  session: Session | ServerSession,
+  statements: readonly Statement[],
+  options: SqlOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const [at, statement] of statements.entries()) {
+    if (signal.aborted) break
+    const outcome = await session.execute(statement, { exit: options.exit === true }).catch((error: unknown) => {
+      throw error instanceof SqlError && statements.length > 1
+        ? new SqlError(`statement ${at + 1}: ${error.message}`)
+        : error
+    })
+    if (!signal.aborted) await print(statement, outcome, options, signal)
+  }
+}
+
+async function converse(kafka: Kafka, options: SqlOptions, signal: AbortSignal): Promise<void> {
+  let problems = 0
+  const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escaped(message)))
+  await using session = await openSession(kafka, options, true, onProblem)
+  note(
+    session instanceof Session
+      ? 'There is no SQL server, so declarations and persistent queries end with this prompt.'
+      : `Declarations and persistent queries go to ${session.client.url}.`,
   )
+  const catalog = async (): Promise<Catalog> => (session instanceof Session ? session.catalog : await session.catalog())
+  await prompt({
+    signal,
+    names: namesIn(catalog, { kafka, registry: registryOf(options), onProblem: () => {} }),
+    run: async (script, interrupted, ask) => {
+      const statements = parseScript(script)
+      const loss = options.yes === true ? null : lossOf(statements)
+      if (loss !== null && !(await ask(loss))) return note('nothing was changed')
+      problems = 0
+      const running = suggestingTopics(kafka, () => runEach(session, statements, options, interrupted))
+      // A query ends at once, and draws its last picture. A wait for the persistent queries is left behind.
+      await Promise.race([
+        running,
+        once(interrupted, 'abort').then(() => settledWithin(kafka.engine.world.clock, 1000, running)),
+      ])
+    },
+  })
 }
 
 async function execute(
@@ -118,28 +192,12 @@ async function execute(
   const exit = options.exit === true
   let problems = 0
   const onProblem = (message: string): void => void (++problems <= MAX_PROBLEMS && note(escaped(message)))
-  const environment = {
-    kafka,
-    registry: registryOf(options),
-    unmask: options.unmask === true,
-    onMask: maskNotes(),
-    onProblem,
-  }
   const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|terminate)/.test(type))
-  const server = await serverFor(kafka, options, hasChanges)
-  await using session = server === null ? new Session(environment) : new ServerSession(server, environment)
+  await using session = await openSession(kafka, options, hasChanges, onProblem)
   const signal = AbortSignal.any([interrupted, session.failed])
   // This also ends a wait for the persistent queries.
   signal.addEventListener('abort', () => void session.close())
-  for (const [at, statement] of statements.entries()) {
-    if (signal.aborted) break
-    const outcome = await session.execute(statement, { exit }).catch((error: unknown) => {
-      throw error instanceof SqlError && statements.length > 1
-        ? new SqlError(`statement ${at + 1}: ${error.message}`)
-        : error
-    })
-    await print(statement, outcome, options, signal)
-  }
+  await runEach(session, statements, options, signal)
   const topics = [
     ...new Set(Array.from(session instanceof Session ? session.running.values() : [], ({ query }) => query.sink.topic)),
   ]

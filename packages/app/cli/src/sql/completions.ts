@@ -1,10 +1,27 @@
 /** What Tab offers in the prompt of `ottla sql`. */
 
+import { type Answer, answerTo, type Catalog, type Environment, parse } from '@ottla/sql'
+
 export interface Names {
   /** Streams, tables and topics. */
   readonly sources: () => Promise<readonly string[]>
   readonly columns: (source: string) => Promise<readonly string[]>
   readonly functions: () => Promise<readonly string[]>
+}
+
+export function namesIn(catalog: () => Promise<Catalog>, environment: Environment): Names {
+  const ask = async <T extends Answer['type']>(text: string): Promise<Answer & { type: T }> =>
+    (await answerTo(parse(text) as Parameters<typeof answerTo>[0], await catalog(), environment)) as Answer & {
+      type: T
+    }
+  return {
+    sources: async () => [
+      ...Array.from((await catalog()).sources.values(), ({ name }) => name),
+      ...(await ask<'topics'>('show topics')).topics.map(({ name }) => name),
+    ],
+    columns: async (source) => (await ask<'source'>(`describe ${source}`)).source.columns.map(({ name }) => name),
+    functions: async () => (await ask<'functions'>('show functions')).functions.map(({ name }) => name),
+  }
 }
 
 const STATEMENTS = 'select show describe explain create insert drop terminate set help exit'.split(' ')

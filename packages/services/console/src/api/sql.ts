@@ -85,7 +85,7 @@ async function page(call: Call): Promise<SqlPage> {
   }
 }
 
-async function* run(call: Call): AsyncGenerator<SqlProgress> {
+async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   const { signal, logger, watcher, clock } = call
   const { statements: script, unmask, mayDelete } = checked(Script, call.body)
   const statements = (await import('@ottla/sql')).parseScript(script)

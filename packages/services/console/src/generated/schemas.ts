@@ -5170,7 +5170,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "table"
           }
         ],
-        "description": "`first`: further rows are left out. `newest`: the rows of a stream, the newest first. `table`: rows that change."
+        "description": "`first`: more rows exist. `newest`: the rows of a stream, the newest first. `table`: rows that change."
       },
       "isCaughtUp": {
         "type": "boolean",

@@ -12,7 +12,7 @@ const PICTURE_MS = 250
 
 type Declared = Extract<QueryEvent, { type: 'columns' }>['columns']
 
-export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clock): AsyncGenerator<SqlProgress> {
+export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clock): AsyncGenerator<SqlProgress, void> {
   let declared: Declared = []
   let rows: readonly Row[] = []
   let state: Omit<SqlResult, 'columns' | 'rows'> = { total: 0, kind: 'whole', isCaughtUp: false }
