@@ -1,4 +1,4 @@
-// Two public clients of ksqlDB use the SQL server of the built `ottla dev`. Both speak HTTP/2 without TLS.
+// Two public clients of ksqlDB use the SQL server of `ottla dev`. Both speak HTTP/2 without TLS.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
