@@ -141,7 +141,13 @@ export class Exchange {
     if (key === '' || key.length > MAX_IDEMPOTENCY_KEY) {
       throw new GatewayError(400, `Idempotency-Key must have 1 to ${MAX_IDEMPOTENCY_KEY} characters`)
     }
-    return fingerprintOf(this.caller, key, JSON.stringify([this.params, index]), body)
+    // Another format makes other records of the same body.
+    const formats = [
+      this.query.get('keyFormat'),
+      this.query.get('valueFormat'),
+      /vnd\.kafka\.\w+/.exec(headers['content-type'] ?? '')?.[0],
+    ]
+    return fingerprintOf(this.caller, key, JSON.stringify([this.params, index, formats]), body)
   }
 
   /** A parameter of the query. Throws GatewayError 400. */

@@ -57,3 +57,18 @@ it('does not decode a small record whose schema makes it huge', async () => {
   await ask(`POST ${consumer}/assignments`, { partitions: [{ topic: 'a', partition: 0 }] })
   expect((await ask(`GET ${consumer}/records?timeout=30000`)).status).toBe(422)
 })
+
+it('takes the same idempotency key and body in another format for another request', async () => {
+  const { url } = await setUp({ topics: ['a'] })
+  const post = async (format: string): Promise<unknown> =>
+    (
+      await ask(
+        `POST ${url}/topics/a/records?valueFormat=${format}`,
+        { records: [{ value: 'x' }] },
+        { 'idempotency-key': 'k' },
+      )
+    ).json
+  expect([await post('json'), await post('string'), await post('json')]).toMatchObject(
+    [0, 1, 0].map((offset) => ({ results: [{ offset }] })),
+  )
+})

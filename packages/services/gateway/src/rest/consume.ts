@@ -88,8 +88,8 @@ async function jsonOf(
     if (plain === null) return { problem: `its ${part} names no schema` }
     return withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain)
   } catch (error) {
-    // A login that the registry refuses would skip all records.
-    if (error instanceof SchemaError && (error.retriable || error.status === 401)) throw error
+    // A login or a permission that the registry refuses would skip all records.
+    if (error instanceof SchemaError && (error.retriable || error.status === 401 || error.status === 403)) throw error
     return { problem: `its ${part} cannot be decoded: ${reasonOf(error)}` }
   }
 }

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
-import { type IncomingMessage, request } from 'node:http'
+import { createServer, type IncomingMessage, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { createInterface } from 'node:readline'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Answer, ask, basic, SECURED, setUp } from '../gateways.test-support.ts'
@@ -41,6 +42,21 @@ describe('version 2', () => {
     expect((await ask(`GET ${url}/topics/a/partitions/0/records`)).text.split(plain)).toHaveLength(3)
     const wrong = await ask(`POST ${url}/topics/a/records`, { records: [{ value: { id: 'x' } }] })
     expect(wrong.json).toMatchObject({ error_code: 42_203 })
+  })
+
+  it('skips no record while the registry refuses the caller', async () => {
+    let status = 403
+    await using registry = createServer((_, response) => {
+      response.writeHead(status, { connection: 'close' }).end(JSON.stringify(status === 200 ? { schema: '"int"' } : {}))
+    }).listen(0, '127.0.0.1')
+    await once(registry, 'listening')
+    const { kafka, another } = await setUp({ topics: ['a'] })
+    const { url } = await another({ registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}` })
+    await kafka.producer().send('a', { value: Buffer.from([0, 0, 0, 0, 1, 14]) })
+    const base = await consumer(url, { format: 'avro' })
+    expect((await read(base)).status).toBeGreaterThanOrEqual(400)
+    status = 200
+    await expect.poll(async () => (await read(base)).text, { timeout: 30_000 }).toContain('"value":7')
   })
 
   it('executes contracts, and decrypts only for those who may see tagged fields', async () => {
