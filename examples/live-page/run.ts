@@ -39,7 +39,7 @@ export async function runExample({ applicationId, topology, input, page, everyMs
 
   process.once('SIGINT', () => {
     clearInterval(timer)
-    server.close()
+    server.close().closeAllConnections()
     streams.close().catch((error: Error) => console.error(error.message))
   })
   await running

@@ -120,8 +120,7 @@ test('a page gets each record once, in order, although its gateways are killed',
 })
 
 test('the page of the examples follows a topic through the gateway of `ottla dev`', async () => {
-  const spare = createServer()
-  const [site, command] = [await listen(spare), join(await currentBundle(), 'command.js')]
+  const [site, command] = ['https://shop.example', join(await currentBundle(), 'command.js')]
   const ports = ['--kafka-port', '0', '--http-port', '0']
   const dev = startChild(process.execPath, [command, 'dev', '--memory', '--json', ...ports, '--allow-origin', site])
   onTestFinished(async () => void (await stopChild(dev)))
@@ -134,14 +133,16 @@ test('the page of the examples follows a topic through the gateway of `ottla dev
   const { gateway: url } = JSON.parse(line) as { gateway: string }
   const sales = new Gateway({ url }).topic('sales')
   await sales.send({ key: 'Asia', value: { total: 5, orders: 1 } })
-  await once(spare.close(), 'close')
   const rowFile = new URL('../../examples/sales/row.ts', import.meta.url)
-  const server = await showPage({ title: 'Sales', topic: 'sales', rowFile }, url, Number(new URL(site).port))
+  const server = await showPage({ title: 'Sales', topic: 'sales', rowFile }, url, 0)
   onTestFinished(() => void server.close())
-  const page = await open(site)
+  if (!server.listening) await once(server, 'listening')
+  const page = await open(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   await page.getByText('€ 5 from 1 orders').waitFor()
   await sales.send({ key: 'Asia', value: { total: 12, orders: 2 } })
   await page.getByText('€ 12 from 2 orders').waitFor()
+  const allowed = await fetch(`${url}/topics`, { headers: { origin: site } })
+  expect(allowed.headers.get('access-control-allow-origin')).toBe(site)
   // The parent process must pass a token on to the gateway.
   const { token } = await new Gateway({ url }).createToken({ read: ['sales'] })
   await expect(new Gateway({ url, token }).topic('sales').send({ value: 1 })).rejects.toMatchObject({ status: 403 })

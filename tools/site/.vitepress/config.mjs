@@ -110,6 +110,7 @@ export default {
             'schema',
             'streams',
             'streams/testing',
+            'graphql',
             'connect',
             'mirror-maker',
             'testing',

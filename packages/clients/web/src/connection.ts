@@ -4,7 +4,7 @@ import { parse, stringify, toBase64 } from './json.ts'
 export const MAX_LENGTH = 200_000_000
 
 export interface GatewayOptions {
-  /** For example `http://127.0.0.1:8082`. */
+  /** For example `http://127.0.0.1:8082`. In a page, it can be a path such as `/kafka`. */
   readonly url: string | URL
   /**
    * A token of the gateway, or one for OAUTHBEARER. A function is called for the first request, and again when the
@@ -74,7 +74,7 @@ export class Connection {
   /** Rejects with GatewayError, or with the reason of the signal. */
   async request(path: string, call: Call, mayRenew = true): Promise<Response> {
     const { query = [], body, signal } = call
-    const url = new URL(String(this.#options.url).replace(/\/$/, '') + path)
+    const url = new URL(String(this.#options.url).replace(/\/$/, '') + path, pageUrl()?.href)
     for (const [name, value] of query) if (value !== undefined) url.searchParams.append(name, String(value))
     const headers = { ...call.headers, ...(await this.#authorization()) }
     const sent = body === undefined ? {} : { method: 'POST', body: stringify(body) }
@@ -130,9 +130,16 @@ export async function orNoResponse<T>(work: Promise<T>, signal: AbortSignal | un
     return await work
   } catch (error) {
     signal?.throwIfAborted()
-    const message = 'the gateway does not respond. A page needs its origin in --allow-origin of the gateway'
-    throw new GatewayError(0, message, error)
+    // A browser does not tell a page whether the gateway has refused its origin.
+    const origin = pageUrl()?.origin
+    const orRefuses = origin === undefined ? '' : `, and that it was started with --allow-origin ${origin}`
+    throw new GatewayError(0, `the gateway does not respond. Check that it runs at this URL${orRefuses}`, error)
   }
+}
+
+/** Outside a browser, there is none. */
+function pageUrl(): Pick<URL, 'href' | 'origin'> | undefined {
+  return (globalThis as { location?: URL }).location
 }
 
 /** Waits longer after each failure, at most 10 s. The time varies, so that clients do not all come back at once. */

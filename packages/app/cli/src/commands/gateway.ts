@@ -61,7 +61,8 @@ async function run(options: GatewayOptions): Promise<void> {
     host,
     port: options.port,
     tls,
-    cluster,
+    // A device with MQTT 3.1.1 is not told why it is refused. Only a warning says it.
+    cluster: mqttPort === undefined ? cluster : { ...cluster, logger: 'warn' },
     registry: options.registry ?? process.env['OTTLA_REGISTRY'],
     ownUrl: options.advertisedUrl,
     allowedOrigins: options.allowOrigin,

@@ -16,14 +16,15 @@ const PRIVATE_HOST =
 export function refusal(
   { headers }: IncomingMessage,
   isOnlyHere: boolean,
-  allowedOrigins: readonly string[] = [],
+  allowedOrigins?: readonly string[],
 ): string | null {
   const { host = '' } = headers
   if (isOnlyHere && !LOOPBACK.test(host)) {
     return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}. A broker with a login behind a proxy needs ottla.http.trusted.proxies`
   }
-  if (allowedOrigins.includes(headers.origin ?? '')) return null
-  return isFromOtherSite({ headers }) ? 'Another website has sent this request' : null
+  if (allowedOrigins?.includes(headers.origin ?? '') === true || !isFromOtherSite({ headers })) return null
+  const advice = allowedOrigins === undefined ? '' : '. If it is yours, start the gateway with --allow-origin ORIGIN'
+  return `Another website has sent this request${advice}`
 }
 
 /**

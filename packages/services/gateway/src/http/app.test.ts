@@ -10,6 +10,7 @@ it('refuses other websites unless they are allowed, and other names of the host'
   for (const method of ['GET', 'OPTIONS', 'POST']) {
     const refused = await fetch(`${url}/topics/a/events`, { method, headers: { origin: 'https://evil.example' } })
     expect([refused.status, refused.headers.get('access-control-allow-origin')]).toEqual([403, null])
+    expect(await refused.text()).toContain('--allow-origin')
   }
   const origin = 'https://shop.example'
   for (const [request, status] of [
@@ -162,4 +163,9 @@ it('serves its OpenAPI document', async () => {
   expect(paths['/share-groups/{group}/receive']).toMatchObject({
     post: { requestBody: { content: { 'application/json': { schema } } } },
   })
+})
+
+it('says at its root where the calls are listed', async () => {
+  const { url } = await (await setUp({})).another({})
+  expect(await (await fetch(url)).text()).toContain('/openapi.json')
 })

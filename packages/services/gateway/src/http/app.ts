@@ -46,6 +46,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App {
     outgoing.setHeader('access-control-allow-origin', origin).setHeader('vary', 'origin')
     return incoming.method === 'OPTIONS' ? new Response(null, { status: 204, headers: PREFLIGHT }) : await next()
   })
+  app.get('/', () => respond(200, 'application/json', '{"message":"/openapi.json lists the calls of this gateway"}'))
   app.get('/openapi.json', () => respond(200, 'application/json', JSON.stringify(openApi(routes))))
   for (const route of routes) {
     app.on(route.method, route.path, async (c) => {
