@@ -9,6 +9,7 @@ import { Budget } from './budget.ts'
 import { type Message, recordOf } from './record.ts'
 import { Reason, Refusal, refusalOf } from './refusal.ts'
 import type { Routes } from './routes.ts'
+import type { Warnings } from './warnings.ts'
 import { Gone, type Wire } from './wire.ts'
 
 /** For TLS and CONNECT, in ms. */
@@ -39,7 +40,8 @@ export interface DeviceHost {
   readonly written: Meter
   readonly routes: Routes
   readonly maxPacketBytes: number
-  /** Ends an older connection of this user with the same client id. Returns the budgets of the user. */
+  readonly warnings: Warnings
+  /** Ends an older connection of this user with the same client id. Returns the budgets of the user. Throws Refusal. */
   readonly enter: (device: Device, caller: Caller, clientId: string) => Budgets
 }
 
@@ -237,7 +239,8 @@ export class Device {
 
   #log(message: string, refusal: Refusal | null): void {
     const details = { clientId: this.#clientId.slice(0, MAX_REASON_LENGTH), reason: refusal?.message }
-    if (refusal !== null) this.#caller?.kafka.engine.world.logger.log('warn', message, details)
+    if (refusal !== null && this.#caller !== null)
+      this.#host.warnings.log(this.#caller.kafka.engine.world.logger, message, details)
   }
 
   /** Ends the connection if a read takes longer than `ms`. 0: no limit. */

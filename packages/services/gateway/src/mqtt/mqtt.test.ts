@@ -1,14 +1,17 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { type Logger, silentLogger } from '@ottla/base'
 import { type ConsumerRecord, Kafka } from '@ottla/client'
 import { startGateway } from '@ottla/host'
+import { SimClock } from '@ottla/io-sim'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { generate, type IConnectPacket, type IPublishPacket, type Packet, parser } from 'mqtt-packet'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Budget } from './budget.ts'
 import { Routes } from './routes.ts'
 import type { MqttOptions } from './server.ts'
+import { Warnings } from './warnings.ts'
 
 const WAIT = { timeout: 60_000, interval: 5 }
 const SECURED = {
@@ -316,4 +319,24 @@ it('a budget lends in order, and also asks the one above it', async () => {
   one.give(8)
   await pause(0)
   expect(lent).toEqual([3, 1])
+})
+
+it('one user cannot take all connections', async () => {
+  const cluster = await startKafka({ config: SECURED })
+  onTestFinished(() => cluster.stop())
+  const url = await gatewayOf(cluster, { maxConnections: 4 }, { sasl: ALICE })
+  const enter = (username: string, clientId: string): Promise<Packet> =>
+    new Probe(url).connect({ username, clientId, password: Buffer.from('secret') })
+  for (const clientId of ['a', 'b']) expect(await enter('alice', clientId)).toMatchObject({ reasonCode: 0 })
+  expect(await enter('alice', 'c')).not.toMatchObject({ reasonCode: 0 })
+  expect(await enter('bob', 'a')).toMatchObject({ reasonCode: 0 })
+})
+
+it('logs a limited number of warnings, and counts the others', async () => {
+  const clock = new SimClock({ barrier: () => Promise.resolve() })
+  const [warnings, log] = [new Warnings(clock), vi.fn<Logger['log']>()]
+  for (let n = 0; n < 100; n++) warnings.log({ ...silentLogger, log }, 'refused', {})
+  await clock.runFor(60_000)
+  warnings.log({ ...silentLogger, log }, 'refused', {})
+  expect([log.mock.calls.length, log.mock.lastCall]).toEqual([61, ['warn', 'refused', { warningsLeftOut: 40 }]])
 })

@@ -9,6 +9,7 @@ import { Budget } from './budget.ts'
 import { type Budgets, Device, type DeviceHost } from './device.ts'
 import { Reason, Refusal } from './refusal.ts'
 import { Routes } from './routes.ts'
+import { Warnings } from './warnings.ts'
 import { Wire } from './wire.ts'
 
 const MIB = 1024 * 1024
@@ -62,7 +63,7 @@ export class MqttServer {
     if (!Number.isInteger(maxPacketBytes) || maxPacketBytes < 128 || maxPacketBytes > USER_BYTES / 2) {
       throw new GatewayError(400, `the largest packet of MQTT must have 128 to ${USER_BYTES / 2} bytes`)
     }
-    this.#host = { ...gateway, routes: new Routes(routes), maxPacketBytes }
+    this.#host = { ...gateway, routes: new Routes(routes), maxPacketBytes, warnings: new Warnings(gateway.clock) }
     this.#tls = tls === undefined ? null : createSecureContext(tls)
     this.#maxConnections = maxConnections
     const settings = { noDelay: true, keepAlive: true, keepAliveInitialDelay: TCP_KEEP_ALIVE_MS }
@@ -101,6 +102,11 @@ export class MqttServer {
     socket.once('close', () => this.#forget(socket))
     let leave = (): void => {}
     const enter = (entering: Device, caller: Caller, clientId: string): Budgets => {
+      const own = this.#users.get(caller.id)?.devices
+      // As in `Pool`: a user gets more only while it has less than is free.
+      const free = this.#maxConnections - this.#sockets.size + this.#strangers.size
+      if (caller.id !== '' && own !== undefined && !own.has(clientId) && own.size >= free)
+        throw new Refusal(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
       this.#strangers.delete(address, socket)
       const user = this.#users.get(caller.id) ?? {
         unacknowledged: new Budget(USER_BYTES, this.#budget),

@@ -1,0 +1,23 @@
+import type { Clock, Logger } from '@ottla/base'
+
+const PER_MINUTE = 60
+
+/** Devices that connect again and again must not fill the log. The next line says how many were left out. */
+export class Warnings {
+  readonly #clock: Clock
+  #minuteEndsAt = -Infinity
+  #left = 0
+  #leftOut = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  log(logger: Logger, message: string, fields: Readonly<Record<string, unknown>>): void {
+    const now = this.#clock.monotonic()
+    if (now >= this.#minuteEndsAt) [this.#minuteEndsAt, this.#left] = [now + 60_000, PER_MINUTE]
+    if (this.#left-- <= 0) return void this.#leftOut++
+    logger.log('warn', message, this.#leftOut === 0 ? fields : { ...fields, warningsLeftOut: this.#leftOut })
+    this.#leftOut = 0
+  }
+}
