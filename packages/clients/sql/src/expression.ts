@@ -1,6 +1,8 @@
 /** An expression of SQL over one record of an undeclared topic. The console uses it for filters and columns. */
+
 import { undeclared } from './catalog/source.ts'
 import { SqlError, withPlace } from './errors.ts'
+import { paid, withBudget } from './functions/work.ts'
 import { Cursor } from './language/cursor.ts'
 import { expression } from './language/expressions.ts'
 import type { Expression, Value } from './language/syntax.ts'
@@ -32,7 +34,7 @@ export function recordExpression(text: string, { isCondition, now }: Options): R
     const name = { text: '', isQuoted: true, at: 0 }
     const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclared('', [])])
     const column = scope.column.bind(scope)
-    const { evaluate } = (isCondition ? condition : compiled)(tree, { column, now, isTyped: false })
-    return { tree, evaluate: (row) => evaluate([row]) }
+    const { evaluate } = withBudget(() => (isCondition ? condition : compiled)(tree, { column, now, isTyped: false }))
+    return { tree, evaluate: (row) => withBudget(() => paid(evaluate([row]))) }
   })
 }

@@ -76,6 +76,8 @@ async function keyIn(
   const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
   const values = inner && (await columnsIn(source, 'key', columns, inner, headers, reader))
   const key = columns.map(({ name }) => values?.[name] ?? null)
+  if (source.kind === 'table' && inner !== null && key.every((one) => one === null))
+    throw new BadRecord('the key of a row of a table is null')
   return size === 0 ? { key } : { key, window: windowIn(bytes!, source) }
 }
 

@@ -2,7 +2,7 @@
 import { Decimal } from '@ottla/base'
 import { BIGINT, DOUBLE, decimal, digitsOf, INTEGER, isInteger, NUMBER, type SqlType } from '../types/type.ts'
 import type { Numeric } from './define.ts'
-import { checked, divided, EXACT, simplest } from './numbers.ts'
+import { checked, EXACT, simplest } from './numbers.ts'
 
 export type Operator = keyof typeof EXACT
 type Digits = NonNullable<ReturnType<typeof digitsOf>>
@@ -32,7 +32,9 @@ export function operation(operator: Operator, left: SqlType, right: SqlType): Op
   if (one === null || other === null) return { type: NUMBER, run: EXACT[operator] }
   const [precision, scale] = resultDigits(operator, one, other)
   const run: Operation['run'] = (first, second) => {
-    const exact = operator === '/' ? divided(Decimal.of(first), second) : EXACT[operator](Decimal.of(first), second)
+    const [left, right] = [Decimal.of(first), Decimal.of(second)]
+    if (operator === '/') return right.unscaled === 0n ? null : left.dividedBy(right, scale)
+    const exact = EXACT[operator](left, right)
     return exact === null ? null : checked(() => Decimal.of(exact).withScale(scale, 'half up'))
   }
   return { type: decimal(precision, scale), run }

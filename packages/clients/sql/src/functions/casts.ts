@@ -2,7 +2,7 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
-import { coerced, numberOf } from '../types/coerce.ts'
+import { coerced, isNotFinite, numberOf } from '../types/coerce.ts'
 import { ANY, isNumeric, isTime, itemOf, named, type SqlType, typeText } from '../types/type.ts'
 import { isNumber } from './numbers.ts'
 import { described } from './other.ts'
@@ -12,6 +12,7 @@ import { Time, timeOf } from './time.ts'
 /** Throws SqlError if a number is too large for the type. */
 export function cast(value: Value, from: SqlType, to: SqlType): Value {
   if (value === null) return null
+  if (to.kind === 'DOUBLE' && isNotFinite(value)) return Number(value)
   if (isNumeric(to)) return number(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
   if (isTime(to)) {
     const time = timeOf(value)

@@ -5,7 +5,7 @@ import { isObject } from '../plan/row.ts'
 import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from '../types/type.ts'
 import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
 import { identityOf } from './json.ts'
-import { isNumber } from './numbers.ts'
+import { EXACT, isNumber } from './numbers.ts'
 import { extreme, order } from './other.ts'
 import { joined } from './strings.ts'
 import { asText } from './text.ts'
@@ -74,17 +74,20 @@ export const collectionFunctions: Functions = {
     return [...sorted, ...items.filter((item) => item === null)]
   }),
   slice: define(['array', 'number', 'number'], ofFirst, (items, from, to) =>
-    Number(from) < 1 || Number(to) > items.length ? null : items.slice(Number(from) - 1, Number(to)),
+    Number(from) < 1 || Number(to) < Number(from) - 1 || Number(to) > items.length
+      ? null
+      : items.slice(Number(from) - 1, Number(to)),
   ),
   generate_series: define(
     ['number', 'number', 'number?'],
     ([type]) => arrayOf(type ?? ANY),
     (from, to, given) => {
-      const step = Number(given ?? (Number(to) < Number(from) ? -1 : 1))
-      const length = Math.floor((Number(to) - Number(from)) / step) + 1
+      const distance = Number(EXACT['-'](to, from))
+      const step = given ?? (distance < 0 ? -1 : 1)
+      const length = Math.floor(distance / Number(step)) + 1
       if (!(length >= 1 && length <= MAX_SERIES))
         throw new SqlError(`a series must reach its end within ${MAX_SERIES} steps`)
-      return Array.from({ length }, (_, at) => Number(from) + at * step)
+      return Array.from({ length }, (_, at) => EXACT['+'](from, EXACT['*'](at, step)!))
     },
   ),
   as_map: define(

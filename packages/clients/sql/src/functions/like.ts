@@ -1,3 +1,5 @@
+import { spend, spendSearch } from './work.ts'
+
 /**
  * `%` is any string, `_` any character. After a mismatch, only the last `%` takes one more character. So the time is at
  * most the product of both lengths, and never exponential as with a backtracking regular expression.
@@ -6,6 +8,7 @@ export function isLike(text: string, pattern: string, sign?: string): boolean {
   // The usual patterns need no list of characters.
   const inner = pattern.replace(/^%|%$/g, '')
   if (sign === undefined && !/[%_]/.test(inner)) {
+    spendSearch(text, inner)
     if (pattern.startsWith('%')) return pattern.endsWith('%') ? text.includes(inner) : text.endsWith(inner)
     return pattern.endsWith('%') ? text.startsWith(inner) : text === inner
   }
@@ -22,6 +25,7 @@ export function isLike(text: string, pattern: string, sign?: string): boolean {
       next++
     } else if (afterPercent < 0) return false
     else {
+      spend((at - percentEnd) / 8)
       next = afterPercent
       at = ++percentEnd
     }

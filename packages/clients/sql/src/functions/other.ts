@@ -2,7 +2,6 @@ import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { BOOLEAN } from '../types/type.ts'
 import { define, defineOpen, type Functions, ofAll, ofFirst } from './define.ts'
-import { identityOf } from './json.ts'
 import { compareNumbers, isNumber } from './numbers.ts'
 import { Time, timeOf } from './time.ts'
 
@@ -46,8 +45,25 @@ export function order(left: Value, right: Value): number {
     const advice = isTime ? "Write a time like '2026-03-01 10:00:00'" : 'Write for example cast(... as text)'
     throw new SqlError(`${described(left)} cannot be compared with ${described(right)}. ${advice}`)
   }
-  if (typeof left === 'object') return identityOf(left) === identityOf(right) ? 0 : 1
+  if (typeof left === 'object') return compareParts(left!, right as object)
   return left < right! ? -1 : left > right! ? 1 : 0
+}
+
+/** Arrays item by item, with nulls last. Maps and structs by their entries, in the order of the names. */
+function compareParts(left: object, right: object): number {
+  const itemsOf = (value: object): readonly Value[] =>
+    Array.isArray(value) ? value : Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1))
+  const [ones, others] = [itemsOf(left), itemsOf(right)]
+  const kindOf = (value: Value): string =>
+    value === null ? '~' : isNumber(value) ? 'number' : value instanceof Time ? 'string' : typeof value
+  if (Array.isArray(left) !== Array.isArray(right)) return Array.isArray(left) ? -1 : 1
+  for (let at = 0; at < ones.length && at < others.length; at++) {
+    const [one, other] = [ones[at]!, others[at]!]
+    if (kindOf(one) !== kindOf(other)) return kindOf(one) < kindOf(other) ? -1 : 1
+    const found = one === other ? 0 : order(one, other)
+    if (found !== 0) return found
+  }
+  return ones.length - others.length
 }
 
 function isBytes(value: Value): value is string | Buffer {

@@ -1,9 +1,11 @@
 /** Regular expressions in RE2's syntax, and URLs. */
+
 import { Pattern } from '@ottla/base/pattern'
 import { SqlError } from '../errors.ts'
 import { arrayOf, INTEGER, STRING } from '../types/type.ts'
 import { define, type Functions, type SqlFunction } from './define.ts'
 import { checkLength } from './strings.ts'
+import { spend } from './work.ts'
 
 const MAX_KNOWN = 100
 const known = new Map<string, Pattern>()
@@ -15,13 +17,14 @@ export const patternFunctions: Functions = {
   regexp_extract: define(
     ['text', 'text', 'number?'],
     STRING,
-    (pattern, text, group = 0) => patternOf(pattern).find(text, 0)?.groups[Number(group)] ?? null,
+    (pattern, text, group = 0) => search(patternOf(pattern), text)?.groups[Number(group)] ?? null,
   ),
   regexp_extract_all: define(['text', 'text', 'number?'], arrayOf(STRING), (pattern, text, group = 0) =>
     matches(pattern, text).map(({ groups }) => groups[Number(group)] ?? null),
   ),
   regexp_replace: define(['text', 'text', 'text'], STRING, (text, pattern, by) => {
-    checkLength(text.length + matches(pattern, text).length * by.length)
+    // All matches together are at most the text, and each `$` can copy them.
+    checkLength(text.length * by.split('$').length + matches(pattern, text).length * by.length)
     return explained(() => patternOf(pattern).replaceAll(text, by))
   }),
   regexp_split_to_array: define(['text', 'text'], arrayOf(STRING), (text, pattern) => {
@@ -60,13 +63,22 @@ function patternOf(source: string): Pattern {
       source,
       explained(() => Pattern.ofConfig(source)),
     )
+    spend(known.get(source)!.instructions * 20)
   }
   return known.get(source)!
 }
 
+function search(pattern: Pattern, text: string): ReturnType<Pattern['find']> {
+  spend((text.length * pattern.instructions) / 8)
+  return pattern.find(text, 0)
+}
+
 function matches(source: string, text: string): NonNullable<ReturnType<Pattern['find']>>[] {
   const [pattern, all] = [patternOf(source), []] as [Pattern, ReturnType<typeof matches>]
-  for (let found = pattern.find(text, 0); found !== null; ) {
+  // With a choice, the search for each match can look at the whole rest of the text.
+  const looksFar = /\||\)[?*+{]/.test(source) && /[*+{]/.test(source)
+  for (let found = search(pattern, text); found !== null; ) {
+    spend(8 + found.groups.length + (looksFar ? ((text.length - found.index) * pattern.instructions) / 8 : 0))
     all.push(found)
     found = pattern.find(text, found.index + Math.max(1, found.groups[0]!.length))
   }

@@ -4,6 +4,7 @@ import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
 import { define, defineOpen, type Functions, type Numeric, type SqlFunction } from './define.ts'
 import { isLike } from './like.ts'
 import { asText } from './text.ts'
+import { spend, spendSearch } from './work.ts'
 
 /** No function makes a longer string. */
 const MAX_LENGTH = 16 * 1024 * 1024
@@ -19,7 +20,7 @@ export const stringFunctions: Functions = {
     Array.isArray(value) || Buffer.isBuffer(value) ? value.length : Array.from(asText(value)).length,
   ),
   replace: define(['text', 'text', 'text'], STRING, (text, old, by) => {
-    checkLength(text.length + (text.split(old).length - 1) * by.length)
+    checkLength(text.length + (split(text, old).length + 1) * by.length)
     return text.replaceAll(old, () => by)
   }),
   /** The first character is 1, and the last one is -1. */
@@ -41,7 +42,7 @@ export const stringFunctions: Functions = {
   ),
   split_to_map: define(['text', 'text', 'text'], mapOf(STRING), (text, byEntry, byKey) => {
     if (byEntry === '' || byKey === '' || byEntry === byKey) return null
-    const entries = text.split(byEntry).map((entry) => entry.split(byKey))
+    const entries = split(text, byEntry).map((entry) => split(entry, byKey))
     return Object.fromEntries(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key!, value] as const])))
   }),
   starts_with: define(['text', 'text'], BOOLEAN, (text, start) => text.startsWith(start)),
@@ -82,6 +83,7 @@ export function joined(parts: readonly Value[], by = ''): string {
 }
 
 function split(text: string, by: string): string[] {
+  spendSearch(text, by)
   return by === '' ? Array.from(text) : text.split(by)
 }
 
@@ -93,9 +95,11 @@ function padded(side: 'padStart' | 'padEnd', text: string, given: Numeric, pad: 
 
 /** A negative start searches backwards from the end. 0 if the part does not occur. */
 function position(text: string, part: string, start: Numeric = 1, occurrence: Numeric = 1): number {
+  spendSearch(text, part)
   const isBack = Number(start) < 0
   let at = isBack ? text.length + Number(start) + 2 - part.length : Number(start) - 2
   for (let left = Number(occurrence); left > 0; left--) {
+    spend(1 + part.length / 8)
     if (isBack ? at <= 0 : at >= text.length) return 0
     at = isBack ? text.lastIndexOf(part, at - 1) : text.indexOf(part, at + 1)
     if (at < 0) return 0
@@ -108,9 +112,11 @@ function masked(
   text: string,
   [upper = 'X', lower = 'x', digit = 'n', other = '-']: readonly (string | null | undefined)[],
 ): string {
+  spend(text.length)
   return text.replaceAll(/./gsu, (one) => {
     const sign = /\p{Lu}/u.test(one) ? upper : /\p{Ll}/u.test(one) ? lower : /\p{Nd}/u.test(one) ? digit : other
-    return Array.from(sign ?? one)[0] ?? one
+    const [first = one] = sign ?? one
+    return first
   })
 }
 
@@ -130,6 +136,8 @@ function maskPart(range: (length: number, count: number) => readonly [number, nu
 
 /** The lower case of a whole word depends on the place of a letter, and can have more characters. */
 function folded(text: string): string {
+  if (Buffer.byteLength(text) === text.length) return text.toLowerCase()
+  spend(text.length / 2)
   return text.replaceAll(/./gsu, (character) => {
     const lower = character.toLowerCase()
     return lower.length === character.length ? lower : character

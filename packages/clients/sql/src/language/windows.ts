@@ -1,3 +1,4 @@
+import { SqlError } from '../errors.ts'
 import type { Cursor } from './cursor.ts'
 import { duration } from './durations.ts'
 import type { WindowClause } from './syntax.ts'
@@ -5,9 +6,12 @@ import type { WindowClause } from './syntax.ts'
 const EXAMPLE = 'window tumbling (1 minute), window hopping (1 hour, advance by 5 minutes), window session (30 minutes)'
 /** As in ksqlDB, late records count until a day after the start of their window, unless the query has a grace. */
 const DAY_MS = 86_400_000
+/** Each window of a record is a change of the state. */
+const MAX_WINDOWS = 10_000
 
 /** Reads what follows the word `window`. */
 export function window(cursor: Cursor): WindowClause {
+  const { at } = cursor.next
   // ksqlDB allows a name, which has no effect.
   if (cursor.next.type === 'word' && !cursor.sees('(', 1) && cursor.sees('(', 2)) cursor.take()
   const type = (['tumbling', 'hopping', 'session'] as const).find((one) => cursor.accept(one))
@@ -30,5 +34,11 @@ export function window(cursor: Cursor): WindowClause {
     graceMs = duration(cursor, 'window tumbling (1 minute, grace 10 seconds)')
   }
   cursor.expect(')', EXAMPLE)
+  if (advanceMs > 0 && sizeMs / advanceMs > MAX_WINDOWS)
+    throw new SqlError(`a record can be in at most ${MAX_WINDOWS} windows. Advance by more`, at)
+  if (retentionMs !== null && retentionMs < sizeMs + graceMs) {
+    const advice = 'Without "grace period", that is a day'
+    throw new SqlError(`the retention must be at least the size of the window plus its grace. ${advice}`, at)
+  }
   return { type, sizeMs, advanceMs, graceMs, retentionMs }
 }

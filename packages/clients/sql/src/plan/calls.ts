@@ -1,10 +1,12 @@
 /** Checks the arguments of functions: at once if their types are declared, and otherwise for each record. */
+
 import { SqlError } from '../errors.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'
 import { functionNamed } from '../functions/functions.ts'
-import { isNumber } from '../functions/numbers.ts'
+import { checked, isNumber } from '../functions/numbers.ts'
 import { described } from '../functions/other.ts'
 import { Time, timeOf } from '../functions/time.ts'
+import { paid, spend } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Typed } from './fields.ts'
@@ -21,6 +23,9 @@ const KINDS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (value:
   map: [({ kind }) => kind === 'MAP', isObject],
 }
 
+/** Their work does not grow with their first argument. */
+const CHEAP = ['[]', 'is null', 'array_length']
+
 export function called<Input>(
   call: CallExpression,
   args: readonly Typed<Input>[],
@@ -30,16 +35,19 @@ export function called<Input>(
   const { params, returns, run, takesNull } = found
   const kinds = args.map((_, at) => (params[at] ?? params.at(-1)!).replace('?', '') as Kind)
   for (const [at, arg] of args.entries()) checkKind(kinds[at]!, arg, call.args[at]!, call.name)
+  const isCheap = CHEAP.includes(call.name)
   return {
     type: typeof returns === 'function' ? returns(args.map(({ type }) => type)) : returns,
     evaluate: (input) => {
       const values: Value[] = []
+      spend(2)
       for (const [at, { evaluate }] of args.entries()) {
-        const value = evaluate(input)
+        const value = isCheap && at === 0 ? evaluate(input) : paid(evaluate(input))
         if (value === null && !takesNull) return null
         values.push(value === null ? null : fitting(kinds[at]!, value, call.args[at]!, call.name))
       }
-      return run(...values)
+      const result = checked(() => run(...values))
+      return isCheap ? result : paid(result)
     },
   }
 }

@@ -2,6 +2,7 @@ import type { KStream, StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
+import { hasBudget, paid, spend, TooMuchWork, withBudget } from '../functions/work.ts'
 import type { Expression, Value } from '../language/syntax.ts'
 import { coerced } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
@@ -37,15 +38,29 @@ export function guarded<Input>(
   { evaluate }: Typed<Input>,
   text: string,
 ): (input: Input) => Value {
-  if (!scope.isTyped) return evaluate
   return (input) => {
     try {
-      return evaluate(input)
+      return withBudget(() => paid(evaluate(input)))
     } catch (error) {
-      if (!(error instanceof SqlError)) throw error
+      // The owner of a budget decides what happens without it.
+      if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof TooMuchWork && hasBudget())) throw error
       onProblem(`\`${text}\` is null for a row: ${error.message}`)
+      spend(STEPS_OF_A_PROBLEM)
       return null
     }
+  }
+}
+
+const STEPS_OF_A_PROBLEM = 500
+
+/** All expressions for a row share one budget. Beyond it, a row of a declared source is skipped and reported. */
+export function ofRow<T>({ scope, onProblem }: Context, work: () => T, skipped: T, steps?: number): T {
+  try {
+    return withBudget(work, steps)
+  } catch (error) {
+    if (!scope.isTyped || !(error instanceof TooMuchWork)) throw error
+    onProblem(`skipped a row: ${error.message}`)
+    return skipped
   }
 }
 
@@ -57,6 +72,7 @@ export function isRowKey(expression: Expression): boolean {
 
 /** Two expressions with the same identity mean the same. */
 export function identity(expression: Expression, scope: Scope): string {
+  spend(1 + expression.text.length / 512)
   if (expression.type === 'value') return jsonText(expression.value)
   if (expression.type === 'duration') return `${expression.ms} ms`
   if (expression.type === 'column') {

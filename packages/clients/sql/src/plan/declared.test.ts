@@ -228,3 +228,10 @@ it.each([
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
 })
+
+it('refuses a retention that is shorter than the window and its grace', async () => {
+  const query = (more: string): string =>
+    `select count(*) from orders window tumbling (size 1 minute, retention 1 hour${more})`
+  await expect(ask(query(''))).rejects.toThrow('the retention must be at least')
+  await ask(query(', grace period 1 minute'))
+})

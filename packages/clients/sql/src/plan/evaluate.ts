@@ -2,7 +2,9 @@ import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { cast } from '../functions/casts.ts'
 import { functionNamed, functionNames } from '../functions/functions.ts'
+import { checked } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
+import { paid, spend } from '../functions/work.ts'
 import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
 import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
 import { called, checkKind } from './calls.ts'
@@ -23,8 +25,12 @@ export interface Meaning<Input> {
 
 const SPECIAL = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
 
+/** Each part becomes a function, which takes time and memory. */
+const STEPS_OF_A_PART = 50
+
 /** Checks an expression, and makes a function that computes it. Both throw SqlError. */
 export function compiled<Input>(expression: Expression, meaning: Meaning<Input>): Typed<Input> {
+  spend(STEPS_OF_A_PART)
   const special = meaning.special?.(expression)
   if (special !== undefined) return special
   if (expression.type === 'column') return meaning.column(expression)
@@ -69,11 +75,15 @@ function combined<Input>(
   if (name === 'case') return choice(call, args)
   if (name === '->') return fieldOf(first, names[0]!, call.args[0]!.text)
   if (name === 'cast')
-    return { type: call.to!, isSampled: false, evaluate: (input) => cast(first.evaluate(input), first.type, call.to!) }
+    return {
+      type: call.to!,
+      isSampled: false,
+      evaluate: (input) => checked(() => cast(paid(first.evaluate(input)), first.type, call.to!)),
+    }
   if (name !== 'struct') return called(call, args)
   const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
   return {
-    type: structOf(fields),
+    type: paid(structOf(fields.map(({ name, type }) => ({ name, type })))),
     evaluate: (input) => Object.fromEntries(fields.map((field) => [field.name, field.evaluate(input)])),
   }
 }

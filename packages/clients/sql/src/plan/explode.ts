@@ -1,11 +1,15 @@
 /** `explode(items)` makes a row for each item. */
+
 import { SqlError } from '../errors.ts'
+import { spend } from '../functions/work.ts'
 import { type CallExpression, type Expression, isStar, type Select, type Value } from '../language/syntax.ts'
 import { itemOf } from '../types/type.ts'
 import { checkKind, fitting } from './calls.ts'
 import { type Context, guarded } from './context.ts'
 import { compiled, type Meaning } from './evaluate.ts'
 import type { Row, Rows } from './row.ts'
+
+const STEPS_OF_A_ROW = 30
 
 interface Explosion {
   /** As in ksqlDB, several arrays go side by side, and the shorter ones end with nulls. */
@@ -29,6 +33,7 @@ export function explosion({ items }: Select, context: Context): Explosion | null
     rows: (rows) => {
       const all = arrays.map((array) => array.items(rows))
       const length = Math.max(...all.map((one) => one.length))
+      spend(length * (STEPS_OF_A_ROW + all.length))
       return Array.from({ length }, (_, at) => [
         ...rows,
         { value: all.map((one) => one[at] ?? null) } as unknown as Row,

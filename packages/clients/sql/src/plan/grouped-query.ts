@@ -10,14 +10,15 @@ import {
 import { SqlError } from '../errors.ts'
 import { keyOf } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
+import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, WindowClause } from '../language/syntax.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
-import { type Context, guarded, type KeyPart, keyValues, RESULTS_STORE } from './context.ts'
+import { type Context, guarded, type KeyPart, keyValues, ofRow, RESULTS_STORE } from './context.ts'
 import { compiled, condition } from './evaluate.ts'
 import { type Contribution, type Group, Grouping, type State } from './group.ts'
 import type { Relation } from './join.ts'
 import { type Projection, projection } from './projection.ts'
-import type { Result, Window } from './row.ts'
+import type { Result, Rows, Window } from './row.ts'
 
 export interface Output extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
@@ -37,12 +38,16 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
   const { row, ...columns } = projection(select.items, context, { meaning, keys, expand })
   const isWanted = having === null ? () => true : guarded(context, condition(having, meaning), having.text)
   const order = orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
+  // The windows of a record share its budget.
+  const steps = MAX_STEPS / (window === null ? 1 : Math.ceil(window.sizeMs / window.advanceMs))
   const stored = (state: unknown, window?: Window): Result => {
     const group: Group = { ...(state as State), window }
     const gone = { row: null, order: [], key: group.values, ...(window && { window }) }
-    return isWanted(group) === true
-      ? { ...gone, row: row(group, group.values), order: order.map((one) => one(group)) }
-      : gone
+    const result = (): Result =>
+      isWanted(group) === true
+        ? { ...gone, row: row(group, group.values), order: order.map((one) => one(group)) }
+        : gone
+    return ofRow(context, result, gone, steps)
   }
   // The state does not know its window.
   const alwaysCounts = having === null || /window/i.test(having.text)
@@ -50,7 +55,8 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
     (how: 'add' | 'remove') =>
     (_key: string, one: Contribution, old: State): State => {
       const state = grouping.change(how, one, old)
-      return alwaysCounts || state.wasShown === true || isWanted(state) !== true ? state : { ...state, wasShown: true }
+      if (alwaysCounts || state.wasShown === true) return state
+      return ofRow(context, () => isWanted(state), null, steps) === true ? { ...state, wasShown: true } : state
     }
   const resultsOf = (key: string, state: State | null, window?: Window): [string, Result][] => {
     const types = keys.map(({ type }) => type)
@@ -65,19 +71,21 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
   }
   const initial = (): State => grouping.initial()
   const hasGroup = (_key: string, { values }: Contribution): boolean => !values.includes(null)
+  const contribution = (rows: Rows): Contribution =>
+    ofRow(context, () => grouping.contribution(rows), { values: [null], args: [] })
   const table = (states: KTable<string, State>): Output => {
     const results = states.toStream().flatMap((key, state) => resultsOf(key, state), { name: 'select' })
     return { ...columns, results, stored }
   }
   if ('table' in relation) {
     const groups = relation.table
-      .mapValues((rows) => grouping.contribution(rows), { name: 'group' })
+      .mapValues(contribution, { name: 'group' })
       .filter(hasGroup, { name: 'has-group' })
       .groupBy((_key, one) => [keyOf(one.values), one], { name: 'groups' })
     return table(groups.aggregate(initial, change('add'), change('remove'), { store: RESULTS_STORE }))
   }
   const groups = relation.stream
-    .mapValues((rows) => grouping.contribution(rows), { name: 'group' })
+    .mapValues(contribution, { name: 'group' })
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, one) => keyOf(one.values), { name: 'groups' })
   if (window === null) return table(groups.aggregate(initial, change('add'), { store: RESULTS_STORE }))
@@ -110,7 +118,7 @@ function windowed(
   { type, sizeMs, advanceMs, graceMs, retentionMs }: WindowClause,
   { initial, add, merge }: Functions,
 ): KTable<Windowed<string>, State> {
-  const options = { store: RESULTS_STORE, retentionMs: Math.max(retentionMs ?? 0, sizeMs + graceMs) }
+  const options = { store: RESULTS_STORE, retentionMs: retentionMs ?? sizeMs + graceMs }
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)
     : groups.windowedBy(new TimeWindows({ sizeMs, advanceMs, graceMs })).aggregate(initial, add, options)

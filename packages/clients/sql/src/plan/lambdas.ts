@@ -1,6 +1,8 @@
 /** `transform`, `filter` and `reduce`, for arrays and maps. */
+
 import { SqlError } from '../errors.ts'
 import { asText } from '../functions/text.ts'
+import { paid, spend } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { ANY, arrayOf, commonType, itemOf, type SqlType, STRING } from '../types/type.ts'
 import { checkKind, fitting } from './calls.ts'
@@ -12,26 +14,6 @@ export const LAMBDA_FUNCTIONS: readonly string[] = ['transform', 'filter', 'redu
 
 const FORMS =
   'transform(array, x => ...), transform(map, (k, v) => ..., (k, v) => ...), filter(array, x => ...), reduce(array, 0, (sum, x) => ...)'
-
-/** Lambdas inside each other multiply their work, so those of one expression share a budget for each row. */
-const MAX_STEPS = 2_000_000
-const work = { depth: 0, steps: 0 }
-
-function counted(run: () => Value): Value {
-  if (work.depth++ === 0) work.steps = 0
-  try {
-    return run()
-  } finally {
-    work.depth--
-  }
-}
-
-/** A call costs one step, and one for each item or each 16 characters that it returns. */
-function spend(result: Value): Value {
-  work.steps += 1 + (Array.isArray(result) ? result.length : typeof result === 'string' ? result.length / 16 : 0)
-  if (work.steps > MAX_STEPS) throw new SqlError(`its lambdas need more than ${MAX_STEPS} steps`)
-  return result
-}
 
 interface Lambda<Input> {
   readonly type: SqlType
@@ -66,9 +48,8 @@ export function withLambda<Input>(
       const given = all.evaluate(input)
       if (given === null) return null
       const value = fitting(kind, given, args[0]!, name)
-      return counted(() =>
-        use(input, isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])),
-      )
+      const items = isMap ? Object.entries(value as JsonObject) : (value as readonly Value[]).map((one) => [one])
+      return use(input, items)
     },
   })
   const collected = (items: Value[][]): Value =>
@@ -101,10 +82,11 @@ function bound<Input>(
   // An evaluation never waits, so all calls can share this.
   let current: readonly Value[] = []
   const indexOf = (name: string): number => names!.findIndex(({ text }) => text.toUpperCase() === name.toUpperCase())
-  const usesParameter = (expression: Expression): boolean =>
-    expression.type === 'column'
-      ? indexOf(expression.path[0]) >= 0
-      : expression.type === 'call' && expression.args.some(usesParameter)
+  const usesParameter = (expression: Expression): boolean => {
+    spend(1)
+    if (expression.type === 'column') return indexOf(expression.path[0]) >= 0
+    return expression.type === 'call' && expression.args.some(usesParameter)
+  }
   const special = (expression: Expression): Typed<Input> | undefined => {
     if (!usesParameter(expression)) return meaning.special?.(expression)
     if (expression.type !== 'column') return undefined
@@ -118,7 +100,8 @@ function bound<Input>(
     type,
     run: (input, values) => {
       current = values
-      return spend(evaluate(input))
+      spend(4 + args[0]!.text.length / 16)
+      return paid(evaluate(input))
     },
   }
 }

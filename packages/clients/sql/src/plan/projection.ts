@@ -1,7 +1,9 @@
 /** The columns of a result: their names, their types, and which of them are the key. */
+
 import { type Column, isTyped } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
+import { paid } from '../functions/work.ts'
 import {
   declaredName,
   type Expression,
@@ -87,12 +89,12 @@ export function projection<Input>(
     evaluate,
   }: Selected<Input>): ((input: Input, key: readonly Value[]) => Value) => {
     const at = keyNames.indexOf(name)
-    if (!meaning.isTyped) return evaluate
-    if (at >= 0) return (_input, key) => key[at] ?? null
+    if (!meaning.isTyped) return (input) => paid(evaluate(input))
+    if (at >= 0) return (_input, key) => paid(key[at] ?? null)
     return guarded(context, { type, evaluate: (input: Input) => coerced(evaluate(input), type, 'the result') }, text)
   }
   const readers = parts.map(({ columns, fields }): ((input: Input, key: readonly Value[]) => [string, Value][]) => {
-    if (fields !== undefined) return (input) => Object.entries(fields(input))
+    if (fields !== undefined) return (input) => Object.entries(paid(fields(input)))
     const values = columns.map((column) => [column.name, valueOf(column)] as const)
     return (input, key) => values.map(([name, value]) => [name, value(input, key)])
   })

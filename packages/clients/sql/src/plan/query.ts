@@ -4,8 +4,10 @@ import type { Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
-import { type Expression, isStar, type Select, type SourceKind } from '../language/syntax.ts'
-import { type Context, guarded, identity, type KeyPart, keyValues, RESULTS_STORE } from './context.ts'
+import { TooMuchWork, withBudget } from '../functions/work.ts'
+import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
+import { coerced } from '../types/coerce.ts'
+import { type Context, guarded, identity, type KeyPart, keyValues, ofRow, RESULTS_STORE } from './context.ts'
 import { compiled, condition, type Meaning } from './evaluate.ts'
 import { explosion } from './explode.ts'
 import { hasAggregate } from './group.ts'
@@ -41,8 +43,9 @@ export interface PlanOptions {
 /** Makes a topology that computes the query. Throws SqlError. */
 export function planned(given: Select, options: PlanOptions): Planned {
   try {
-    return plan(given, options)
+    return withBudget(() => plan(given, options))
   } catch (error) {
+    if (error instanceof TooMuchWork) throw new SqlError('the query is too large. Split it into several')
     // For example, a window of the size 0.
     throw error instanceof StreamsError ? new SqlError(error.message) : error
   }
@@ -95,7 +98,7 @@ function plan(given: Select, { sources, read, now, onProblem, life }: PlanOption
   })
   const changes = chosen.table
     .toStream()
-    .mapValues((rows, key) => (rows === null ? gone(key) : resultsOf(rows)[0]!), { name: 'select' })
+    .mapValues((rows, key) => (rows === null ? undefined : resultsOf(rows)[0]) ?? gone(key), { name: 'select' })
   return finish({ ...columns, ...(life === 'persistent' ? kept(changes) : { results: changes, stored: null }) }, keys)
 }
 
@@ -157,7 +160,7 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
     expand: (star) => allColumns(star, context, keys),
   })
   const order = select.orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
-  const resultsOf = (rows: Rows): Result[] => {
+  const computed = (rows: Rows): Result[] => {
     const key = keys.map((part) => part.evaluate(rows))
     return (exploding?.rows(rows) ?? [rows]).map((one) => ({
       row: row(one, key),
@@ -165,7 +168,7 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
       key,
     }))
   }
-  return { ...columns, resultsOf }
+  return { ...columns, resultsOf: (rows: Rows): Result[] => ofRow(context, () => computed(rows), []) }
 }
 
 function wanted({ where }: Select, context: Context): (rows: Rows) => boolean {
@@ -189,9 +192,10 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
     .map((expression, at) => {
       const typed = compiled(expression, context.meaning)
       const name = ownName(expression, context) ?? `KSQL_COL_${at}`
+      const evaluate = (rows: Rows): Value => coerced(typed.evaluate(rows), typed.type, 'the key')
       return {
         ...typed,
-        evaluate: guarded(context, typed, expression.text),
+        evaluate: guarded(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),
         name,
         identities: [identity(expression, context.scope)],
       }

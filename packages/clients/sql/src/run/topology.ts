@@ -98,11 +98,11 @@ function encoding(
               row: Object.fromEntries(entries.map(([name, value]) => [named(columns, name)?.name ?? name, value])),
             }
       writer ??= await writerFor(sink, environment.registry)
-      const { key, value } = await writer(result, id)
       // The result has other schemas than the record that it comes from.
       const outdated = [headerName('value'), ...(result.id === undefined || isTyped(sink) ? [headerName('key')] : [])]
       const others = Object.fromEntries(Object.entries(headers).filter(([name]) => !outdated.includes(name)))
       try {
+        const { key, value } = await writer(result, id)
         const { column = '', pattern = null } = (ownsSink && sink.timestamp) || {}
         const time =
           column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)

@@ -1,7 +1,7 @@
 /** Gives a value from a record or an expression the form of a type. */
 import { Decimal } from '@ottla/base'
 import { MASKED } from '@ottla/schema'
-import { BadRecord } from '../errors.ts'
+import { BadRecord, SqlError } from '../errors.ts'
 import type { Numeric } from '../functions/define.ts'
 import { checked, isNumber, rounded, simplest } from '../functions/numbers.ts'
 import { described } from '../functions/other.ts'
@@ -14,8 +14,13 @@ import { type Field, type SqlType, typeText } from './type.ts'
 /** Numbers in strings count, and JSON is a string. A mask fits each type. Throws BadRecord. */
 export function coerced(value: Value, type: SqlType, path: string): Value {
   if (value === null || value === MASKED) return value
-  const result = converted(value, type, path)
-  if (result !== null) return result
+  try {
+    const result = converted(value, type, path)
+    if (result !== null) return result
+  } catch (error) {
+    // For example, a number has too many digits.
+    if (error instanceof BadRecord || !(error instanceof SqlError || error instanceof RangeError)) throw error
+  }
   throw new BadRecord(`${path} is ${described(value)}, which is no ${typeText(type)}`)
 }
 
@@ -42,7 +47,7 @@ function converted(value: Exclude<Value, null>, type: SqlType, path: string): Va
     case 'BIGINT':
       return integerOf(value, type.kind === 'INTEGER' ? 32 : 64)
     case 'DOUBLE': {
-      const number = ['NaN', 'Infinity', '-Infinity'].includes(value as string) ? value : numberOf(value)
+      const number = isNotFinite(value) ? value : numberOf(value)
       return number === null ? null : Number(number)
     }
     case 'DECIMAL':
@@ -67,6 +72,10 @@ function converted(value: Exclude<Value, null>, type: SqlType, path: string): Va
   }
 }
 
+export function isNotFinite(value: Value): boolean {
+  return value === 'NaN' || value === 'Infinity' || value === '-Infinity'
+}
+
 /** A time gives its ms. null if the value does not have the form of a number. */
 export function numberOf(value: Value): Numeric | null {
   if (isNumber(value)) return value
@@ -80,7 +89,9 @@ function integerOf(value: Value, bits: number): Value {
   const whole = number === null ? null : rounded(number, 0, 'down')
   if (whole === null || (typeof whole === 'number' && !Number.isFinite(whole))) return null
   const limit = 2 ** (bits - 1)
-  return (whole as number) >= -limit && (whole as number) < limit ? whole : null
+  if ((whole as number) < -limit || (whole as number) >= limit) return null
+  // Otherwise it would go on as a floating-point number.
+  return typeof whole === 'number' && !Number.isSafeInteger(whole) ? BigInt(whole) : whole
 }
 
 function decimalOf(number: Numeric | null, precision: number | undefined, scale = 0): Value {
