@@ -2,7 +2,7 @@
 
 import { undeclared } from './catalog/source.ts'
 import { SqlError, withPlace } from './errors.ts'
-import { paid, withBudget } from './functions/work.ts'
+import { paid, TooMuchWork, withBudget } from './functions/work.ts'
 import { Cursor } from './language/cursor.ts'
 import { expression } from './language/expressions.ts'
 import type { Expression, Value } from './language/syntax.ts'
@@ -11,7 +11,7 @@ import type { Row } from './plan/row.ts'
 import { Scope } from './plan/scope.ts'
 
 export { stringOrBytes } from './functions/text.ts'
-export { type Expression, type Row, SqlError, type Value }
+export { type Expression, type Row, SqlError, TooMuchWork, type Value }
 
 export interface RecordExpression {
   readonly tree: Expression

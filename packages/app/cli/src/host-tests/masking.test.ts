@@ -128,6 +128,13 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
   await producer.send('json.dlq', { value: framed(2, ADA) })
   expect(await exported('json.dlq/export')).toEqual([SHOWN, SHOWN])
   expect(await output('sql', 'select * from `json.dlq`', '-e', ...alice)).toBe(`${SHOWN}\n${SHOWN}\n`)
+  const inHeader =
+    "create stream s (id string, why bytes header('__dlq.errors.message')) with (kafka_topic = 'json.dlq', format = 'json');"
+  for (const reason of [
+    "select _headers['__dlq.errors.message'] as why from `json.dlq`",
+    `${inHeader} select from_bytes(why, 'utf8') as \`why\` from s`,
+  ])
+    expect(await output('sql', `${reason} limit 1`, ...alice)).toBe(`{"why":"${MASKED}"}\n`)
   expect(await api('json.dlq/export')).not.toContain('secret')
   expect(await api('json.dlq/failures')).toContain(`"reason":"${MASKED}"`)
 
@@ -146,6 +153,12 @@ it('a scan proposes tags, and then only a user with the permission sees these fi
     expect(shown).toMatch(new RegExp(`${MASKED}|${btoa(MASKED)}`))
     for (const plain of ['secret', btoa(EMAIL), framed(id, ADA).toString('base64')]) expect(shown).not.toContain(plain)
   }
+  const asWindow =
+    "create stream s (n int) with (kafka_topic = 'keyed', value_format = 'json', window_type = 'session');"
+  expect(await run('sql', `${asWindow} select windowstart, windowend from s`, ...alice)).toMatchObject({
+    out: '',
+    err: expect.stringContaining('add --unmask') as unknown,
+  })
   expect(await exported('keyed/export?filter=secret')).toEqual([])
 
   const end = new AbortController()

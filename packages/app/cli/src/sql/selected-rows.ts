@@ -2,8 +2,10 @@
 import type { Kafka } from '@ottla/client'
 import type { McpOptions } from '@ottla/mcp'
 import type { RegistryClient } from '@ottla/schema'
-import { Catalog, type JsonObject, jsonText, parse, Query } from '@ottla/sql'
+import { Catalog, type JsonObject, jsonText, parse, Query, SqlError } from '@ottla/sql'
 import { changes } from './views.ts'
+
+const MAX_BYTES = 256 * 1024 * 1024
 
 /** A number that JavaScript would round becomes a string, as in the other results. */
 function exactNumbers(_: string, value: unknown, context?: { readonly source?: string }): unknown {
@@ -26,12 +28,25 @@ export async function selectedRows(
   const notes = new Set<string>()
   const onMask = (topic: string): void => void notes.add(`The query sees only masks in the tagged fields of ${topic}`)
   const onProblem = (message: string): void => void notes.add(message)
-  const query = await Query.open(statement, Catalog.EMPTY, { kafka, registry, onMask, onProblem }, { exit: true })
+  let keptBytes = 0
+  const onMemory = (bytes: number): void => {
+    if (bytes + keptBytes > MAX_BYTES) throw new SqlError('the query needs too much memory. Read fewer or smaller rows')
+  }
+  const query = await Query.open(
+    statement,
+    Catalog.EMPTY,
+    { kafka, registry, onMask, onProblem },
+    { exit: true, onMemory },
+  )
   const rows: object[] = []
   const full = new AbortController()
   const keep = async (more: readonly JsonObject[]): Promise<void> => {
-    for (const row of more.slice(0, limit + 1 - rows.length))
-      rows.push(JSON.parse(jsonText(row), exactNumbers) as object)
+    for (const row of more.slice(0, limit + 1 - rows.length)) {
+      const json = jsonText(row)
+      keptBytes += json.length
+      onMemory(0)
+      rows.push(JSON.parse(json, exactNumbers) as object)
+    }
     if (rows.length > limit) full.abort()
   }
   await query.run(changes(keep, query), AbortSignal.any([signal, full.signal]))

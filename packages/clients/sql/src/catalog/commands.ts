@@ -43,6 +43,8 @@ export async function commandOf(
   await check?.(command)
   if (command.type === 'create')
     await prepare(command.source, command.query, (statement as Create).properties, environment)
+  // The account that runs the query must not register a schema that its author may not.
+  if (command.type === 'insert') await writerFor(command.query.sink, environment.registry)
   if ('query' in command && command.query !== null) await commitStart(command.query, environment)
   return command
 }

@@ -1,5 +1,5 @@
 /** Makes the rows of a source from its records. */
-import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
+import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
 import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
@@ -7,13 +7,11 @@ import { timeOf } from '../functions/time.ts'
 import { parsedTime } from '../functions/time-patterns.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject, type Row, type Window } from '../plan/row.ts'
-import type { RecordReader } from '../run/records.ts'
+import type { RecordReader, Stored } from '../run/records.ts'
 import { coerced, coercedFields } from '../types/coerce.ts'
 import { BIGINT } from '../types/type.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { windowSize } from './writer.ts'
-
-export type Stored = Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>
 
 /**
  * Resolves to null for a record that does not fit a declared source, and reports it. Rejects with SqlError for all
@@ -27,11 +25,11 @@ export async function rowOf(
 ): Promise<Row | null> {
   const { topic, key, timestamp, partition, offset, headers } = record
   try {
-    const value = record.value && (await valueIn(source, record.value, headers, reader))
+    const value = record.value && (await valueIn(source, record.value, record, reader))
     const plain = { id: key && key.toString('latin1'), value, time: timestamp, partition, offset }
     const row = {
       ...plain,
-      ...(reader.readsDetails && detailsOf(record)),
+      ...(reader.readsDetails && detailsOf(await reader.shownHeaders(record), record.value)),
       ...(isTyped(source)
         ? await keyIn(source, key, headers, reader)
         : { key: [key && (await reader.key(topic, key, headers))] }),
@@ -46,23 +44,24 @@ export async function rowOf(
   }
 }
 
-function detailsOf({ headers, value }: Stored): Pick<Row, 'headers' | 'size'> {
+function detailsOf(headers: RecordHeaders, value: Buffer | null): Pick<Row, 'headers' | 'size'> {
   const last = Object.entries(headers).map(
     ([name, values]) => [name, [values].flat().at(-1)?.toString() ?? null] as const,
   )
   return { headers: Object.fromEntries(last), size: value?.length ?? 0 }
 }
 
-async function valueIn(source: Source, bytes: Buffer, headers: RecordHeaders, reader: RecordReader): Promise<Value> {
+async function valueIn(source: Source, bytes: Buffer, record: Stored, reader: RecordReader): Promise<Value> {
+  const { headers } = record
   if (source.value.format === 'AUTO') return await reader.value(source.topic, bytes, headers)
   const values = await columnsIn(source, 'value', valueColumns(source), bytes, headers, reader)
   const ofHeaders = source.columns.filter(({ role }) => role === 'header')
-  return (
-    values && {
-      ...values,
-      ...Object.fromEntries(ofHeaders.map((column) => [column.name, headerValue(column, headers)])),
-    }
-  )
+  if (values === null || ofHeaders.length === 0) return values
+  const shown = await reader.shownHeaders(record)
+  return {
+    ...values,
+    ...Object.fromEntries(ofHeaders.map((column) => [column.name, headerValue(column, shown)])),
+  }
 }
 
 async function keyIn(
@@ -73,6 +72,9 @@ async function keyIn(
 ): Promise<Pick<Row, 'key' | 'window'>> {
   const [columns, size] = [keyColumns(source), windowSize(source)]
   if (size > (bytes?.length ?? 0)) throw new BadRecord('the key has no window')
+  // A declaration could call the end of any key a window.
+  if (size > 0 && (await reader.isMasked(source.topic, bytes, headers, 'key')))
+    throw new SqlError('the key has tagged fields, and its window is a part of it. To read it, add --unmask')
   const inner = columns.length === 0 ? null : (bytes?.subarray(0, bytes.length - size) ?? null)
   const values = inner && (await columnsIn(source, 'key', columns, inner, headers, reader))
   const key = columns.map(({ name }) => values?.[name] ?? null)

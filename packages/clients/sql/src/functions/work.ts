@@ -13,14 +13,16 @@ export class TooMuchWork extends SqlError {}
 
 let left: number | null = null
 
-/** Everything inside shares these steps. Inside of another budget, that one counts. */
-export function withBudget<T>(work: () => T, steps: number = MAX_STEPS): T {
+/** Everything inside shares these steps. Inside of another budget, that one counts. `onEnd` gets the spent steps. */
+export function withBudget<T>(work: () => T, steps: number = MAX_STEPS, onEnd?: (spent: number) => void): T {
   if (left !== null) return work()
   left = steps
   try {
     return work()
   } finally {
+    const spent = steps - left
     left = null
+    onEnd?.(spent)
   }
 }
 

@@ -2,7 +2,7 @@ import type { KStream, StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
-import { hasBudget, paid, spend, TooMuchWork, withBudget } from '../functions/work.ts'
+import { hasBudget, MAX_STEPS, paid, spend, TooMuchWork, withBudget } from '../functions/work.ts'
 import type { Expression, Value } from '../language/syntax.ts'
 import { coerced } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
@@ -22,6 +22,7 @@ export interface Context {
   /** Reads the source number `at`. */
   readonly read: (at: number) => KStream<string, Row>
   readonly onProblem: (message: string) => void
+  readonly onSteps?: ((steps: number) => void) | undefined
 }
 
 /** A part of the key of a result. */
@@ -34,13 +35,13 @@ export interface KeyPart extends Typed<Rows> {
 
 /** As in ksqlDB, an expression over declared sources that fails is null, and the failure is reported. */
 export function guarded<Input>(
-  { scope, onProblem }: Context,
+  { scope, onProblem, onSteps }: Context,
   { evaluate }: Typed<Input>,
   text: string,
 ): (input: Input) => Value {
   return (input) => {
     try {
-      return withBudget(() => paid(evaluate(input)))
+      return withBudget(() => paid(evaluate(input)), MAX_STEPS, onSteps)
     } catch (error) {
       // The owner of a budget decides what happens without it.
       if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof TooMuchWork && hasBudget())) throw error
@@ -54,9 +55,9 @@ export function guarded<Input>(
 const STEPS_OF_A_PROBLEM = 500
 
 /** All expressions for a row share one budget. Beyond it, a row of a declared source is skipped and reported. */
-export function ofRow<T>({ scope, onProblem }: Context, work: () => T, skipped: T, steps?: number): T {
+export function ofRow<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
   try {
-    return withBudget(work, steps)
+    return withBudget(work, steps, onSteps)
   } catch (error) {
     if (!scope.isTyped || !(error instanceof TooMuchWork)) throw error
     onProblem(`skipped a row: ${error.message}`)

@@ -36,6 +36,8 @@ export interface PlanOptions {
   readonly now: () => number
   /** Gets the failures that do not stop the query. */
   readonly onProblem: (message: string) => void
+  /** Gets the steps of each evaluation. It can end the query with an error that is no SqlError. */
+  readonly onSteps?: ((steps: number) => void) | undefined
   /** `ends`: the caller can sort the rows. `persistent`: each table has a store. */
   readonly life: 'ends' | 'goes on' | 'persistent'
 }
@@ -51,12 +53,12 @@ export function planned(given: Select, options: PlanOptions): Planned {
   }
 }
 
-function plan(given: Select, { sources, read, now, onProblem, life }: PlanOptions): Planned {
+function plan(given: Select, { sources, read, now, onProblem, onSteps, life }: PlanOptions): Planned {
   const scope = new Scope(given, sources)
   const select = scope.isTyped ? given : withWindowStart(given)
   const builder = new StreamsBuilder({ value: typedJson })
   const meaning: Meaning<Rows> = { column: (column) => scope.column(column), now, isTyped: scope.isTyped }
-  const base: Context = { builder, scope, meaning, read: (at) => read(builder, at), onProblem }
+  const base: Context = { builder, scope, meaning, read: (at) => read(builder, at), onProblem, onSteps }
   const [first, isGrouped] = [scope.sources[0]!, hasGroups(select)]
   const kind = isGrouped ? 'table' : first.kind
   checkClauses(select, kind, life)

@@ -1,6 +1,8 @@
 /** A pull query by key, from the store of a table. */
+
 import { type Column, keyColumns } from '../catalog/source.ts'
 import { SqlError, withPlace } from '../errors.ts'
+import { MAX_STEPS } from '../functions/work.ts'
 import type { Expression, Statement, Value } from '../language/syntax.ts'
 import { planned } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
@@ -11,15 +13,18 @@ import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
 import type { RunningQuery } from './persistent-query.ts'
 import { ResultTable } from './result-table.ts'
+import { Turns } from './turns.ts'
 
 const MAX_KEYS = 1000
+/** For more, `Query` has a budget of memory, and can be ended. */
+const MAX_BYTES = 4 * 1024 * 1024
 /** The store does not have these. */
 const OF_RECORDS = /\b(?:row(?:time|partition|offset)|_(?:time|partition|offset|key|headers|size))\b/i
 
 /**
  * `statement` selects from the table that `running` fills. Resolves to null unless its `where` gives each key column
  * with `=` or `in`. Then `Query` can read the topic instead. So it must for a table with
- * tagged fields. The caller checks the permission to read.
+ * tagged fields, and for a large result. The caller checks the permission to read.
  */
 export async function pull(
   { select, text }: Extract<Statement, { type: 'select' }>,
@@ -30,7 +35,8 @@ export async function pull(
   if (!running.hasStore || select.emit !== null || select.joins.length > 0 || OF_RECORDS.test(text)) return null
   const now = (): number => environment.kafka.engine.world.clock.now()
   const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, life: 'ends' } as const
-  const plan = withPlace(text, () => planned(select, options))
+  let steps = 0
+  const plan = withPlace(text, () => planned(select, { ...options, onSteps: (more) => void (steps += more) }))
   const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
   const reader = await queryReader(text, [sink.topic], { ...environment, onMask: undefined })
@@ -41,12 +47,16 @@ export async function pull(
     (all, values) => all.flatMap((key) => values!.map((value) => [...key, value])),
     [[]],
   )
-  const table = new ResultTable(plan.select)
+  const table = new ResultTable(plan.select, true)
   plan.results.forEach((key, result) => void table.change(key, result))
   const topology = new LocalTopology(plan.builder.build())
+  const turns = new Turns(environment.kafka.engine.world.clock)
   for (const key of keys) {
-    for (const row of await running.rows(key))
+    for (const row of await running.rows(key)) {
       await topology.process(0, { ...row, value: coercedFields(row.value as JsonObject, sink.columns) })
+      if (table.bytes > MAX_BYTES || steps > MAX_STEPS) return null
+      if (turns.isOver) await turns.pause()
+    }
   }
   return { columns: plan.columns, rows: table.rows() }
 }

@@ -5,6 +5,7 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
 import { SqlError, withPlace } from '../errors.ts'
 import { rowOf } from '../formats/reader.ts'
+import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
 import { type Planned, planned } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
@@ -16,9 +17,18 @@ import { queryReader } from './masking.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
 import { TimeOrder } from './time-order.ts'
+import { Turns } from './turns.ts'
 
-const TURN_MS = 5
+/** A join can make many rows of one record, and other work waits until all are done. */
+const MAX_STEPS_OF_RECORD = 4 * MAX_STEPS
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
+
+class TooManyRows extends Error {}
+
+/** For the current record. */
+interface Work {
+  steps: number
+}
 
 export interface Progress {
   readonly topic: string
@@ -73,6 +83,7 @@ export class Query {
   #results: (readonly [key: string, result: Result])[] = []
   #changes: JsonObject[] = []
   readonly #onMemory: OpenOptions['onMemory']
+  readonly #work: Work
   #stateBytes = 0
   /** Of the results and the changes. */
   #waitingBytes = 0
@@ -91,17 +102,24 @@ export class Query {
     const now = (): number => environment.kafka.engine.world.clock.now()
     const ends = exit || select.emit === null
     const options = { sources: inputs.sources, read: localRows, now, onProblem: environment.onProblem }
-    const plan = withPlace(text, () => planned(select, { ...options, life: ends ? 'ends' : 'goes on' }))
+    const work = { steps: 0 }
+    const count = (steps: number): void => {
+      work.steps += steps
+      if (work.steps > MAX_STEPS_OF_RECORD) throw new TooManyRows('the rows of this record need too many steps')
+    }
+    const plan = withPlace(text, () =>
+      planned(select, { ...options, onSteps: onMemory && count, life: ends ? 'ends' : 'goes on' }),
+    )
     // As in ksqlDB, the limit of a push query counts its changes.
     const isLog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
-    return new Query(plan, inputs, environment, { ends, isLog, onMemory })
+    return new Query(plan, inputs, environment, { ends, isLog, onMemory, work })
   }
 
   private constructor(
     plan: Planned,
     inputs: Inputs,
     environment: Environment,
-    { ends, isLog, onMemory }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory'] },
+    { ends, isLog, onMemory, work }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: Work },
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
@@ -110,6 +128,7 @@ export class Query {
     this.ends = ends
     this.#rows = new ResultTable(select, onMemory !== undefined)
     this.#onMemory = onMemory
+    this.#work = work
     this.table = !isLog && (kind === 'table' || select.orderBy.length > 0) ? this.#rows : null
     this.#environment = environment
     this.#inputs = inputs
@@ -192,16 +211,15 @@ export class Query {
     isCaughtUp: boolean,
   ): Promise<ConsumerRecord | null> {
     const { sources, reader } = this.#inputs
-    const { clock } = this.#environment.kafka.engine.world
-    let turnEndMs = clock.monotonic() + TURN_MS
+    const turns = new Turns(this.#environment.kafka.engine.world.clock)
     for (const record of records) {
-      if (this.#onMemory !== undefined && clock.monotonic() > turnEndMs) {
+      if (this.#onMemory !== undefined && turns.isOver) {
         await this.#passOn(view, isCaughtUp)
-        await new Promise<void>((resolve) => clock.defer(resolve))
+        await turns.pause()
         if (this.#signal?.aborted === true) break
-        turnEndMs = clock.monotonic() + TURN_MS
       }
       if (this.#isFull) break
+      this.#work.steps = 0
       for (const at of numbers) {
         if (sources[at]!.topic !== record.topic) continue
         if (at === 0) this.#progress.records++
@@ -244,6 +262,6 @@ function distinct(ranges: readonly PartitionRange[]): PartitionRange[] {
 /** Names the record that does not fit the query. */
 function explained(error: unknown, { topic, partition, offset }: ConsumerRecord): unknown {
   const cause = error instanceof ProcessingError ? error.cause : error
-  if (!(cause instanceof SqlError)) return error
+  if (!(cause instanceof SqlError || cause instanceof TooManyRows)) return error
   return new SqlError(`${topic}, partition ${partition}, offset ${offset}: ${cause.message}`)
 }

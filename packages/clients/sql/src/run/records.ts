@@ -1,5 +1,5 @@
-import type { RecordHeaders } from '@ottla/client'
-import { originOf } from '@ottla/client/dead-letter-headers'
+import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
+import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
   decoded,
   framed,
@@ -20,6 +20,8 @@ import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { ANY, type SqlType } from '../types/type.ts'
+
+export type Stored = Pick<ConsumerRecord, 'topic' | 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>
 
 type Part = 'key' | 'value'
 type Named = NonNullable<ReturnType<typeof namedSchema>>
@@ -78,6 +80,18 @@ export class RecordReader {
     const [source, named] = [{ topic, part, headers }, bytes && nameIn(bytes, part, headers)]
     const hasSchema = named !== null && (await this.#decoded(source, named, true)) !== undefined
     return (await this.#maskOf(source, hasSchema ? named : null)) !== null
+  }
+
+  /** The reason of a dead letter can quote its record, so a tag masks it too. */
+  async shownHeaders({ topic, key, value, headers }: Stored): Promise<RecordHeaders> {
+    const all = Object.entries(headers)
+    const quotes = ([name, values]: (typeof all)[number]): boolean =>
+      [values].flat().some((one) => quotesRecord({ key: name, value: one }))
+    if (!all.some(quotes)) return headers
+    const isTagged =
+      (await this.isMasked(topic, value, headers, 'value')) || (await this.isMasked(topic, key, headers, 'key'))
+    if (!isTagged) return headers
+    return Object.fromEntries(all.map((one) => (quotes(one) ? [one[0], Buffer.from(MASKED)] : one)))
   }
 
   /** The type of the schema of a value that was read. `ANY` if it has none. */

@@ -134,6 +134,7 @@ it('deletes a row of a table only if it was there, and finds rows by their key i
   expect(await pulled('select * from hours where account = 1 and windowstart < 5')).toEqual([
     { ACCOUNT: 1, WINDOWSTART: 0, WINDOWEND: 3_600_000, N: 2 },
   ])
+  expect(await pulled("select lpad('', 5000000, 'a') from rich where account = 2")).toBeUndefined()
   expect(await pulled('select * from rich where account = 2 or total > 0')).toBeUndefined()
 })
 

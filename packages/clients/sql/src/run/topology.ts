@@ -1,4 +1,5 @@
 /** The topology of a persistent query. */
+
 import { bytes, partitionOfKey, type Serde, topic } from '@ottla/client'
 import { headerName } from '@ottla/schema'
 import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
@@ -14,6 +15,7 @@ import type { Result, Row } from '../plan/row.ts'
 import { named } from '../types/type.ts'
 import { type Environment } from './environment.ts'
 import { copyReader } from './masking.ts'
+import { Turns } from './turns.ts'
 
 export interface QueryTopology extends Pick<Planned, 'stored'> {
   readonly topology: Topology
@@ -38,6 +40,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const { select } = parse(statement) as InsertSelect
   const reader = await copyReader(statement, [], { ...environment, unmask }, false)
   const { onProblem } = environment
+  const turns = new Turns(environment.kafka.engine.world.clock)
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const source = sources[at]!
@@ -48,11 +51,8 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
       (context) =>
       async ({ key, value, timestamp, origin, headers }) => {
         const raw = key === null ? null : Buffer.from(key, 'latin1')
-        const row = await rowOf(
-          source,
-          { ...origin, topic: source.topic, key: raw, value, timestamp, headers },
-          reader,
-          onProblem,
+        const row = await turns.inOrder(
+          rowOf(source, { ...origin, topic: source.topic, key: raw, value, timestamp, headers }, reader, onProblem),
         )
         if (row !== null) context.forward({ key, value: row, timestamp: row.time })
       }

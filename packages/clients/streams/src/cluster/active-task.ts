@@ -1,3 +1,4 @@
+import type { Clock } from '@ottla/base'
 import { type Consumer, KafkaError, type OffsetAndMetadata } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
 import type { Input } from './input.ts'
@@ -5,6 +6,8 @@ import { encodeMetadata } from './offset-metadata.ts'
 
 /** A task waits for this time at most for a partition whose next records are on their way, in ms. */
 const MAX_IDLE_MS = 1000
+/** After this time in ms, the other work of the process gets a turn, such as heartbeats. */
+const MAX_ROUND_MS = 50
 
 /**
  * A task with its input partitions. It processes the record with the lowest time first, so that joins and windows see
@@ -29,10 +32,11 @@ export class ActiveTask {
     return this.inputs.some(({ head }) => head !== null)
   }
 
-  /** Processes up to `limit` records. Returns their number. */
-  process(limit: number, consumer: Consumer, now: number): number {
+  /** Processes up to `limit` records, and fewer if they are slow. Returns their number. */
+  process(limit: number, consumer: Consumer, now: number, clock: Clock): number {
     let count = 0
     for (; count < limit && !this.task.isFull; count++) {
+      if (count % 4 === 3 && clock.monotonic() > now + MAX_ROUND_MS) break
       const input = this.#next(consumer, now)
       if (input === null) break
       this.task.process(input.take())

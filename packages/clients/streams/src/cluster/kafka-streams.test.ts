@@ -89,3 +89,22 @@ test.each(['at_least_once', 'exactly_once_v2'] as const)(
   },
   60_000,
 )
+
+test('slow steps leave turns for the other work of the process', async () => {
+  await using server = await startKafka({ topics: [{ name: 'orders', partitions: 1 }] })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  await kafka.producer().sendBatch(orders, Array(12).fill({ key: 'a', value: { region: 'EU' } }))
+  let count = 0
+  let countAtTurn = 0
+  const builder = new StreamsBuilder()
+  builder.stream(orders).forEach(() => {
+    if (count++ === 0) setImmediate(() => (countAtTurn = count))
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30)
+  })
+  const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'slow' })
+  const running = streams.run()
+  await vi.waitFor(() => expect(count).toBe(12), { timeout: 30_000 })
+  await streams.close()
+  await running
+  expect(countAtTurn).toBeLessThan(12)
+})

@@ -225,7 +225,7 @@ export class StreamThread {
     for (const input of this.#inputs.values()) input.giveBackIfStale()
     const hasWork = !this.#outbox.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#begin()
-    const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now))
+    const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now, this.#clock))
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
     await this.#outbox.send(this.#transaction)
     // The disk gets changes only after a commit.

@@ -31,6 +31,11 @@ it('limits the columns of a record together', () => {
   expect(row!.fields).toEqual(Array(20).fill(null))
 })
 
+it('shows a record for which the filter needs too much work', () => {
+  const values = [JSON.stringify({ a: 'x'.repeat(200_000) }), '{"a":"x"}']
+  expect(search(values, "regexp_extract('(?:x?){1000}[yz]', a) is not null")).toMatchObject([{ problem: TOO_LARGE }])
+})
+
 const LONG_NAME = { type: 'record', name: 'Flag', fields: [{ name: 'a'.repeat(2000), type: 'boolean' }] }
 
 it.each([

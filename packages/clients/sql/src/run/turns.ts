@@ -1,0 +1,34 @@
+import { type Clock } from '@ottla/base'
+
+const TURN_MS = 5
+
+/** Lets the other work of the process run every few ms. */
+export class Turns {
+  readonly #clock: Clock
+  #endMs: number
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#endMs = clock.monotonic() + TURN_MS
+  }
+
+  get isOver(): boolean {
+    return this.#clock.monotonic() > this.#endMs
+  }
+
+  async pause(): Promise<void> {
+    await new Promise<void>((resolve) => this.#clock.defer(resolve))
+    this.#endMs = this.#clock.monotonic() + TURN_MS
+  }
+
+  /** For results that arrive together. They are passed on in the order of the calls, with pauses. */
+  inOrder<T>(result: Promise<T>): Promise<T> {
+    const settled = result.catch(() => {})
+    this.#last = this.#last.then(async () => {
+      await settled
+      if (this.isOver) await this.pause()
+    })
+    return this.#last.then(() => result)
+  }
+}
