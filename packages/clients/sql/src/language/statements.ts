@@ -13,27 +13,51 @@ import {
 } from './syntax.ts'
 import { tokensOf } from './tokens.ts'
 import { sqlType } from './types.ts'
+import { Variables } from './variables.ts'
 
 const CREATE = "create stream orders (id int key, total double) with (kafka_topic = 'orders', value_format = 'json')"
 const INSERT = 'insert into orders (id, total) values (1, 12.5)'
 const SET = "set 'auto.offset.reset' = 'earliest'"
-/** The first words of ksqlDB's other statements. */
-const MISSING = ['alter', 'assert', 'define', 'undefine', 'pause', 'resume', 'print', 'run']
+const DETAILS = '`describe NAME` and `explain ID` have the details of one'
+/** The first words of ksqlDB's other statements, and what to do instead. */
+const MISSING: Readonly<Record<string, string | null>> = {
+  alter: 'Use `create or replace`',
+  assert: null,
+  pause: null,
+  resume: null,
+  print: 'A query can read each topic: select _key, _value from orders emit changes',
+  'run script': 'Use `ottla sql -f FILE`',
+  'create type': null,
+  'create source connector': 'Use `ottla connect create`',
+  'create sink connector': 'Use `ottla connect create`',
+  'show connectors': 'Use `ottla connect ls`',
+  'show properties': 'Each setting has its default, unless `set` or the request changes it',
+  'show streams extended': DETAILS,
+  'show tables extended': DETAILS,
+  'show queries extended': DETAILS,
+  'show topics extended': 'Use `ottla topic describe`',
+}
 
 /** Parses one statement. Throws SqlError. */
 export function parse(text: string): Statement {
   return withPlace(text, () => parsed(text))
 }
 
-/** Parses statements with `;` between them. Throws SqlError with the place in the script. */
-export function parseScript(script: string): Statement[] {
+/**
+ * Parses statements with `;` between them. Throws SqlError with the place in the script.
+ * `define` and `undefine` are not in the result. They change `values`, which has the variables by their names in upper
+ * case. The `text` of a statement has the values in place of the variables.
+ */
+export function parseScript(script: string, values: Map<string, string> = new Map()): Statement[] {
+  const variables = new Variables(values)
   return withPlace(script, () => {
     const statements: Statement[] = []
     let [from, to] = [-1, 0]
     for (const { type, text, at, end } of tokensOf(script)) {
       if (type !== 'end' && (type !== 'symbol' || text !== ';')) [from, to] = [from < 0 ? at : from, end]
       else if (from >= 0) {
-        statements.push(moved(from, () => parsed(script.slice(from, to))))
+        const whole = moved(from, () => variables.replaced(script.slice(from, to)))
+        moved(from, () => variables.define(whole) || statements.push(parsed(whole)))
         from = -1
       }
     }
@@ -59,6 +83,7 @@ function parsed(text: string): Statement {
 
 function statementOf(cursor: Cursor): StatementBody {
   if (cursor.sees('select')) return { type: 'select', select: select(cursor) }
+  refuseMissing(cursor)
   if (cursor.accept('create')) return create(cursor)
   if (cursor.accept('insert', 'into')) return insert(cursor)
   if (cursor.accept('show') || cursor.accept('list')) return show(cursor)
@@ -88,9 +113,15 @@ function statementOf(cursor: Cursor): StatementBody {
     cursor.expect('=', SET)
     return { type: 'set', name, value: cursor.text('a value in quotes', SET) }
   }
-  const missing = MISSING.find((word) => cursor.sees(word))
-  if (missing !== undefined) throw new SqlError(`ksqlDB's statement "${missing}" is not supported`, cursor.next.at)
   return cursor.fail('"select", "create", "insert", "show", "describe", "explain", "drop" or "terminate"', EXAMPLE)
+}
+
+function refuseMissing(cursor: Cursor): void {
+  const sees = (word: string, ahead: number): boolean =>
+    cursor.sees(word, ahead) || (word === 'show' && cursor.sees('list'))
+  const [words, advice] = Object.entries(MISSING).find(([first]) => first.split(' ').every(sees)) ?? []
+  if (words === undefined) return
+  throw new SqlError(`ksqlDB's statement "${words}" is not supported${advice ? `. ${advice}` : ''}`, cursor.next.at)
 }
 
 function show(cursor: Cursor): StatementBody {

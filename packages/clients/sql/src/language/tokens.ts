@@ -2,7 +2,7 @@ import { SqlError } from '../errors.ts'
 
 export interface Token {
   /** `word`: a name or keyword. `name`: a name in double quotes or backquotes. `text`: a text in single quotes. */
-  readonly type: 'word' | 'name' | 'text' | 'number' | 'symbol' | 'end'
+  readonly type: 'word' | 'name' | 'text' | 'number' | 'symbol' | 'variable' | 'end'
   /** Without quotes. */
   readonly text: string
   readonly at: number
@@ -16,6 +16,7 @@ const PATTERNS: readonly [Token['type'], RegExp][] = [
   ['number', /(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?/iy],
   ['text', /'(?:[^']|'')*'/y],
   ['name', /"(?:[^"]|"")+"|`[^`]+`/y],
+  ['variable', /\$\{\w+\}/y],
   ['symbol', /->|=>|:=|<>|!=|<=|>=|\|\||::|[-+*/%=<>(),.;[\]]/y],
 ]
 

@@ -228,7 +228,8 @@ it.each([
   ['drop table base', 'BASE is a stream'],
   ['terminate nobody', 'there is no query NOBODY'],
   ["set 'linger.ms' = '1'", 'is not supported'],
-  ['show streams;\nprint base', 'statement "print" is not supported (line 2, character 1)'],
+  ['show streams;\nprint base', 'from orders emit changes (line 2, character 1)'],
+  ['LIST STREAMS EXTENDED', '"show streams extended" is not supported. `describe NAME`'],
 ])('explains what is wrong in: %s', async (statement, message) => {
   await using script = open()
   await script.run(declare('stream base (id int key, n int)', 'base'))

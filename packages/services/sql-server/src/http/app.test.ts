@@ -96,3 +96,19 @@ it('acknowledges each row of /inserts-stream, up to the first wrong one', async 
   expect(await rowsOf(sql, 'select * from orders')).toEqual([{ ID: 1, REGION: null, TOTAL: 5 }])
   expect((await send({ target: 'missing' })).status).toBe(400)
 })
+
+it('replaces the variables of a request', async () => {
+  const { first, sql } = await setUp()
+  await sql.execute(ORDERS)
+  const [region, total] = ['region', 'total'].map((name) => `\${${name}}`)
+  const sessionVariables = { region: "EU'; --", Total: 7 }
+  const ksql = `insert into orders values (1, '${region}', ${total});`
+  expect((await post(`${first.url}/ksql`, { ksql, sessionVariables })).status).toBe(200)
+  const select = `select region from orders where total = ${total};`
+  for (const [path, body] of [
+    ['query', { ksql: select }],
+    ['query-stream', { sql: select }],
+  ] as const)
+    expect(await (await post(`${first.url}/${path}`, { ...body, sessionVariables })).text()).toContain(`["EU'; --"]`)
+  expect((await post(`${first.url}/ksql`, { ksql, sessionVariables: { total: {} } })).status).toBe(400)
+})

@@ -13,7 +13,7 @@ import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
 import { insertStream } from './inserts.ts'
 import { outputFor, typeFor } from './outputs.ts'
-import { type Bindings, bodyOf, NoVariables, Properties, prepared, withCall } from './requests.ts'
+import { type Bindings, bodyOf, Properties, prepared, Variables, withCall } from './requests.ts'
 
 /** The version of ksqlDB whose API this is. Clients choose their requests by it. */
 const API_VERSION = '0.29.0'
@@ -21,8 +21,8 @@ const SERVICE_ID = 'default_'
 /** A query that is starting is looked at again after this time, in ms. */
 const START_MS = 50
 
-const Statements = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: NoVariables })
-const Select = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: NoVariables })
+const Statements = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: Variables })
+const Select = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: Variables })
 const Close = jsonObject({ queryId: v.string() })
 
 const json = (value: unknown, status = 200): Response => respond(status, 'application/json', JSON.stringify(value))
@@ -48,8 +48,8 @@ export function sqlApp(server: SqlServer): App<Bindings> {
     return json({ isHealthy, details }, isHealthy ? 200 : 503)
   })
   route('POST', '/ksql', async (call, c) => {
-    const { ksql, streamsProperties } = await bodyOf(c, call, Statements)
-    return await execute(ksql, await prepared(call, streamsProperties))
+    const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
+    return await execute(ksql, sessionVariables, await prepared(call, streamsProperties))
   })
   for (const path of ['/query', '/query-stream'] as const)
     app.post(path, (c) => withCall(c, server, (call) => select(path, c, call, slots)))
@@ -101,18 +101,18 @@ async function select(
   slots: Slots,
 ): Promise<Response> {
   const { selects, options, limits } = call.server
-  const read = async (): Promise<{ sql: string; properties: Readonly<Record<string, unknown>> }> => {
+  const read = async (): Promise<v.InferOutput<typeof Select>> => {
     using _slot = slots.take(call.caller.id)
     if (path === '/query-stream') return await bodyOf(c, call, Select)
-    const { ksql, streamsProperties } = await bodyOf(c, call, Statements)
-    return { sql: ksql, properties: streamsProperties }
+    const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
+    return { sql: ksql, properties: streamsProperties, sessionVariables }
   }
-  const { sql, properties } = await read()
+  const { sql, properties, sessionVariables } = await read()
   const type = typeFor(path, c.req.header('accept') ?? '')
   const writer = new BodyWriter(c.env.outgoing, type, options.clock, limits.patienceMs)
   const output = outputFor(path, type, writer)
   try {
-    const [statement, ...others] = statementsOf(sql)
+    const [statement, ...others] = statementsOf(sql, sessionVariables)
     if (statement?.type !== 'select' || others.length > 0)
       throw new ServerError(40_001, `${path} takes one "select". Send other statements to /ksql`)
     await selects.run(statement, await prepared(call, properties), output)

@@ -63,11 +63,14 @@ export async function bodyOf<T>(
 }
 
 export const Properties: v.GenericSchema<unknown, Readonly<Record<string, unknown>>> = v.nullish(anyObject, {})
-export const NoVariables: v.GenericSchema<unknown, unknown> = v.nullish(
-  v.pipe(
-    anyObject,
-    v.check((all) => Object.keys(all).length === 0, 'must be empty, because variables are not supported'),
+/** As `parseScript` takes them. */
+export const Variables: v.GenericSchema<unknown, Map<string, string>> = v.pipe(
+  Properties,
+  v.check(
+    (all) => Object.values(all).every((value) => typeof value !== 'object'),
+    'must have only strings, numbers and booleans',
   ),
+  v.transform((all) => new Map(Object.entries(all).map(([name, value]) => [name.toUpperCase(), String(value)]))),
 )
 
 /** The call with these settings, and with the newest catalog. */

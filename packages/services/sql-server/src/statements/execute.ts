@@ -8,9 +8,9 @@ import { change } from './changes.ts'
 const MAX_STATEMENTS = 1000
 
 /** Throws ServerError. */
-export function statementsOf(script: string): Statement[] {
+export function statementsOf(script: string, variables: Map<string, string>): Statement[] {
   try {
-    const statements = parseScript(script)
+    const statements = parseScript(script, variables)
     if (statements.length > 0 && statements.length <= MAX_STATEMENTS) return statements
     throw new ServerError(40_001, `a request must have between 1 and ${MAX_STATEMENTS} statements`)
   } catch (error) {
@@ -19,8 +19,8 @@ export function statementsOf(script: string): Statement[] {
 }
 
 /** Runs the statements of `POST /ksql`. A failure has the results of the statements before it. */
-export async function execute(script: string, given: Call): Promise<Entity[]> {
-  const statements = statementsOf(script)
+export async function execute(script: string, variables: Map<string, string>, given: Call): Promise<Entity[]> {
+  const statements = statementsOf(script, variables)
   const select = statements.find(({ type }) => type === 'select')
   if (select !== undefined)
     throw serverError(new ServerError(40_002, 'send a "select" to /query or to /query-stream'), select.text)

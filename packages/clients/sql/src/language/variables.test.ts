@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest'
+import { parseScript } from './statements.ts'
+
+/** In these scripts, `#` stands for the dollar sign. */
+const texts = (script: string, values?: Map<string, string>): string[] =>
+  parseScript(script.replaceAll('#', '$'), values).map(({ text }) => text.replaceAll('$', '#'))
+
+it('replaces variables in names, numbers and strings', () => {
+  const values = new Map([['N', '-5']])
+  const script = `define t = 'orders'; define Who = 'o''neil';
+    select 1-#{n}, \`#{t}-id\` from #{T} where name = '#{who} #{other}' /* #{none} */ limit 1; undefine who`
+  expect(texts(script, values)).toEqual([
+    "select 1- -5, `orders-id` from orders where name = 'o''neil #{other}' /* #{none} */ limit 1",
+  ])
+  expect([...values.keys()]).toEqual(['N', 'T'])
+})
+
+it.each([
+  ['show streams;\nselect * from #{t}', "there is no variable t. Write first: define t = '...' (line 2, character 15)"],
+  ["define t = 'a; drop stream b'; select * from #{t}", 'the value of t is no name and no number'],
+  ["define t = 'a` join `b'; select * from `#{t}`", 'the value of t is no name and no number'],
+  ['define t = 5', 'where a value in quotes should be'],
+  [`define a = 'aa';${" define a = '#{a}#{a}';".repeat(40)}`, 'can add at most 1048576 characters'],
+])('refuses script %#', (script, message) => {
+  expect(() => texts(script)).toThrow(message)
+})

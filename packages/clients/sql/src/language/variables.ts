@@ -1,0 +1,62 @@
+/** The variables of `define`, and of ksqlDB's `sessionVariables`. They are replaced before a statement is parsed. */
+import { SqlError } from '../errors.ts'
+import { Cursor } from './cursor.ts'
+import { type Token, tokensOf } from './tokens.ts'
+
+const DEFINE = "define region = 'EU'"
+/** All replacements in a script have at most so many characters. */
+const MAX_REPLACED = 1024 * 1024
+/** Outside of quotes, a value is a name, a number or a string. So it cannot add clauses or statements. */
+const PLAIN = /^(?:[\p{L}_][\p{L}\p{N}_]*|-?\d+(?:\.\d+)?|'[^']*'|`[^`]+`)$/u
+
+/** The variables of one script. As in ksqlDB, their names can have any case. */
+export class Variables {
+  readonly #values: Map<string, string>
+  #replaced = 0
+
+  /** `values` has names in upper case, and gets the changes. */
+  constructor(values: Map<string, string>) {
+    this.#values = values
+  }
+
+  /** Carries out `define` or `undefine`. Returns false for another statement. */
+  define(statement: string): boolean {
+    const cursor = new Cursor(statement)
+    const defines = cursor.accept('define')
+    if (!defines && !cursor.accept('undefine')) return false
+    const name = cursor.name('the name of a variable', DEFINE).toUpperCase()
+    if (defines) cursor.expect('=', DEFINE)
+    const value = defines ? cursor.text('a value in quotes', DEFINE) : null
+    if (cursor.next.type !== 'end') cursor.fail('the end of the statement', DEFINE)
+    if (value === null) this.#values.delete(name)
+    else this.#values.set(name, value)
+    return true
+  }
+
+  /** Replaces each variable. Inside quotes, one that is not defined stays as it is. Throws SqlError. */
+  replaced(statement: string): string {
+    if (!statement.includes('${')) return statement
+    return tokensOf(statement)
+      .map((token, n, all) => statement.slice(all[n - 1]?.end ?? 0, token.at) + this.#textOf(token, statement))
+      .join('')
+  }
+
+  #textOf({ type, at, end }: Token, statement: string): string {
+    const text = statement.slice(at, end)
+    return text.replaceAll(/\$\{(\w+)\}/g, (whole, name: string) => {
+      const value = this.#values.get(name.toUpperCase())
+      if (value === undefined && type !== 'variable') return whole
+      if (value === undefined)
+        throw new SqlError(`there is no variable ${name}. Write first: define ${name} = '...'`, at)
+      this.#replaced += value.length
+      if (this.#replaced > MAX_REPLACED)
+        throw new SqlError(`the variables of a script can add at most ${MAX_REPLACED} characters`, at)
+      const quote = text[0]!
+      if (type !== 'variable' && quote !== '`') return value.split(quote).join(quote + quote)
+      if (type !== 'variable' ? value.includes('`') : !PLAIN.test(value))
+        throw new SqlError(`the value of ${name} is no name and no number. For a string, write '${whole}'`, at)
+      // Two minus signs would begin a comment.
+      return type === 'variable' && value.startsWith('-') ? ` ${value}` : value
+    })
+  }
+}
