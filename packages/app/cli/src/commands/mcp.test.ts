@@ -8,7 +8,13 @@ import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { failureOf, MAIN, NODE, Ottla } from '../child.test-support.ts'
 import { runWith } from '../commands.test-support.ts'
 
-const server = await startKafka({ brokers: 3, registry: true, connect: true, topics: ['people', 'notes', 'large'] })
+const server = await startKafka({
+  brokers: 3,
+  registry: true,
+  connect: true,
+  sql: true,
+  topics: ['people', 'notes', 'large'],
+})
 const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
 afterAll(async () => {
   await kafka.close()
@@ -82,6 +88,16 @@ it('shows the cluster, masks tagged fields, and leaves no trace', async () => {
   await expect(call('search_records', { topic: 'connect-configs' })).rejects.toThrow('can hold secrets')
   await expect(call('query_sql', { query: 'select * from _schemas' })).rejects.toThrow('can hold secrets')
   await expect(call('search_records', { topic: 'none' })).rejects.toThrow('none')
+})
+
+it('reads the streams of the SQL server, but not those over internal topics', async () => {
+  const script = `create stream prices (n int) with (kafka_topic = 'price-list', partitions = 1, value_format = 'json');
+    insert into prices values (7);
+    create stream harmless (text string) with (kafka_topic = '_schemas', value_format = 'kafka')`
+  await runWith(script, 'sql', ...CLUSTER, '--server', server.sqlUrl)
+  const { call } = await agent('--server', server.sqlUrl)
+  expect(JSON.parse(await call('query_sql', { query: 'select * from prices' }))).toMatchObject({ rows: [{ N: 7 }] })
+  await expect(call('query_sql', { query: 'select * from harmless' })).rejects.toThrow('can hold secrets')
 })
 
 it('masks the error of a connector whose topic has tagged fields, because it can quote a record', async () => {

@@ -18,8 +18,9 @@ import { note } from '../client/print.ts'
 import { withRegistry } from '../client/registry-options.ts'
 import { port } from '../input/port.ts'
 import { selectedRows } from '../sql/selected-rows.ts'
+import type { ServerOption } from '../sql/server-session.ts'
 
-interface Options extends ClusterOptions {
+interface Options extends ClusterOptions, ServerOption {
   readonly registry?: string
   readonly connect?: string
   readonly port?: number
@@ -35,6 +36,8 @@ export function mcp(command: Command): void {
   withRegistry(withCluster(command))
     .description('lets an AI agent look at a cluster: an MCP server on standard input and output')
     .option('--connect <url>', 'a worker of Kafka Connect (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
+    .option('--server <url>', 'the SQL server, whose streams and tables a query can read (default: as for `ottla sql`)')
+    .option('--no-server', 'a query knows only topics')
     .option(
       '--port <port>',
       `serve HTTP at http://${HOST}:PORT/mcp instead. The bearer token is $OTTLA_MCP_TOKEN`,
@@ -98,7 +101,7 @@ async function serve(options: Options): Promise<void> {
   }
   const server: McpOptions = {
     console: shown,
-    sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), text, call),
+    sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), options, text, call),
     hasTags,
     version: VERSION,
     allowWrites: options.allowWrites === true,

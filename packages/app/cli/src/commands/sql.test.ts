@@ -106,3 +106,9 @@ it('leaves a persistent query on the server, but never on that of another cluste
   expect(await output(...there, 'show queries')).toContain('"id":"CTAS_SUMS_1","state":"RUNNING"')
   expect((await run(...there, '--no-server', 'show queries')).err).toContain('there are no queries')
 }, 60_000)
+
+it('says that a declaration does not last without a server', async () => {
+  const create = "create stream few (total int) with (kafka_topic = 'web-orders', value_format = 'json')"
+  expect((await run('sql', create)).err).toContain('few ends with this command')
+  expect((await run('sql', '--no-server', create)).err).not.toContain('ends with this command')
+})

@@ -54,7 +54,7 @@ Examples:
   ottla sql "show topics"
   ottla sql "select * from orders where total > 100 emit changes"
   ottla sql "select region, count(*), sum(total) from orders group by region emit changes"
-  ottla sql "select sum(total) from orders window tumbling (1 minute)"
+  ottla sql "select sum(total) from orders window tumbling (size 1 minute)"
   ottla sql "select _time, customer.name from orders from 1 hour ago"
   ottla sql "create table sales as select region, sum(total) from orders group by region"
   ottla sql -f statements.sql`
@@ -165,11 +165,12 @@ async function converse(kafka: Kafka, options: SqlOptions, signal: AbortSignal):
       : `Declarations and persistent queries go to ${session.client.url}.`,
   )
   const catalog = async (): Promise<Catalog> => (session instanceof Session ? session.catalog : await session.catalog())
+  const variables = new Map<string, string>()
   await prompt({
     signal,
     names: namesIn(catalog, { kafka, registry: registryOf(options), onProblem: () => {} }),
     run: async (script, interrupted, ask) => {
-      const statements = parseScript(script)
+      const statements = parseScript(script, variables)
       const loss = options.yes === true ? null : lossOf(statements)
       if (loss !== null && !(await ask(loss))) return note('nothing was changed')
       problems = 0
@@ -201,6 +202,9 @@ async function execute(
   const topics = [
     ...new Set(Array.from(session instanceof Session ? session.running.values() : [], ({ query }) => query.sink.topic)),
   ]
+  const last = statements.at(-1)!
+  if (session instanceof Session && options.server !== false && last.type === 'create' && last.select === null)
+    note(`There is no SQL server, so ${last.name.text} ends with this command. \`ottla sql server\` keeps declarations`)
   if (exit) await session.caughtUp()
   else if (topics.length > 0 && !signal.aborted) {
     const names = `${topics.join(' and ')} ${topics.length === 1 ? 'gets' : 'get'}`

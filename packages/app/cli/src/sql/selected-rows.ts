@@ -3,6 +3,8 @@ import type { Kafka } from '@ottla/client'
 import type { McpOptions } from '@ottla/mcp'
 import type { RegistryClient } from '@ottla/schema'
 import { Catalog, type JsonObject, jsonText, parse, Query, SqlError } from '@ottla/sql'
+import type { ClusterOptions } from '../client/cluster.ts'
+import { catalogOf, type ServerOption, serverFor } from './server-session.ts'
 import { changes } from './views.ts'
 
 const MAX_BYTES = 256 * 1024 * 1024
@@ -19,25 +21,24 @@ function exactNumbers(_: string, value: unknown, context?: { readonly source?: s
 export async function selectedRows(
   kafka: Kafka,
   registry: RegistryClient,
+  options: ClusterOptions & ServerOption,
   ...[text, { limit, signal, checkTopic }]: Parameters<McpOptions['sql']>
 ): ReturnType<McpOptions['sql']> {
   const statement = parse(text)
   if (statement.type !== 'select') throw new Error('Only SELECT is allowed here')
   const { select } = statement
-  for (const { name } of [select.from, ...select.joins.map(({ source }) => source)]) checkTopic(name.text)
   const notes = new Set<string>()
+  const server = await serverFor(kafka, options, false, (message) => void notes.add(message))
+  const catalog = server === null ? Catalog.EMPTY : await catalogOf(server, signal)
+  for (const { name } of [select.from, ...select.joins.map(({ source }) => source)])
+    checkTopic(catalog.source(name)?.topic ?? name.text)
   const onMask = (topic: string): void => void notes.add(`The query sees only masks in the tagged fields of ${topic}`)
   const onProblem = (message: string): void => void notes.add(message)
   let keptBytes = 0
   const onMemory = (bytes: number): void => {
     if (bytes + keptBytes > MAX_BYTES) throw new SqlError('the query needs too much memory. Read fewer or smaller rows')
   }
-  const query = await Query.open(
-    statement,
-    Catalog.EMPTY,
-    { kafka, registry, onMask, onProblem },
-    { exit: true, onMemory },
-  )
+  const query = await Query.open(statement, catalog, { kafka, registry, onMask, onProblem }, { exit: true, onMemory })
   const rows: object[] = []
   const full = new AbortController()
   const keep = async (more: readonly JsonObject[]): Promise<void> => {

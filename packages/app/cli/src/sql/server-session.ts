@@ -26,6 +26,7 @@ export async function serverFor(
   kafka: Kafka,
   options: ClusterOptions & ServerOption,
   changes: boolean,
+  onNote: (message: string) => void = note,
 ): Promise<SqlClient | null> {
   if (options.server === false) return null
   const { isMissing, mayRead } = await topicRights(kafka.engine, COMMANDS_TOPIC).catch(() => OLD_BROKER)
@@ -38,7 +39,7 @@ export async function serverFor(
   if (named !== undefined && (changes || options.server !== undefined))
     throw new CliError(`${problem}. To run the statements in this process, add --no-server`)
   if (!isMissing && (mayRead || named !== undefined))
-    note(`${problem}, so the streams and tables of this cluster are not known. Name its server with --server`)
+    onNote(`${problem}, so the streams and tables of this cluster are not known. Name its server with --server`)
   return null
 }
 
@@ -65,6 +66,12 @@ async function loginFor(url: string, options: ClusterOptions): Promise<string | 
   return 'token' in sasl ? `Bearer ${(await sasl.token()).value}` : undefined
 }
 
+/** The streams and tables, without the queries. */
+export async function catalogOf(client: SqlClient, signal: AbortSignal): Promise<Catalog> {
+  const sources = await client.sources(signal).catch(explained)
+  return Catalog.of(sources.map((source) => ({ type: 'create', source, query: null, replaces: false })))
+}
+
 export type ServerOutcome = Outcome | { readonly type: 'entities'; readonly entities: readonly Entity[] }
 
 /** Like `Session`. A `select` still runs in this process, with the declarations of the server. */
@@ -83,10 +90,8 @@ export class ServerSession {
     this.#properties = environment.unmask === true ? { 'ottla.unmask': 'true' } : {}
   }
 
-  /** The streams and tables, without the queries. */
-  async catalog(): Promise<Catalog> {
-    const sources = await this.client.sources(this.#closed.signal).catch(explained)
-    return Catalog.of(sources.map((source) => ({ type: 'create', source, query: null, replaces: false })))
+  catalog(): Promise<Catalog> {
+    return catalogOf(this.client, this.#closed.signal)
   }
 
   async execute(statement: Statement, options?: Parameters<typeof Query.open>[3]): Promise<ServerOutcome> {

@@ -47,7 +47,7 @@ export const recordTools: readonly Tool[] = [
   ),
   tool(
     'query_sql',
-    'Runs one SELECT over the records that topics have now, in the dialect of ksqlDB. A topic is a table that needs no declaration. Example: select region, count(*), sum(total) from orders group by region',
+    'Runs one SELECT over the records that topics have now, in the dialect of ksqlDB. It reads the streams and tables of the SQL server, and each topic without a declaration. Example: select region, count(*), sum(total) from orders group by region',
     { query: text('One SELECT statement'), limit: v.optional(integer('The most rows. Default 50', 1, 1000)) },
     ({ query, limit = 50 }, { sql, signal }) => sql(query, { limit, signal, checkTopic }),
   ),
