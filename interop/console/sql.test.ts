@@ -70,6 +70,15 @@ test('results follow new records, with a chart', async () => {
   await check('error')
 })
 
+test('long names and many columns fit the page', async () => {
+  const columns = Array.from({ length: 40 }, (_, n) => `column_${n} int`).join(', ')
+  const topic = 'a-long-name-'.repeat(10)
+  await run(`create stream wide (${columns}) with (kafka_topic = '${topic}', partitions = 1, value_format = 'json')`)
+  await row(/^WIDE /)
+  const fits = '[...document.querySelectorAll("table")].every((one) => one.getBoundingClientRect().right <= innerWidth)'
+  expect(await page.evaluate(fits)).toBe(true)
+})
+
 test('a persistent query shows its lag, and a topic is deleted only after a question', async () => {
   await run(`create table sales as select region, sum(total) as total from orders group by region;
 select region, count(*) as orders, sum(total) as total from orders group by region order by total desc emit changes`)

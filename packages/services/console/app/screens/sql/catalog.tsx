@@ -69,7 +69,13 @@ export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] 
           None runs. <code>create table NAME as select …</code> starts one, which goes on when you close this page.
         </p>
       ) : (
-        <Table label="Persistent queries" kind="" columns={queryColumns} rows={queries} keyOf={({ id }) => id} />
+        <Table
+          label="Persistent queries"
+          kind="declared"
+          columns={queryColumns}
+          rows={queries}
+          keyOf={({ id }) => id}
+        />
       )}
       {queries.map(({ id, failure, problem }) =>
         (failure ?? problem) === null ? null : (
@@ -92,7 +98,12 @@ export function Sources({ sources, tryOut }: SourcesProps): VNode {
     { id: 'name', head: 'Name', cell: ({ name }) => <span class="name">{name}</span> },
     { id: 'kind', head: 'Kind', kind: 'wide', cell: ({ kind }) => kind },
     { id: 'topic', head: 'Topic', kind: 'wide cut', cell: ({ topic }) => topicLinks([topic]) },
-    { id: 'columns', head: 'Columns', kind: 'soft wide cut', cell: (source) => source.columns.join(', ') },
+    {
+      id: 'columns',
+      head: 'Columns',
+      kind: 'soft wide cut',
+      cell: (source) => <span title={source.columns.join(', ')}>{source.columns.join(', ')}</span>,
+    },
     {
       id: 'show',
       head: 'Action',
@@ -107,7 +118,7 @@ export function Sources({ sources, tryOut }: SourcesProps): VNode {
   return (
     <section aria-labelledby="sources">
       <h2 id="sources">Streams and tables</h2>
-      <Table label="Streams and tables" kind="" columns={columns} rows={sources} keyOf={({ name }) => name} />
+      <Table label="Streams and tables" kind="declared" columns={columns} rows={sources} keyOf={({ name }) => name} />
     </section>
   )
 }
