@@ -2,7 +2,7 @@
 import { type Catalog, type Change, type Command, commandOf, deleteTopic, SqlError } from '@ottla/sql'
 import type { EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
-import { ServerError, serverError } from '../errors.ts'
+import { FORBIDDEN, ServerError, serverError } from '../errors.ts'
 import { statusOf } from './command-log.ts'
 import { Rights, topicsOf } from './rights.ts'
 
@@ -41,6 +41,9 @@ async function check(command: Command, catalog: Catalog, { caller, server }: Cal
   const removed = catalog.sources.get(command.type === 'drop' ? command.name : (added?.name ?? ''))
   const topics = [...[...started, ...ended].flatMap(topicsOf), ...[added, removed].flatMap((one) => one?.topic ?? [])]
   const rights = await Rights.of(caller.kafka, topics)
+  // The message names no topic of a query that the caller may not see.
+  if (command.type === 'terminate' && ended.some(({ sink }) => !rights.maySee(sink.topic)))
+    throw new ServerError(FORBIDDEN, 'this would end a query that you may not see. `show queries` lists the others')
   for (const query of [...started, ...ended]) rights.needQuery(query)
   if (added !== undefined && !rights.maySee(added.topic)) rights.need('READ', added.topic)
   if (removed !== undefined && (caller.id === '' || log.authors.get(removed.name) !== caller.id))

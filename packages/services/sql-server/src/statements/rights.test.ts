@@ -27,6 +27,7 @@ it('needs a login, and shows a user only what the ACLs allow', async () => {
     await expect(rowsOf(bob, select)).rejects.toMatchObject(FORBIDDEN)
   for (const statement of ['describe sales', 'explain CTAS_SALES_1', inserts('EU')])
     await expect(bob.execute(statement)).rejects.toMatchObject(FORBIDDEN)
+  await expect(bob.execute('terminate all')).rejects.toThrow('a query that you may not see')
   await grant('read', 'SALES')
   await vi.waitFor(async () => expect(await rowsOf(bob, BY_KEY)).toEqual([{ REGION: 'EU', TOTAL: 1 }]), SOON)
   for (const statement of ['terminate CTAS_SALES_1', 'terminate all', 'drop table sales'])
