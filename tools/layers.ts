@@ -129,7 +129,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
-  mcp: { level: 5, pure: false, imports: below('console') },
+  mcp: { level: 6, pure: false, imports: below('console') },
   controller: {
     level: 4,
     pure: true,

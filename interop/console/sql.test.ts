@@ -92,7 +92,7 @@ select region, count(*) as orders, sum(total) as total from orders group by regi
   await page.setViewportSize({ width: 1440, height: 1000 })
   await page.getByRole('button', { name: 'Terminate' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Terminate' }).click()
-  await page.getByText('None runs.').waitFor()
+  await page.getByText('None runs').waitFor()
 
   const topics = async (): Promise<string[]> =>
     (await kafka.admin().topics.list()).map(({ name }) => name.toLowerCase())

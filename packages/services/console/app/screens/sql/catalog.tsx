@@ -66,7 +66,8 @@ export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] 
       <h2 id="queries">Persistent queries</h2>
       {queries.length === 0 ? (
         <p class="soft">
-          None runs. <code>create table NAME as select …</code> starts one, which goes on when you close this page.
+          None runs that you may see. <code>create table NAME as select …</code> starts one, which goes on when you
+          close this page.
         </p>
       ) : (
         <Table
