@@ -50,7 +50,7 @@ export function fromDelimited(text: string, fields: readonly Field[], delimiter:
 
 export function toDelimited(values: readonly Value[], delimiter: string): string {
   const cell = (value: Value): string => {
-    const text = value === null ? '' : asText(jsonValue(value))
+    const text = value === null ? '' : typeof value === 'number' ? String(value) : asText(jsonValue(value))
     return text.includes(delimiter) || /["\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
   }
   return values.map(cell).join(delimiter)

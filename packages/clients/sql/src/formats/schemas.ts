@@ -15,7 +15,7 @@ import {
   writerVersion,
 } from '@ottla/schema'
 import type { Encoding, Format } from '../catalog/source.ts'
-import { SqlError } from '../errors.ts'
+import { BadRecord, SqlError } from '../errors.ts'
 import { valueOf } from '../functions/json.ts'
 import type { Value } from '../language/syntax.ts'
 import { named, type SqlType } from '../types/type.ts'
@@ -92,7 +92,7 @@ export async function schemaWriter(
     try {
       data = encoded(value)
     } catch (error) {
-      throw new SqlError(
+      throw new BadRecord(
         `a row does not fit the schema of ${subject}: ${(withoutValues(error, known) as Error).message}`,
       )
     }

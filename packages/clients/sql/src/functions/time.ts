@@ -62,7 +62,7 @@ export class Time {
 }
 
 const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9})\d*)?)?$/
-const TIMESTAMP = /^(\d{4}-\d\d)(-\d\d)?(?:[T ]([\d:.,]{5,40}) ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)?)?$/i
+const TIMESTAMP = /^((?:\d{4}|[+-]\d{6})-\d\d)(-\d\d)?(?:[T ]([\d:.,]{5,40}) ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)?)?$/i
 
 /** Reads a date, a timestamp or a time of day in ISO 8601. Without a time zone, it is in UTC. */
 export function parseTime(text: string): Time | null {

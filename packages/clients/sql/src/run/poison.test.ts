@@ -29,3 +29,21 @@ it.each([
   expect(rows).toHaveLength(1)
   expect(script.problems).toHaveLength(1)
 })
+
+it.each([
+  ['protobuf', 'array[n, nullif(n, 1)]', [[2, 2]]],
+  ['json_sr', '1e0 / (n - 1)', [1]],
+  ['delimited', '1e0 / (n - 1)', [Number.POSITIVE_INFINITY, 1]],
+  ['json', 'from_unixtime(n * 1000000000000000)', ['+033658-09-27T01:46:40.000Z', '+065347-06-24T03:33:20.000Z']],
+])('writes %s with %s, or skips the row', async (format, expression, values) => {
+  await using server = await startKafka({ registry: true })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  await using script = new Script({ kafka, registry: new RegistryClient(server.registryUrl) })
+  const rows = await script.run(`
+    create stream s (n int) with (kafka_topic = 's', partitions = 1, value_format = '${format}');
+    insert into s values (1); insert into s values (2);
+    create stream results as select ${expression} as it from s;
+    select * from results`)
+  expect(rows.map((row) => row['IT'])).toEqual(values)
+  expect(script.problems).toHaveLength(2 - values.length)
+})
