@@ -61,7 +61,8 @@ export class ActiveTask {
         )
       }
       const offset = head?.offset ?? consumer.position(input)
-      if (offset !== null && offset !== this.#committed.get(input)) {
+      // A topic that was created again can reach the same offset, but the group has lost its commit.
+      if (offset !== null && (input.isChanged || offset !== this.#committed.get(input))) {
         changed.push({ topic, partition, offset, metadata })
       }
     }
@@ -72,7 +73,9 @@ export class ActiveTask {
     this.task.offsetMetadata.noteCommitted()
     for (const input of this.inputs) {
       const committed = offsets.find(({ topic, partition }) => topic === input.topic && partition === input.partition)
-      if (committed !== undefined) this.#committed.set(input, committed.offset)
+      if (committed === undefined) continue
+      this.#committed.set(input, committed.offset)
+      input.isChanged = false
     }
   }
 

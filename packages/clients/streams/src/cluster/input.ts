@@ -8,6 +8,8 @@ export class Input {
   #at = 0
   /** The time of `head`. null while nobody has asked for it. */
   time: number | null = null
+  /** True if a record was taken since the last commit. */
+  isChanged = false
   #release: () => void = () => {}
 
   constructor(topic: string, partition: number) {
@@ -35,6 +37,7 @@ export class Input {
     const batch = this.#batch!
     const record = batch.records[this.#at++]!
     this.time = null
+    this.isChanged = true
     if (this.#at === batch.records.length) this.close()
     return record
   }

@@ -108,3 +108,24 @@ test('slow steps leave turns for the other work of the process', async () => {
   await running
   expect(countAtTurn).toBeLessThan(12)
 })
+
+test('commits the same offset again if its topic was created again', async () => {
+  await using server = await startKafka()
+  await using kafka = new Kafka({ brokers: server.brokers })
+  const { topics, groups } = kafka.admin()
+  const builder = new StreamsBuilder()
+  builder.stream(orders).forEach(() => {})
+  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'again', commitIntervalMs: 50 })
+  const committed = (offsets: number[]): Promise<void> =>
+    vi.waitFor(async () => expect((await groups.committed('again')).map(({ offset }) => offset)).toEqual(offsets), {
+      timeout: 30_000,
+    })
+  for (let round = 0; round < 2; round++) {
+    await topics.create({ name: 'orders', partitions: 1 })
+    await kafka.producer().send(orders, { key: 'a', value: { region: 'EU' } })
+    if (round === 0) void streams.run()
+    await committed([1])
+    await topics.delete(['orders'])
+    await committed([])
+  }
+}, 60_000)

@@ -88,3 +88,12 @@ it('combines the changes of a key only with a record cache', async () => {
   }
   expect([await changes('SALES'), await changes('CACHED')]).toEqual([3, 1])
 }, 60_000)
+
+it('shows an error while the source of a query is deleted', async () => {
+  const { sql, kafka } = await setUp()
+  await sql.execute(ORDERS + SALES)
+  await sql.caughtUp()
+  await kafka.admin().topics.delete(['orders'])
+  const error = expect.stringContaining('orders') as string
+  await vi.waitFor(async () => expect(await queriesOf(sql)).toMatchObject([{ state: 'ERROR', error }]), SOON)
+}, 60_000)

@@ -22,7 +22,11 @@ export async function answer(question: Question, call: Call): Promise<EntityBody
   const shown = visible(all, rights)
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
-    const { error, problems } = runners.stateOf(id)
+    const { error: failure, problems } = runners.stateOf(id)
+    // The query itself only waits for such a topic.
+    const missing = sources.find(({ topic }) => rights.isMissing(topic))?.topic
+    const error =
+      failure ?? (missing === undefined ? null : `the topic ${missing} is deleted. Create it again, or end the query`)
     const state = error === null ? 'RUNNING' : 'ERROR'
     // Messages can have values of records.
     const mayKnow = !query.unmask && sources.every(({ topic }) => rights.mayRead(topic))
@@ -38,7 +42,7 @@ export async function answer(question: Question, call: Call): Promise<EntityBody
       applicationId,
       sources: sources.map(({ name }) => name),
       sourceKafkaTopics: sources.map(({ topic }) => topic),
-      error: error !== null && isHidden ? 'The log of the server has the reason' : error,
+      error: failure !== null && isHidden ? 'The log of the server has the reason' : error,
       problems: isHidden ? [] : problems,
     }
   }

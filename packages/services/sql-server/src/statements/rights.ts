@@ -25,6 +25,10 @@ export class Rights {
     return this.#byTopic.get(topic)?.mayRead === true
   }
 
+  isMissing(topic: string): boolean {
+    return this.#byTopic.get(topic)?.isMissing === true
+  }
+
   mayWrite(topic: string): boolean {
     return this.#byTopic.get(topic)?.mayWrite === true
   }
