@@ -46,7 +46,7 @@ it('lets other work run between the slow records of a persistent query', async (
   onTestFinished(() => clearInterval(timer))
   await script.run(`create stream c as select ${HEAVY} * 1000 as n from a`)
   expect(script.problems).toHaveLength(20)
-  expect([...seen].filter((count) => count > 0 && count < 20)).not.toEqual([])
+  expect(seen.size).toBeGreaterThan(6)
 })
 
 it('registers the schema of an insert as its author', async () => {
