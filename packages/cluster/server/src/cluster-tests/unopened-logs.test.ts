@@ -11,7 +11,11 @@ const ALL = TOPICS.length * PARTITIONS.length
 /** Each partition has three records, and the first is deleted. */
 async function filled(ids: readonly number[]): Promise<SimCluster> {
   const roles = new Map<number, Roles>([[9, 'controller'], ...ids.map((id) => [id, 'broker'] as const)])
-  const cluster = await SimCluster.format(1, roles, { 'transaction.state.log.replication.factor': '1', 'transaction.state.log.min.isr': '1', 'transaction.state.log.num.partitions': '1' })
+  const cluster = await SimCluster.format(1, roles, {
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+    'transaction.state.log.num.partitions': '1',
+  })
   await cluster.startAll()
   const kafka = cluster.client()
   const fill = async (): Promise<void> => {
@@ -137,7 +141,12 @@ it('a log gets the config that has changed while it waited', async () => {
   const cluster = await filled([1])
   await cluster.stop(1)
   await startSlowly(cluster, 1)
-  await cluster.clock.drive(cluster.client().admin().configs.change({ type: 'topic', name: LAST }, { set: { 'cleanup.policy': 'compact' } }))
+  await cluster.clock.drive(
+    cluster
+      .client()
+      .admin()
+      .configs.change({ type: 'topic', name: LAST }, { set: { 'cleanup.policy': 'compact' } }),
+  )
   expect(isUnopened(cluster, 1)).toBe(true)
   await cluster.until(() => cluster.node(1).broker.replicas.logs.get(LAST, 0)?.config.cleanupCompact === true)
 })

@@ -96,4 +96,6 @@ it('shows an error while the source of a query is deleted', async () => {
   await kafka.admin().topics.delete(['orders'])
   const error = expect.stringContaining('orders') as string
   await vi.waitFor(async () => expect(await queriesOf(sql)).toMatchObject([{ state: 'ERROR', error }]), SOON)
+  await kafka.admin().topics.create({ name: 'orders', partitions: 4 })
+  await vi.waitFor(async () => expect(await queriesOf(sql)).toMatchObject([{ state: 'RUNNING' }]), SOON)
 }, 60_000)
