@@ -52,7 +52,9 @@ export function order(left: Value, right: Value): number {
 /** Arrays item by item, with nulls last. Maps and structs by their entries, in the order of the names. */
 function compareParts(left: object, right: object): number {
   const itemsOf = (value: object): readonly Value[] =>
-    Array.isArray(value) ? value : Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1))
+    Array.isArray(value)
+      ? (value as Value[])
+      : Object.entries(value as Record<string, Value>).sort(([one], [other]) => (one < other ? -1 : 1))
   const [ones, others] = [itemsOf(left), itemsOf(right)]
   const kindOf = (value: Value): string =>
     value === null ? '~' : isNumber(value) ? 'number' : value instanceof Time ? 'string' : typeof value

@@ -38,16 +38,12 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
   const { row, ...columns } = projection(select.items, context, { meaning, keys, expand })
   const isWanted = having === null ? () => true : guarded(context, condition(having, meaning), having.text)
   const order = orderBy.map(({ expression }) => guarded(context, compiled(expression, meaning), expression.text))
-  // The windows of a record share its budget.
-  const steps = MAX_STEPS / (window === null ? 1 : Math.ceil(window.sizeMs / window.advanceMs))
+  const steps = stepsOfWindow(window)
   const stored = (state: unknown, window?: Window): Result => {
     const group: Group = { ...(state as State), window }
     const gone = { row: null, order: [], key: group.values, ...(window && { window }) }
-    const result = (): Result =>
-      isWanted(group) === true
-        ? { ...gone, row: row(group, group.values), order: order.map((one) => one(group)) }
-        : gone
-    return ofRow(context, result, gone, steps)
+    const shown = (): Result => ({ ...gone, row: row(group, group.values), order: order.map((one) => one(group)) })
+    return ofRow(context, () => (isWanted(group) === true ? shown() : gone), gone, steps)
   }
   // The state does not know its window.
   const alwaysCounts = having === null || /window/i.test(having.text)
@@ -98,6 +94,11 @@ export function grouped(select: Select, relation: Relation, keys: readonly KeyPa
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
   return { ...columns, results, stored }
+}
+
+/** The windows of a record share its budget. */
+function stepsOfWindow(window: WindowClause | null): number {
+  return MAX_STEPS / (window === null ? 1 : Math.ceil(window.sizeMs / window.advanceMs))
 }
 
 /** A JSON list of the values of the group and the start of the window. */
