@@ -184,8 +184,12 @@ static int first_ack(const char *brokers, const char *topic, long timeout_ms) {
   rd_kafka_t *admin = producer(brokers, "0");
   while (!create_topic(admin, topic) && (now_s() - start) * 1000 < timeout_ms) usleep(5000);
   rd_kafka_t *rk = producer(brokers, "0");
-  if (rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_VALUE("x", 1), RD_KAFKA_V_END)) die("produce", "refused");
-  while (!acknowledged && !failed && (now_s() - start) * 1000 < timeout_ms) rd_kafka_poll(rk, 1);
+  /* A broker that does not know the new topic yet makes the client give the record up. Then another one is sent. */
+  for (long sent = 0; !acknowledged && (now_s() - start) * 1000 < timeout_ms; rd_kafka_poll(rk, 1)) {
+    if (sent > failed) continue;
+    if (!rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_VALUE("x", 1), RD_KAFKA_V_END)) sent++;
+    else rd_kafka_destroy(rk), rk = producer(brokers, "0");
+  }
   printf("{\"acknowledged\":%ld,\"seconds\":%.4f}\n", acknowledged, now_s() - start);
   fflush(stdout);
   _exit(acknowledged ? 0 : 1);

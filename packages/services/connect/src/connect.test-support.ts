@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { type Logger, LogLevels } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { listenerOf } from '@ottla/http'
-import { startKafka } from '@ottla/testing'
+import { type Faults, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 import type { Props } from './config/read.ts'
 import type { Connector } from './connector.ts'
@@ -22,6 +22,7 @@ const SETTINGS = {
 }
 
 interface Connect {
+  readonly faults: Faults
   readonly kafka: Kafka
   /** Returns the status and the JSON of the response. */
   readonly ask: (method: string, path: string, body?: object) => Promise<[number, unknown]>
@@ -58,6 +59,7 @@ export async function startConnect(settings: Props = {}, others: readonly Connec
     await rm(dir, { recursive: true })
   })
   return {
+    faults: broker.faults,
     kafka,
     dir,
     worker: () => worker,

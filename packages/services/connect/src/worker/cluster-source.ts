@@ -29,6 +29,11 @@ export interface WorkerClient {
   readonly kafka: Kafka
 }
 
+export interface ReadContext extends WorkerClient {
+  /** Resolves when `onPlaced` was called for the records so far, or after the time for a graceful shutdown. */
+  readonly whenSent: () => Promise<void>
+}
+
 export type PlanContext<D extends ConfigDef> = TaskContext<D> & WorkerClient & { readonly maxTasks: number }
 
 export interface ClusterSource<D extends ConfigDef = ConfigDef>
@@ -36,7 +41,7 @@ export interface ClusterSource<D extends ConfigDef = ConfigDef>
   /** Runs as long as the connector, on one worker. Each result replaces the tasks. After an error, it starts again. */
   readonly plan: (context: PlanContext<D>) => AsyncIterable<readonly Props[]>
   readonly read: (
-    context: SourceContext<D> & WorkerClient,
+    context: SourceContext<D> & ReadContext,
   ) => AsyncIterable<readonly (RawRecords | SourceRecord | SourceProgress)[]>
 }
 

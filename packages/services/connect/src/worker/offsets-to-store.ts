@@ -68,6 +68,11 @@ export class OffsetsToStore {
     if (this.#error !== null) throw this.#error
   }
 
+  /** Resolves when the records so far are stored, or have failed. */
+  settled(): Promise<void> {
+    return this.#records
+  }
+
   /** Waits for all records, and stores the last offsets. */
   async close(): Promise<void> {
     this.#timer?.cancel()

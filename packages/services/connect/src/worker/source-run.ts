@@ -105,6 +105,12 @@ class SourceRun {
       reportRetry: this.#task.reportRetry,
       offsetOf: (source: Fields) => this.#host.offsets.offset(name, source),
       onStored: (listener: (source: Fields, offset: Fields) => void) => this.#offsets.listeners.push(listener),
+      whenSent: () =>
+        settledWithin(
+          this.#host.kafka.engine.world.clock,
+          this.#host.worker['task.shutdown.graceful.timeout.ms'],
+          this.#offsets.settled(),
+        ),
     }
     const chunks = connector.read(context)
     // A source may wait for its next record for a long time. A record that could not be stored must end the task now.

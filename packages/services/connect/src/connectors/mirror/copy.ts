@@ -5,7 +5,7 @@ import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
-import type { RawRecords, WorkerClient } from '../../worker/cluster-source.ts'
+import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
 import { pause } from '../../worker/pause.ts'
 import { chunksOf, MAX_CHUNK_BYTES, type Piece } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
@@ -19,7 +19,7 @@ export const PARTITIONS = 'task.assigned.partitions'
 /** A partition that cannot be read is tried again after this time. */
 const RETRY_MS = 30_000
 
-type Context = SourceContext<ConfigDefOf<CopyConfig>> & WorkerClient
+type Context = SourceContext<ConfigDefOf<CopyConfig>> & ReadContext
 type Chunk = readonly (RawRecords | SourceProgress)[]
 
 interface Place extends TopicPartition {
@@ -51,6 +51,8 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
       }
     }
   } finally {
+    // Without the syncs of the last records, a group that stands among them might never be translated.
+    if (syncs !== null) await context.whenSent()
     syncs?.flush()
   }
 }

@@ -73,3 +73,23 @@ it('runs on any worker, with transformations, and follows topics, partitions and
   expect({ ...record!.headers }).toEqual({ twice: [Buffer.from('1'), Buffer.from('2')] })
   await ask('DELETE', '/connectors/m')
 })
+
+it('writes the offset syncs of records that are on their way when its task stops', async () => {
+  await using source = await startKafka({ topics: ['orders'] })
+  await using from = new Kafka({ brokers: source.brokers })
+  await from.producer().send('orders', { value: 'x' })
+  const { faults, ask } = await startConnect()
+  const slow = faults.delay('Produce', 1000, { topic: 'A.orders' })
+  await ask('PUT', '/connectors/m/config', {
+    ...ALIASES,
+    'connector.class': 'MirrorSourceConnector',
+    'source.cluster.bootstrap.servers': source.bootstrapServers,
+    'replication.factor': '1',
+    'offset-syncs.topic.replication.factor': '1',
+    'key.converter': BYTES,
+    'value.converter': BYTES,
+  })
+  await vi.waitFor(() => expect(slow.hits).toBe(1), WAIT)
+  await ask('DELETE', '/connectors/m')
+  expect(await source.waitForRecords('mm2-offset-syncs.B.internal', WAIT)).toHaveLength(1)
+})
