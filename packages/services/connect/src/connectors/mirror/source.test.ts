@@ -91,5 +91,5 @@ it('writes the offset syncs of records that are on their way when its task stops
   })
   await vi.waitFor(() => expect(slow.hits).toBe(1), WAIT)
   await ask('DELETE', '/connectors/m')
-  expect(await source.waitForRecords('mm2-offset-syncs.B.internal', WAIT)).toHaveLength(1)
+  expect(await source.waitForRecords('mm2-offset-syncs.B.internal', { timeout: WAIT.timeout })).toHaveLength(1)
 })
