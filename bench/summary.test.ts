@@ -27,6 +27,12 @@ it('shows a very small ratio as a finite lead', () => {
 it('marks a row in which Apache Kafka was overloaded, and leaves it out of the chart and the sentences', () => {
   const { page, chart } = report(latency('queue', 1000, 1), latency('usual', 40, 10))
   expect(page).toMatch(/^\| queue \|.*\| not counted: Kafka was overloaded \|/m)
-  expect(page).toContain('in 1 of these 1 measurements')
+  expect(page).toContain('in 1 of these 2 measurements')
   expect(chart).not.toContain('queue')
+})
+
+it('claims no lead in a row in which each server wins a pair', () => {
+  const { page, chart } = report({ ...latency('noisy', 0, 0), kafka: [500, 50, 50], ottla: [90, 10, 90] })
+  expect(page).toMatch(/^\| noisy \|.*\| unclear \|/m)
+  expect(chart).not.toContain('noisy')
 })

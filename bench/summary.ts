@@ -11,7 +11,7 @@ export function writeSummary(
   run: { readonly day: string; readonly minutes: number },
 ): void {
   const picture = page.replace(/(\.md)?$/, '.svg')
-  const bars = rows.filter((row) => !isOverloaded(row)).map(barOf)
+  const bars = rows.filter((row) => !isOverloaded(row) && !isUnclear(row)).map(barOf)
   writeFileSync(picture, chartOf(bars))
   const machine = `${cpus().length} processors and ${Math.round(totalmem() / 2 ** 30)} GiB`
   writeFileSync(
@@ -20,15 +20,15 @@ export function writeSummary(
 
 ![How many times better Ottla is than Apache Kafka. The table below has the same numbers.](${basename(picture)})
 
-Ottla is ahead of Apache Kafka 4.4.0 in ${bars.filter(({ lead }) => lead > 1).length} of these ${bars.length} measurements. All are from one run on ${run.day}, on one machine with ${machine}, which the servers share with the client.
+Ottla is ahead of Apache Kafka 4.4.0 in ${bars.filter(({ lead }) => lead > 1).length} of these ${rows.length} measurements, and behind in ${bars.filter(({ lead }) => lead < 1).length}. All are from one run on ${run.day}, on one machine with ${machine}, which the servers share with the client.
 Compare only the numbers in one row. We have not measured a larger machine, on which Apache Kafka can use more processors than [one broker of Ottla](design.md#4-speed).
 
 | | Apache Kafka | Ottla | limit of the machine | Ottla is better by | runs |
 | --- | --- | --- | --- | --- | --- |
 ${rows.map(lineOf).join('\n')}
 
-- Each cell has the median, and the minimum and maximum in brackets. The factor is the median of the pairs. Below 1, Apache Kafka is better.
-- **The limit** is the same client with a broker that checks and stores nothing. If both servers are near it, the row measures the client.
+- Each cell has the median, and the minimum and maximum in brackets. The factor is the median of the pairs. Below 1, Apache Kafka is better. If each server wins a pair, the row is unclear, and not in the chart.
+- **The limit** is the same client with a broker that checks and stores nothing. If a server is near it or above it, the row mostly measures the client.
 - The client is librdkafka with \`acks=all\` and one partition. The servers run in turn, each after a warm-up. Apache Kafka has its defaults and a heap of 1 GiB.
 - Both leave flushes to the operating system, except in one row. That is the default of Apache Kafka. **By default, Ottla flushes before each response**, which costs latency.
 
@@ -49,8 +49,14 @@ function leadOf(row: Row): number {
   return row.better === 'more' ? ratioOf(row) : 1 / ratioOf(row)
 }
 
+/** Each server has won a pair, so the noise is as large as the difference. */
+function isUnclear({ kafka, ottla }: Row): boolean {
+  return new Set(ottla.map((value, at) => value > kafka[at]!)).size > 1
+}
+
 function lineOf(row: Row): string {
-  const lead = isOverloaded(row) ? 'not counted: Kafka was overloaded' : `${digits(leadOf(row))}×`
+  const factor = isUnclear(row) ? 'unclear' : `${digits(leadOf(row))}×`
+  const lead = isOverloaded(row) ? 'not counted: Kafka was overloaded' : factor
   const limit = row.limit === undefined ? '-' : digits(median(row.limit))
   return `| ${row.what} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${limit} | ${lead} | ${row.ottla.length} |`
 }

@@ -33,7 +33,7 @@ test.concurrent.for(['sales', 'fraud', 'sensors', 'recommendations'])('%s', asyn
       (response) => response.text(),
       () => '',
     )
-    const topic = /settings = \{.*"?topic"?: ?"([^"]+)"/.exec(script)?.[1]
+    const topic = /^var topic\d* = "([^"]+)"/m.exec(script)?.[1]
     return topic !== undefined && (await kafka.admin().offsets.list(topic, 'end')).some(({ offset }) => offset > 0)
   }
   for (const end = Date.now() + LIMIT_MS; !(await hasResults()); await sleep(200)) {
