@@ -24,6 +24,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'DamagedMetadataError',
   'DebugLogError',
   'DuplicateLogError',
+  'FileLockUnavailableError',
   'KafkaError',
   'ListenError',
   'NetworkError',

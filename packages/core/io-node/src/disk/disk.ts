@@ -9,9 +9,9 @@ import {
   type DiskStat,
   type OpenMode,
 } from '@ottla/base'
-import { tryLock, unlock } from 'fs-native-extensions'
 import { DirectCalls } from './direct-calls.ts'
 import { EarlyFlush } from './early-flush.ts'
+import { loadFileLocking } from './file-lock.ts'
 
 /**
  * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call
@@ -110,10 +110,11 @@ export class NodeDisk implements Disk {
    * the process closes another descriptor of the same file.
    */
   async lock(path: string): Promise<DiskLock> {
+    const locking = await loadFileLocking()
     const fd = await call<number>('lock', path, (done) => fs.open(path, OPEN_FLAGS.create, done))
     let taken = false
     try {
-      taken = tryLock(fd)
+      taken = locking.tryLock(fd)
     } catch (error) {
       throw diskError('lock', path, error)
     } finally {
@@ -125,7 +126,7 @@ export class NodeDisk implements Disk {
       release: async () => {
         if (!held) return
         held = false
-        unlock(fd)
+        locking.unlock(fd)
         await closeFd(path, fd)
       },
     }
