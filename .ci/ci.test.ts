@@ -1,13 +1,17 @@
-import { describe, expect, test } from 'vitest'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { NEEDS, testFiles } from '../interop/harness/needs.ts'
 import { OutsideProgramError } from '../interop/harness/process.ts'
+import { changedPaths, git } from './changes.ts'
 import { costOf, select } from './select.ts'
 import { BUDGET, type Stage, stages } from './stages.ts'
-import { lineOf, type Report, reportIn, verdictOf } from './verdict.ts'
+import { failIfSkipped, lineOf, type Report, reportIn, verdictOf } from './verdict.ts'
 
 const names = (list: readonly Stage[]): string[] => list.map(({ name }) => name).sort()
-const chosenFor = (paths: string[] | null, commit = 'a'): string[] =>
-  names(select(stages, { commit, paths }, BUDGET).chosen)
+const selectedFor = (paths: string[] | null, budget = BUDGET): string[] => names(select(stages, paths, budget).selected)
+const exists = (path: string): boolean => existsSync(join(import.meta.dirname, '..', path))
 
 describe('the stages', () => {
   test('each test file in interop has a stage and a list of needs', () => {
@@ -15,28 +19,91 @@ describe('the stages', () => {
     expect(Object.keys(NEEDS).sort()).toEqual(testFiles())
   })
 
-  test('a change of the docs runs only the core and the site', () => {
-    expect(chosenFor(['docs/design.md'])).toEqual(['docs', 'long-tests', 'protocol/differential', 'simulation', 'test'])
+  test('every trigger names a path that exists', () => {
+    const triggers = stages.flatMap(({ requiredBy = [], relatedTo = [] }) => [requiredBy, relatedTo].flat())
+    expect(triggers.filter((path) => path !== 'always' && !exists(path))).toEqual([])
+  })
+})
+
+describe('the selection', () => {
+  const DURABILITY = ['storage/kill', 'storage/disk-faults', 'cluster/failover', 'cluster/controller-failover']
+  const SECURITY = ['security/authentication', 'security/acls', 'security/tokens', 'security/ottla-client']
+  const SCHEMAS = ['registry/confluent-python', 'registry/confluent-node', 'registry/contracts']
+  const CONNECT = ['connect/runtime', 'connect/databases', 'connect/sinks', 'connect/transforms']
+  const SQL = ['sql/clients', 'sql/kills']
+
+  test.each([
+    ['packages/cluster/log/src/log-writer.ts', DURABILITY],
+    ['packages/cluster/broker/src/broker.ts', DURABILITY],
+    ['packages/cluster/broker/src/replication/', DURABILITY],
+    ['packages/cluster/raft/src/', DURABILITY],
+    ['packages/core/io-node/src/disk/disk.ts', DURABILITY],
+    ['packages/core/net/src/sasl/', SECURITY],
+    ['packages/cluster/dispatch/src/', SECURITY],
+    ['packages/cluster/server/src/security/', SECURITY],
+    ['packages/app/host/src/login/', SECURITY],
+    ['packages/clients/schema/src/avro/', [...SCHEMAS, ...CONNECT, ...SQL]],
+    ['packages/services/registry/src/', SCHEMAS],
+    ['packages/services/connect/src/', CONNECT],
+    ['packages/clients/sql/src/', SQL],
+    ['packages/services/sql-server/src/', SQL],
+    ['packages/clients/streams/src/', ['streams/dsl', ...SQL]],
+    ['packages/clients/backup/src/', ['cluster/backup']],
+    ['tools/bootstrap.mjs', ['npm-start', 'packages']],
+    ['package-lock.json', [...DURABILITY, ...SECURITY, ...SCHEMAS, ...CONNECT, ...SQL]],
+  ])('%s runs its required stages, even without any budget', (path, required) => {
+    expect(exists(path)).toBe(true)
+    expect(selectedFor([path], 0)).toEqual(expect.arrayContaining(required))
+    expect(selectedFor(null, 0)).toEqual(expect.arrayContaining(required))
   })
 
-  test('a change of a package adds its stages', () => {
-    const chosen = chosenFor(['packages/services/console/src/index.ts'])
-    expect(chosen).toContain('console/console')
-    expect(chosen).not.toContain('cluster/failover')
+  test('a change to the docs runs only the core and the site', () => {
+    expect(selectedFor(['docs/design.md'])).toEqual([
+      'docs',
+      'long-tests',
+      'protocol/differential',
+      'simulation',
+      'test',
+    ])
   })
 
-  test('if everything is touched, each commit keeps the budget, and each stage gets its turn', () => {
-    const eligible = names(stages.filter(({ when }) => when !== 'all'))
-    const seen = new Set<string>()
-    for (let commit = 0; commit < 200; commit++) {
-      const { chosen, overBudget } = select(stages, { commit: String(commit), paths: null }, BUDGET)
-      expect(chosen.reduce((sum, stage) => sum + costOf(stage), 0)).toBeLessThanOrEqual(BUDGET)
-      expect(names([...chosen, ...overBudget])).toEqual(eligible)
-      expect(chosenFor(null, String(commit))).toEqual(names(chosen))
-      for (const { name } of chosen) seen.add(name)
-    }
-    expect([...seen].sort()).toEqual(eligible)
+  test('a narrow change runs its related stages and no others', () => {
+    const selected = selectedFor(['packages/services/console/src/index.ts'])
+    expect(selected).toContain('console/console')
+    expect(selected).not.toContain('cluster/failover')
   })
+
+  test('related stages beyond the budget are listed, and an edited test takes priority', () => {
+    const paths = ['packages/cluster/log/src/log-writer.ts']
+    const { selected, overBudget } = select(stages, paths, BUDGET)
+    expect(costOf(selected)).toBeLessThanOrEqual(BUDGET)
+    expect(names([...selected, ...overBudget])).toEqual(selectedFor(paths, Infinity))
+    expect(names(overBudget)).toContain('protocol/scenarios')
+    expect(selectedFor([...paths, 'interop/protocol/scenarios.test.ts'])).toContain('protocol/scenarios')
+  })
+})
+
+test('a change consists of all commits since the base and the working tree', () => {
+  const repository = mkdtempSync(join(tmpdir(), 'ottla-changes-'))
+  onTestFinished(() => rmSync(repository, { recursive: true, force: true }))
+  const config = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'].flatMap((one) => ['-c', one])
+  const run = (...args: string[]): void => expect(git(repository, ...config, ...args)).not.toBeNull()
+  const commit = (file: string): void => {
+    writeFileSync(join(repository, file), file)
+    run('add', file)
+    run('commit', '--no-verify', '-m', file)
+  }
+  run('init')
+  commit('old')
+  run('branch', 'base')
+  writeFileSync(join(repository, 'untracked'), '')
+  expect(changedPaths(repository, 'base')).toBeNull()
+
+  commit('first')
+  commit('größe')
+  run('mv', 'old', 'renamed')
+  expect(changedPaths(repository, 'base')).toEqual(['first', 'größe', 'old', 'renamed', 'untracked'])
+  expect(changedPaths(repository, '0'.repeat(40))).toBeNull()
 })
 
 describe('the verdict', () => {
@@ -71,6 +138,11 @@ describe('the verdict', () => {
       notes: ['it needs root'],
     })
     expect(verdictOf(report({}), 0)).toMatchObject({ state: 'skipped', skipped: 1 })
+  })
+
+  test('with --no-skips, a skipped stage fails, but a stage with one skipped test passes', () => {
+    expect(failIfSkipped(verdictOf(report({ skipped: 1 }), 0))).toMatchObject({ state: 'failed', failed: 1 })
+    expect(failIfSkipped(verdictOf(report({ passed: 1, skipped: 1 }), 0))).toMatchObject({ state: 'passed' })
   })
 
   test('only failures of outside programs allow a retry', () => {

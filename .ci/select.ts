@@ -1,40 +1,32 @@
-// Chooses the stages for a commit. The same commit always gets the same stages.
-import { createHash } from 'node:crypto'
+// Selects the stages for a change. The selection depends only on the changed paths.
 import type { Stage } from './stages.ts'
 
-export interface Change {
-  readonly commit: string
-  /** The paths that the latest commits touch. null if git cannot tell: then everything counts as touched. */
-  readonly paths: readonly string[] | null
-}
-
 export interface Selection {
-  readonly chosen: readonly Stage[]
-  /** Touched, but beyond the budget. Another commit has another order. */
+  readonly selected: readonly Stage[]
+  /** Related to the change, but not required by it, and beyond the budget. These are reported as skipped. */
   readonly overBudget: readonly Stage[]
 }
 
-export function costOf({ cost, isAlone }: Stage): number {
-  return isAlone === true ? 2 * cost : cost
+/** The cost of these stages in lane-seconds. A stage that runs alone blocks both lanes. */
+export function costOf(stages: readonly Stage[]): number {
+  return stages.reduce((sum, { cost, isAlone }) => sum + (isAlone === true ? 2 * cost : cost), 0)
 }
 
-export function numberOf(text: string): number {
-  return createHash('sha256').update(text).digest().readUInt32BE()
-}
-
-export function select(stages: readonly Stage[], { commit, paths }: Change, budget: number): Selection {
-  const isTouched = ({ when }: Stage): boolean =>
-    typeof when !== 'string' && (paths?.some((path) => when.some((prefix) => path.startsWith(prefix))) ?? true)
-  const rank = ({ name }: Stage): number => numberOf(`${commit} ${name}`)
-  const chosen = stages.filter(({ when }) => when === 'always')
+/**
+ * Selects every stage that the paths require, whatever it costs. Related stages fill the rest of the budget: first
+ * those whose own test file changed, then the cheapest. If `paths` is null, every path counts as changed.
+ */
+export function select(stages: readonly Stage[], paths: readonly string[] | null, budget: number): Selection {
+  const hasChanged = (prefixes: readonly string[] = []): boolean =>
+    prefixes.some((prefix) => paths === null || paths.some((path) => path.startsWith(prefix)))
+  const selected = stages.filter(({ requiredBy }) => requiredBy === 'always' || hasChanged(requiredBy))
+  const others = stages.filter((stage) => !selected.includes(stage)).sort((a, b) => a.cost - b.cost)
+  const edited = others.filter(({ name }) => paths?.includes(`interop/${name}.test.ts`))
+  const related = others.filter(({ relatedTo }) => hasChanged(relatedTo))
   const overBudget: Stage[] = []
-  let left = budget - chosen.reduce((sum, stage) => sum + costOf(stage), 0)
-  for (const stage of stages.filter(isTouched).sort((a, b) => rank(a) - rank(b))) {
-    if (costOf(stage) > left) overBudget.push(stage)
-    else {
-      chosen.push(stage)
-      left -= costOf(stage)
-    }
+  for (const stage of new Set([...edited, ...related])) {
+    if (costOf([...selected, stage]) <= budget) selected.push(stage)
+    else overBudget.push(stage)
   }
-  return { chosen, overBudget }
+  return { selected, overBudget }
 }

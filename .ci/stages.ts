@@ -1,159 +1,174 @@
-// All stages of CI. The costs are rough and static, so that the choice of stages never depends on a clock.
+// All stages of CI. The costs are rough and static, so that the selection never depends on a clock.
 
-export interface Stage {
+/** Both lists hold path prefixes. A stage with neither runs nightly, and when its own test file changes. */
+interface Triggers {
+  /** A change to one of these paths always runs the stage. */
+  readonly requiredBy?: 'always' | readonly string[]
+  /** A change to one of these paths runs the stage if the budget allows. */
+  readonly relatedTo?: readonly string[]
+}
+
+export interface Stage extends Triggers {
   readonly name: string
   /** Seconds on two cores, beside another stage. */
   readonly cost: number
-  /** `always`, only with `--all`, or if the latest commits touch a path with one of these prefixes. */
-  readonly when: 'always' | 'all' | readonly string[]
-  /** It has the machine for itself. */
+  /** No other stage runs at the same time. */
   readonly isAlone?: true
   /** A shell command whose last line is `N passed, N failed`. Without it, the name is a test file in `interop/`. */
   readonly command?: string
 }
 
-/** The sum of the costs of one run. A stage that runs alone counts twice, because it blocks both lanes. */
-export const BUDGET = 2500
+/** Related stages are added until a run costs this many seconds, summed over both lanes. Required stages ignore it. */
+export const BUDGET = 4200
 
+// Each area includes the code that it is built on.
 const CORE = ['packages/core/', 'package-lock.json']
-const BROKER = [...CORE, 'packages/cluster/']
-const CLIENT = [...CORE, 'packages/clients/client/']
 const APP = ['packages/app/cli/', 'packages/app/host/', 'packages/app/ottla/']
+const BROKER = [...CORE, 'packages/cluster/', 'packages/app/host/src/node/', 'packages/app/host/src/process/']
+const CLIENT = [...CORE, 'packages/clients/client/']
 const CLUSTER = [...BROKER, ...CLIENT]
-const CONNECT = [...CLIENT, ...APP, 'packages/services/connect/']
-const REGISTRY = [...CORE, ...APP, 'packages/services/registry/', 'packages/clients/schema/']
+const SECURITY = [...CLUSTER, ...APP]
+const SCHEMAS = [...CLIENT, ...APP, 'packages/services/registry/', 'packages/clients/schema/']
+const CONNECT = [...SCHEMAS, 'packages/services/connect/']
+const GATEWAY = [...SCHEMAS, 'packages/services/gateway/']
 const STREAMS = [...CLIENT, 'packages/clients/streams/', 'packages/clients/streams-state/']
-const SQL = [...STREAMS, 'packages/clients/sql/', 'packages/services/sql-server/', 'packages/app/host/']
-const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json']
+const SQL = [...STREAMS, ...GATEWAY, 'packages/clients/sql/', 'packages/services/sql-server/']
+const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json', '.gitattributes', '.npmrc']
 
 const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'
 
-function interop(name: string, cost: number, when: Stage['when']): Stage {
-  const folder = `interop/${name.split('/')[0]!}/`
-  return { name, cost, when: typeof when === 'string' ? when : [...when, folder, 'interop/harness/'] }
+function interop(name: string, cost: number, triggers?: Triggers): Stage {
+  if (triggers === undefined) return { name, cost }
+  const testCode = [`interop/${name.split('/')[0]!}/`, 'interop/harness/']
+  return { name, cost, ...triggers, relatedTo: [...(triggers.relatedTo ?? []), ...testCode] }
 }
 
 export const stages: readonly Stage[] = [
-  { name: 'test', cost: 280, when: 'always', isAlone: true, command: 'npm test' },
-  { name: 'long-tests', cost: 190, when: 'always', isAlone: true, command: 'npm run test:long' },
-  { name: 'simulation', cost: 250, when: 'always', command: `${SIMULATE} 1..40` },
-  { name: 'tiered-simulation', cost: 60, when: BROKER, command: `${SIMULATE} 1..10 --tiered --ops 400` },
-  // A rare seed finds an old bug. That is work for the night, and no reason to refuse an unrelated commit.
-  { name: 'new-seeds', cost: 130, when: 'all', command: `${SIMULATE} "$SIMULATION_SEEDS"` },
-  { name: 'workflows', cost: 10, when: ['.github/', '.ci/'], command: 'node .ci/lint-workflows.ts' },
+  { name: 'test', cost: 190, requiredBy: 'always', isAlone: true, command: 'npm test' },
+  { name: 'long-tests', cost: 400, requiredBy: 'always', isAlone: true, command: 'npm run test:long' },
+  { name: 'simulation', cost: 250, requiredBy: 'always', command: `${SIMULATE} 1..40` },
+  {
+    name: 'tiered-simulation',
+    cost: 60,
+    requiredBy: [...BROKER, 'packages/app/simulator/'],
+    command: `${SIMULATE} 1..10 --tiered --ops 400`,
+  },
+  // A new seed may find an old bug, which is no reason to reject an unrelated commit.
+  { name: 'new-seeds', cost: 130, command: `${SIMULATE} "$SIMULATION_SEEDS"` },
+  { name: 'workflows', cost: 10, requiredBy: ['.github/', '.ci/'], command: 'node .ci/lint-workflows.ts' },
   {
     name: 'docs',
     cost: 70,
-    when: ['docs/', 'tools/site/', 'packages/app/ottla/'],
+    requiredBy: ['docs/', 'README.md', 'tools/site/', 'packages/app/ottla/', 'packages/app/playground/'],
     command: "npm run docs && echo '1 passed, 0 failed'",
   },
-  { name: 'npm-start', cost: 50, when: PACKAGING, command: 'node tools/start-try.mjs' },
+  { name: 'npm-start', cost: 50, requiredBy: PACKAGING, command: 'node tools/start-try.mjs' },
   // It runs alone, because the test of the image also writes `dist/`.
   {
     name: 'packages',
     cost: 90,
-    when: [...PACKAGING, 'packages/'],
+    requiredBy: [...PACKAGING, 'packages/'],
     isAlone: true,
     command: 'npm run build && node tools/pack-try.mjs',
   },
-  interop('project/shop', 210, [
-    ...STREAMS,
-    ...CONNECT,
-    ...REGISTRY,
-    'packages/app/',
-    'examples/orders/',
-    'docs/tutorial.md',
-    'tools/tutorial/',
-  ]),
-  interop('protocol/differential', 270, 'always'),
-  interop('protocol/scenarios', 720, CLUSTER),
-  interop('clients/admin', 230, 'all'),
-  interop('clients/basics', 110, CLUSTER),
-  interop('clients/broker-faults', 170, 'all'),
-  interop('clients/consumer-groups', 120, CLIENT),
-  interop('clients/flink-spark', 150, 'all'),
-  interop('clients/frameworks', 70, [...STREAMS, ...PACKAGING, 'packages/clients/schema/', 'packages/app/']),
-  interop('clients/franz-go', 210, 'all'),
-  interop('clients/kafkajs-suite', 5, 'all'),
-  interop('clients/kafkajs-types', 10, CLIENT),
-  interop('clients/share-groups', 50, BROKER),
-  interop('cluster/backup', 60, [...CLUSTER, 'packages/clients/backup/']),
-  interop('cluster/controller-failover', 80, BROKER),
-  interop('cluster/dead-broker', 70, BROKER),
-  interop('cluster/failover', 80, CLUSTER),
-  interop('cluster/mirror', 150, CLUSTER),
-  interop('cluster/mixed-quorum', 70, BROKER),
-  interop('cluster/network-faults', 70, CLUSTER),
-  interop('cluster/placement', 100, BROKER),
-  interop('cluster/reassignment', 40, 'all'),
-  interop('cluster/rebalance', 80, [...CLIENT, ...APP]),
-  interop('cluster/rolling-migration', 130, BROKER),
-  interop('connect/databases', 70, CONNECT),
-  interop('connect/debezium', 270, 'all'),
-  interop('connect/functions', 25, CONNECT),
-  interop('connect/iceberg', 130, CONNECT),
-  interop('connect/iceberg-spark', 70, 'all'),
-  interop('connect/mirror-maker', 100, CONNECT),
-  interop('connect/mongodb', 90, 'all'),
-  interop('connect/mysql', 90, 'all'),
-  interop('connect/mysql-tables', 70, CONNECT),
-  interop('connect/mysql-values', 50, 'all'),
-  interop('connect/opensearch', 50, 'all'),
-  interop('connect/postgres', 90, 'all'),
-  interop('connect/runtime', 80, CONNECT),
-  interop('connect/sinks', 50, CONNECT),
-  interop('connect/transforms', 10, CONNECT),
-  interop('console/sql', 40, [
-    ...APP,
-    'packages/services/console/',
-    'packages/services/sql-server/',
-    'packages/clients/sql/',
-  ]),
-  interop('console/console', 690, [...CLIENT, ...APP, 'packages/services/console/']),
-  interop('gateway/brokers', 40, ['packages/services/gateway/']),
-  interop('gateway/browser', 30, [
-    ...APP,
-    'packages/services/gateway/',
-    'packages/clients/web/',
-    'examples/live-page/',
-  ]),
-  interop('gateway/karapace-rest', 5, 'all'),
-  interop('gateway/mcp', 15, [...APP, 'packages/services/mcp/']),
-  interop('gateway/playground', 70, [...CLUSTER, 'packages/app/playground/', 'tools/site/']),
-  interop('gateway/mqtt', 20, [...CLIENT, ...APP, 'packages/services/gateway/']),
-  interop('operations/admin-tools', 50, BROKER),
-  interop('operations/chart', 10, ['deploy/']),
-  interop('operations/image', 90, [...PACKAGING, 'deploy/']),
-  interop('operations/kafka-tools', 30, [...CLIENT, ...APP]),
-  interop('operations/metrics', 40, [...BROKER, ...APP, 'deploy/']),
-  interop('operations/otlp', 10, [...BROKER, ...APP]),
-  interop('operations/share-tools', 30, BROKER),
-  interop('registry/apicurio', 20, 'all'),
-  interop('registry/asyncapi', 15, REGISTRY),
-  interop('registry/confluent-node', 20, 'all'),
-  interop('registry/confluent-python', 50, REGISTRY),
-  interop('registry/contracts', 40, REGISTRY),
-  interop('registry/json-schema-suite', 5, REGISTRY),
-  interop('registry/karapace', 5, 'all'),
-  interop('sql/clients', 25, SQL),
-  interop('sql/kills', 90, SQL),
-  interop('sql/tutorials', 5, 'all'),
-  interop('security/acls', 40, BROKER),
-  interop('security/authentication', 70, 'all'),
-  interop('security/documented-settings', 50, [...BROKER, ...APP, 'docs/security.md']),
-  interop('security/ottla-client', 80, 'all'),
-  interop('security/quotas', 20, BROKER),
-  interop('security/tokens', 30, BROKER),
-  interop('storage/directories', 490, BROKER),
-  interop('storage/disk-faults', 240, BROKER),
-  interop('storage/file-descriptors', 20, BROKER),
-  interop('storage/kill', 110, BROKER),
-  interop('storage/tiered', 120, [...BROKER, 'packages/core/object-store/']),
-  interop('storage/object-store', 20, CORE),
-  interop('streams/dsl', 20, STREAMS),
-  interop('streams/examples', 10, [...STREAMS, 'examples/']),
-  interop('streams/java-exactly-once', 180, BROKER),
-  interop('streams/java-handover', 90, 'all'),
-  interop('streams/kills', 110, 'all'),
-  interop('streams/tools', 40, BROKER),
+  interop('clients/admin', 230),
+  interop('clients/basics', 110, { requiredBy: CLIENT, relatedTo: BROKER }),
+  interop('clients/broker-faults', 170),
+  interop('clients/consumer-groups', 120, { requiredBy: [...CLIENT, 'packages/cluster/coordinator/'] }),
+  interop('clients/flink-spark', 150),
+  interop('clients/frameworks', 70, {
+    relatedTo: [...STREAMS, ...PACKAGING, 'packages/clients/schema/', 'packages/app/'],
+  }),
+  interop('clients/franz-go', 210),
+  interop('clients/kafkajs-suite', 1200),
+  interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
+  interop('clients/share-groups', 50, { relatedTo: BROKER }),
+  interop('cluster/backup', 60, {
+    requiredBy: ['packages/clients/backup/', 'packages/core/object-store/'],
+    relatedTo: CLUSTER,
+  }),
+  interop('cluster/controller-failover', 80, { requiredBy: BROKER }),
+  interop('cluster/dead-broker', 70, { requiredBy: BROKER }),
+  interop('cluster/failover', 80, { requiredBy: CLUSTER }),
+  interop('cluster/mirror', 150, { requiredBy: ['packages/cluster/mirror/'], relatedTo: CLUSTER }),
+  interop('cluster/mixed-quorum', 70, { relatedTo: BROKER }),
+  interop('cluster/network-faults', 70, { relatedTo: CLUSTER }),
+  interop('cluster/placement', 100, { relatedTo: BROKER }),
+  interop('cluster/reassignment', 40, { relatedTo: BROKER }),
+  interop('cluster/rebalance', 80, { relatedTo: [...CLIENT, ...APP] }),
+  interop('cluster/rolling-migration', 130, { relatedTo: BROKER }),
+  interop('connect/databases', 70, { requiredBy: CONNECT }),
+  interop('connect/debezium', 270, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/functions', 25, { relatedTo: CONNECT }),
+  interop('connect/iceberg', 130, { relatedTo: CONNECT }),
+  interop('connect/iceberg-spark', 70),
+  interop('connect/mirror-maker', 100, { relatedTo: CONNECT }),
+  interop('connect/mongodb', 90, { relatedTo: ['packages/services/connect/src/connectors/mongodb/'] }),
+  interop('connect/mysql', 90, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/mysql-tables', 70, { relatedTo: CONNECT }),
+  interop('connect/mysql-values', 50, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/opensearch', 50, { relatedTo: ['packages/services/connect/src/connectors/elasticsearch/'] }),
+  interop('connect/postgres', 90, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/runtime', 80, { requiredBy: CONNECT }),
+  interop('connect/sinks', 50, { requiredBy: CONNECT }),
+  interop('connect/transforms', 10, { requiredBy: CONNECT }),
+  interop('console/console', 690, { relatedTo: [...CLIENT, ...APP, 'packages/services/console/'] }),
+  interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),
+  interop('gateway/brokers', 40, { requiredBy: GATEWAY }),
+  interop('gateway/browser', 30, { requiredBy: [...GATEWAY, 'packages/clients/web/', 'examples/live-page/'] }),
+  interop('gateway/karapace-rest', 300),
+  interop('gateway/mcp', 15, { requiredBy: [...APP, 'packages/services/mcp/', 'packages/services/console/'] }),
+  interop('gateway/mqtt', 20, { requiredBy: GATEWAY }),
+  interop('gateway/playground', 70, { relatedTo: [...CLUSTER, 'packages/app/playground/', 'tools/site/'] }),
+  interop('operations/admin-tools', 50, { relatedTo: BROKER }),
+  interop('operations/chart', 10, { requiredBy: ['deploy/'] }),
+  interop('operations/image', 90, { requiredBy: ['deploy/', 'packages/app/cli/src/container/'], relatedTo: PACKAGING }),
+  interop('operations/kafka-tools', 30, { relatedTo: [...CLIENT, ...APP] }),
+  interop('operations/metrics', 40, { relatedTo: [...BROKER, ...APP, 'deploy/'] }),
+  interop('operations/otlp', 10, { relatedTo: [...BROKER, ...APP] }),
+  interop('operations/share-tools', 30, { relatedTo: BROKER }),
+  interop('project/shop', 210, {
+    relatedTo: [
+      ...STREAMS,
+      ...CONNECT,
+      ...SCHEMAS,
+      'packages/app/',
+      'examples/orders/',
+      'docs/tutorial.md',
+      'tools/tutorial/',
+    ],
+  }),
+  interop('protocol/differential', 270, { requiredBy: 'always' }),
+  interop('protocol/scenarios', 720, { relatedTo: CLUSTER }),
+  interop('registry/apicurio', 20),
+  interop('registry/asyncapi', 15, { relatedTo: SCHEMAS }),
+  interop('registry/confluent-node', 20, { requiredBy: SCHEMAS }),
+  interop('registry/confluent-python', 50, { requiredBy: SCHEMAS }),
+  interop('registry/contracts', 40, { requiredBy: SCHEMAS }),
+  interop('registry/json-schema-suite', 5, { requiredBy: SCHEMAS }),
+  interop('registry/karapace', 300),
+  interop('security/acls', 40, { requiredBy: SECURITY }),
+  interop('security/authentication', 70, { requiredBy: SECURITY }),
+  interop('security/documented-settings', 50, { requiredBy: [...SECURITY, 'docs/security.md'] }),
+  interop('security/ottla-client', 80, { requiredBy: SECURITY }),
+  interop('security/quotas', 20, { relatedTo: BROKER }),
+  interop('security/tokens', 30, { requiredBy: SECURITY }),
+  interop('sql/clients', 25, { requiredBy: SQL }),
+  interop('sql/kills', 90, { requiredBy: SQL }),
+  interop('sql/tutorials', 120),
+  interop('storage/directories', 490, { relatedTo: BROKER }),
+  interop('storage/disk-faults', 240, { requiredBy: BROKER }),
+  interop('storage/file-descriptors', 20, { relatedTo: BROKER }),
+  interop('storage/kill', 110, { requiredBy: BROKER }),
+  interop('storage/object-store', 20, { relatedTo: CORE }),
+  interop('storage/tiered', 120, {
+    requiredBy: ['packages/cluster/tiering/', 'packages/core/object-store/'],
+    relatedTo: BROKER,
+  }),
+  interop('streams/dsl', 20, { requiredBy: STREAMS }),
+  interop('streams/examples', 10, { relatedTo: [...STREAMS, 'examples/'] }),
+  interop('streams/java-exactly-once', 180, { relatedTo: BROKER }),
+  interop('streams/java-handover', 90),
+  interop('streams/kills', 110, { relatedTo: STREAMS }),
+  interop('streams/tools', 40, { relatedTo: BROKER }),
 ]

@@ -58,8 +58,17 @@ export function verdictOf(report: Report | null, status: number | string): Verdi
     }
   }
   if (passed > 0) return { state: 'passed', passed, failed, skipped, notes: skipReasons, mayRetry: false }
-  const notes = skipReasons.length > 0 ? skipReasons : ['it checked nothing']
-  return { state: 'skipped', passed, failed, skipped: Math.max(skipped, 1), notes, mayRetry: false }
+  return skippedVerdict(skipReasons.length > 0 ? skipReasons : ['it checked nothing'], Math.max(skipped, 1))
+}
+
+export function skippedVerdict(reasons: readonly string[], skipped = 1): Verdict {
+  return { state: 'skipped', passed: 0, failed: 0, skipped, notes: reasons, mayRetry: false }
+}
+
+/** For runs that provide everything a stage needs: there, a skipped stage means that the set-up is broken. */
+export function failIfSkipped(verdict: Verdict): Verdict {
+  if (verdict.state !== 'skipped') return verdict
+  return { ...verdict, state: 'failed', failed: 1, notes: verdict.notes.map((note) => `skipped: ${note}`) }
 }
 
 export function lineOf(all: readonly Counts[]): string {
