@@ -3,9 +3,8 @@
  * the package `ottla`, and their types. Packages that are also published separately get their own tarball. The unpacked
  * folders are in `dist/npm`.
  */
-import { spawnSync } from 'node:child_process'
 import { appendFileSync, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join, relative } from 'node:path'
+import { basename, join, relative, sep } from 'node:path'
 import { build, type Metafile } from 'esbuild'
 import { bundleCommand, LEFT_OUT, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
@@ -13,6 +12,7 @@ import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
 import { dependencyOf, entryName, type Manifest, type Package, readPackages, root } from './build/packages.ts'
 import { conditionsOf, hiddenPackageOf, hideNativePackages, NOT_KAFKAJS, writeCommonJs } from './build/portable.ts'
 import { requiredBuiltins } from './build/required-builtins.ts'
+import { runNpm } from './npm.mjs'
 
 /** Few programs need these packages, and npm warns everybody about their install scripts. */
 const OPTIONAL: ReadonlySet<string> = new Set(['lmdb'])
@@ -63,7 +63,7 @@ async function writePackage(
   if (basename(folder) !== 'kafkajs') appendFileSync(join(to, 'index.js'), NOT_KAFKAJS)
   await writeCommonJs(
     to,
-    Object.keys(bundles[0]!.outputs).map((file) => relative(to, join(root, file))),
+    Object.keys(bundles[0]!.outputs).map((file) => relative(to, join(root, file)).replaceAll(sep, '/')),
   )
   copyFileSync(join(root, 'LICENSE'), join(to, 'LICENSE'))
   copyFileSync(join(from, 'README.md'), join(to, 'README.md'))
@@ -200,9 +200,8 @@ function exactVersions(bundles: readonly Metafile[], versions: ReadonlyMap<strin
 
 /** Returns the path of the tarball. */
 function pack(folder: string): string {
-  const done = spawnSync('npm', ['pack', '--json', '--pack-destination', dist], { cwd: folder, encoding: 'utf8' })
-  if (done.status !== 0) throw new Error(`npm pack ended with status ${done.status}\n${done.stderr}`)
-  const [{ filename }] = JSON.parse(done.stdout) as [{ filename: string }]
+  const output = runNpm(['pack', '--json', '--pack-destination', dist], { cwd: folder })
+  const [{ filename }] = JSON.parse(output) as [{ filename: string }]
   return join(dist, filename)
 }
 

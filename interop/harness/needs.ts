@@ -1,5 +1,6 @@
 // What each test file needs from outside. `npm run interop` installs it before the file runs.
 import { globSync } from 'node:fs'
+import { sep } from 'node:path'
 import { interopDir } from './cache.ts'
 import type { Installable } from './install.ts'
 
@@ -96,6 +97,6 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
 /** The names of all test files, like `cluster/failover`. */
 export function testFiles(): string[] {
   return globSync('**/*.test.ts', { cwd: interopDir })
-    .map((file) => file.slice(0, -'.test.ts'.length))
+    .map((file) => file.slice(0, -'.test.ts'.length).replaceAll(sep, '/'))
     .sort()
 }

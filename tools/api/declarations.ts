@@ -1,5 +1,5 @@
 /** Finds the declarations that an entry point exports, and all that their types refer to. It reads `.d.ts` files. */
-import { dirname, join } from 'node:path'
+import { dirname, join } from 'node:path/posix'
 import { parseSync } from 'oxc-parser'
 
 /** The parts of a syntax tree that this tool reads. */

@@ -4,7 +4,8 @@
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, posix } from 'node:path'
+import { packageScript } from '../npm.mjs'
 import { entryName, type Package, root } from './packages.ts'
 
 const IMPORT = /((?:from|import\() ?')([^']+)'/g
@@ -12,8 +13,8 @@ const IMPORT = /((?:from|import\() ?')([^']+)'/g
 /** Writes the declarations of all packages into `<to>/<folder>/src`, without members that are marked as internal. */
 export function emitDeclarations(to: string): void {
   rmSync(to, { recursive: true, force: true })
-  const compiler = join(root, 'node_modules', '.bin', 'tsc')
-  const done = spawnSync(compiler, ['-p', join(root, 'tools', 'build'), '--outDir', to], { stdio: 'inherit' })
+  const args = [packageScript(root, 'typescript', 'tsc'), '-p', join(root, 'tools', 'build'), '--outDir', to]
+  const done = spawnSync(process.execPath, args, { stdio: 'inherit' })
   if (done.status !== 0) throw new Error(`tsc ended with status ${done.status}; see its messages above`)
 }
 
@@ -48,14 +49,14 @@ export function copyDeclarations(emitted: string, to: string, folder: string, pa
       IMPORT,
       (whole, before: string, target: string) => {
         const found = target.startsWith('.')
-          ? join(dirname(path), target.replace(/\.(?:ts|js)$/, ''))
+          ? posix.join(dirname(path), target.replace(/\.(?:ts|js)$/, ''))
           : entries.get(target)
         if (found === undefined) return whole
         if (!seen.has(found)) {
           seen.add(found)
           waiting.push(found)
         }
-        const way = relative(dirname(path), `${found}.js`)
+        const way = posix.relative(dirname(path), `${found}.js`)
         return `${before}${way.startsWith('.') ? way : `./${way}`}'`
       },
     )

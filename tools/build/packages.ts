@@ -1,7 +1,7 @@
 /** The packages of the workspace, with the exports, `engines` and dependencies that they are published with. */
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
-import { dirname, join } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 
 export const root: string = join(import.meta.dirname, '..', '..')
 
@@ -28,7 +28,7 @@ export interface Package {
 export function readPackages(): Package[] {
   const found: Package[] = []
   for (const folder of globSync('*/*/package.json', { cwd: join(root, 'packages') })
-    .map((file) => dirname(file))
+    .map((file) => dirname(file).replaceAll(sep, '/'))
     .sort()) {
     const manifest = JSON.parse(readFileSync(join(root, 'packages', folder, 'package.json'), 'utf8')) as Manifest
     if (manifest.private === true || !hasSources(folder)) continue

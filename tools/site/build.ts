@@ -3,10 +3,11 @@
  * reference from the docstrings, and a search. With `--serve`, it then serves the site on 127.0.0.1.
  */
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { copyDeclarations, emitDeclarations } from '../build/declarations.ts'
 import { readPackages, root } from '../build/packages.ts'
+import { installDependencies } from '../npm.mjs'
 import { readFiles } from '../tidy/files.ts'
 import { sitePage } from './pages.ts'
 import { buildPlayground } from './playground.ts'
@@ -19,15 +20,6 @@ const pages = join(work, 'pages')
 function run(command: string, ...args: string[]): void {
   const done = spawnSync(command, args, { cwd: here, stdio: 'inherit' })
   if (done.status !== 0) throw new Error(`${command} ${args.join(' ')} has failed; see its messages above`)
-}
-
-function install(): void {
-  const stamp = join(here, 'node_modules', '.ottla-installed')
-  const lock = readFileSync(join(here, 'package-lock.json'), 'utf8')
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lock) return
-  console.log("Installing the site's tools (once) ...")
-  run('npm', 'ci', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error')
-  writeFileSync(stamp, lock)
 }
 
 function target(path: string): string {
@@ -54,7 +46,7 @@ function writeReference(): void {
   run(process.execPath, 'node_modules/typedoc/bin/typedoc')
 }
 
-install()
+installDependencies(here)
 rmSync(work, { recursive: true, force: true })
 copyPages()
 await buildPlayground(join(pages, 'public', 'playground'))

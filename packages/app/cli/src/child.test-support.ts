@@ -13,7 +13,6 @@ import { program } from './program.ts'
 export const MAIN: string = process.env['OTTLA_TEST_COMMAND'] ?? join(import.meta.dirname, 'main.ts')
 /** The code of child processes in the same bundle. */
 export const CHILD_CODE: string | undefined = MAIN.endsWith('.js') ? join(MAIN, '..', 'service.js') : undefined
-export const NODE: string = join(import.meta.dirname, '..', '..', '..', '..', 'node_modules', '.bin', 'node')
 
 export interface Ended {
   readonly code: number | null
@@ -32,7 +31,7 @@ export class Ottla {
     args: readonly string[],
     options: { readonly cwd?: string; readonly env?: Record<string, string>; readonly under?: readonly string[] } = {},
   ) {
-    const [program, ...rest] = [...(options.under ?? []), NODE, MAIN, ...args]
+    const [program, ...rest] = [...(options.under ?? []), process.execPath, MAIN, ...args]
     this.child = spawn(program!, rest, {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },

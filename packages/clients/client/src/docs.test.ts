@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 
@@ -43,7 +44,9 @@ it.each(Object.entries(pages))('the code of %s works', async (page, { prints, en
   const log = vi.spyOn(console, 'log').mockImplementation((...values: unknown[]) => void printed.push(values))
   try {
     writeFileSync(join(dir, 'program.ts'), program)
-    const { consumer } = (await import(join(dir, 'program.ts'))) as { consumer?: { disconnect(): Promise<void> } }
+    const { consumer } = (await import(pathToFileURL(join(dir, 'program.ts')).href)) as {
+      consumer?: { disconnect(): Promise<void> }
+    }
     await vi.waitFor(() => expect(printed).toEqual(prints), { timeout: 30_000 })
     await consumer?.disconnect()
   } finally {

@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 
@@ -23,7 +24,7 @@ it('the code of docs/streams.md works', async () => {
   const log = vi.spyOn(console, 'log').mockImplementation((...values: unknown[]) => void printed.push(values))
   try {
     writeFileSync(join(dir, 'program.ts'), program)
-    const { kafka, running, streams } = (await import(join(dir, 'program.ts'))) as {
+    const { kafka, running, streams } = (await import(pathToFileURL(join(dir, 'program.ts')).href)) as {
       readonly kafka: { close(): Promise<void> }
       readonly running: Promise<void>
       readonly streams: { close(): Promise<void> }

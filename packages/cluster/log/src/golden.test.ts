@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
 import { batchLeaderEpoch, batchProducerId, isControlBatch, isTransactional, RecordCursor } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
@@ -11,7 +12,7 @@ import { LogManager } from './log-manager.ts'
 import type { PartitionLog } from './partition-log.ts'
 import { config, readBatches, type TestWorld, turn, worldOn } from './testkit.test-support.ts'
 
-const GOLDEN = new URL('../testdata/golden/', import.meta.url).pathname
+const GOLDEN = fileURLToPath(new URL('../testdata/golden/', import.meta.url))
 const NAMES = ['1-started', '2-plain', '3-transactions', '4-compacted', '5-groups', '6-metadata', '7-killed']
 
 interface TruthRecord {

@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -20,7 +21,7 @@ async function connectorsOfPage(): Promise<Connector[]> {
   const modules = blocks.map(async (code, at) => {
     const file = join(dir, `${at}.ts`)
     writeFileSync(file, code.replace("'ottla/connect'", JSON.stringify(join(import.meta.dirname, 'authoring.ts'))))
-    return Object.values((await import(file)) as Record<string, Connector>)
+    return Object.values((await import(pathToFileURL(file).href)) as Record<string, Connector>)
   })
   return (await Promise.all(modules)).flat()
 }

@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { Decimal } from '@ottla/base'
 import { Kafka, json as plainJson, type Serde, topic } from '@ottla/client'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
@@ -119,7 +120,7 @@ describe('typed topics with schemas', () => {
     const log = vi.spyOn(console, 'log').mockImplementation(() => {})
     try {
       writeFileSync(join(dir, 'program.ts'), program)
-      await import(join(dir, 'program.ts'))
+      await import(pathToFileURL(join(dir, 'program.ts')).href)
       expect(log).toHaveBeenCalledExactlyOnceWith(12)
     } finally {
       log.mockRestore()

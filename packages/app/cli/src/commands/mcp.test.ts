@@ -5,7 +5,7 @@ import { Kafka } from '@ottla/client'
 import { MASKED, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
-import { failureOf, MAIN, NODE, Ottla } from '../child.test-support.ts'
+import { failureOf, MAIN, Ottla } from '../child.test-support.ts'
 import { runWith } from '../commands.test-support.ts'
 
 const server = await startKafka({
@@ -39,7 +39,7 @@ interface Agent {
 async function agent(...flags: string[]): Promise<Agent> {
   const client = new Client({ name: 'test', version: '1' })
   const args = [MAIN, 'mcp', ...CLUSTER, '--connect', server.connectUrl, ...flags]
-  await client.connect(new StdioClientTransport({ command: NODE, args, stderr: 'ignore' }))
+  await client.connect(new StdioClientTransport({ command: process.execPath, args, stderr: 'ignore' }))
   onTestFinished(() => client.close())
   const call: Agent['call'] = async (name, input = {}) => {
     const { content, isError } = await client.callTool({ name, arguments: input })

@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
-import { clientOnce, MAIN, NODE, Ottla, removeScratch } from '../child.test-support.ts'
+import { clientOnce, MAIN, Ottla, removeScratch } from '../child.test-support.ts'
 
 afterEach(removeScratch)
 
@@ -42,7 +42,7 @@ text = b''
 while b'}' not in text: text += os.read(terminal, 1000)
 os.close(terminal)
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))`
-    const child = spawn('python3', ['-c', program, NODE, MAIN, ...DEV, '--json'], { stdio: 'ignore' })
+    const child = spawn('python3', ['-c', program, process.execPath, MAIN, ...DEV, '--json'], { stdio: 'ignore' })
     expect(await once(child, 'exit')).toEqual([0, null])
   })
 })

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { silentLogger } from '@ottla/base'
 import { defaultGroupConfig, GroupCoordinator, groupRecordCodec, type RecordCodec } from '@ottla/coordinator'
 import { SimRandom } from '@ottla/io-sim'
@@ -205,7 +206,7 @@ describe('CoordinatorLog', () => {
 })
 
 describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
-  const GOLDEN = new URL('../../../log/testdata/golden/', import.meta.url).pathname
+  const GOLDEN = fileURLToPath(new URL('../../../log/testdata/golden/', import.meta.url))
 
   interface TruthOffset {
     readonly offset: number
