@@ -9,6 +9,7 @@ const ALL = [
 ]
 /** These try thousands of random or hostile inputs, and need half of the time. `npm run test:long` runs them. */
 const LONG = [
+  '{packages/*/*/src/**,examples/*}/*.long.test.ts',
   'packages/app/simulator/src/{sim,campaign,shrink}.test.ts',
   // These are short, but need their own process: a simulation replaces gzip and zstd.
   'packages/app/simulator/src/{cut-off-leader,fixed-codecs,tiering}.test.ts',
@@ -27,6 +28,8 @@ const LONG = [
 export default defineConfig({
   test: {
     globalSetup: ['tools/test-setup.mjs'],
+    setupFiles: ['tools/test-logs.ts'],
+    silent: 'passed-only',
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
     testTimeout: 180_000,
     hookTimeout: 180_000,

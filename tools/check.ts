@@ -1,97 +1,94 @@
 /**
- * The checks behind `npm test`: types, format, lint, unused code, our own rules, the public API, and the tests. The
- * tests often wait, so the other checks run beside them. Every step runs even if another has failed. The last line
- * counts checks and tests. With `--long`, only the long tests run.
+ * The program behind `npm test`: the static checks, and the quick tests beside them. Every step runs even if another
+ * fails, and only failing steps print their output. The last line counts checks and tests together.
+ *
+ * With `--long`, only the long tests run. Other arguments are passed to Vitest.
  */
 import { spawn } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-
-const root = join(import.meta.dirname, '..')
-const bin = (...parts: string[]): string => join(root, 'node_modules', ...parts)
+import { delimiter, dirname, join } from 'node:path'
+import { type Counts, lineOf } from '../.ci/verdict.ts'
+import { packageScript } from './npm.mjs'
 
 interface Step {
   readonly name: string
-  readonly command: string
+  /** A script for Node, and its arguments. */
   readonly args: readonly string[]
 }
 
-const report = join(tmpdir(), `ottla-tests-${process.pid}.json`)
-
+const root = join(import.meta.dirname, '..')
+const reportFile = join(tmpdir(), `ottla-tests-${process.pid}.json`)
 const isLong = process.argv[2] === '--long'
+const tsc = packageScript(root, 'typescript', 'tsc')
 
-const checks: readonly Step[] = [
-  { name: 'types', command: bin('.bin', 'tsc'), args: ['-p', '.'] },
-  { name: 'types of the playground', command: bin('.bin', 'tsc'), args: ['-p', 'packages/app/playground/page'] },
-  { name: 'types of pages', command: bin('.bin', 'tsc'), args: ['-p', 'packages/services/console/app'] },
-  { name: 'format', command: bin('.bin', 'biome'), args: ['check', '.'] },
-  { name: 'lint', command: bin('.bin', 'oxlint'), args: ['--type-aware', '--quiet'] },
-  { name: 'unused code', command: process.execPath, args: [bin('knip', 'bin', 'knip.js'), '--no-config-hints'] },
-  { name: 'tidy', command: process.execPath, args: [join(root, 'tools', 'tidy', 'main.ts')] },
-  { name: 'public API', command: process.execPath, args: [join(root, 'tools', 'api', 'main.ts'), '--check'] },
+const CHECKS: readonly Step[] = [
+  { name: 'types', args: [tsc, '-p', '.'] },
+  { name: 'types of the playground', args: [tsc, '-p', 'packages/app/playground/page'] },
+  { name: 'types of the console', args: [tsc, '-p', 'packages/services/console/app'] },
+  { name: 'format', args: [packageScript(root, '@biomejs/biome', 'biome'), 'check', '.'] },
+  { name: 'lint', args: [packageScript(root, 'oxlint'), '--type-aware', '--quiet'] },
+  { name: 'unused code', args: [packageScript(root, 'knip'), '--no-config-hints'] },
+  { name: 'tidy', args: ['tools/tidy/main.ts'] },
+  { name: 'public API', args: ['tools/api/main.ts', '--check'] },
 ]
 
-const tests: Step = {
+const TESTS: Step = {
   name: 'tests',
-  command: process.execPath,
   args: [
-    bin('vitest', 'vitest.mjs'),
+    packageScript(root, 'vitest'),
     'run',
     `--project=${isLong ? 'long' : 'quick'}`,
-    `--reporter=${join(root, 'tools', 'test-progress.ts')}`,
-    '--reporter=json',
-    `--outputFile.json=${report}`,
+    '--reporter=./tools/test-progress.ts',
+    '--reporter=./.ci/reporter.ts',
     ...process.argv.slice(isLong ? 3 : 2),
   ],
 }
 
-/** Resolves to null if the step has passed, and otherwise to its output. The tests print theirs at once. */
+/** Resolves to null if the step passes, and otherwise to its output. The tests print their progress directly. */
 async function run(step: Step): Promise<string | null> {
   const started = performance.now()
-  // Some tools look for `node` in the path. They must find the project's own Node.
-  const env = { ...process.env, PATH: `${bin('.bin')}:${process.env['PATH'] ?? ''}` }
-  const child = spawn(step.command, step.args, { cwd: root, stdio: step === tests ? 'inherit' : 'pipe', env })
+  const stdout = step === TESTS ? 'inherit' : 'pipe'
+  const child = spawn(process.execPath, step.args, { cwd: root, stdio: ['ignore', stdout, 'pipe'] })
   let output = ''
-  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (data: Buffer) => (output += data.toString()))
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.setEncoding('utf8').on('data', (text: string) => (output += text))
+  }
   child.on('error', (error) => (output += `${error.message}\n`))
-  const isOk = await new Promise((resolve) => child.on('close', (status) => resolve(status === 0)))
+  const hasPassed = await new Promise((resolve) => child.on('close', (status) => resolve(status === 0)))
   const seconds = ((performance.now() - started) / 1000).toFixed(1)
-  console.log(isOk ? `ok   ${step.name} (${seconds} s)` : `FAIL ${step.name} (${seconds} s)\n${output}`)
-  return isOk ? null : output
+  const clearProgress = process.stdout.isTTY ? '\r\u001b[K' : ''
+  console.log(`${clearProgress}${hasPassed ? 'ok  ' : 'FAIL'} ${step.name} (${seconds} s)`)
+  return hasPassed ? null : `\nFAIL ${step.name}\n${output}`
 }
 
-const testing = run(tests)
-const chosen = isLong ? [] : checks
-const broken: string[] = []
-for (const check of chosen) {
-  const output = await run(check)
-  if (output !== null) broken.push(`\nFAIL ${check.name}\n${output}`)
-}
-const haveTestsPassed = (await testing) === null
-
-const counts = readCounts()
-// The progress of the tests has pushed these out of sight.
-for (const failure of broken) console.log(failure)
-console.log(`${counts.passed + chosen.length - broken.length} passed, ${counts.failed + broken.length} failed`)
-process.exitCode = haveTestsPassed && broken.length === 0 && counts.passed > 0 ? 0 : 1
-
-/**
- * Reads the report of the test runner. A missing report counts as a failure. So does a test file that could not start.
- */
-function readCounts(): { passed: number; failed: number } {
+/** A missing report means that the test runner crashed, which counts as one failure. */
+function readTestCounts(): Counts {
   try {
-    const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(report, 'utf8')) as {
-      numPassedTests: number
-      numFailedTests: number
-      testResults: { status: string; assertionResults: { status: string }[] }[]
-    }
-    rmSync(report, { force: true })
-    const broken = testResults.filter(
-      (file) => file.status === 'failed' && !file.assertionResults.some(({ status }) => status === 'failed'),
-    )
-    return { passed: numPassedTests, failed: numFailedTests + broken.length }
+    return JSON.parse(readFileSync(reportFile, 'utf8')) as Counts
   } catch {
-    return { passed: 0, failed: 1 }
+    return { passed: 0, failed: 1, skipped: 0 }
+  } finally {
+    rmSync(reportFile, { force: true })
   }
 }
+
+// Some tools start `node` from the PATH, and must find this one.
+process.env['PATH'] = [dirname(process.execPath), process.env['PATH']].join(delimiter)
+process.env['CI_REPORT'] = reportFile
+
+const testing = run(TESTS)
+const checks = isLong ? [] : CHECKS
+const failures: string[] = []
+for (const check of checks) {
+  const failure = await run(check)
+  if (failure !== null) failures.push(failure)
+}
+const checkCounts = { passed: checks.length - failures.length, failed: failures.length, skipped: 0 }
+const testFailure = await testing
+if (testFailure !== null) failures.push(testFailure)
+
+const testCounts = readTestCounts()
+for (const failure of failures) console.log(failure)
+console.log(lineOf([checkCounts, testCounts]))
+process.exitCode = failures.length === 0 && testCounts.passed > 0 ? 0 : 1

@@ -1,16 +1,18 @@
 /**
- * Prints a line for each finished test file, and every few seconds the files that are running. Errors come at the end.
+ * Reports progress in a single line on a terminal, and in one line every half minute elsewhere. Failing files are
+ * listed as they finish, and their errors follow at the end.
  */
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
 
-const QUIET_MS = 10_000
+const isTerminal = process.stdout.isTTY
+const INTERVAL_MS = isTerminal ? 500 : 30_000
+const CLEAR_LINE = '\r\u001b[K'
 
 export default class TestProgress extends DefaultReporter {
-  #files = 0
-  #done = 0
-  #failedTests = 0
-  readonly #underWay = new Map<string, number>()
-  #reminder: NodeJS.Timeout | null = null
+  #total = 0
+  #finished = 0
+  readonly #running = new Set<string>()
+  #timer: NodeJS.Timeout | undefined
 
   constructor() {
     super({ summary: false })
@@ -18,44 +20,31 @@ export default class TestProgress extends DefaultReporter {
 
   override onTestRunStart(specifications: readonly TestSpecification[]): void {
     super.onTestRunStart(specifications)
-    this.#files = specifications.length
-    this.#reminder = setInterval(() => this.#printUnderWay(), QUIET_MS)
-    this.#reminder.unref()
+    this.#total = specifications.length
+    this.#timer = setInterval(() => this.#printProgress(), INTERVAL_MS).unref()
   }
 
   onTestModuleStart(file: TestModule): void {
-    this.#underWay.set(file.relativeModuleId, performance.now())
+    this.#running.add(file.relativeModuleId)
   }
 
   override printTestModule(file: TestModule): void {
-    const started = this.#underWay.get(file.relativeModuleId)
-    this.#underWay.delete(file.relativeModuleId)
-    const states = [...file.children.allTests()].map((test) => test.result().state)
-    const failed = states.filter((state) => state === 'failed').length
-    this.#done++
-    this.#failedTests += failed
-    const failure = failed > 0 ? `, ${failed} FAILED` : file.state() === 'failed' ? ', FAILED' : ''
-    const seconds = started === undefined ? '' : `, ${secondsSince(started)} s`
-    this.log(`  ${this.#count()}  ${file.relativeModuleId}: ${states.length} tests${failure}${seconds}`)
-    this.#reminder?.refresh()
+    this.#running.delete(file.relativeModuleId)
+    this.#finished++
+    if (file.state() === 'failed') this.log(`${isTerminal ? CLEAR_LINE : ''}FAIL ${file.relativeModuleId}`)
   }
 
   override onTestRunEnd(...run: Parameters<DefaultReporter['onTestRunEnd']>): void {
-    if (this.#reminder !== null) clearInterval(this.#reminder)
+    clearInterval(this.#timer)
+    if (isTerminal) process.stdout.write(CLEAR_LINE)
     super.onTestRunEnd(...run)
   }
 
-  #printUnderWay(): void {
-    const files = [...this.#underWay].map(([name, started]) => `${name} (${secondsSince(started)} s)`)
-    const failures = this.#failedTests > 0 ? `, ${this.#failedTests} tests failed so far` : ''
-    if (files.length > 0) this.log(`  ${this.#count()}  under way: ${files.join(', ')}${failures}`)
+  #printProgress(): void {
+    // The file that has run longest is the suspect if the run hangs.
+    const [oldest = ''] = this.#running
+    const line = `     ${this.#finished}/${this.#total} test files  ${oldest}`
+    if (isTerminal) process.stdout.write(CLEAR_LINE + line.slice(0, process.stdout.columns - 1))
+    else this.log(line)
   }
-
-  #count(): string {
-    return `${String(this.#done).padStart(String(this.#files).length)}/${this.#files}`
-  }
-}
-
-function secondsSince(started: number): string {
-  return ((performance.now() - started) / 1000).toFixed(1)
 }
