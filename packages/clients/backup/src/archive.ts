@@ -70,12 +70,17 @@ export class Archive {
       bytes.toString('latin1', 0, bytes.length - body.length),
     )
     if (seal === null || Number(seal[2]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
-    if (Number(seal[1]) !== FORMAT) {
+    if (Number(seal[1]) > FORMAT) {
       throw new BackupError(`${this.url}/${key} has the format ${seal[1]}. Use a newer version of Ottla`)
     }
     const end = body.indexOf(NEWLINE)
+    return { value: this.parse(key, schema, body.toString('utf8', 0, end)), rest: body.subarray(end + 1) }
+  }
+
+  /** Parses a line of the object `key`. */
+  parse<T>(key: string, schema: v.GenericSchema<unknown, T>, json: string): T {
     try {
-      return { value: v.parse(schema, JSON.parse(body.toString('utf8', 0, end))), rest: body.subarray(end + 1) }
+      return v.parse(schema, JSON.parse(json))
     } catch (error) {
       throw this.damaged(key, (error as Error).message)
     }
@@ -112,9 +117,7 @@ export class Archive {
   /** The runs from the first to `last`, or all. There is at least one. */
   async runs(last?: number): Promise<Run[]> {
     const count = last ?? (await this.lastNumber())
-    if (count === 0) {
-      throw new BackupError(`${this.url} has no backup. Check the bucket and the prefix, or run: ottla backup create`)
-    }
+    if (count === 0) throw this.noBackup()
     const runs: Run[] = []
     for (let number = 1; number <= count; number++) {
       const run = await this.run(number)
@@ -131,6 +134,10 @@ export class Archive {
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
     await this.put(HEAD, sealed({ run: run.number }))
     return true
+  }
+
+  noBackup(): BackupError {
+    return new BackupError(`${this.url} has no backup. Check the bucket and the prefix, or run: ottla backup create`)
   }
 
   damaged(key: string, reason: string): BackupError {

@@ -5,7 +5,7 @@
  * | --- | --- |
  * | `runs/N.json` | what run N has added, and the state of the cluster. The run counts from the moment this exists |
  * | `records/N-ATTEMPT/TOPIC/PARTITION/OFFSET` | a chunk: batches as Fetch returns them |
- * | `keys/N` | the topics with encryption keys. Only the highest N counts |
+ * | `keys/N` | generation N of the keyring: a header, then one line of JSON per encryption key. Only the highest N counts |
  * | `backup.json` | a run that must exist, so that the loss of the last one is noticed |
  */
 import type { Acl, CommittedOffset } from '@ottla/client'
@@ -14,7 +14,8 @@ export class BackupError extends Error {
   override readonly name = 'BackupError'
 }
 
-export const FORMAT = 1
+/** Format 2 introduced the keyring. Objects of format 1 remain readable. */
+export const FORMAT = 2
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
 export interface OpenTransaction {
@@ -90,7 +91,7 @@ export interface Run {
   readonly previous: string | null
   readonly clusterId: string
   readonly atMs: number
-  /** The number of the object with the keys is at least this. */
+  /** The generation of the keyring that this run wrote. */
   readonly keys: number
   readonly topics: readonly SavedTopic[]
   /** The groups whose offsets are not in the copy of `__consumer_offsets`. */
@@ -99,8 +100,44 @@ export interface Run {
   readonly warnings: readonly string[]
 }
 
-/** After it come `size` bytes of batches for each partition. */
-export interface SavedKeys {
+/** A record of a key topic. `key` and `value` are its bytes, decoded as Latin-1. */
+export interface KeyRecord {
+  readonly topic: string
+  readonly partition: number
+  readonly key: string
+  readonly value: string
+}
+
+export interface SavedKey extends KeyRecord {
+  /** Where a run last saw the key. */
+  readonly topicId: string
+  readonly offset: number
+  /**
+   * `current`: the cluster had the key at the last run. `deleted`: a tombstone or another value superseded it. `lost`:
+   * its topic was recreated or truncated.
+   */
+  readonly state: 'current' | 'deleted' | 'lost'
+  /** The inclusive ranges of generations in which the cluster had the key, oldest first. Never empty. */
+  readonly spans: readonly { readonly first: number; readonly last: number }[]
+}
+
+export interface KeyringHeader {
+  readonly clusterId: string
+  readonly topics: readonly TopicSettings[]
+  /** The key topics that the last run was not authorized to describe. */
+  readonly hiddenTopics: readonly string[]
+  /** The fingerprints of erased keys. */
+  readonly erased: readonly string[]
+}
+
+export interface Keyring extends KeyringHeader {
+  /** Increases with every run and every erasure. */
+  readonly generation: number
+  readonly keys: readonly SavedKey[]
+}
+
+/** The header of `keys/N` in format 1. It is followed by `size` bytes of batches for each partition. */
+export interface KeysFormat1 {
   readonly clusterId: string
   readonly topics: readonly (TopicSettings & { readonly partitions: readonly { end: number; size: number }[] })[]
 }

@@ -3,7 +3,8 @@ import type { Clock, ObjectStore } from '@ottla/base'
 import { isCrcValid } from '@ottla/protocol'
 import { Archive } from './archive.ts'
 import { BackupError, type Chunk, OFFSETS_TOPIC, type Run } from './format.ts'
-import { readKeys } from './keys.ts'
+import { keyringWarnings } from './keys/keyring.ts'
+import { readKeyring } from './keys/storage.ts'
 import { eachOf, type Observer, stepOf, sum } from './work.ts'
 
 export interface RunSummary {
@@ -50,9 +51,15 @@ export async function verifyBackup(
     if (!(error instanceof BackupError)) throw error
     problems.push(error.message)
   }
-  await readKeys(archive, runs.at(-1)!.keys).catch(noted)
+  try {
+    for (const warning of keyringWarnings(await readKeyring(archive, runs.at(-1)!))) observer.onWarning?.(warning)
+  } catch (error) {
+    noted(error)
+  }
   if ((await archive.numbers('keys')).length > 1) {
-    observer.onWarning?.(`${archive.url}/keys has an older state of the encryption keys. The next run deletes it`)
+    observer.onWarning?.(
+      `${archive.url}/keys has an older generation of the keyring, which may hold erased keys. The next run deletes it`,
+    )
   }
   const chunks = runs.flatMap(chunksOf)
   const advance = stepOf(observer, 'bytes', sum(chunks.map(({ size }) => size)))

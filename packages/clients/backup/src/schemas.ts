@@ -1,6 +1,6 @@
 /** Checks the JSON of a backup. A field that this version does not know is an error. */
 import * as v from 'valibot'
-import type { Run, SavedKeys } from './format.ts'
+import type { KeyringHeader, KeysFormat1, Run, SavedKey } from './format.ts'
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 const topicName = v.pipe(v.string(), v.regex(/^[\w.-]{1,249}$/))
@@ -68,7 +68,30 @@ export const runSchema: v.GenericSchema<unknown, Run> = v.strictObject({
 
 export const headSchema: v.GenericSchema<unknown, { run: number }> = v.strictObject({ run: count })
 
-export const keysSchema: v.GenericSchema<unknown, SavedKeys> = v.strictObject({
+const keysFormat1 = v.strictObject({
   clusterId: v.string(),
   topics: v.array(v.strictObject({ ...topicFields, partitions: v.array(v.strictObject({ end: count, size: count })) })),
+})
+
+const keyringHeader = v.strictObject({
+  clusterId: v.string(),
+  topics: v.array(v.strictObject(topicFields)),
+  hiddenTopics: v.array(topicName),
+  erased: v.array(v.string()),
+})
+
+export const keysSchema: v.GenericSchema<unknown, KeyringHeader | KeysFormat1> = v.union([keyringHeader, keysFormat1])
+
+/** A restore allocates every partition up to the highest one. */
+const MAX_KEY_PARTITION = 1_000_000
+
+export const savedKeySchema: v.GenericSchema<unknown, SavedKey> = v.strictObject({
+  topic: topicName,
+  topicId: v.string(),
+  partition: v.pipe(count, v.maxValue(MAX_KEY_PARTITION)),
+  offset: count,
+  key: v.string(),
+  value: v.string(),
+  state: v.picklist(['current', 'deleted', 'lost']),
+  spans: v.pipe(v.array(v.strictObject({ first: count, last: count })), v.nonEmpty()),
 })

@@ -3,7 +3,10 @@ import {
   BackupError,
   cancelRestore,
   createBackup,
+  eraseBackupKeys,
+  type KeySummary,
   listBackup,
+  listBackupKeys,
   type Observer,
   restoreBackup,
   verifyBackup,
@@ -12,14 +15,31 @@ import { type ObjectStore, ObjectStoreError } from '@ottla/base'
 import { nodeWorld } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { checkObjectStore, openObjectStore } from '@ottla/object-store'
+import { personOf } from '@ottla/schema'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { timeOf } from '../client/offset-position.ts'
-import { counted, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { type Columns, counted, note, type OutputOptions, printRows, table, withOutput } from '../client/print.ts'
 import { Progress, short } from '../client/progress.ts'
 
 const URL_HELP = 's3://bucket/prefix, or a folder'
 const iso = (ms: number): string => new Date(ms).toISOString()
+
+const KEY_COLUMNS: Columns<KeySummary> = {
+  FINGERPRINT: (row) => row.fingerprint,
+  STATE: (row) => row.state,
+  GENERATION: (row) => row.generation,
+  TOPIC: (row) => row.topic,
+  NAME: (row) => JSON.stringify(row.name),
+}
+
+interface RestoreOptions extends ClusterOptions {
+  readonly at?: string
+  readonly keyGeneration?: number
+  readonly acls: boolean
+  readonly retention: boolean
+}
 
 export function backup(command: Command): void {
   command.description('copies of a cluster in a bucket or folder').addHelpText(
@@ -49,9 +69,10 @@ Examples:
 
   withCluster(withUrl('restore', 'fills an empty cluster, or goes on with a restore that has stopped'))
     .option('--at <time>', 'the point in time, such as 2026-02-14T08:00:00Z (default: that of the last run)')
+    .option('--key-generation <n>', 'restores the encryption keys of this generation, even deleted ones', Number)
     .option('--no-acls', 'leaves out the ACLs')
     .option('--no-retention', 'gives all topics an unlimited retention, so that old records stay')
-    .action(async (url: string, options: ClusterOptions & { at?: string; acls: boolean; retention: boolean }) => {
+    .action(async (url: string, options: RestoreOptions) => {
       const wanted = options.at === undefined ? undefined : timeOf(options.at, Date.now()).getTime()
       const { atMs, topics, wasComplete } = await withStore(url, false, (store, observer) =>
         withKafka(options, (kafka) => restoreBackup(kafka, store, { ...options, atMs: wanted, ...observer })),
@@ -81,12 +102,44 @@ Examples:
     })
   })
 
+  addKeyCommands(withUrl)
+
   withCluster(command.command('cancel').description('deletes the topics of a restore that is not complete')).action(
     async (options: ClusterOptions) => {
       const names = await withKafka(options, cancelRestore).catch(asCliError)
       note(names.length === 0 ? 'No restore is unfinished.' : `Deleted ${counted(names.length, 'topic')}.`)
     },
   )
+}
+
+function addKeyCommands(withUrl: (name: string, description: string) => Command): void {
+  withOutput(withUrl('keys', 'lists the encryption keys, without their material'))
+    .option('--person <id>', 'lists only the keys of this person')
+    .action(async (url: string, { person, output }: OutputOptions & { person?: string }) => {
+      const keys = await withStore(url, false, (store) => listBackupKeys(store, nodeWorld({})))
+      const hash = person === undefined ? undefined : personOf(person)
+      printRows(
+        keys.filter(({ name }) => hash === undefined || name['person'] === hash),
+        output,
+        KEY_COLUMNS,
+      )
+    })
+
+  withUrl('erase-key', 'permanently removes encryption keys from the backup')
+    .argument('<fingerprints...>', 'as listed by `ottla backup keys`')
+    .option('--dry-run', 'only show what would happen')
+    .option('-y, --yes', 'do not ask')
+    .action((url: string, fingerprints: string[], options: ConfirmOptions) =>
+      withStore(url, options.dryRun !== true, async (store) => {
+        const world = nodeWorld({})
+        const keys = (await listBackupKeys(store, world)).filter((key) => fingerprints.includes(key.fingerprint))
+        note(table(keys, KEY_COLUMNS))
+        if (!(await confirmChange('Without another copy of these keys, their records can never be decrypted', options)))
+          return
+        await eraseBackupKeys(store, world, fingerprints)
+        note(`Erased ${counted(keys.length, 'key')}.`)
+      }),
+    )
 }
 
 /** Checks the store before any other work, and shows progress and warnings. */

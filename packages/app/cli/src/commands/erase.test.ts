@@ -114,7 +114,7 @@ it('after the time in the report, no file has the key or the values', { timeout:
 
   expect((await erase(source, '--dry-run')).at(-1)).toMatchObject({
     place: expect.stringContaining(backup) as string,
-    remains: expect.stringMatching(/^the keys, until/) as string,
+    remains: expect.stringMatching(/^the keys, until you erase again with --backup/) as string,
   })
   expect(await run('erase', 'ada', ...at(source))).toMatchObject({ code: 2 })
   expect(await streetsIn(source, 2)).toEqual(['ada street', 'ben street'])

@@ -1,5 +1,5 @@
 /** The steps of an erasure, with what remains after each. Making the plan changes nothing. */
-import { refreshKeyTopics } from '@ottla/backup'
+import { erasePersonFromBackup } from '@ottla/backup'
 import type { Pattern } from '@ottla/base/pattern'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { BACKUPS_TOPIC, readBackups, rightsOfTopics } from '@ottla/client/internal'
@@ -35,12 +35,22 @@ interface Cluster {
   readonly sources: ReadonlyMap<string, string>
 }
 
+interface PersonKeys {
+  /** Where the registry keeps them. Older registries do not report it. */
+  readonly topic?: string
+  readonly keys: readonly { readonly subject: string }[]
+}
+
 const KEY_TOPIC = '_ottla_person_keys'
 
 /** The first step destroys the keys. Rejects if the registry, the cluster or a backup cannot be used. */
 export async function planErasure(kafka: Kafka, registry: RegistryClient, erasure: Erasure): Promise<Step[]> {
   const cluster = await clusterOf(kafka, registry)
-  const [keys, backups] = [await keySteps(cluster, registry, erasure.id), await backupSteps(kafka, erasure.backups)]
+  const person = personOf(erasure.id)
+  const path = `/person-keys/v1/persons/${person}`
+  const found = await registry.call<PersonKeys>('GET', path)
+  const keys = await keySteps(cluster, found, () => registry.call('DELETE', path))
+  const backups = await backupSteps(kafka, erasure.backups, { topic: found.topic ?? KEY_TOPIC, person })
   const mirrors: Step = {
     kind: 'mirrors',
     place: 'mirrors of this cluster',
@@ -76,9 +86,11 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   return { kafka, brokers: configs, sources }
 }
 
-async function keySteps({ kafka, brokers }: Cluster, registry: RegistryClient, id: string): Promise<Step[]> {
-  const path = `/person-keys/v1/persons/${personOf(id)}`
-  const { keys } = await registry.call<{ keys: { subject: string }[] }>('GET', path)
+async function keySteps(
+  { kafka, brokers }: Cluster,
+  { keys }: PersonKeys,
+  destroy: () => Promise<unknown>,
+): Promise<Step[]> {
   // A registry with another topic for its schemas has a suffix.
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => name.startsWith(KEY_TOPIC))
   // DESCRIBE_CONFIGS does not put a topic into the list.
@@ -91,7 +103,7 @@ async function keySteps({ kafka, brokers }: Cluster, registry: RegistryClient, i
       kind: 'keys',
       place: KEY_TOPIC,
       action: keys.length === 0 ? 'no key to destroy' : `destroy ${counted(keys.length, 'key')}: ${subjects}`,
-      run: () => registry.call('DELETE', path),
+      run: destroy,
       remains: 'destroyed keys, in old segments',
       until(nowMs) {
         const times = topics.map((topic) => compactedBy(topic, brokers, nowMs))
@@ -144,13 +156,17 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Fo
   ]
 }
 
-async function backupSteps(kafka: Kafka, urls: readonly string[]): Promise<Step[]> {
+async function backupSteps(
+  kafka: Kafka,
+  urls: readonly string[],
+  owner: { topic: string; person: string },
+): Promise<Step[]> {
   const PLAIN = 'all that is not encrypted, until you delete the backup'
   const steps: Step[] = []
   for (const url of urls) {
     const place = await withStore(url, false, (store) => Promise.resolve(store.url))
-    const run = (): Promise<unknown> => withStore(url, true, (store) => refreshKeyTopics(kafka, store))
-    steps.push({ kind: 'backup', place, action: 'replace its keys', run, remains: PLAIN })
+    const run = (): Promise<unknown> => withStore(url, true, (store) => erasePersonFromBackup(kafka, store, owner))
+    steps.push({ kind: 'backup', place, action: "erase the person's keys", run, remains: PLAIN })
   }
   const [notes] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])
   if (!notes!.mayRead && !notes!.isMissing)
@@ -159,6 +175,6 @@ async function backupSteps(kafka: Kafka, urls: readonly string[]): Promise<Step[
       { kind: 'backup', place: 'backups', remains: `unknown, because you may not read ${BACKUPS_TOPIC}` },
     ]
   const others = (await readBackups(kafka))().filter(({ url }) => !steps.some(({ place }) => place === url))
-  const remains = `the keys, until its next run or --backup. And ${PLAIN}`
+  const remains = `the keys, until you erase again with --backup: backup runs never remove keys. And ${PLAIN}`
   return [...steps, ...others.map(({ url }): Step => ({ kind: 'backup', place: url, remains }))]
 }

@@ -1,5 +1,6 @@
 /** `ottla mirror reverse`. */
 import { open } from 'node:fs/promises'
+import { isKeyTopic } from '@ottla/backup'
 import type { Kafka } from '@ottla/client'
 import { beginReverse, planReverse, type ReversePlan, readRanges } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
@@ -39,6 +40,7 @@ export function addReverse(command: Command): void {
         await withSourceKafka(await current.admin().mirrors.describe(name), options, async (old) => {
           const plan = await planReverse(current.admin(), old.admin(), name)
           await show(old, plan.extra)
+          if (options.save === undefined && options.dryRun !== true) checkNoKeys(plan.extra)
           const loss = plan.extra.length === 0 ? '' : ', and removes the records above from it'
           if (
             !(await confirmChange(
@@ -55,6 +57,16 @@ export function addReverse(command: Command): void {
         })
       })
     })
+}
+
+/** Topics are mirrored independently, so records that were copied may depend on a key that was not. */
+function checkNoKeys(extra: Extra): void {
+  const keys = extra.find(({ topic }) => isKeyTopic(topic))
+  if (keys === undefined) return
+  throw new CliError(
+    `the old source may hold the only copy of encryption keys in ${keys.topic}. Add --save FILE. Nothing was changed`,
+    { exitCode: 2 },
+  )
 }
 
 async function beginAndSave(

@@ -5,7 +5,8 @@ import { committedOffsets, fetchBatches, reportBackup } from '@ottla/client/inte
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError, OFFSETS_TOPIC, padded, type Run, type SavedGroup } from '../format.ts'
 import { type RunSummary, summaryOf } from '../inspect.ts'
-import { isKeyTopic, writeKeys } from '../keys.ts'
+import { backUpKeys } from '../keys/operations.ts'
+import { isKeyTopic, readClusterKeys } from '../keys/topics.ts'
 import { eachOf, type Observer } from '../work.ts'
 import { RecordsBackup } from './records.ts'
 
@@ -25,7 +26,7 @@ export interface CreateOptions extends Observer {
  * or a KafkaError. A run that fails leaves the earlier runs as they are.
  */
 export async function createBackup(kafka: Kafka, store: ObjectStore, options: CreateOptions = {}): Promise<RunSummary> {
-  const { clock, random } = kafka.engine.world
+  const { clock, cryptography, random } = kafka.engine.world
   const archive = new Archive(store, clock)
   const excluded = new Pattern(options.exclude ?? '')
   const { clusterId } = await kafka.admin().cluster.describe()
@@ -60,13 +61,14 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
   // After the records, so that each of them has its key.
-  const keys = await writeKeys(kafka, archive, clusterId, previous?.keys ?? 0)
+  const keys = await backUpKeys(archive, previous ?? { clusterId, keys: 0 }, () => readClusterKeys(kafka), cryptography)
+  for (const warning of keys.warnings) warn(warning)
   const run: Run = {
     number,
     attempt,
     previous: previous?.attempt ?? null,
     clusterId,
-    keys: keys.number,
+    keys: keys.keyring.generation,
     ...records,
     acls,
     warnings,
@@ -79,7 +81,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
   }
   for (const one of previous === null ? [run] : [previous, run]) await removeUnused(archive, one)
   if (options.note !== false) {
-    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...run.topics, ...keys.topics]).catch(
+    await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...run.topics, ...keys.keyring.topics]).catch(
       (error: Error) =>
         options.onWarning?.(
           `the backup is complete, but the cluster cannot show its age: ${error.message}. --no-note leaves this out`,

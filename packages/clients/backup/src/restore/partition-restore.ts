@@ -54,7 +54,7 @@ export class PartitionRestore {
       }
       advance(chunk.size)
     }
-    await this.endAt(end, atMs)
+    await this.#endAt(end, atMs)
     const markers = endingsOf(cut).map(({ producerId, epoch, isCommit }, index) => {
       const type = isCommit ? ControlRecordType.COMMIT : ControlRecordType.ABORT
       const batch = endTxnMarkerBatch(type, BigInt(producerId), epoch, 0, atMs)
@@ -66,7 +66,7 @@ export class PartitionRestore {
   }
 
   /** A log whose last records were deleted gets an empty batch, as after a compaction. So no offset is used again. */
-  async endAt(end: number, atMs: number): Promise<void> {
+  async #endAt(end: number, atMs: number): Promise<void> {
     if (this.#end >= end) return
     await this.send([new BatchBuilder({ baseOffset: end - 1, lastOffsetDelta: 0, maxTimestampMs: atMs }).build()])
   }

@@ -1,10 +1,10 @@
-/** Reads from a backup what a restore will write. The same id always gives the same batches. */
+/** Reads from a backup what a restore will write. The same id always gives the same batches, except for keys. */
 import type { Archive } from '../archive.ts'
-import { BackupError, OFFSETS_TOPIC, type Run, type SavedGroup } from '../format.ts'
-import { type KeyTopic, readKeys } from '../keys.ts'
+import { BackupError, type Keyring, OFFSETS_TOPIC, type Run, type SavedGroup } from '../format.ts'
 import { isCompacted } from '../source.ts'
 import { nameOf, type Observer, stepOf, timeText } from '../work.ts'
 import { type Cut, Cuts } from './cut.ts'
+import { type PlannedKeyTopic, planKeys } from './keys.ts'
 import { logsAt, type TopicLogs } from './logs.ts'
 import { chunksBelow } from './partition-restore.ts'
 import { listed } from './target.ts'
@@ -18,7 +18,7 @@ export interface Point {
 
 export interface Plan {
   readonly topics: readonly TopicLogs[]
-  readonly keys: readonly KeyTopic[]
+  readonly keys: readonly PlannedKeyTopic[]
   readonly cuts: readonly Cut[]
   readonly groups: readonly SavedGroup[]
   readonly acls: Run['acls']
@@ -38,8 +38,8 @@ export function pointOf(all: readonly Run[], wantedMs: number | undefined, begun
 export async function planOf(
   archive: Archive,
   { runs, atMs }: Point,
-  keysFloor: number,
-  observer: Observer,
+  keyring: Keyring,
+  options: Observer & { readonly keyGeneration?: number | undefined },
   warn: (text: string) => void,
 ): Promise<Plan> {
   const last = runs.at(-1)!
@@ -49,7 +49,7 @@ export async function planOf(
   const all = logsAt(runs, atMs, warn)
   const logs = all.flatMap(({ partitions }) => partitions)
   const cuts = new Cuts(archive, atMs, warn)
-  const replayed = await cuts.find(logs, stepOf(observer, 'partitions', logs.length))
+  const replayed = await cuts.find(logs, stepOf(options, 'partitions', logs.length))
   const hasHoles = ({ chunks, minCut }: (typeof logs)[number]): boolean =>
     chunks.some((chunk) => chunk.hasHoles && chunk.to > minCut)
   const thinned = all.filter((topic) => isBetween && isCompacted(topic) && topic.partitions.some(hasHoles))
@@ -66,7 +66,7 @@ export async function planOf(
   const topics = all.filter(({ name }) => name !== OFFSETS_TOPIC)
   return {
     topics,
-    keys: (await readKeys(archive, keysFloor)).topics,
+    keys: planKeys(keyring, { before: state.keys, after: last.keys, requested: options.keyGeneration }, warn),
     cuts: topics.flatMap(({ partitions }) => partitions.map((log) => cuts.all.get(nameOf(log))!)),
     groups: [...groups.values()],
     acls: state.acls,

@@ -5,8 +5,10 @@ import { auditTopicOf, commitOffsets, setShareOffsets } from '@ottla/client/inte
 import type { MirrorMark } from '@ottla/protocol'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
+import { readKeyring } from '../keys/storage.ts'
 import { offsetsOf } from '../source.ts'
-import { batchesOf, eachOf, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { eachOf, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { restoreKeys, withoutErased } from './keys.ts'
 import { restoreMarks, writeMarks } from './marks.ts'
 import { chunksBelow, PartitionRestore } from './partition-restore.ts'
 import { expiredTopics, type Plan, type Point, planOf, pointOf } from './plan.ts'
@@ -15,6 +17,11 @@ import { checkIdle, createTopics, fitted, listed, usedTopics } from './target.ts
 export interface RestoreOptions extends Observer {
   /** The point in time, in ms since 1970. Default: that of the last run. */
   readonly atMs?: number | undefined
+  /**
+   * Restores the encryption keys that the source had in this generation of the keyring, even those that it deleted
+   * later. Default: the generation of the point in time, without deleted keys.
+   */
+  readonly keyGeneration?: number | undefined
   /** Default true. */
   readonly acls?: boolean
   /** false gives all topics an unlimited retention. Default true. */
@@ -46,13 +53,7 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
   }
   const isOwn = (name: string): boolean => marks.get(name)?.linkId === point.id
   const writable = [...marks].filter(([name, mark]) => isOwn(name) && mark.writableTopicId !== undefined)
-  if (writable.length > 0) {
-    const wasComplete = writable.length === marks.size
-    // Some topics that are gone since then must not look restored.
-    if (wasComplete) await checkComplete(kafka, point)
-    await makeWritable(kafka, marks)
-    return { atMs: point.atMs, topics: marks.size, wasComplete }
-  }
+  if (writable.length > 0) return await finishRestore(kafka, point, marks, writable.length === marks.size, options)
   const auditTopic = await auditTopicOf(kafka)
   const used = await usedTopics(kafka, (name) => isOwn(name) || name === auditTopic)
   if (used.length > 0) throw notEmpty(used)
@@ -62,7 +63,7 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
     if (!warned.has(text)) options.onWarning?.(text)
     warned.add(text)
   }
-  const plan = await planOf(archive, point, runs.at(-1)!.keys, options, warn)
+  const plan = await planOf(archive, point, await readKeyring(archive, runs.at(-1)!), options, warn)
   checkAuditTopic(plan, auditTopic)
   const acls = options.acls === false ? [] : (plan.acls as readonly Acl[])
   if (acls.length > 0) await checkAuthorizer(kafka)
@@ -95,10 +96,31 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
   }
   await createTopics(kafka, wanted, false)
   await restoreRecords(kafka, archive, point, plan, options)
+  // Copying the records can take hours, and a key that was erased meanwhile must not come back.
+  await restoreKeys(kafka, withoutErased(plan.keys, await readKeyring(archive, runs.at(-1)!)), point.id)
   await restoreGroups(kafka, plan)
   if (acls.length > 0) await kafka.admin().acls.create(acls)
   await makeWritable(kafka, all)
   return { atMs: point.atMs, topics: all.size, wasComplete: false }
+}
+
+/** Completes a restore that had already written all its data. */
+async function finishRestore(
+  kafka: Kafka,
+  point: Point,
+  marks: ReadonlyMap<string, MirrorMark>,
+  wasComplete: boolean,
+  options: RestoreOptions,
+): Promise<Restored> {
+  if (options.keyGeneration !== undefined) {
+    options.onWarning?.(
+      '--key-generation has no effect, because the keys of this cluster are already restored. Use an empty cluster',
+    )
+  }
+  // Some topics that are gone since then must not look restored.
+  if (wasComplete) await checkComplete(kafka, point)
+  await makeWritable(kafka, marks)
+  return { atMs: point.atMs, topics: marks.size, wasComplete }
 }
 
 function notEmpty(topics: readonly string[]): BackupError {
@@ -142,19 +164,15 @@ async function restoreRecords(
   plan: Plan,
   observer: Observer,
 ): Promise<void> {
-  const keys = plan.keys.flatMap(({ name, partitions }) =>
-    partitions.map((one, partition) => ({ ...one, topic: name, partition })),
+  const ends = await offsetsOf(
+    kafka,
+    plan.cuts.map(({ log }) => log),
+    'end',
   )
-  const ends = await offsetsOf(kafka, [...plan.cuts.map(({ log }) => log), ...keys], 'end')
   const restoreOf = (at: { topic: string; partition: number }) =>
     new PartitionRestore(kafka, at, id, ends.get(nameOf(at))!)
   const advance = stepOf(observer, 'bytes', sum(plan.cuts.flatMap(chunksBelow).map(({ size }) => size)))
   await eachOf(plan.cuts, (cut) => restoreOf(cut.log).restore(archive, cut, atMs, advance))
-  await eachOf(keys, async (one) => {
-    const partition = restoreOf(one)
-    await partition.send([...batchesOf(one.batches)])
-    await partition.endAt(one.end, atMs)
-  })
 }
 
 async function restoreGroups(kafka: Kafka, { groups, cuts }: Plan): Promise<void> {

@@ -1,4 +1,4 @@
-import { cancelRestore, createBackup, listBackup, refreshKeyTopics } from '@ottla/backup'
+import { cancelRestore, createBackup, listBackup } from '@ottla/backup'
 import type { Kafka } from '@ottla/client'
 import { readBackups, setShareOffsets } from '@ottla/client/internal'
 import { describe, expect, it } from 'vitest'
@@ -269,55 +269,5 @@ describe('a later run', () => {
     await site.backUp()
     const { kafka } = await site.newCluster()
     await expect(site.run(createBackup(kafka, site.store))).rejects.toThrow('Use another prefix')
-    await expect(site.run(refreshKeyTopics(kafka, site.store))).rejects.toThrow('Connect to that cluster')
-  })
-})
-
-describe.for(['_ottla_person_keys', '_dek_registry_keys-eu'])('the keys in %s', (name) => {
-  const has = (site: Site, text: string): boolean =>
-    [...site.bucket.objects.values()].some((bytes) => bytes.includes(text))
-  const withKeys = async (): Promise<Site> => {
-    const site = await Site.start()
-    await site.run(site.kafka.admin().topics.create({ name, configs: { 'cleanup.policy': 'compact' } }))
-    await site.write(name, ['anna=secret-a', 'ben=secret-b', 'cem=secret-c'])
-    return site
-  }
-
-  it('leave the backup when they are destroyed, also for an earlier time', async () => {
-    const site = await withKeys()
-    const { atMs } = await site.backUp()
-    expect(has(site, 'secret-a')).toBe(true)
-    await site.write(name, ['anna='])
-    await site.backUp()
-    await site.write(name, ['ben=destroyed'])
-    expect(await site.run(refreshKeyTopics(site.kafka, site.store))).toEqual([name])
-    expect([has(site, 'secret-a'), has(site, 'secret-b'), site.keys('keys/').length]).toEqual([false, false, 1])
-    const kafka = await site.restored({ atMs })
-    expect(await site.read(kafka, name)).toEqual(['2:cem=secret-c', '3:anna=', '4:ben=destroyed'])
-    await site.write(name, ['cem='], kafka)
-    await site.run(refreshKeyTopics(kafka, site.store))
-    expect(has(site, 'secret-c')).toBe(false)
-  })
-
-  it('do not come back with a slow run', async () => {
-    const site = await withKeys()
-    await site.backUp()
-    let isHeld = false
-    site.bucket.fault = (operation, key) =>
-      operation === 'put' && key.startsWith('keys/') && !isHeld && (isHeld = true) ? 'late' : undefined
-    const slow = createBackup(site.kafka, site.store)
-    await site.source.cluster.until(() => isHeld)
-    await site.write(name, ['anna='])
-    for (const _ of [1, 2]) await site.run(refreshKeyTopics(site.kafka, site.store))
-    await site.run(slow)
-    expect(has(site, 'secret-a')).toBe(false)
-  })
-
-  it('stay if their topic is deleted by mistake', async () => {
-    const site = await withKeys()
-    await site.backUp()
-    await site.run(site.kafka.admin().topics.delete(name))
-    await expect(site.backUp()).rejects.toThrow('which the cluster has lost')
-    expect(has(site, 'secret-a')).toBe(true)
   })
 })

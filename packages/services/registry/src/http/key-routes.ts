@@ -147,7 +147,11 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
         throw invalid('it belongs to another subject. Read the record with the subject that wrote it')
       },
     },
-    { method: 'GET', path: `${PERSONS}/persons/:person`, run: (call) => ({ keys: keys.list(personOf(call)) }) },
+    {
+      method: 'GET',
+      path: `${PERSONS}/persons/:person`,
+      run: (call) => ({ topic: keys.topic.name, keys: keys.list(personOf(call)) }),
+    },
     {
       method: 'DELETE',
       path: `${PERSONS}/persons/:person`,

@@ -16,6 +16,10 @@ export class KeyTopic {
     this.#options = options
   }
 
+  get name(): string {
+    return this.#options.topic
+  }
+
   /** Call it before each answer: another registry may have made or destroyed a key. */
   async catchUp(): Promise<TopicLog> {
     this.#log ??= TopicLog.open(this.#kafka, this.#options).catch((error: unknown) => {

@@ -1,0 +1,113 @@
+/** Stores the keyring as `keys/GENERATION`. Writers use compare-and-swap, so runs and erasures need no lock. */
+import { type Archive, hasCode, sealed } from '../archive.ts'
+import { BackupError, type Keyring, type KeysFormat1, padded, type Run, type SavedKey } from '../format.ts'
+import { keysSchema, savedKeySchema } from '../schemas.ts'
+import { batchesOf } from '../work.ts'
+import { emptyKeyring, liveRecords, settingsOf } from './keyring.ts'
+import { keyedRecordsOf } from './topics.ts'
+
+const MAX_ATTEMPTS = 10
+const pathOf = (generation: number): string => `keys/${padded(generation)}`
+
+/** The cluster that the keyring must belong to, and its minimum generation. With 0, it need not exist yet. */
+export type ExpectedKeyring = Pick<Run, 'clusterId' | 'keys'>
+
+/** Reads the newest generation. Rejects with a BackupError if it is missing, damaged or from another cluster. */
+export async function readKeyring(archive: Archive, expected: ExpectedKeyring): Promise<Keyring> {
+  const keyring = (await findKeyring(archive, expected.keys)) ?? emptyKeyring(expected.clusterId)
+  if (keyring.clusterId === expected.clusterId) return keyring
+  throw new BackupError(
+    `${archive.url}/keys holds the encryption keys of cluster ${keyring.clusterId}, not ${expected.clusterId}. Use another prefix`,
+  )
+}
+
+/** Reads the keyring of whichever cluster the backup belongs to. A first run that crashed may have left only that. */
+export async function openKeyring(archive: Archive): Promise<Keyring> {
+  const lastRun = await archive.lastNumber()
+  const keyring = lastRun === 0 ? await findKeyring(archive, 0) : await readKeyring(archive, await archive.run(lastRun))
+  if (keyring === null) throw archive.noBackup()
+  return keyring
+}
+
+/**
+ * Stores the generation that `next` derives from the newest one, and deletes the older generations. `next` is called
+ * again after a conflict, possibly with a keyring that already includes its change.
+ */
+export async function updateKeyring(
+  archive: Archive,
+  expected: ExpectedKeyring,
+  next: (keyring: Keyring) => Keyring | Promise<Keyring>,
+): Promise<Keyring> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const { generation, keys, ...header } = await next(await readKeyring(archive, expected))
+    const lines = keys.map((key) => Buffer.from(`${JSON.stringify(key)}\n`))
+    if (!(await archive.putIfAbsent(pathOf(generation), sealed(header, lines)))) continue
+    // The older generations are the only other copy, so they stay until a newer one has been read back.
+    const newest = await readKeyring(archive, { clusterId: expected.clusterId, keys: generation })
+    for (const old of await archive.numbers('keys')) {
+      if (old < newest.generation) await archive.delete(pathOf(old))
+    }
+    // Otherwise the number may have been free only because faster writers had already used and deleted it.
+    if (newest.generation === generation) return newest
+  }
+  throw contended(archive)
+}
+
+async function findKeyring(archive: Archive, minGeneration: number): Promise<Keyring | null> {
+  const newest = async (): Promise<number> => Math.max(minGeneration, ...(await archive.numbers('keys')))
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+    const generation = await newest()
+    if (generation === 0) return null
+    // Between the listing and the read, a writer may delete this generation, and a slow one may even reuse its number.
+    try {
+      const keyring = await readGeneration(archive, generation)
+      if ((await newest()) === generation) return keyring
+    } catch (error) {
+      if (attempt === MAX_ATTEMPTS || !hasCode((error as Error).cause ?? {}, 'missing')) throw error
+    }
+  }
+  throw contended(archive)
+}
+
+async function readGeneration(archive: Archive, generation: number): Promise<Keyring> {
+  const path = pathOf(generation)
+  const { value: header, rest } = await archive.read(path, keysSchema)
+  if (!('erased' in header)) return fromFormat1(archive, generation, header, rest)
+  const keys: SavedKey[] = []
+  for (let position = 0; position < rest.length; ) {
+    const end = rest.indexOf('\n', position)
+    if (end < 0) throw archive.damaged(path, 'its last line is incomplete')
+    keys.push(archive.parse(path, savedKeySchema, rest.toString('utf8', position, end)))
+    position = end + 1
+  }
+  return { ...header, generation, keys }
+}
+
+/** Format 1 kept no history, so its keys apply to all runs so far. */
+function fromFormat1(archive: Archive, generation: number, header: KeysFormat1, rest: Buffer): Keyring {
+  const path = pathOf(generation)
+  let position = 0
+  const topics = header.topics.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.map(({ end, size }) => {
+      const batches = archive.batches(path, rest.subarray(position, position + size))
+      position += size
+      return { start: 0, end, records: [...batchesOf(batches)].flatMap(keyedRecordsOf) }
+    }),
+  }))
+  if (position !== rest.length) throw archive.damaged(path, 'its size is wrong')
+  return {
+    ...emptyKeyring(header.clusterId),
+    generation,
+    topics: topics.map(settingsOf),
+    keys: liveRecords(topics).map((record) => ({
+      ...record,
+      state: 'current',
+      spans: [{ first: 1, last: generation }],
+    })),
+  }
+}
+
+function contended(archive: Archive): BackupError {
+  return new BackupError(`other programs keep writing to ${archive.url}/keys. Try again`)
+}

@@ -1,0 +1,93 @@
+/** Chooses the encryption keys of a restore, and writes them to the target. */
+import type { Kafka } from '@ottla/client'
+import { BatchBuilder } from '@ottla/protocol'
+import { BackupError, type KeyRecord, type Keyring, type TopicSettings } from '../format.ts'
+import { describeKeys, identityOf, selectKeys } from '../keys/keyring.ts'
+import { readClusterKeys } from '../keys/topics.ts'
+import { PartitionRestore } from './partition-restore.ts'
+import { listed } from './target.ts'
+
+export interface PlannedKeyTopic extends TopicSettings {
+  readonly partitions: readonly (readonly KeyRecord[])[]
+}
+
+export interface KeyGenerations {
+  /** Those of the runs before and after the point in time. They are equal at the time of a run. */
+  readonly before: number
+  readonly after: number
+  /** The user's choice, which overrides `before` and includes deleted keys. */
+  readonly requested: number | undefined
+}
+
+/** Warns about every key that restored records may need but do not get. */
+export function planKeys(
+  keyring: Keyring,
+  { before, after, requested }: KeyGenerations,
+  warn: (text: string) => void,
+): PlannedKeyTopic[] {
+  const generation = requested ?? before
+  if (!Number.isInteger(generation) || generation < 1 || generation > keyring.generation) {
+    throw new BackupError(`--key-generation must be between 1 and ${keyring.generation}. See: ottla backup keys`)
+  }
+  const keys = selectKeys(keyring, generation, requested !== undefined)
+  const selected = new Set(keys)
+  const omitted = keyring.keys.filter((key) => !selected.has(key) && key.spans[0]!.first <= after)
+  if (omitted.length > 0) {
+    const generations = [...new Set(omitted.map(({ spans }) => String(spans.at(-1)!.last)))]
+    warn(
+      `this restore omits ${describeKeys(omitted)}, deleted in the source or in conflict with another key of the same name. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${listed(generations)}`,
+    )
+  }
+  const undeleted = keys.filter(({ state }) => state === 'deleted')
+  if (undeleted.length > 0) {
+    warn(
+      `this restore brings back ${describeKeys(undeleted)} that the source deleted. Repeat any erasure that was made without --backup`,
+    )
+  }
+  return keyring.topics.map((topic) => {
+    const partitions: KeyRecord[][] = [[]]
+    for (const key of keys.filter((one) => one.topic === topic.name)) {
+      while (partitions.length <= key.partition) partitions.push([])
+      partitions[key.partition]!.push(key)
+    }
+    // A key topic that was recreated with the cluster's defaults would let the restored keys expire.
+    const { 'remote.storage.enable': _, ...configs } = topic.configs
+    return { ...topic, configs: { ...configs, 'cleanup.policy': 'compact' }, partitions }
+  })
+}
+
+/** Drops the planned keys that `keyring` no longer holds. */
+export function withoutErased(planned: readonly PlannedKeyTopic[], keyring: Keyring): PlannedKeyTopic[] {
+  const held = new Set(keyring.keys.map(identityOf))
+  return planned.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions.map((keys) => keys.filter((key) => held.has(identityOf(key)))),
+  }))
+}
+
+/**
+ * Appends the difference between the plan and the target. Offsets cannot tell how far an interrupted restore got,
+ * because a run or an erasure may have changed the keyring since.
+ */
+export async function restoreKeys(kafka: Kafka, planned: readonly PlannedKeyTopic[], restoreId: string): Promise<void> {
+  const { topics } = await readClusterKeys(kafka)
+  const nowMs = Math.floor(kafka.engine.world.clock.now())
+  for (const { name: topic, partitions } of planned) {
+    for (const [partition, keys] of partitions.entries()) {
+      // A topic that was just created may not be listed yet.
+      const { end = 0, records = [] } = topics.find(({ name }) => name === topic)?.partitions[partition] ?? {}
+      const changes = new Map<string, string | null>(keys.map(({ key, value }) => [key, value]))
+      for (const { key, value } of records) {
+        const wanted = changes.get(key) ?? null
+        if (wanted === value) changes.delete(key)
+        else changes.set(key, wanted)
+      }
+      const batches = [...changes].map(([key, value], index) => {
+        const builder = new BatchBuilder({ baseOffset: end + index, initialCapacity: 256 })
+        builder.append(nowMs, Buffer.from(key, 'latin1'), value === null ? null : Buffer.from(value, 'latin1'))
+        return builder.build()
+      })
+      await new PartitionRestore(kafka, { topic, partition }, restoreId, end).send(batches)
+    }
+  }
+}
