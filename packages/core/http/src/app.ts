@@ -58,5 +58,6 @@ export function listenerOf(app: Pick<App, 'fetch'>): RequestListener {
     // Health probes with HTTP/1.0 send no host.
     hostname: 'localhost',
   })
-  return (incoming, outgoing) => void listener(incoming, outgoing)
+  // The adapter rejects if even its error response cannot be written. Unhandled, that would end the process.
+  return (incoming, outgoing) => void listener(incoming, outgoing).catch(() => outgoing.destroy())
 }

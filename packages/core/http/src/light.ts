@@ -2,5 +2,6 @@
 
 export type { ServerResponse } from 'node:http'
 export { ask } from './ask.ts'
+export { type Exchange, forward, proxy, type UpstreamResponse } from './forward.ts'
 export { HttpError } from './http-error.ts'
 export { alreadySent, respond, send } from './respond.ts'

@@ -21,12 +21,15 @@ function fetchWith(module: Pick<typeof http, 'request'>, agent?: http.Agent): Fe
     new Promise((resolve, reject) => {
       const sent = module.request(url, { ...request, agent }, (response) => {
         const status = response.statusCode!
+        // `Response` throws for such a status, and nothing would catch that in this callback.
+        if (status < 200) return void sent.destroy(new Error(`the status of the response is ${status}`))
         const hasBody = ![204, 205, 304].includes(status) && status < 600
         if (!hasBody) response.resume()
         const stream = hasBody ? (Readable.toWeb(response) as ReadableStream) : null
         resolve(new Response(stream, { status: Math.min(status, 599) }))
       })
       sent.on('error', (cause) => reject(new TypeError('fetch failed', { cause })))
+      sent.on('close', () => reject(new TypeError('fetch failed', { cause: new Error('no valid response') })))
       sent.end(body)
     })
 }

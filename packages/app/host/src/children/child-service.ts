@@ -4,12 +4,13 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
+import { Agent } from 'node:http'
 import * as nodeModule from 'node:module'
 import { backoffMs, type Clock, type Logger, settledWithin, type Timer } from '@ottla/base'
+import { alreadySent, type Exchange, proxy } from '@ottla/http/light'
 import { CliError } from '../process/cli-error.ts'
 import { openChannel } from './channel.ts'
-import { HEARTBEAT_MS, type ServiceName } from './messages.ts'
-import { type Exchange, proxy } from './proxy.ts'
+import { HEARTBEAT_MS, SENDER_HEADER, type ServiceName, TOKEN_HEADER } from './messages.ts'
 
 /** In the package, the build puts the code of the child beside this file. */
 const CODE = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './service.js', import.meta.url)
@@ -21,6 +22,8 @@ const LAST_RESTART_MS = 30_000
 const STABLE_MS = 60_000
 /** The tasks of connectors have 5 s to stop. */
 const STOP_MS = 10_000
+
+const agent = new Agent({ keepAlive: true, maxFreeSockets: 8 })
 
 export interface ChildOptions {
   readonly name: ServiceName
@@ -62,14 +65,14 @@ export class ChildService {
     await this.#current().port
   }
 
-  /** The child gets `sender` with the request. Rejects if it sends no response. */
+  /** The child gets `sender` with the request. Rejects like `open`, or with HttpError 400 or 502. */
   async serve(exchange: Exchange, sender: unknown = null): Promise<Response> {
     const { port, token } = this.#current()
-    // Only the gateway itself can read its tokens.
-    const passesAuthorization = this.#options.name === 'gateway'
-    return await proxy({ port: await port, token }, exchange, sender, passesAuthorization).catch((error: Error) => {
-      throw new CliError(`the process of the ${this.#options.name} service has not responded: ${error.message}`)
-    })
+    const headers = { [TOKEN_HEADER]: token, [SENDER_HEADER]: Buffer.from(JSON.stringify(sender)).toString('base64') }
+    // The parent has checked the credentials, except for the gateway's tokens, which only the gateway can read.
+    const withheld = this.#options.name === 'gateway' ? ['cookie'] : ['cookie', 'authorization']
+    await proxy({ url: `http://127.0.0.1:${await port}`, agent, headers }, exchange, withheld)
+    return alreadySent()
   }
 
   /** Calls a function of the service, if it runs. */

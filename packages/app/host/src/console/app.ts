@@ -1,8 +1,8 @@
 /** Checks the login of a request, and passes it to the console of its user. */
 import type { Logger } from '@ottla/base'
-import { type App, createApp, respond } from '@ottla/http'
+import { type App, createApp, HttpError, respond } from '@ottla/http'
+import type { Exchange } from '@ottla/http/light'
 import type { KafkaNode } from '@ottla/server'
-import type { Exchange } from '../children/proxy.ts'
 import { type NodeLogin, starting } from '../login/node-login.ts'
 import { addSessionRoutes } from '../login/session-routes.ts'
 import type { Sender } from './user-consoles.ts'
@@ -18,10 +18,12 @@ interface Options {
 export function nodeConsoleApp({ logger, login, node, serve }: Options): App {
   const app = createApp()
   app.onError((error, { req, env }) => {
+    const status = error instanceof HttpError ? error.status : 500
+    if (status < 500) return respond(status, 'text/plain', `${error.message}\n`)
     // A browser cancels its requests when the user opens another page.
     if (!env.outgoing.destroyed)
       logger.log('error', 'console: a request has failed', { path: req.path, error: error.message })
-    return respond(500, 'text/plain', 'the request has failed; the log of the broker says why\n')
+    return respond(status, 'text/plain', 'the request has failed; the log of the broker says why\n')
   })
   app.use(async (_, next) => (node() === null ? starting() : (login?.unavailable() ?? (await next()))))
   if (login === null) {

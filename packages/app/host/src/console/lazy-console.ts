@@ -9,6 +9,7 @@ import type { BrokerEvents } from '@ottla/broker'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
 import { type AuditFacts, senderOf } from '@ottla/dispatch'
 import type { App } from '@ottla/http'
+import type { Exchange } from '@ottla/http/light'
 import {
   authorizerSettings,
   isLoopback,
@@ -19,7 +20,6 @@ import {
   ownListener,
 } from '@ottla/server'
 import type { ChildService } from '../children/child-service.ts'
-import type { Exchange } from '../children/proxy.ts'
 import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
 import { defaultConnect, defaultRegistry, defaultSql } from '../services/addresses.ts'

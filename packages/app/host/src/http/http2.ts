@@ -2,16 +2,17 @@
  * HTTP/2 beside HTTP/1.1 on one port. Clients of ksqlDB use it, also without TLS. Each stream becomes an HTTP/1.1
  * request over a connection in memory, so the guard, the apps and the proxy to a child know only one protocol.
  */
-import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
+import { createServer, type RequestListener, type Server } from 'node:http'
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
 import { duplexPair } from 'node:stream'
+import { forward, HttpError, type UpstreamResponse } from '@ottla/http/light'
 
 /** No method of HTTP/1.1 begins like the preface of HTTP/2. */
 const PREFACE = 'PRI'
 const SETTINGS = { maxConcurrentStreams: 100, maxHeaderListSize: 16 * 1024 }
-/** Error codes of RFC 9113. */
-const [PROTOCOL_ERROR, INTERNAL_ERROR, REFUSED_STREAM] = [1, 2, 7]
+/** An error code of RFC 9113. */
+const REFUSED_STREAM = 7
 const MAX_STREAMS = 1000
 /** An idle connection is probed after this time in ms, so the streams of a vanished client end. */
 const PROBE_MS = 30_000
@@ -38,6 +39,8 @@ export function addHttp2(
       socket.unshift(bytes)
       if (bytes.toString() === PREFACE) {
         second ??= bridge(onRequest)
+        // An HTTP/1 server accepts half-open sockets, on which a session would never notice that its client has left.
+        socket.allowHalfOpen = false
         second.emit('connection', socket.setKeepAlive(true, PROBE_MS))
       } else first.call(server, socket)
     })
@@ -56,44 +59,44 @@ function bridge(onRequest: RequestListener): Http2Server {
     'stream',
     (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
       stream.on('error', () => {}).once('close', () => streams--)
-      try {
-        if (++streams > MAX_STREAMS) stream.close(REFUSED_STREAM)
-        else pass(stream, headers, inner)
-      } catch {
-        // HTTP/1.1 cannot have this path or these headers.
-        stream.close(PROTOCOL_ERROR)
-      }
+      if (++streams > MAX_STREAMS) stream.close(REFUSED_STREAM)
+      // Unlike `close`, `destroy` resets the stream without first ending its body as if it were complete.
+      else serve(stream, headers, inner).catch((error: Error) => stream.destroy(error))
     },
   )
 }
 
-function pass(stream: ServerHttp2Stream, given: IncomingHttpHeaders, inner: Server): void {
+async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, inner: Server): Promise<void> {
   const [near, far] = duplexPair()
-  const headers = Object.fromEntries(Object.entries(given).filter(([name]) => !/^(?::|expect$|te$)/.test(name)))
-  const sent = request({
-    createConnection: () => near,
-    method: given[':method'],
-    path: given[':path'],
-    headers: {
-      ...headers,
-      host: given[':authority'] ?? given.host ?? '',
-      ...(!stream.endAfterHeaders && given['content-length'] === undefined && { 'transfer-encoding': 'chunked' }),
-    },
-  })
-  const fail = (): void => stream.close(INTERNAL_ERROR)
-  sent.on('error', fail).on('response', (response) => void respond(response, stream).catch(fail))
+  const disconnect = (): void => {
+    near.destroy()
+    far.destroy()
+  }
+  // Node ends the body of a reset stream normally. `aborted` comes first, so the app never sees that end.
+  stream.once('aborted', disconnect).once('close', disconnect)
   far.once('close', () => far.writableFinished || near.destroy())
-  stream.once('close', () => [near, far].map((side) => side.destroy()))
   inner.emit('connection', Object.assign(far, { remoteAddress: stream.session?.socket.remoteAddress }))
-  stream.pipe(sent)
+  const request = {
+    method: headers[':method'],
+    path: headers[':path'],
+    headers: { ...headers, host: headers[':authority'] ?? headers.host },
+    body: stream.endAfterHeaders ? null : stream,
+  }
+  try {
+    await respond(await forward({ url: 'http://localhost', createConnection: () => near }, request), stream)
+  } catch (error) {
+    if (!(error instanceof HttpError)) throw error
+    stream.respond({ ':status': error.status }, { endStream: true })
+  }
+  // A stream with unread data never closes, and would count against the limit for as long as its connection lasts.
+  stream.unpipe().resume()
 }
 
-async function respond(response: IncomingMessage, stream: ServerHttp2Stream): Promise<void> {
-  const { connection: _, 'keep-alive': __, 'transfer-encoding': ___, ...headers } = response.headers
-  stream.respond({ ...headers, ':status': response.statusCode })
+async function respond({ status, headers, body }: UpstreamResponse, stream: ServerHttp2Stream): Promise<void> {
+  stream.respond({ ...headers, ':status': status })
   // Some clients take each frame of this format as one row.
   const isInLines = headers['content-type']?.includes('delimited') === true
-  for await (const chunk of response as AsyncIterable<Buffer>) {
+  for await (const chunk of body as AsyncIterable<Buffer>) {
     for (let at = 0; at < chunk.length; ) {
       const end = (isInLines && chunk.indexOf('\n', at) + 1) || chunk.length
       await new Promise((resolve) => stream.write(chunk.subarray(at, end), resolve))

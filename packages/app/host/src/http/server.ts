@@ -97,6 +97,8 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     refuse(socket, error)
   })
   await listenSomewhere(server, options)
+  // A failed accept, for example for lack of file descriptors, loses one connection. The server keeps listening.
+  server.on('error', () => {})
   const address = server.address()
   const port = typeof address === 'object' && address !== null ? address.port : options.port
   return {

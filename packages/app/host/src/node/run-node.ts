@@ -11,6 +11,7 @@ import {
   NetworkError,
 } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
+import type { Exchange } from '@ottla/http/light'
 import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import {
@@ -28,7 +29,6 @@ import {
   nodeSettingsOf,
   SummaryThreads,
 } from '@ottla/server'
-import type { Exchange } from '../children/proxy.ts'
 import { LazyConsole } from '../console/lazy-console.ts'
 import { plaintextRefusal, plaintextWarning } from '../http/plaintext-passwords.ts'
 import { type HttpServer, type Served, startHttp } from '../http/server.ts'

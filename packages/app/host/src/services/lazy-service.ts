@@ -5,7 +5,7 @@
 
 import { hostname } from 'node:os'
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
-import { respond } from '@ottla/http/light'
+import { HttpError, respond } from '@ottla/http/light'
 import { type HttpOptions, type HttpServer, type Served, startHttp } from '../http/server.ts'
 
 export interface Service {
@@ -111,7 +111,8 @@ export class LazyService<S extends Service = Service> {
       return await (await this.open()).app.fetch(...args)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      return respond(500, 'application/json', JSON.stringify({ error_code: this.#errorCode, message }))
+      const [status, code] = error instanceof HttpError ? [error.status, error.status] : [500, this.#errorCode]
+      return respond(status, 'application/json', JSON.stringify({ error_code: code, message }))
     }
   }
 }

@@ -19,5 +19,8 @@ export function queryHandler(queries: Queries): QueryHandler {
       return respond(500, 'application/json', JSON.stringify({ message: (error as Error).message }))
     }
   }
-  return (request, response) => void responseTo(request).then((result) => send(response, result))
+  return (request, response) =>
+    void responseTo(request)
+      .then((result) => send(response, result))
+      .catch(() => response.destroy())
 }

@@ -7,7 +7,7 @@ import type { Enforcing } from '../rules.ts'
 import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
 import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
-import { forward, type Peers, ticketOf } from './forward.ts'
+import { forwardToPrimary, type Peers, ticketOf } from './forward.ts'
 import { bodyText, responseType } from './media-types.ts'
 import { authorize, type Rights } from './rights.ts'
 import { schemaRoutes } from './schema-routes.ts'
@@ -77,7 +77,7 @@ export function registryApp(
       }
       if (route.changes !== true) return await here()
       return await peers.election.change(here, async (primary) => {
-        const { status, text } = await forward(peers, primary, c.req.raw, bytes, enforcing)
+        const { status, text } = await forwardToPrimary(peers, primary, c.req.raw, bytes, enforcing)
         // The client may ask this registry for the result next.
         await registry.catchUp()
         return status === 204 ? new Response(null, { status }) : respond(status, type, text)

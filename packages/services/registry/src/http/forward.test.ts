@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
-import { forward, type Peers } from './forward.ts'
+import { forwardToPrimary, type Peers } from './forward.ts'
 
 it('S54: forwards only to the primary, without the password, and never from HTTPS to HTTP', async () => {
   const seen: IncomingMessage[] = []
@@ -15,7 +15,7 @@ it('S54: forwards only to the primary, without the password, and never from HTTP
     headers: { authorization: 'secret' },
   })
   const send = (tls: Peers['tls']): Promise<unknown> =>
-    forward({ tickets: null, tls } as Peers, primary, request, Buffer.alloc(0), 'none')
+    forwardToPrimary({ tickets: null, tls } as Peers, primary, request, Buffer.alloc(0), 'none')
   await expect(send({})).rejects.toThrow('this registry has HTTPS')
   expect(await send(undefined)).toEqual({ status: 200, text: '1' })
   expect(seen.map(({ url, headers }) => [url, headers.authorization])).toEqual([['//127.0.0.1:1/config', undefined]])

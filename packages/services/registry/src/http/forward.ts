@@ -3,11 +3,9 @@
  * user, and proves to the primary that it has done so.
  */
 import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
-import http, { type IncomingMessage } from 'node:http'
-import https from 'node:https'
-import { text } from 'node:stream/consumers'
+import { responseText } from '@ottla/base'
 import type { Proofs } from '@ottla/client/internal'
+import { forward } from '@ottla/http/light'
 import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
 import type { Enforcing } from '../rules.ts'
@@ -31,7 +29,7 @@ export interface Peers {
 }
 
 /** Sends a request to the primary registry, and returns its response. */
-export async function forward(
+export async function forwardToPrimary(
   { tickets, tls }: Peers,
   primary: Primary,
   request: Request,
@@ -43,28 +41,22 @@ export async function forward(
     throw new RegistryError(50003, `another registry took this one for the primary, but that is ${primary.url}`)
   }
   const target = new URL(primary.url!)
-  const isSecure = target.protocol === 'https:'
-  if (tls !== undefined && !isSecure) {
+  if (tls !== undefined && target.protocol !== 'https:') {
     throw new RegistryError(
       50003,
       `this registry has HTTPS, but the primary ${primary.url} has not. Give it a certificate`,
     )
   }
-  const passed: Record<string, string> = { [FORWARDED]: 'true', 'content-length': String(body.length) }
-  for (const name of PASSED) if (headers.has(name)) passed[name] = headers.get(name)!
+  const own: Record<string, string> = { [FORWARDED]: 'true' }
   if (tickets !== null) {
-    passed[TICKET] = `${enforcing}.${randomUUID()}`
-    await tickets.write([statementOf(primary.memberId, request, passed[TICKET])])
+    own[TICKET] = `${enforcing}.${randomUUID()}`
+    await tickets.write([statementOf(primary.memberId, request, own[TICKET])])
   }
-  // The path is not resolved against the address, because `//host/` would replace the host.
-  const options = { method, path: pathOf(request), headers: passed, timeout: TIMEOUT_MS }
+  const upstream = { url: target.origin, ca: tls?.ca, headers: own, idleTimeoutMs: TIMEOUT_MS }
+  const passed = Object.fromEntries([...headers].filter(([name]) => PASSED.includes(name)))
   try {
-    const authority = tls?.ca === undefined ? {} : { ca: tls.ca }
-    const sent = isSecure ? https.request(target, { ...options, ...authority }) : http.request(target, options)
-    sent.on('timeout', () => sent.destroy(new Error(`no response within ${TIMEOUT_MS / 1000} seconds`)))
-    sent.end(body)
-    const [response] = (await once(sent, 'response')) as [IncomingMessage]
-    return { status: response.statusCode!, text: await text(response) }
+    const response = await forward(upstream, { method, path: pathOf(request), headers: passed, body })
+    return { status: response.status, text: await responseText(response) }
   } catch (error) {
     throw new RegistryError(50003, `the primary registry ${primary.url} does not respond: ${(error as Error).message}`)
   }
