@@ -2,7 +2,15 @@
  * Starts real brokers in a test. Only their disks are simulated: they keep the data in memory. The brokers listen on
  * free loopback ports.
  */
-import { configValueOf, type Logger, type MetricReader, silentLogger } from '@ottla/base'
+import {
+  assertOptions,
+  configValueOf,
+  type Logger,
+  type MetricReader,
+  type OptionRules,
+  option,
+  silentLogger,
+} from '@ottla/base'
 import type { ConsumerRecord, Topic } from '@ottla/client'
 import { createTopics, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
 import { ClusterClock, type TestClock } from './clock.ts'
@@ -99,27 +107,40 @@ export interface RunningKafka extends AsyncDisposable {
   stop(): Promise<void>
 }
 
+const OPTIONS: OptionRules<StartKafkaOptions> = {
+  brokers: option.number,
+  topics: option.array,
+  config: option.object,
+  registry: option.knownAs(option.boolean, 'schemaRegistry'),
+  gateway: option.anyOf(option.boolean, option.object),
+  mqtt: option.anyOf(option.boolean, option.object),
+  connect: option.boolean,
+  sql: option.boolean,
+  project: option.url,
+  port: option.number,
+  log: option.function,
+}
+
+const TOPIC_FIELDS: OptionRules<TopicSpec & Topic<unknown, unknown>> = {
+  name: option.knownAs(option.required(option.string), 'topic'),
+  partitions: option.knownAs(option.number, 'numPartitions'),
+  replicationFactor: option.number,
+  configs: option.knownAs(option.object, 'configEntries'),
+  // The serdes of a typed topic.
+  key: option.internal,
+  value: option.internal,
+}
+
 /**
  * Starts real brokers in this process, with their data in memory. Resolves when all of them serve clients and the
  * topics exist. Rejects if a value of `config` is wrong, if `port` is in use, or if a topic cannot be created.
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
-  const { brokers = 1, config = {}, port = 0, log } = options
-  const names = [
-    'brokers',
-    'topics',
-    'config',
-    'registry',
-    'gateway',
-    'mqtt',
-    'connect',
-    'sql',
-    'project',
-    'port',
-    'log',
-  ]
-  const unknown = Object.keys(options).find((name) => !names.includes(name))
-  if (unknown !== undefined) throw new RangeError(`startKafka has no option "${unknown}", only ${names.join(', ')}`)
+  assertOptions('startKafka', options, OPTIONS)
+  const { brokers = 1, config = {}, port = 0, log, gateway, mqtt } = options
+  if (typeof gateway === 'object')
+    assertOptions('`gateway`', gateway, { allowedOrigins: option.arrayOf(option.string) })
+  if (typeof mqtt === 'object') assertOptions('`mqtt`', mqtt, { routes: option.arrayOf(option.string) })
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
   const run = new Run(new TestCluster({ brokers, properties: new ClusterProperties(brokers, config), port, loggerOf }))
@@ -186,6 +207,7 @@ class Run {
     const [running] = this.cluster.connected
     if (running === undefined) throw new Error('no broker runs, so no topics can be created')
     const specs = topics.map((topic) => {
+      if (typeof topic !== 'string') assertOptions('a topic', topic, TOPIC_FIELDS)
       const { configs = {}, ...spec }: TopicSpec = typeof topic === 'string' ? { name: topic } : topic
       const values = Object.entries(configs).map(([key, value]) => [key, configValueOf(key, value)] as const)
       return { ...spec, configs: Object.fromEntries(values) }

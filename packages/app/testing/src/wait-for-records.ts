@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import { sleep } from '@ottla/base'
+import { assertOptions, option, sleep } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, type Topic } from '@ottla/client'
 import { deserialize, readRanges } from '@ottla/client/internal'
 import { type Duration, msOf } from './duration.ts'
@@ -21,10 +21,14 @@ const SHOWN = 5
 export async function waitForRecords<K, V>(
   kafka: Kafka,
   topic: string | Topic<K, V>,
-  { count = 1, where = () => true, timeout = TIMEOUT_MS, ...unknown }: WaitOptions<K, V>,
+  options: WaitOptions<K, V>,
 ): Promise<ConsumerRecord<K, V>[]> {
-  const [option] = Object.keys(unknown)
-  if (option !== undefined) throw new RangeError(`waitForRecords has no option "${option}", only count, where, timeout`)
+  assertOptions('waitForRecords', options, {
+    count: option.number,
+    where: option.function,
+    timeout: option.anyOf(option.number, option.string),
+  })
+  const { count = 1, where = () => true, timeout = TIMEOUT_MS } = options
   const { clock } = kafka.engine.world
   const name = typeof topic === 'string' ? topic : topic.name
   const limit = new AbortController()

@@ -2,15 +2,17 @@ import { type Logger, type LogLevel, type RuleDeadLetter, type SaslOptions } fro
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { Admin } from './admin/admin.ts'
 import { clientAuthenticator } from './authenticator.ts'
+import { checkOptions } from './check-options.ts'
 import { Consumer } from './consumer/consumer.ts'
 import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options.ts'
 import { Engine } from './engine/engine.ts'
 import type { ConnectionOptions } from './engine/options.ts'
 import { nodeWorld } from './node-world.ts'
-import { warnOfUnknownOptions } from './option-names.ts'
+import { CLIENT_OPTIONS, CONSUMER_OPTIONS, PRODUCER_OPTIONS, SHARE_CONSUMER_OPTIONS } from './option-names.ts'
 import type { ProducerOptions } from './producer/options.ts'
 import { Producer } from './producer/producer.ts'
 import { type RegistryOptions, registryConnection } from './registry.ts'
+import { checkSaslOptions, TLS_OPTIONS } from './security-options.ts'
 import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
 import type { ClientWorld } from './world.ts'
 
@@ -45,10 +47,13 @@ export class Kafka {
   readonly #producers = new Set<Producer>()
   readonly #consumers = new Set<{ close(): Promise<void> }>()
 
+  /** Throws a KafkaError INVALID_ARGUMENT for an unknown option, or a value of the wrong type. */
   constructor(options: KafkaOptions) {
+    checkOptions('the client', options, CLIENT_OPTIONS)
     const { logger, tls = false, sasl, world, registry, ...engineOptions } = options
+    if (typeof tls === 'object') checkOptions('`tls`', tls, TLS_OPTIONS)
+    if (sasl !== undefined) checkSaslOptions(sasl)
     const chosen = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
-    warnOfUnknownOptions('client', options, chosen.logger)
     const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, chosen) }
     let deadLetters: Producer | undefined
     const sendDeadLetter = ({ topic, ...record }: RuleDeadLetter): Promise<unknown> => {
@@ -64,10 +69,10 @@ export class Kafka {
 
   /**
    * Creates a producer. Its records are idempotent and keep their order in each partition. Throws a KafkaError
-   * INVALID_ARGUMENT if the options contradict each other.
+   * INVALID_ARGUMENT if an option is wrong, or if the options contradict each other.
    */
   producer(options: ProducerOptions = {}): Producer {
-    warnOfUnknownOptions('producer', options, this.engine.world.logger)
+    checkOptions('the producer', options, PRODUCER_OPTIONS)
     const producer = new Producer(this.engine, options)
     this.#producers.add(producer)
     return producer
@@ -77,13 +82,17 @@ export class Kafka {
   shareConsumer<const S extends Exclude<Subscription, RegExp> = string>(
     options: ShareConsumerOptions<S>,
   ): ShareConsumer<RecordOf<S>> {
+    checkOptions('the share consumer', options, SHARE_CONSUMER_OPTIONS)
     const consumer = new ShareConsumer<RecordOf<S>>(this.engine, options)
     this.#consumers.add(consumer)
     return consumer
   }
 
   /** Returns the Admin API. It uses the connections of this client, so you do not close it. */
-  admin(): Admin {
+  admin(): Admin
+  admin(options: object = {}): Admin {
+    // KafkaJS takes options here.
+    checkOptions('`admin`', options, {})
     return new Admin(this.engine)
   }
 
@@ -92,7 +101,7 @@ export class Kafka {
    * is wrong, for example an empty `groupId`.
    */
   consumer<const S extends Subscription = string>(options: ConsumerOptions<S> = {}): Consumer<RecordOf<S>> {
-    warnOfUnknownOptions('consumer', options, this.engine.world.logger)
+    checkOptions('the consumer', options, CONSUMER_OPTIONS)
     const consumer = new Consumer<RecordOf<S>>(this.engine, options, () => this.#consumers.delete(consumer))
     this.#consumers.add(consumer)
     return consumer

@@ -4,19 +4,6 @@ import { Kafka, string, topic } from './index.ts'
 
 const brokers = ['127.0.0.1:1']
 
-it('warns about options with a wrong name', async () => {
-  const lines: string[] = []
-  const logger = { log: (_level: string, message: string) => lines.push(message.split(',')[0]!) }
-  await using kafka = new Kafka({ brokers, logger, schemaRegistry: 'x' } as never)
-  kafka.producer({ linger: 1, acks: 'all' } as never)
-  kafka.consumer({ groupID: 'a' } as never)
-  expect(lines).toEqual([
-    'the client has no option `schemaRegistry`',
-    'the producer has no option `linger`',
-    'the consumer has no option `groupID`',
-  ])
-})
-
 it('refuses options with a wrong shape', async () => {
   await using kafka = new Kafka({ brokers })
   const consumer = (options: object) => () => kafka.consumer({ groupId: 'a', ...options })
@@ -27,7 +14,9 @@ it('refuses options with a wrong shape', async () => {
   expect(consumer({ retry: { deadLetterTopic: topic('dead') } })).toThrow('the name of a topic')
   expect(() => topic('rides', { key: string as never })).toThrow('Call the function')
   expect(() => topic('rides', { value: { type: 'record' } as never })).toThrow('put a schema into')
-  await expect(startKafka({ schemaRegistry: true } as never)).rejects.toThrow('no option "schemaRegistry"')
+  await expect(startKafka({ schemaRegistry: true } as never)).rejects.toThrow(
+    'no option `schemaRegistry`. Did you mean registry?',
+  )
 })
 
 it('makes no dead letter of a good record if the registry is missing or cannot be reached', async () => {

@@ -1,87 +1,130 @@
-/** Node runs TypeScript without checking it. So nothing else would report an option with a wrong name. */
-import type { Logger } from '@ottla/base'
+/** The options of the client, its producers and its consumers, with their names in KafkaJS, librdkafka and Java. */
+import { type OptionRule, type OptionRules, option } from '@ottla/base'
+import { CODEC_NAMES } from '@ottla/protocol'
 import type { ConsumerOptions } from './consumer/options.ts'
+import type { RetryOptions } from './consumer/retry.ts'
+import type { RunOptions } from './consumer/run.ts'
 import type { EngineOptions } from './engine/options.ts'
 import type { KafkaOptions } from './kafka.ts'
 import type { ProducerOptions } from './producer/options.ts'
+import type { SendOptions } from './producer/record.ts'
+import type { ShareConsumerOptions, ShareRunOptions } from './share/share-consumer.ts'
 
-/** The compiler checks that no name is missing. Internal options are false: a warning does not list them. */
-type Names<Options> = Readonly<Record<keyof Options, boolean>>
+const { anyOf, arrayOf, knownAs, oneOf, required } = option
 
-const NAMES = {
-  client: {
-    brokers: true,
-    registry: true,
-    clientId: true,
-    tls: true,
-    sasl: true,
-    logger: true,
-    tracing: true,
-    requestTimeoutMs: true,
-    connectTimeoutMs: true,
-    callTimeoutMs: true,
-    metadataMaxAgeMs: true,
-    missingTopicTimeoutMs: true,
-    world: false,
-    authenticate: false,
-    onExchange: false,
-    openChannel: false,
-  } satisfies Names<KafkaOptions & EngineOptions>,
-  producer: {
-    acks: true,
-    idempotent: true,
-    compression: true,
-    lingerMs: true,
-    batchBytes: true,
-    bufferBytes: true,
-    deliveryTimeoutMs: true,
-    transactionalId: true,
-    transactionTimeoutMs: true,
-    allowAutoTopicCreation: true,
-    traced: false,
-  } satisfies Names<ProducerOptions>,
-  consumer: {
-    groupId: true,
-    topics: true,
-    autoOffsetReset: true,
-    retry: true,
-    isolationLevel: true,
-    autoCommit: true,
-    autoCommitIntervalMs: true,
-    allowAutoTopicCreation: true,
-    signal: true,
-    groupProtocol: true,
-    groupInstanceId: true,
-    sessionTimeoutMs: true,
-    heartbeatIntervalMs: true,
-    rebalanceTimeoutMs: true,
-    maxPollIntervalMs: true,
-    partitionAssignors: true,
-    onPartitionsAssigned: true,
-    onPartitionsRevoked: true,
-    onPartitionsLost: true,
-    clientRack: true,
-    fetchMinBytes: true,
-    fetchMaxWaitMs: true,
-    fetchMaxBytes: true,
-    maxPartitionFetchBytes: true,
-    bufferBytes: true,
-    checkCrcs: true,
-    maxHeaders: true,
-    onOversizedBatch: true,
-    streamsGroup: false,
-    onUnsubscribedTopics: false,
-    isTraced: false,
-    onSkipped: false,
-  } satisfies Names<ConsumerOptions>,
+const COMPRESSION = knownAs(oneOf(...CODEC_NAMES), 'compression.type', 'compression.codec')
+const AUTO_CREATION = knownAs(option.boolean, 'allow.auto.create.topics')
+const TOPICS = arrayOf(anyOf(option.string, option.object))
+const EACH_RECORD = knownAs(option.function, 'eachMessage')
+const CONCURRENCY: OptionRule = {
+  expected: 'a number of at least 1',
+  accepts: (value) => typeof value === 'number' && value >= 1,
+  foreignNames: ['partitionsConsumedConcurrently'],
+}
+const TIMESTAMP: OptionRule = {
+  expected: '{ timestamp: number }',
+  accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
 }
 
-/** It only warns, as Kafka's Java client does, because a program may pass one object to several clients. */
-export function warnOfUnknownOptions(owner: 'client' | 'producer' | 'consumer', options: object, logger: Logger): void {
-  const names = NAMES[owner]
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || Object.hasOwn(names, name)) continue
-    const known = Object.entries(names).flatMap(([one, isPublic]) => (isPublic ? [one] : []))
-    logger.log('warn', `the ${owner} has no option \`${name}\`, and ignores it. The options are ${known.join(', ')}`)
-  }
+export const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
+  brokers: {
+    ...required(anyOf(arrayOf(option.string), option.function)),
+    expected: "an array such as ['localhost:9092'], or a function that returns one",
+    foreignNames: ['bootstrap*', 'metadata.broker.list'],
+  },
+  registry: knownAs(anyOf(option.url, option.object), 'schema.registry*'),
+  clientId: option.string,
+  tls: knownAs(anyOf(option.boolean, option.object), 'ssl*', 'tls*', 'useSsl', 'useTls', 'secure', 'security.protocol'),
+  sasl: knownAs(option.object, 'sasl*', 'auth', 'username', 'password'),
+  logger: knownAs(anyOf(oneOf('debug', 'info', 'warn', 'error'), option.logger), 'logLevel', 'logCreator'),
+  tracing: option.boolean,
+  requestTimeoutMs: knownAs(option.number, 'socket.timeout.ms'),
+  connectTimeoutMs: knownAs(option.number, 'connectionTimeout', 'socket.connection.setup.timeout.ms'),
+  callTimeoutMs: knownAs(option.number, 'retry', 'retries', 'default.api.timeout.ms'),
+  metadataMaxAgeMs: knownAs(option.number, 'topic.metadata.refresh.interval.ms'),
+  missingTopicTimeoutMs: knownAs(option.number, 'topic.metadata.propagation.max.ms'),
+  world: option.internal,
+  authenticate: option.internal,
+  onExchange: option.internal,
+  openChannel: option.internal,
+}
+
+export const PRODUCER_OPTIONS: OptionRules<ProducerOptions> = {
+  acks: knownAs(oneOf('all', 1, 0), 'request.required.acks'),
+  idempotent: knownAs(option.boolean, 'enable.idempotence'),
+  compression: COMPRESSION,
+  lingerMs: knownAs(option.number, 'queue.buffering.max.ms'),
+  batchBytes: knownAs(option.number, 'batch.size'),
+  bufferBytes: knownAs(option.number, 'buffer.memory', 'queue.buffering.max.kbytes'),
+  deliveryTimeoutMs: knownAs(option.number, 'retry', 'retries', 'message.timeout.ms'),
+  transactionalId: option.string,
+  transactionTimeoutMs: option.number,
+  allowAutoTopicCreation: AUTO_CREATION,
+  traced: option.internal,
+}
+
+export const SEND_OPTIONS: OptionRules<SendOptions> = { compression: COMPRESSION, signal: option.signal }
+
+export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
+  groupId: option.string,
+  topics: TOPICS,
+  autoOffsetReset: knownAs(anyOf(oneOf('earliest', 'latest', 'none'), TIMESTAMP, option.function), 'fromBeginning'),
+  retry: option.object,
+  isolationLevel: knownAs(oneOf('read_committed', 'read_uncommitted'), 'readUncommitted'),
+  autoCommit: knownAs(option.boolean, 'enable.auto.commit'),
+  autoCommitIntervalMs: option.number,
+  allowAutoTopicCreation: AUTO_CREATION,
+  signal: option.signal,
+  groupProtocol: oneOf('auto', 'consumer', 'classic'),
+  groupInstanceId: option.string,
+  sessionTimeoutMs: option.number,
+  heartbeatIntervalMs: option.number,
+  rebalanceTimeoutMs: option.number,
+  maxPollIntervalMs: option.number,
+  partitionAssignors: knownAs(arrayOf(anyOf(option.string, option.object)), 'partition.assignment.strategy'),
+  onPartitionsAssigned: knownAs(option.function, 'rebalance_cb'),
+  onPartitionsRevoked: option.function,
+  onPartitionsLost: option.function,
+  clientRack: knownAs(option.string, 'rackId'),
+  fetchMinBytes: knownAs(option.number, 'minBytes'),
+  fetchMaxWaitMs: knownAs(option.number, 'maxWaitTimeInMs', 'fetch.wait.max.ms'),
+  fetchMaxBytes: knownAs(option.number, 'maxBytes'),
+  maxPartitionFetchBytes: knownAs(option.number, 'maxBytesPerPartition', 'fetch.message.max.bytes'),
+  bufferBytes: knownAs(option.number, 'queued.max.messages.kbytes'),
+  checkCrcs: option.boolean,
+  maxHeaders: option.number,
+  onOversizedBatch: anyOf(option.function, oneOf(null)),
+  streamsGroup: option.internal,
+  onUnsubscribedTopics: option.internal,
+  isTraced: option.internal,
+  onSkipped: option.internal,
+}
+
+export const RETRY_OPTIONS: OptionRules<RetryOptions> = {
+  attempts: knownAs(option.number, 'retries'),
+  delaysMs: {
+    expected: 'an array of numbers in ms, for example [1000, 60_000]',
+    accepts: (value) => Array.isArray(value) && value.every((ms) => Number.isFinite(ms) && ms >= 0),
+  },
+  deadLetterTopic: { ...option.string, expected: 'the name of a topic' },
+}
+
+export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
+  eachRecord: EACH_RECORD,
+  eachBatch: option.function,
+  autoResolve: knownAs(option.boolean, 'eachBatchAutoResolve'),
+  concurrency: CONCURRENCY,
+  orderedBy: oneOf('partition', 'key'),
+}
+
+export const SHARE_CONSUMER_OPTIONS: OptionRules<ShareConsumerOptions> = {
+  groupId: required(option.string),
+  topics: required(TOPICS),
+  maxRecords: knownAs(option.number, 'max.poll.records'),
+  maxPollIntervalMs: option.number,
+}
+
+export const SHARE_RUN_OPTIONS: OptionRules<ShareRunOptions<never>> = {
+  eachRecord: required(EACH_RECORD),
+  concurrency: CONCURRENCY,
 }

@@ -1,6 +1,8 @@
-import { connectRegistry, type RegistryAddress, type RegistryConnection } from '@ottla/base'
+import { connectRegistry, type OptionRules, option, type RegistryAddress, type RegistryConnection } from '@ottla/base'
 import { plainFetch, type ConnectionOptions as TlsOptions, tlsFetch, withDefaultAuthorities } from '@ottla/io-node'
+import { checkOptions } from './check-options.ts'
 import { KafkaError } from './errors.ts'
+import { TLS_OPTIONS } from './security-options.ts'
 
 /** How to reach a Schema Registry. */
 export interface RegistryOptions extends RegistryAddress {
@@ -11,7 +13,19 @@ export interface RegistryOptions extends RegistryAddress {
   readonly tls?: TlsOptions
 }
 
-const NAMES: readonly (keyof RegistryOptions)[] = ['url', 'authentication', 'tls', 'headers', 'requestTimeoutMs', 'kms']
+const REGISTRY_OPTIONS: OptionRules<RegistryOptions> = {
+  url: option.knownAs(option.required(option.url), 'host', 'baseURL*', 'schema.registry.url'),
+  authentication: option.knownAs(option.object, 'auth', 'basic.auth*', 'bearer.auth*', 'username', 'password', 'token'),
+  tls: option.knownAs(option.object, 'ssl*', 'agent', 'ca'),
+  headers: option.object,
+  requestTimeoutMs: option.knownAs(option.number, 'timeout'),
+  kms: option.object,
+}
+const AUTHENTICATION_OPTIONS = {
+  username: option.string,
+  password: option.string,
+  token: option.anyOf(option.string, option.function),
+}
 
 /** Throws a KafkaError INVALID_ARGUMENT if an option is wrong. */
 export function registryConnection(
@@ -19,9 +33,9 @@ export function registryConnection(
   brokerTls: boolean | TlsOptions,
 ): RegistryConnection {
   const options = typeof given === 'string' || given instanceof URL ? { url: given } : given
-  const unknown = Object.keys(options).find((name) => !NAMES.includes(name as keyof RegistryOptions))
-  if (unknown !== undefined)
-    throw invalid(`\`registry\` has no option \`${unknown}\`. The options are ${NAMES.join(', ')}`)
+  checkOptions('`registry`', options, REGISTRY_OPTIONS)
+  checkOptions('`registry.tls`', options.tls ?? {}, TLS_OPTIONS)
+  checkOptions('`registry.authentication`', options.authentication ?? {}, AUTHENTICATION_OPTIONS)
   const isHttps = /^https:/i.test(String(options.url))
   if (options.tls !== undefined && !isHttps) throw invalid('`registry.tls` needs a URL that begins with https://')
   const ca = isHttps && typeof brokerTls === 'object' ? brokerTls.ca : undefined

@@ -1,4 +1,5 @@
 import { Connection, type GatewayOptions } from './connection.ts'
+import { checkOptions } from './options.ts'
 import { type TopicOptions, WebTopic } from './topic.ts'
 
 export interface TokenOptions {
@@ -22,13 +23,21 @@ export interface TokenOptions {
 export class Gateway {
   readonly #connection: Connection
 
-  /** Sends nothing yet. */
+  /** Sends nothing yet. Like all methods, it refuses an unknown or wrongly typed option with TypeError. */
   constructor(options: GatewayOptions) {
+    checkOptions('Gateway', options, {
+      url: ['string', 'object'],
+      token: ['string', 'function'],
+      username: ['string'],
+      password: ['string'],
+      fetch: ['function'],
+    })
     this.#connection = new Connection(options)
   }
 
   /** `K` and `V` are the types of keys and values. The gateway checks them only if the topic has schemas. */
   topic<K = string, V = unknown>(name: string, options: TopicOptions = {}): WebTopic<K, V> {
+    checkOptions('`topic`', options, { keyFormat: ['string'], valueFormat: ['string'] })
     return new WebTopic(this.#connection, name, options)
   }
 
@@ -36,7 +45,13 @@ export class Gateway {
    * Makes a token with a part of your rights. Call it on your server, for a page. `expiresAt` is in ms since 1970.
    * Rejects with GatewayError.
    */
-  createToken(options: TokenOptions): Promise<{ readonly token: string; readonly expiresAt: number }> {
-    return this.#connection.json('/tokens', { body: options })
+  async createToken(options: TokenOptions): Promise<{ readonly token: string; readonly expiresAt: number }> {
+    checkOptions('`createToken`', options, {
+      read: ['array'],
+      write: ['array'],
+      keys: ['array'],
+      ttlSeconds: ['number'],
+    })
+    return await this.#connection.json('/tokens', { body: options })
   }
 }

@@ -1,6 +1,7 @@
 import { backOff, type Call, type Connection, GatewayError, type Refusal } from './connection.ts'
 import { type EventOptions, follow, type Gap } from './events.ts'
 import { fromBase64, stringify } from './json.ts'
+import { checkOptions } from './options.ts'
 
 const SEND_ATTEMPTS = 6
 
@@ -103,7 +104,9 @@ export class WebTopic<K, V> {
   }
 
   /** If only some records fail, the error has `results`. */
-  async sendBatch(records: readonly NewRecord<K, V>[], { idempotencyKey, signal }: SendOptions = {}): Promise<Sent[]> {
+  async sendBatch(records: readonly NewRecord<K, V>[], options: SendOptions = {}): Promise<Sent[]> {
+    checkOptions('`send`', options, { idempotencyKey: ['string'], signal: ['object'] })
+    const { idempotencyKey, signal } = options
     const headers = idempotencyKey === undefined ? {} : { 'idempotency-key': idempotencyKey }
     const call = { query: this.#formats, body: { records }, headers, signal }
     for (let attempt = 1; ; attempt++) {
@@ -128,6 +131,16 @@ export class WebTopic<K, V> {
    * loop or with `signal`, and throws when the token or the right has ended.
    */
   async *events(options: EventOptions = {}): AsyncGenerator<WebRecord<K, V> & { readonly cursor: string }, void> {
+    checkOptions('`events`', options, {
+      from: ['string', 'object'],
+      cursor: ['string'],
+      keys: ['array'],
+      signal: ['object'],
+      onOpen: ['function'],
+      onReady: ['function'],
+      onGap: ['function'],
+      onRetry: ['function'],
+    })
     const records = follow<WebRecord<K, V>>(this.#connection, `${this.#path}/events`, this.#formats, options)
     for await (const record of records) yield this.#typed(record)
   }
@@ -157,11 +170,19 @@ export class WebTopic<K, V> {
   }
 
   /** Reads one partition. Go on at `next`. With `gap`, the records before `next` are lost. */
-  async read({ partition, signal, ...rest }: ReadOptions): Promise<{
+  async read(options: ReadOptions): Promise<{
     readonly records: readonly WebRecord<K, V>[]
     readonly next: number
     readonly gap?: Pick<Gap, 'from' | 'to' | 'reason'>
   }> {
+    checkOptions('`read`', options, {
+      partition: ['number'],
+      offset: ['number', 'string'],
+      limit: ['number'],
+      waitMs: ['number'],
+      signal: ['object'],
+    })
+    const { partition, signal, ...rest } = options
     const answer = await this.#connection.json<{ records: WebRecord<K, V>[]; next: number }>(
       `${this.#path}/partitions/${partition}/records`,
       { query: [...this.#formats, ...Object.entries(rest)], signal },
@@ -170,7 +191,9 @@ export class WebTopic<K, V> {
   }
 
   /** Takes records of a share group, which works like a queue. There may be none. */
-  async receive(group: string, { signal, ...rest }: ReceiveOptions = {}): Promise<Delivery<K, V>> {
+  async receive(group: string, options: ReceiveOptions = {}): Promise<Delivery<K, V>> {
+    checkOptions('`receive`', options, { maxRecords: ['number'], waitMs: ['number'], signal: ['object'] })
+    const { signal, ...rest } = options
     const path = `/share-groups/${encodeURIComponent(group)}`
     const answer = await this.#connection.json<Pick<Delivery<K, V>, 'records'> & { receipt: string | null }>(
       `${path}/receive`,

@@ -66,6 +66,7 @@ export {
   type PutOptions,
   type StoredObject,
 } from './object-store.ts'
+export { assertOptions, type OptionRule, type OptionRules, option, optionsProblem } from './options.ts'
 export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'

@@ -1,4 +1,6 @@
 /** Topics as subscriptions in a GraphQL server. A subscription is an async iterator, so this needs no library. */
+
+import { assertOptions, option } from '@ottla/base'
 import type { ConsumerRecord, Kafka, Topic } from '@ottla/client'
 import { deserialize } from '@ottla/client/internal'
 import { Caller } from './callers.ts'
@@ -69,6 +71,11 @@ export class Subscriptions {
    * SubscriptionError. A record that the serdes of the topic cannot read is skipped, with a warning in the log.
    */
   subscribe<K, V>(topic: Topic<K, V>, options: SubscribeOptions<K, V> = {}): AsyncIterableIterator<TopicEvent<K, V>> {
+    assertOptions('`subscribe`', options, {
+      after: option.anyOf(option.string, option.oneOf(null)),
+      from: option.anyOf(option.oneOf('earliest', 'latest'), { ...option.object, expected: 'a Date' }),
+      filter: option.function,
+    })
     const stop = new AbortController()
     const events = this.#events(topic, options, stop)
     // A generator would run `return` only after a `next` that waits, so possibly never.

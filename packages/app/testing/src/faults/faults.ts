@@ -1,4 +1,6 @@
 /** The faults that a test has planned for the next requests. */
+
+import { assertOptions, type OptionRules, option } from '@ottla/base'
 import { ApiKey, apiInfo, ErrorCode } from '@ottla/protocol'
 import { type Duration, msOf } from '../duration.ts'
 
@@ -54,7 +56,12 @@ export interface Planned extends Fault {
   hits: number
 }
 
-const OPTIONS: readonly string[] = ['times', 'topic', 'clientId', 'broker'] satisfies (keyof FaultOptions)[]
+const OPTIONS: OptionRules<FaultOptions> = {
+  times: option.number,
+  topic: option.anyOf(option.string, option.object),
+  clientId: option.string,
+  broker: option.number,
+}
 
 export class RequestFaults implements Faults {
   readonly #brokers: number
@@ -101,8 +108,7 @@ export class RequestFaults implements Faults {
     if (!Object.hasOwn(ApiKey, api) || apiInfo(ApiKey[api])?.broker == null) {
       throw new RangeError(`brokers have no API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
     }
-    const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key))
-    if (unknown !== undefined) throw new RangeError(`a fault has no option "${unknown}", only ${OPTIONS.join(', ')}`)
+    assertOptions('a fault', options, OPTIONS)
     if (!(times >= 1)) throw new RangeError(`times: ${times}. Use a number from 1 on`)
     checkBroker(broker, this.#brokers)
     const topic = typeof options.topic === 'object' ? options.topic.name : options.topic

@@ -1,11 +1,14 @@
+import { type OptionRules, option } from '@ottla/base'
 import {
   CreateAclsRequestType,
   DeleteAclsRequestType,
   DescribeAclsRequestType,
   type DescribeAclsResponse,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
 
 /** The numbers that the protocol uses. */
@@ -47,6 +50,17 @@ export interface Acl {
 /** Defaults: `pattern` is literal, `host` is `*` and `permission` is allow. */
 export type NewAcl = Pick<Acl, 'resource' | 'name' | 'principal' | 'operation'> & Partial<Acl>
 
+/** An ignored field would widen a filter to all ACLs, or turn a denial into a grant. */
+const ACL_FIELDS: OptionRules<Acl> = {
+  resource: option.knownAs(option.oneOf(...Object.keys(RESOURCES)), 'resourceType'),
+  name: option.knownAs(option.string, 'resourceName'),
+  pattern: option.knownAs(option.oneOf(...Object.keys(PATTERNS)), 'patternType', 'resourcePatternType'),
+  principal: option.string,
+  host: option.string,
+  operation: option.oneOf(...Object.keys(OPERATIONS)),
+  permission: option.knownAs(option.oneOf(...Object.keys(PERMISSIONS)), 'permissionType'),
+}
+
 /** `admin.acls`: the permissions of users (KIP-140). */
 export class Acls {
   readonly #engine: Engine
@@ -61,6 +75,7 @@ export class Acls {
    * no authorizer.
    */
   async list(filter: Partial<Acl> = {}, options: AdminCallOptions = {}): Promise<Acl[]> {
+    checkOptions('`acls.list`', options, CALL_OPTIONS)
     const type = DescribeAclsRequestType
     const response = await this.#engine.call(type, type.create(filterOf(filter)), anyBroker, options)
     return response.resources.flatMap((resource) => resource.acls.map((acl) => aclOf({ ...resource, ...acl })))
@@ -71,6 +86,8 @@ export class Acls {
    * cluster has no authorizer.
    */
   async create(acls: OneOrMany<NewAcl>, options: AdminCallOptions = {}): Promise<Acl[]> {
+    checkOptions('`acls.create`', options, CALL_OPTIONS)
+    for (const acl of many(acls)) checkOptions('an ACL', acl, ACL_FIELDS)
     const wanted = many(acls).map((acl): Acl => ({ pattern: 'literal', host: '*', permission: 'allow', ...acl }))
     const type = CreateAclsRequestType
     const body = type.create({
@@ -98,6 +115,7 @@ export class Acls {
    * KafkaError, for example SECURITY_DISABLED if the cluster has no authorizer.
    */
   async delete(filter: Partial<Acl>, options: AdminCallOptions = {}): Promise<Acl[]> {
+    checkOptions('`acls.delete`', options, CALL_OPTIONS)
     const type = DeleteAclsRequestType
     const body = type.create({ filters: [filterOf(filter)] })
     const response = await this.#engine.call(type, body, controller, {
@@ -117,7 +135,9 @@ function aclName({ permission, principal, operation, resource, name }: Acl): str
   return `${permission} ${principal} ${operation} ${resource}:${name}`
 }
 
-function filterOf({ resource, name, pattern, principal, host, operation, permission }: Partial<Acl>) {
+function filterOf(filter: Partial<Acl>) {
+  checkOptions('an ACL filter', filter, ACL_FIELDS)
+  const { resource, name, pattern, principal, host, operation, permission } = filter
   return {
     resourceTypeFilter: resource === undefined ? ANY : RESOURCES[resource],
     resourceNameFilter: name ?? null,

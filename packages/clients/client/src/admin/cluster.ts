@@ -1,4 +1,4 @@
-import type { Uuid } from '@ottla/base'
+import { option, type Uuid } from '@ottla/base'
 import {
   AddRaftVoterRequestType,
   ApiVersionsRequestType,
@@ -12,11 +12,13 @@ import {
   RemoveRaftVoterRequestType,
   UpdateFeaturesRequestType,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import { anyBroker, broker, controller, type Destination } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { BrokerInfo } from '../engine/metadata.ts'
 import { brokerError, KafkaError } from '../errors.ts'
+import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany } from './partial.ts'
 import type { ChangeOptions } from './topics.ts'
 
@@ -88,6 +90,7 @@ export class Cluster {
 
   /** Returns the id of the cluster and its brokers. */
   async describe(options: AdminCallOptions = {}): Promise<ClusterDescription> {
+    checkOptions('`cluster.describe`', options, CALL_OPTIONS)
     const type = DescribeClusterRequestType
     const body = (version: number): DescribeClusterRequest => type.create({ includeFencedBrokers: version >= 2 })
     let response: Pick<DescribeClusterResponse, 'clusterId' | 'controllerId' | 'brokers'>
@@ -119,6 +122,7 @@ export class Cluster {
 
   /** Returns the features with their levels, for example `metadata.version` (KIP-584). */
   async features(options: AdminCallOptions = {}): Promise<Feature[]> {
+    checkOptions('`cluster.features`', options, CALL_OPTIONS)
     const type = ApiVersionsRequestType
     const body = type.create({ clientSoftwareName: 'ottla', clientSoftwareVersion: '0' })
     const { supportedFeatures, finalizedFeatures } = await this.#engine.call(type, body, anyBroker, options)
@@ -140,6 +144,7 @@ export class Cluster {
     levels: Readonly<Record<string, number>>,
     options: ChangeOptions & { readonly downgrade?: 'safe' | 'unsafe' } = {},
   ): Promise<void> {
+    checkOptions('`cluster.updateFeatures`', options, { ...CHANGE_OPTIONS, downgrade: option.oneOf('safe', 'unsafe') })
     const { validateOnly, downgrade, ...call } = options
     const upgradeType = downgrade === undefined ? 1 : downgrade === 'safe' ? 2 : 3
     const type = UpdateFeaturesRequestType
@@ -164,6 +169,7 @@ export class Cluster {
    * Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
    */
   async quorum(options: AdminCallOptions = {}): Promise<Quorum> {
+    checkOptions('`cluster.quorum`', options, CALL_OPTIONS)
     return await describeQuorum(this.#engine, anyBroker, options)
   }
 
@@ -175,6 +181,7 @@ export class Cluster {
     { nodeId, directoryId, endpoints }: Pick<QuorumReplica, 'nodeId' | 'directoryId' | 'endpoints'>,
     options: AdminCallOptions = {},
   ): Promise<void> {
+    checkOptions('`cluster.addVoter`', options, CALL_OPTIONS)
     const listeners = endpoints.map(({ name, host, port }) => ({ name, host, port, unknownTags: null }))
     const voter = { clusterId: null, voterId: nodeId, voterDirectoryId: directoryId }
     const body = AddRaftVoterRequestType.create({ ...voter, listeners, timeoutMs: 30_000 })
@@ -189,6 +196,7 @@ export class Cluster {
     { nodeId, directoryId }: Pick<QuorumReplica, 'nodeId' | 'directoryId'>,
     options: AdminCallOptions = {},
   ): Promise<void> {
+    checkOptions('`cluster.removeVoter`', options, CALL_OPTIONS)
     const body = RemoveRaftVoterRequestType.create({ clusterId: null, voterId: nodeId, voterDirectoryId: directoryId })
     await this.#engine.call(RemoveRaftVoterRequestType, body, anyBroker, options)
   }
@@ -198,6 +206,7 @@ export class Cluster {
    * KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
    */
   async logDirectories(brokerIds?: OneOrMany<number>, options: AdminCallOptions = {}): Promise<LogDirectory[]> {
+    checkOptions('`cluster.logDirectories`', options, CALL_OPTIONS)
     if (brokerIds === undefined) await this.#engine.refresh()
     const ids =
       brokerIds === undefined ? [...this.#engine.metadata.brokers.keys()].sort((a, b) => a - b) : many(brokerIds)

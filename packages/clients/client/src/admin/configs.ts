@@ -1,12 +1,15 @@
+import { option } from '@ottla/base'
 import {
   DescribeConfigsRequestType,
   type DescribeConfigsResponse,
   IncrementalAlterConfigsRequestType,
   ListConfigResourcesRequestType,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { anyBroker, broker, controller, type Destination } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError } from '../errors.ts'
+import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
 import type { ChangeOptions } from './topics.ts'
 
@@ -87,6 +90,11 @@ export class Configs {
     resources: OneOrMany<ConfigResource>,
     options: AdminCallOptions & { readonly keys?: readonly string[]; readonly documentation?: boolean } = {},
   ): Promise<DescribedConfigs[]> {
+    checkOptions('`configs.describe`', options, {
+      ...CALL_OPTIONS,
+      keys: option.arrayOf(option.string),
+      documentation: option.boolean,
+    })
     const { keys, documentation, ...call } = options
     const outcomes = new Outcomes<DescribedConfigs>()
     const groups = byDestination(many(resources), anyBroker)
@@ -126,6 +134,13 @@ export class Configs {
    * INVALID_CONFIG.
    */
   async change(resource: ConfigResource, change: ConfigChange, options: ChangeOptions = {}): Promise<void> {
+    checkOptions('`configs.change`', options, CHANGE_OPTIONS)
+    checkOptions('a config change', change, {
+      set: option.object,
+      reset: option.knownAs(option.arrayOf(option.string), 'delete'),
+      append: option.object,
+      subtract: option.object,
+    })
     const { validateOnly, ...call } = options
     const operation = (code: number, values: Readonly<Record<string, string>> = {}): AlterableConfig[] =>
       Object.entries(values).map(([name, value]) => ({ name, value, configOperation: code, unknownTags: null }))
@@ -162,6 +177,7 @@ export class Configs {
    * KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
    */
   async resources(options: AdminCallOptions = {}): Promise<ConfigResource[]> {
+    checkOptions('`configs.resources`', options, CALL_OPTIONS)
     const type = ListConfigResourcesRequestType
     const response = await this.#engine.call(type, type.create(), anyBroker, options)
     return response.configResources.map(resourceOf)

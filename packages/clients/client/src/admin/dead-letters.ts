@@ -1,3 +1,5 @@
+import { option } from '@ottla/base'
+import { checkOptions } from '../check-options.ts'
 import { beginsWithDeadLetter } from '../dead-letters/glance.ts'
 import { isDeadLetterTopic, isRedriveHelper, kindOf } from '../dead-letters/headers.ts'
 import { Ledger } from '../dead-letters/ledger.ts'
@@ -7,6 +9,7 @@ import { Writer } from '../dead-letters/writer.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { Groups } from './groups.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, partial } from './partial.ts'
 import { Topics } from './topics.ts'
 
@@ -50,6 +53,7 @@ export class DeadLetters {
    * oldest record has headers about a failure.
    */
   async topics(options: AdminCallOptions = {}): Promise<string[]> {
+    checkOptions('`deadLetters.topics`', options, CALL_OPTIONS)
     const all = (await new Topics(this.#engine).list(options)).map(({ name }) => name)
     const others = all.filter((name) => !isDeadLetterTopic(name) && !isRedriveHelper(name))
     const found = new Set(all.filter(isDeadLetterTopic))
@@ -74,6 +78,7 @@ export class DeadLetters {
     topic: string,
     options: ReadDeadLettersOptions = {},
   ): AsyncGenerator<DeadLetter & { readonly isRedriven: boolean }> {
+    checkOptions('`deadLetters.read`', options, { ...CALL_OPTIONS, source: option.internal })
     const { source, ...call } = options
     const ledger = await this.#ledgerOf(topic, call)
     for (const range of await rangesNow(this.#engine, topic, call)) {
@@ -85,6 +90,7 @@ export class DeadLetters {
 
   /** Counts the records of `read`. The entry with the most waiting records is the first. */
   async summarize(topic: string, options: ReadDeadLettersOptions = {}): Promise<DeadLetterSummary[]> {
+    checkOptions('`deadLetters.summarize`', options, { ...CALL_OPTIONS, source: option.internal })
     const all = new Map<string, { -readonly [K in keyof DeadLetterSummary]: DeadLetterSummary[K] }>()
     for await (const letter of this.read(topic, options)) {
       let kind = { group: letter.group, origin: letter.origin, reason: kindOf(letter) }
@@ -106,6 +112,16 @@ export class DeadLetters {
    * TRANSACTIONAL_ID_AUTHORIZATION_FAILED. After an error, call it again for the rest.
    */
   async redrive(topic: string, options: RedriveOptions = {}): Promise<RedriveResult> {
+    checkOptions('`deadLetters.redrive`', options, {
+      ...CALL_OPTIONS,
+      group: option.string,
+      filter: option.function,
+      toOriginal: option.string,
+      perSecond: option.number,
+      dryRun: option.knownAs(option.boolean, 'validateOnly'),
+      onProgress: option.function,
+      source: option.internal,
+    })
     const { signal, totalTimeoutMs } = options
     const call = { ...(signal && { signal }), ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }) }
     const source = options.source ?? ((range) => lettersIn(this.#engine, range, call))
@@ -118,6 +134,7 @@ export class DeadLetters {
     { partition, offset }: { readonly partition: number; readonly offset: number },
     options: AdminCallOptions = {},
   ): Promise<void> {
+    checkOptions('`deadLetters.markRedriven`', options, CALL_OPTIONS)
     const ledger = await this.#ledgerOf(topic, options)
     const present = await rangesNow(this.#engine, topic, options)
     if (!present.some((one) => one.partition === partition && one.from <= offset && offset < one.to)) {
@@ -132,6 +149,7 @@ export class DeadLetters {
    * have offsets for it. It cannot name groups that this user may not describe, or consumers without a group.
    */
   async groupsOf(original: string, options: AdminCallOptions = {}): Promise<string[]> {
+    checkOptions('`deadLetters.groupsOf`', options, CALL_OPTIONS)
     const listed = (await this.#groups.list(options)).filter(({ protocolType }) => !NO_READERS.has(protocolType))
     const found = new Set<string>()
     const look = async ({ groupId }: { readonly groupId: string }): Promise<void> => {

@@ -1,4 +1,6 @@
+import { option } from '@ottla/base'
 import { DeleteGroupsRequestType, ErrorCode, LeaveGroupRequestType, ListGroupsRequestType } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import { broker, groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -12,6 +14,7 @@ import {
 } from './group-description.ts'
 import { groupLag, type LagOptions, type PartitionLag } from './lag.ts'
 import type { OffsetPosition, Offsets } from './offsets.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
 import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
 import { deleteShareOffsets, setShareOffsets, shareOffsets } from './share-groups.ts'
@@ -53,16 +56,15 @@ export class Groups {
    * Returns all groups that this user has permission to see, sorted by id. With `brokers`, only those that these
    * brokers coordinate.
    */
-  async list({
-    brokers,
-    ...options
-  }: AdminCallOptions & { readonly brokers?: readonly number[] } = {}): Promise<ListedGroup[]> {
+  async list(options: AdminCallOptions & { readonly brokers?: readonly number[] } = {}): Promise<ListedGroup[]> {
+    checkOptions('`groups.list`', options, { ...CALL_OPTIONS, brokers: option.arrayOf(option.number) })
+    const { brokers, ...call } = options
     if (brokers === undefined) await this.#engine.refresh()
     const ids = brokers ?? [...this.#engine.metadata.brokers.keys()]
     const type = ListGroupsRequestType
     const lists = await Promise.all(
       ids.map(async (id) => {
-        const { groups } = await this.#engine.call(type, type.create(), broker(id), options)
+        const { groups } = await this.#engine.call(type, type.create(), broker(id), call)
         return groups.map(({ groupId, protocolType, groupState: state, groupType }) => ({
           groupId,
           protocolType,
@@ -80,6 +82,7 @@ export class Groups {
    * exist.
    */
   async describe(groupIds: OneOrMany<string>, options: DescribeGroupOptions = {}): Promise<GroupDescription[]> {
+    checkOptions('`groups.describe`', options, { ...CALL_OPTIONS, userData: option.boolean })
     return await each(many(groupIds), (groupId) => describeGroup(this.#engine, groupId, options))
   }
 
@@ -88,6 +91,7 @@ export class Groups {
    * offsets of the first unfinished records. Throws a KafkaError, for example GROUP_AUTHORIZATION_FAILED.
    */
   async committed(groupId: string, options: AdminCallOptions = {}): Promise<CommittedOffset[]> {
+    checkOptions('`groups.committed`', options, CALL_OPTIONS)
     const isShared = await this.#isShared(groupId, options)
     return await (isShared ? shareOffsets : committedOffsets)(this.#engine, groupId, options)
   }
@@ -97,6 +101,7 @@ export class Groups {
    * for example GROUP_AUTHORIZATION_FAILED, or PartialError if single partitions fail.
    */
   async lag(groupId: string, options: LagOptions = {}): Promise<PartitionLag[]> {
+    checkOptions('`groups.lag`', options, { ...CALL_OPTIONS, time: option.boolean, only: option.function })
     return await groupLag(this.#engine, this.#offsets, groupId, options)
   }
 
@@ -114,6 +119,7 @@ export class Groups {
     target: ResetTarget,
     options: AdminCallOptions = {},
   ): Promise<PlannedOffset[]> {
+    checkOptions('`groups.planReset`', options, CALL_OPTIONS)
     const partitions = await partitionsOf(this.#engine, selection, options)
     const [committed, starts, ends, found] = await Promise.all([
       this.committed(groupId, options),
@@ -145,6 +151,7 @@ export class Groups {
     offsets: OneOrMany<TopicPartition & { readonly offset: number; readonly metadata?: string }>,
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
+    checkOptions('`groups.commit`', options, CALL_OPTIONS)
     const isShared = await this.#isShared(groupId, options)
     return await (isShared ? setShareOffsets : commitOffsets)(this.#engine, groupId, many(offsets), options)
   }
@@ -154,6 +161,7 @@ export class Groups {
    * with NON_EMPTY_GROUP or GROUP_ID_NOT_FOUND.
    */
   async delete(groupIds: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
+    checkOptions('`groups.delete`', options, CALL_OPTIONS)
     return await each(many(groupIds), async (groupId) => {
       const body = DeleteGroupsRequestType.create({ groupsNames: [groupId] })
       const { results } = await this.#engine.call(DeleteGroupsRequestType, body, groupCoordinator(groupId), {
@@ -178,6 +186,7 @@ export class Groups {
     selection: PartitionSelection,
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
+    checkOptions('`groups.deleteOffsets`', options, CALL_OPTIONS)
     if (await this.#isShared(groupId, options)) {
       return await deleteShareOffsets(this.#engine, groupId, many(selection), options)
     }
@@ -194,6 +203,7 @@ export class Groups {
     instanceIds: OneOrMany<string>,
     options: AdminCallOptions = {},
   ): Promise<string[]> {
+    checkOptions('`groups.removeMembers`', options, CALL_OPTIONS)
     const members = many(instanceIds).map((groupInstanceId) => ({
       memberId: '',
       groupInstanceId,

@@ -1,7 +1,10 @@
+import { option } from '@ottla/base'
 import { ErrorCode, ListOffsetsRequestType } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
 import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
 
@@ -55,6 +58,10 @@ export class Offsets {
     position: OffsetPosition,
     options: ListOffsetsOptions = {},
   ): Promise<PartitionOffset[]> {
+    checkOptions('`offsets.list`', options, {
+      ...CALL_OPTIONS,
+      isolation: option.knownAs(option.oneOf('committed', 'uncommitted'), 'isolationLevel'),
+    })
     const partitions = await partitionsOf(this.#engine, selection, options)
     const found = await this.#ask(partitions, position, options)
     const isTime = typeof position !== 'string'

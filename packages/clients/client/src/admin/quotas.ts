@@ -1,6 +1,8 @@
 import { AlterClientQuotasRequestType, DescribeClientQuotasRequestType } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
 import type { AdminCallOptions } from './partial.ts'
 import { Outcomes } from './partial.ts'
 import type { ChangeOptions } from './topics.ts'
@@ -31,6 +33,7 @@ export class Quotas {
    * CLUSTER_AUTHORIZATION_FAILED.
    */
   async list(filter: QuotaEntity = {}, options: AdminCallOptions = {}): Promise<Quota[]> {
+    checkOptions('`quotas.list`', options, CALL_OPTIONS)
     const type = DescribeClientQuotasRequestType
     const components = Object.entries(filter).map(([entityType, match]) => ({
       entityType,
@@ -54,6 +57,7 @@ export class Quotas {
     values: Readonly<Record<string, number | null>>,
     options: ChangeOptions = {},
   ): Promise<void> {
+    checkOptions('`quotas.set`', options, CHANGE_OPTIONS)
     const { validateOnly, ...call } = options
     const parts = Object.entries(entity).map(([entityType, entityName]) => ({
       entityType,

@@ -5,9 +5,11 @@ import {
   ErrorCode,
   ListPartitionReassignmentsRequestType,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import { broker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
 import { byTopic, type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
 
@@ -38,6 +40,7 @@ export class Replicas {
     selection?: PartitionSelection,
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
+    checkOptions('`replicas.electLeaders`', options, CALL_OPTIONS)
     const partitions = selection === undefined ? null : await partitionsOf(this.#engine, selection, options)
     const type = ElectLeadersRequestType
     const topics =
@@ -72,6 +75,7 @@ export class Replicas {
     moves: OneOrMany<TopicPartition & { readonly replicas: readonly number[] | null }>,
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
+    checkOptions('`replicas.reassign`', options, CALL_OPTIONS)
     const type = AlterPartitionReassignmentsRequestType
     const topics = Array.from(byTopic(many(moves)), ([name, list]) => ({
       name,
@@ -99,6 +103,7 @@ export class Replicas {
 
   /** Returns the moves that are not complete. Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED. */
   async reassignments(options: AdminCallOptions = {}): Promise<Reassignment[]> {
+    checkOptions('`replicas.reassignments`', options, CALL_OPTIONS)
     const type = ListPartitionReassignmentsRequestType
     const body = type.create({ topics: null, timeoutMs: SERVER_TIMEOUT_MS })
     const { topics } = await this.#engine.call(type, body, controller, options)
@@ -123,6 +128,7 @@ export class Replicas {
     partitions: OneOrMany<TopicPartition>,
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
+    checkOptions('`replicas.moveToDirectory`', options, CALL_OPTIONS)
     const type = AlterReplicaLogDirsRequestType
     const topics = Array.from(byTopic(many(partitions)), ([name, list]) => ({
       name,

@@ -1,11 +1,14 @@
+import { option } from '@ottla/base'
 import {
   CreateDelegationTokenRequestType,
   DescribeDelegationTokenRequestType,
   ExpireDelegationTokenRequestType,
   RenewDelegationTokenRequestType,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import type { AdminCallOptions } from './partial.ts'
 
 export interface DelegationToken {
@@ -39,6 +42,11 @@ export class Tokens {
   async create(
     options: AdminCallOptions & { readonly maxLifetimeMs?: number; readonly renewers?: readonly string[] } = {},
   ): Promise<DelegationToken> {
+    checkOptions('`tokens.create`', options, {
+      ...CALL_OPTIONS,
+      maxLifetimeMs: option.number,
+      renewers: option.arrayOf(option.string),
+    })
     const { maxLifetimeMs = -1, renewers = [], ...call } = options
     const type = CreateDelegationTokenRequestType
     const body = type.create({
@@ -61,6 +69,7 @@ export class Tokens {
    * DELEGATION_TOKEN_AUTH_DISABLED.
    */
   async list(options: AdminCallOptions = {}): Promise<DelegationToken[]> {
+    checkOptions('`tokens.list`', options, CALL_OPTIONS)
     const type = DescribeDelegationTokenRequestType
     const { tokens } = await this.#engine.call(type, type.create({ owners: null }), anyBroker, options)
     return tokens.map((token) => ({
@@ -78,6 +87,7 @@ export class Tokens {
    * or DELEGATION_TOKEN_NOT_FOUND.
    */
   async renew(hmac: Buffer, periodMs = -1, options: AdminCallOptions = {}): Promise<number> {
+    checkOptions('`tokens.renew`', options, CALL_OPTIONS)
     const type = RenewDelegationTokenRequestType
     const body = type.create({ hmac, renewPeriodMs: periodMs })
     return (await this.#engine.call(type, body, controller, options)).expiryTimestampMs
@@ -88,6 +98,7 @@ export class Tokens {
    * DELEGATION_TOKEN_NOT_FOUND.
    */
   async expire(hmac: Buffer, periodMs = -1, options: AdminCallOptions = {}): Promise<number> {
+    checkOptions('`tokens.expire`', options, CALL_OPTIONS)
     const type = ExpireDelegationTokenRequestType
     const body = type.create({ hmac, expiryTimePeriodMs: periodMs })
     return (await this.#engine.call(type, body, controller, options)).expiryTimestampMs

@@ -1,5 +1,4 @@
-import type { Uuid } from '@ottla/base'
-import { ZERO_UUID } from '@ottla/base'
+import { type OptionRules, option, type Uuid, ZERO_UUID } from '@ottla/base'
 import {
   CreatePartitionsRequestType,
   type CreateTopicsRequest,
@@ -9,12 +8,15 @@ import {
   DeleteTopicsRequestType,
   MetadataRequestType,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
 import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { type TopicInfo, topicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
+import { type Topic } from '../topic.ts'
 import { Configs } from './configs.ts'
+import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, notController, type OneOrMany, Outcomes } from './partial.ts'
 import { partitionName } from './partitions.ts'
 
@@ -46,6 +48,17 @@ export interface ChangeOptions extends AdminCallOptions {
 /** The maximum time in ms that a broker waits for the controller. */
 const SERVER_TIMEOUT_MS = 30_000
 
+const NEW_TOPIC_FIELDS: OptionRules<NewTopic & Topic<unknown, unknown>> = {
+  name: option.knownAs(option.required(option.string), 'topic'),
+  partitions: option.knownAs(option.number, 'numPartitions'),
+  replicationFactor: option.number,
+  assignments: option.knownAs(option.array, 'replicaAssignment'),
+  configs: option.knownAs(option.object, 'configEntries'),
+  // The serdes of a typed topic.
+  key: option.internal,
+  value: option.internal,
+}
+
 /** `admin.topics`: lists, creates and deletes topics. */
 export class Topics {
   readonly #engine: Engine
@@ -60,6 +73,7 @@ export class Topics {
    * `__consumer_offsets`.
    */
   async list(options: AdminCallOptions & { readonly internal?: boolean } = {}): Promise<TopicInfo[]> {
+    checkOptions('`topics.list`', options, { ...CALL_OPTIONS, internal: option.boolean })
     const topics = await this.#engine.allTopics(options)
     return topics
       .filter((topic) => options.internal === true || !topic.isInternal)
@@ -71,6 +85,7 @@ export class Topics {
    * PartialError, for example with UNKNOWN_TOPIC_OR_PARTITION.
    */
   async describe(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<TopicInfo[]> {
+    checkOptions('`topics.describe`', options, CALL_OPTIONS)
     const topics = many(names).map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     if (topics.length === 0) return []
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: false })
@@ -88,6 +103,8 @@ export class Topics {
    * with TOPIC_ALREADY_EXISTS, INVALID_REPLICATION_FACTOR or INVALID_CONFIG.
    */
   async create(topics: OneOrMany<string | NewTopic>, options: ChangeOptions = {}): Promise<CreatedTopic[]> {
+    checkOptions('`topics.create`', options, CHANGE_OPTIONS)
+    for (const topic of many(topics)) if (typeof topic !== 'string') checkOptions('a topic', topic, NEW_TOPIC_FIELDS)
     const wanted = many(topics).map(creatable)
     let lacksDefaults = false
     const request = (list: Creatable[]): Promise<CreateTopicsResponse> => {
@@ -136,6 +153,7 @@ export class Topics {
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
   async delete(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
+    checkOptions('`topics.delete`', options, CALL_OPTIONS)
     const topicNames = [...many(names)]
     const topics = topicNames.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
     const response = await this.#engine.call(
@@ -162,6 +180,7 @@ export class Topics {
    * has that many already.
    */
   async addPartitions(name: string, total: number, options: ChangeOptions = {}): Promise<void> {
+    checkOptions('`topics.addPartitions`', options, CHANGE_OPTIONS)
     const body = CreatePartitionsRequestType.create({
       topics: [{ name, count: total, assignments: null, unknownTags: null }],
       timeoutMs: SERVER_TIMEOUT_MS,
@@ -186,6 +205,7 @@ export class Topics {
     before: OneOrMany<TopicPartition & { readonly offset: number }>,
     options: AdminCallOptions = {},
   ): Promise<(TopicPartition & { readonly offset: number })[]> {
+    checkOptions('`topics.deleteRecords`', options, CALL_OPTIONS)
     const partitions = many(before)
     const results = await callLeaders(
       this.#engine,

@@ -1,3 +1,4 @@
+import { option } from '@ottla/base'
 import {
   DescribeProducersRequestType,
   type DescribeProducersResponse,
@@ -6,10 +7,12 @@ import {
   ListTransactionsRequestType,
   WriteTxnMarkersRequestType,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
 import { broker, leaderOf, transactionCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
 import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
 
@@ -51,6 +54,7 @@ export class Transactions {
 
   /** Returns all known transactional ids, or only those in one of `states`. Needs brokers from 3.0 on. */
   async list(options: AdminCallOptions & { readonly states?: readonly string[] } = {}): Promise<ListedTransaction[]> {
+    checkOptions('`transactions.list`', options, { ...CALL_OPTIONS, states: option.arrayOf(option.string) })
     const { states = [], ...call } = options
     await this.#engine.refresh()
     const type = ListTransactionsRequestType
@@ -70,6 +74,7 @@ export class Transactions {
 
   /** Returns the state of a transactional id. Throws TRANSACTIONAL_ID_NOT_FOUND. */
   async describe(transactionalId: string, options: AdminCallOptions = {}): Promise<TransactionDescription> {
+    checkOptions('`transactions.describe`', options, CALL_OPTIONS)
     const type = DescribeTransactionsRequestType
     const to = transactionCoordinator(transactionalId)
     const response = await this.#engine.call(type, type.create({ transactionalIds: [transactionalId] }), to, {
@@ -93,6 +98,7 @@ export class Transactions {
    * UNKNOWN_TOPIC_OR_PARTITION for a missing partition.
    */
   async producers(selection: PartitionSelection, options: AdminCallOptions = {}): Promise<ActiveProducer[]> {
+    checkOptions('`transactions.producers`', options, CALL_OPTIONS)
     const partitions = await partitionsOf(this.#engine, selection, options)
     const request = {
       body: (topics: ReadonlyMap<string, readonly TopicPartition[]>) =>
@@ -129,6 +135,7 @@ export class Transactions {
    * example CLUSTER_AUTHORIZATION_FAILED.
    */
   async abort(producer: ActiveProducer, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`transactions.abort`', options, CALL_OPTIONS)
     const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = producer
     const type = WriteTxnMarkersRequestType
     const marker = {

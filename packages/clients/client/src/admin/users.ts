@@ -1,10 +1,13 @@
+import { option } from '@ottla/base'
 import {
   AlterUserScramCredentialsRequestType,
   DescribeUserScramCredentialsRequestType,
   ErrorCode,
 } from '@ottla/protocol'
+import { checkOptions } from '../check-options.ts'
 import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
 
 const MECHANISMS = { 'scram-sha-256': 1, 'scram-sha-512': 2 } as const
@@ -48,6 +51,7 @@ export class Users {
    * CLUSTER_AUTHORIZATION_FAILED.
    */
   async list(options: AdminCallOptions = {}): Promise<ScramUser[]> {
+    checkOptions('`users.list`', options, CALL_OPTIONS)
     const type = DescribeUserScramCredentialsRequestType
     const { results } = await this.#engine.call(type, type.create({ users: null }), anyBroker, options)
     return results.map(({ user, credentialInfos }) => ({
@@ -60,11 +64,14 @@ export class Users {
   }
 
   /** Creates the user, or changes the password. Throws a KafkaError, for example UNACCEPTABLE_CREDENTIAL. */
-  async setPassword(
-    name: string,
-    { password, mechanism = 'scram-sha-512', iterations = 8192 }: NewPassword,
-    options: AdminCallOptions = {},
-  ): Promise<void> {
+  async setPassword(name: string, credential: NewPassword, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`users.setPassword`', options, CALL_OPTIONS)
+    checkOptions('a password', credential, {
+      password: option.required(option.string),
+      mechanism: option.oneOf(...Object.keys(MECHANISMS)),
+      iterations: option.number,
+    })
+    const { password, mechanism = 'scram-sha-512', iterations = 8192 } = credential
     const { cryptography, random } = this.#engine.world
     const salt = random.bytes(SALT_BYTES)
     const algorithm = mechanism === 'scram-sha-256' ? 'sha256' : 'sha512'
@@ -78,6 +85,7 @@ export class Users {
    * KafkaError, for example RESOURCE_NOT_FOUND.
    */
   async delete(name: string, mechanism: ScramCredential['mechanism'], options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`users.delete`', options, CALL_OPTIONS)
     await this.#alter({ deletions: [{ name, mechanism: MECHANISMS[mechanism], unknownTags: null }] }, options)
   }
 

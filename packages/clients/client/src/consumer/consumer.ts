@@ -1,6 +1,8 @@
+import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { RUN_OPTIONS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
@@ -57,9 +59,6 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   constructor(engine: Engine, options: ConsumerOptions<Subscription>, onClosed: () => void = () => {}) {
     this.#onClosed = onClosed
     this.#engine = engine
-    if (!Array.isArray(options.topics ?? [])) {
-      throw new KafkaError('INVALID_ARGUMENT', '`topics` must be an array, also for one topic: `topics: [orders]`')
-    }
     const retry = retryPolicyOf(engine, options)
     this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${consumers++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
@@ -194,6 +193,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    */
   async run(handler: RunOptions<R> | ((record: R) => unknown)): Promise<void> {
     const options = typeof handler === 'function' ? { eachRecord: handler } : handler
+    checkOptions('`run`', options, RUN_OPTIONS)
     if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {
       throw new KafkaError('INVALID_ARGUMENT', '`run` needs either `eachRecord` or `eachBatch`')
     }

@@ -1,9 +1,11 @@
 import { backoffMs, sleep } from '@ottla/base'
 import { partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
+import { checkOptions } from '../check-options.ts'
 import { HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { RETRY_OPTIONS } from '../option-names.ts'
 import { Producer } from '../producer/producer.ts'
 import type { OpenSpan, Spans } from '../tracing/spans.ts'
 import type { ConsumerOptions, FetchOptions, Subscription } from './options.ts'
@@ -202,21 +204,10 @@ export class RetryPolicy {
   }
 }
 
-/** Without this check, a wrong option would show only when the first record fails. */
-function problemOf({ delaysMs = [], deadLetterTopic = '', ...others }: RetryOptions): string | null {
-  const unknown = Object.keys(others).find((name) => name !== 'attempts')
-  if (unknown !== undefined)
-    return `\`retry\` has no option \`${unknown}\`. The options are attempts, delaysMs, deadLetterTopic`
-  if (!Array.isArray(delaysMs) || !delaysMs.every((ms) => Number.isFinite(ms) && ms >= 0))
-    return '`retry.delaysMs` must be an array of numbers in ms, for example [1000, 60_000]'
-  return typeof deadLetterTopic === 'string' ? null : '`retry.deadLetterTopic` must be the name of a topic'
-}
-
 export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscription>): RetryPolicy | null {
   const { retry, groupId, autoCommit = true, topics = [] } = options
   if (retry === undefined) return null
-  const problem = problemOf(retry)
-  if (problem !== null) throw new KafkaError('INVALID_ARGUMENT', problem)
+  checkOptions('`retry`', retry, RETRY_OPTIONS)
   if (groupId === undefined || !autoCommit) {
     const message = '`retry` needs a `groupId`, and commits offsets itself: leave out `autoCommit: false`'
     throw new KafkaError('INVALID_ARGUMENT', message)

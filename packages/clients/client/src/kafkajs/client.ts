@@ -128,8 +128,8 @@ export class Client<Names extends CommonEvents> {
   #open(): Engine {
     const { config, metadataMaxAge, logger, tracing = true, onRequest = () => {} } = this.#options
     const { brokers, clientId = 'kafkajs', connectionTimeout = DEFAULT_CONNECT_TIMEOUT_MS, sasl } = config
-    const authenticate =
-      sasl === undefined ? {} : { authenticate: clientAuthenticator(saslOptions(sasl, logger), this.world) }
+    // KafkaJS also takes null and false for "no authentication".
+    const authenticate = sasl ? { authenticate: clientAuthenticator(saslOptions(sasl, logger), this.world) } : {}
     const hooks: ChannelHooks = {
       maxInFlight: this.#options.maxInFlightRequests || Infinity,
       onQueueSize: (broker, queueSize) =>
@@ -181,7 +181,7 @@ const API_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ApiKey).ma
 
 function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {
   if (given !== undefined) return given
-  const world = nodeWorld({ logger: engineLogger(logger), ...(ssl === undefined ? {} : { tls: ssl }) })
+  const world = nodeWorld({ logger: engineLogger(logger), tls: ssl || false })
   if (socketFactory === undefined) return world
   // Without TLS, KafkaJS passes null, and socket factories check that.
   const options = (ssl === true ? {} : ssl || null) as ConnectionOptions

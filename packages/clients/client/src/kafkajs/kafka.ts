@@ -1,5 +1,6 @@
 import { NodeClock } from '@ottla/io-node'
 import { createAdmin } from './admin/admin.ts'
+import { checkTlsIsNotIgnored } from './check-tls.ts'
 import { logLevel } from './constants.ts'
 import { createConsumer } from './consumer/consumer.ts'
 import { createLogger } from './logger.ts'
@@ -16,6 +17,7 @@ export class Kafka {
   readonly #logger: Logger
 
   constructor(config: KafkaConfig) {
+    checkTlsIsNotIgnored(config)
     this.#config = config
     const { logLevel: level = logLevel.INFO, logCreator = consoleLogCreator } = config
     this.#logger = createLogger(new NodeClock(), level, logCreator)

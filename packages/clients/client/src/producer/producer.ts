@@ -1,8 +1,10 @@
-import type { RegistryConnection } from '@ottla/base'
+import { option, type RegistryConnection } from '@ottla/base'
+import { checkOptions } from '../check-options.ts'
 import { NO_HEADERS } from '../consumer/record.ts'
 import { abortedError, untilAborted } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { SEND_OPTIONS } from '../option-names.ts'
 import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Accumulator } from './accumulator.ts'
@@ -136,6 +138,7 @@ export class Producer {
    * with CLOSED. Does not close the connections, because they belong to the `Kafka` object.
    */
   async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    checkOptions('`close`', options, { timeoutMs: option.number })
     if (this.#closed) return
     this.#closed = true
     try {
@@ -187,6 +190,8 @@ export class Producer {
     records: readonly ProducerRecord<K, V>[],
     options?: RecordOptions,
   ): Promise<RecordMetadata[]> {
+    // This runs for each `send`, so only an unknown name pays for the full check.
+    for (const name in options) if (!(name in SEND_OPTIONS)) checkOptions('`send`', options, SEND_OPTIONS)
     if (!this.#spans.isActive) return this.#enqueue(topic, records, options)
     const name = typeof topic === 'string' ? topic : topic.name
     return this.#spans.send(name, records, this.#tracesOnlyAdopted, (traced) => this.#enqueue(topic, traced, options))

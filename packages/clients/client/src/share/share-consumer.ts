@@ -1,4 +1,5 @@
 import { settledWithin } from '@ottla/base'
+import { checkOptions } from '../check-options.ts'
 import { deserialize } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
@@ -6,6 +7,7 @@ import { isNonRetriable } from '../consumer/retry.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { SHARE_RUN_OPTIONS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Acknowledge } from './acquired.ts'
@@ -94,7 +96,9 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
    */
   run(handler: ShareRunOptions<R> | ShareRunOptions<R>['eachRecord']): Promise<void> {
     if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was called already')
-    this.#running = this.#run(typeof handler === 'function' ? { eachRecord: handler } : handler)
+    const options = typeof handler === 'function' ? { eachRecord: handler } : handler
+    checkOptions('`run`', options, SHARE_RUN_OPTIONS)
+    this.#running = this.#run(options)
     return this.#running
   }
 

@@ -1,9 +1,9 @@
-import { parseJson, refuseChangedByJson, stringifyJson } from '@ottla/base'
+import { assertOptions, option, parseJson, refuseChangedByJson, stringifyJson } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { decoded } from './decode.ts'
-import { after, type Format, type SchemaSerde, type SerdeOptions, serde } from './serde.ts'
+import { after, type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
 import {
   isStandardSchema,
   jsonSchemaOf,
@@ -47,6 +47,7 @@ export function json<Output, Input = Output>(
 ): SchemaSerde<Output, Input>
 export function json<T>(schema: JsonSchemaObject | string, options?: SerdeOptions): SchemaSerde<T>
 export function json(schema: object | string, options: StandardSchemaOptions = {}): SchemaSerde<unknown> {
+  assertOptions('`json`', options, { ...SERDE_OPTIONS, jsonSchema: option.anyOf(option.object, option.string) })
   if (!isStandardSchema(schema)) return serde(options, checkedByJsonSchema(parsed(schema)))
   return serde(options, {
     schemaType: 'JSON',

@@ -1,5 +1,5 @@
 /** What the serdes of all formats share: the registry, subjects, and the id of the schema in a record. */
-import { connectRegistry, type RegistryConnection } from '@ottla/base'
+import { connectRegistry, type OptionRules, option, type RegistryConnection } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
 import { enabledRules, RuleError } from '../contract/rule-set.ts'
 import { withoutValues } from '../contract/secrets.ts'
@@ -26,6 +26,13 @@ export interface SerdeOptions {
    * registry can read the data with `header`. The internal topics of Streams always use `payload`.
    */
   readonly schemaIdLocation?: 'payload' | 'header'
+}
+
+export const SERDE_OPTIONS: OptionRules<SerdeOptions> = {
+  registry: option.knownAs(option.url, 'url', 'schema.registry*'),
+  subject: option.string,
+  register: option.knownAs(option.boolean, 'auto.register*'),
+  schemaIdLocation: option.oneOf('payload', 'header'),
 }
 
 /** The part of the client's `SerdeContext` that is needed here. */

@@ -1,4 +1,6 @@
 /** The serdes for Avro and Protobuf. */
+
+import { assertOptions, option } from '@ottla/base'
 import { type AvroSchema, avroFormat } from '../avro/avro.ts'
 import { decodeAvroRecord } from '../avro/decode.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
@@ -7,7 +9,7 @@ import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { type ProtobufSchema, protobufFormat } from '../protobuf/protobuf.ts'
 import { decoded } from './decode.ts'
-import { type SchemaSerde, type SerdeOptions, serde } from './serde.ts'
+import { type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
 import type { AvroInput, AvroValue } from './types.ts'
 
 /**
@@ -21,6 +23,7 @@ export function avro<const S extends object | string>(
   schema: S,
   options: SerdeOptions = {},
 ): SchemaSerde<AvroValue<S>, AvroInput<S>> {
+  assertOptions('`avro`', options, SERDE_OPTIONS)
   const parsed = avroFormat.parse(typeof schema === 'string' ? schema : JSON.stringify(schema), []) as AvroSchema
   return serde(options, {
     schemaType: 'AVRO',
@@ -36,6 +39,7 @@ export function protobuf<T extends object>(
   file: string,
   options: SerdeOptions & { readonly message?: string } = {},
 ): SchemaSerde<T> {
+  assertOptions('`protobuf`', options, { ...SERDE_OPTIONS, message: option.string })
   const parsed = protobufFormat.parse(file, []) as ProtobufSchema
   const { messageType } = parsed.parsed.file
   const { message = messageType[0]?.name ?? '' } = options

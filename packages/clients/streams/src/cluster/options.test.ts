@@ -3,8 +3,10 @@ import { expect, test } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 
 test.each([
-  [{ processingGuarantee: 'exactly_once' }, 'it must be one of at_least_once, exactly_once_v2'],
-  [{ processingExceptionHandler: 'skip' }, 'it must be one of fail, continue'],
+  [{ processingGuarantee: 'exactly_once' }, "must be one of 'at_least_once', 'exactly_once_v2'"],
+  [{ processingGuarantee: true }, '`processingGuarantee` must be'],
+  [{ 'commit.interval.ms': 1 }, 'Did you mean commitIntervalMs?'],
+  [{ processingExceptionHandler: 'skip' }, "must be one of 'fail', 'continue'"],
   [{ threads: 2 }, /no option `threads`.*numStreamThreads/],
   [{ applicationId: undefined }, 'set `applicationId`'],
   [{ kafka: undefined }, 'set `kafka`'],

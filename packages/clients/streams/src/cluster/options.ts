@@ -1,6 +1,7 @@
+import { type OptionRules, option, optionsProblem } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import { type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-handlers.ts'
 import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 
@@ -83,48 +84,31 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly waitingTopics?: () => readonly string[]
 }
 
-const HANDLER = ['fail', 'continue']
-/** All options. A list has the only strings that an option may have. */
-const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | null>> = {
-  kafka: null,
-  applicationId: null,
-  processingGuarantee: ['at_least_once', 'exactly_once_v2'],
-  commitIntervalMs: null,
-  statestoreCacheMaxBytes: null,
-  stateDir: null,
-  applicationServer: null,
-  askServer: null,
-  groupProtocol: ['auto', 'streams', 'classic'],
-  numStreamThreads: null,
-  threadModule: null,
-  numStandbyReplicas: null,
-  sessionTimeoutMs: null,
-  transactionTimeoutMs: null,
-  repartitionPurgeIntervalMs: null,
-  reportIntervalMs: null,
-  waitingTopics: null,
-  deserializationExceptionHandler: HANDLER,
-  processingExceptionHandler: HANDLER,
-  productionExceptionHandler: HANDLER,
-  errorsDeadLetterQueueTopicName: null,
-}
-
-/** Node runs programs without a check of their types. A wrong word must not turn off exactly once in silence. */
-function checkNames(options: KafkaStreamsOptions): void {
-  for (const [name, value] of Object.entries(options)) {
-    const allowed = OPTIONS[name as keyof KafkaStreamsOptions] as readonly string[] | null | undefined
-    if (allowed === undefined) {
-      throw new StreamsError(`there is no option \`${name}\`. The options are ${Object.keys(OPTIONS).join(', ')}`)
-    }
-    if (typeof value === 'string' && allowed?.includes(value) === false) {
-      throw new StreamsError(`\`${name}\` is "${value}": it must be one of ${allowed.join(', ')}`)
-    }
-  }
+const OPTIONS: OptionRules<KafkaStreamsOptions> = {
+  kafka: option.knownAs(option.object, 'brokers', 'bootstrap.servers', 'security.protocol', 'tls', 'ssl*', 'sasl*'),
+  applicationId: option.string,
+  processingGuarantee: option.oneOf('at_least_once', 'exactly_once_v2'),
+  commitIntervalMs: option.number,
+  statestoreCacheMaxBytes: option.knownAs(option.number, 'cache.max.bytes.buffering'),
+  stateDir: option.string,
+  applicationServer: option.string,
+  askServer: option.function,
+  groupProtocol: option.oneOf('auto', 'streams', 'classic'),
+  numStreamThreads: option.knownAs(option.number, 'threads'),
+  threadModule: option.url,
+  numStandbyReplicas: option.number,
+  sessionTimeoutMs: option.number,
+  transactionTimeoutMs: option.number,
+  repartitionPurgeIntervalMs: option.number,
+  reportIntervalMs: option.number,
+  waitingTopics: option.function,
+  ...HANDLER_OPTIONS,
 }
 
 /** Throws an error that says what to change. */
 export function checkOptions(options: KafkaStreamsOptions): void {
-  checkNames(options)
+  const problem = optionsProblem('KafkaStreams', options, OPTIONS)
+  if (problem !== null) throw new StreamsError(problem)
   checkCacheBytes(options.statestoreCacheMaxBytes ?? 0)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
   if (kafka?.engine === undefined) throw new StreamsError('set `kafka` to a `new Kafka({ brokers })` of ottla/client')

@@ -1,3 +1,4 @@
+import { type OptionRules, option } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import type { ProcessingError } from '../errors.ts'
 import type { Origin, OutputRecord } from '../record.ts'
@@ -25,6 +26,15 @@ export interface ExceptionHandlers {
    * the headers.
    */
   readonly errorsDeadLetterQueueTopicName?: string | undefined
+}
+
+const HANDLER = option.anyOf(option.oneOf('fail', 'continue'), option.function)
+
+export const HANDLER_OPTIONS: OptionRules<ExceptionHandlers> = {
+  deserializationExceptionHandler: HANDLER,
+  processingExceptionHandler: HANDLER,
+  productionExceptionHandler: HANDLER,
+  errorsDeadLetterQueueTopicName: option.string,
 }
 
 const OPTION_OF = {

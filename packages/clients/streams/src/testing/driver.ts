@@ -1,10 +1,10 @@
-import type { Logger } from '@ottla/base'
+import { assertOptions, type Logger, type OptionRules, option } from '@ottla/base'
 import type { Topic, TypedTopic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { memoryRegistry } from '../memory-registry.ts'
 import type { RawRecord } from '../record.ts'
 import { TopologyRunner } from '../runner.ts'
-import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import { type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-handlers.ts'
 import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { StateStore } from '../state/store.ts'
 import type { Topology } from '../topology/topology.ts'
@@ -25,6 +25,15 @@ export interface TopologyTestDriverOptions extends ExceptionHandlers {
   readonly logger?: Logger
 }
 
+const OPTIONS: OptionRules<TopologyTestDriverOptions> = {
+  applicationId: option.string,
+  startMs: option.number,
+  statestoreCacheMaxBytes: option.number,
+  recordsPerCommit: option.number,
+  logger: option.logger,
+  ...HANDLER_OPTIONS,
+}
+
 /**
  * Runs a topology without a broker. Each topic has one partition. The clock stands still until you move it. Serdes
  * of `ottla/schema` use a registry in memory, which each driver has for itself.
@@ -40,7 +49,9 @@ export class TopologyTestDriver {
   readonly #registry = memoryRegistry()
   #now: number
 
-  constructor(topology: Topology, { startMs = 0, ...options }: TopologyTestDriverOptions = {}) {
+  constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
+    assertOptions('TopologyTestDriver', options, OPTIONS)
+    const { startMs = 0, ...runnerOptions } = options
     this.#now = startMs
     const output = (topic: string, record: RawRecord): void => {
       this.#produced.add(topic)
@@ -49,7 +60,7 @@ export class TopologyTestDriver {
     this.#runner = new TopologyRunner(topology, {
       applicationId: 'test',
       statestoreCacheMaxBytes: DEFAULT_CACHE_BYTES,
-      ...options,
+      ...runnerOptions,
       now: () => this.#now,
       output,
       registry: this.#registry,

@@ -1,4 +1,4 @@
-import { type Random, sleep } from '@ottla/base'
+import { type OptionRules, option, type Random, sleep } from '@ottla/base'
 import {
   DEFAULT_MIRROR_EXCLUDE,
   MAX_PRODUCER_ID_FLOOR,
@@ -12,11 +12,13 @@ import {
   PRODUCER_ID_FLOOR,
   parseMirrorLink,
 } from '@ottla/protocol'
+import { checkOptions } from '../../check-options.ts'
 import { parseAddress } from '../../engine/channels.ts'
 import { throwIfAborted } from '../../engine/deadline.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { KafkaError } from '../../errors.ts'
 import { Configs } from '../configs.ts'
+import { CALL_OPTIONS } from '../option-names.ts'
 import type { AdminCallOptions } from '../partial.ts'
 import { Topics } from '../topics.ts'
 import { MirrorReports } from './reports.ts'
@@ -34,6 +36,8 @@ const POLL_MS = 200
 const BROKER_WAIT_MS = 2000
 /** Far above the ids that a cluster counts up to. */
 const MIN_PRODUCER_ID_FLOOR = 2 ** 40
+
+const WAIT_OPTIONS: OptionRules<MirrorWaitOptions> = { signal: option.signal, onStatus: option.function }
 
 /**
  * `admin.mirrors`: read-only copies of the topics of another cluster, with the same offsets. The cluster of this client
@@ -56,6 +60,7 @@ export class Mirrors {
 
   /** Resolves when the cluster has stored the mirror. `describe` tells whether the brokers reach the source. */
   async create(name: string, settings: MirrorSettings, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`mirrors.create`', options, CALL_OPTIONS)
     await this.createWith(name, settings, 'mirroring', new Map(), options)
   }
 
@@ -96,6 +101,7 @@ export class Mirrors {
 
   /** Returns all mirrors, sorted by name. Apache Kafka has none. */
   async list(options: AdminCallOptions = {}): Promise<MirrorStatus[]> {
+    checkOptions('`mirrors.list`', options, CALL_OPTIONS)
     const { links, marks } = await this.stored(options)
     if (links.size === 0) return []
     const [topics] = await Promise.all([new Topics(this.#engine).list(options), this.#reports.catchUp(options)])
@@ -105,6 +111,7 @@ export class Mirrors {
 
   /** Returns the status of one mirror. Brokers report every two seconds, and at once when a state changes. */
   async describe(name: string, options: AdminCallOptions = {}): Promise<MirrorStatus> {
+    checkOptions('`mirrors.describe`', options, CALL_OPTIONS)
     const all = await this.list(options)
     return (
       all.find((one) => one.name === name) ??
@@ -121,6 +128,7 @@ export class Mirrors {
     changes: { readonly [Key in keyof MirrorSettings]?: MirrorSettings[Key] | null },
     options: AdminCallOptions = {},
   ): Promise<void> {
+    checkOptions('`mirrors.update`', options, CALL_OPTIONS)
     const fields = Object.entries({ ...(await this.#running(name, options)), ...changes })
     const link = checked(Object.fromEntries(fields.filter(([, value]) => value !== null)))
     await this.#store(name, link, options)
@@ -128,11 +136,13 @@ export class Mirrors {
 
   /** Stops copying until `resume`. The topics stay read-only. */
   async pause(name: string, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`mirrors.pause`', options, CALL_OPTIONS)
     await this.#store(name, { ...(await this.#running(name, options)), order: 'paused' }, options)
   }
 
   /** Ends a pause, or cancels a promotion that still waits. */
   async resume(name: string, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`mirrors.resume`', options, CALL_OPTIONS)
     await this.#store(name, { ...(await this.#running(name, options)), order: 'mirroring' }, options)
   }
 
@@ -141,6 +151,7 @@ export class Mirrors {
    * of the groups once more, and make the topics writable. Resolves then. Stop the producers of the source first.
    */
   async promote(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
+    checkOptions('`mirrors.promote`', options, WAIT_OPTIONS)
     return await this.#switch(name, 'promoting', options)
   }
 
@@ -149,11 +160,13 @@ export class Mirrors {
    * transactions are aborted. Resolves to the status with the last known lag.
    */
   async failover(name: string, options: MirrorWaitOptions = {}): Promise<MirrorStatus> {
+    checkOptions('`mirrors.failover`', options, WAIT_OPTIONS)
     return await this.#switch(name, 'stopping', options)
   }
 
   /** Stops the mirror like `failover`, and forgets it. Its topics stay, and accept writes. */
   async delete(name: string, options: MirrorWaitOptions = {}): Promise<void> {
+    checkOptions('`mirrors.delete`', options, WAIT_OPTIONS)
     await this.failover(name, options)
     await this.#configs.change(ALL_BROKERS, { reset: [MIRROR_LINK_PREFIX + name] })
   }

@@ -258,7 +258,8 @@ export class Session {
           retryCount = 0
           retryTime = retry.initialRetryTime
         }
-        const concurrency = config.partitionsConsumedConcurrently ?? 1
+        // The value may be a string from the environment.
+        const concurrency = Number(config.partitionsConsumedConcurrently ?? 1)
         await consumer.run({ eachBatch, concurrency, autoResolve: false })
       } catch (error) {
         if (!isRunning()) return

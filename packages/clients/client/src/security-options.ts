@@ -1,0 +1,92 @@
+/** Validates the `tls` and `sasl` options. */
+import { type OptionRule, type OptionRules, option, type SaslOptions } from '@ottla/base'
+import type { ConnectionOptions } from '@ottla/io-node'
+import { checkOptions } from './check-options.ts'
+
+const BYTES: OptionRule = { expected: 'a Buffer', accepts: (value) => ArrayBuffer.isView(value) }
+const PEM = option.anyOf(option.string, BYTES, option.array)
+
+/** Options that `tls.connect` takes, although Node's type declarations omit them. */
+const UNDECLARED_TLS_OPTIONS = {
+  autoSelectFamily: option.boolean,
+  autoSelectFamilyAttemptTimeout: option.number,
+  family: option.number,
+  highWaterMark: option.number,
+  hints: option.number,
+  keepAlive: option.boolean,
+  keepAliveInitialDelay: option.number,
+  localAddress: option.string,
+  localPort: option.number,
+  noDelay: option.boolean,
+  requestOCSP: option.boolean,
+}
+
+export const TLS_OPTIONS: OptionRules<ConnectionOptions> = {
+  ca: option.knownAs(PEM, 'ca*', 'ssl.ca*', 'truststore*', 'ssl.truststore*'),
+  cert: option.knownAs(PEM, 'cert*', 'ssl.certificate*'),
+  passphrase: option.knownAs(option.string, 'password', 'key.password', 'ssl.key.password'),
+  key: option.knownAs(PEM, 'key*', 'ssl.key*', 'privateKey'),
+  pfx: PEM,
+  crl: PEM,
+  servername: option.string,
+  rejectUnauthorized: option.knownAs(option.boolean, 'verify', 'insecure*', 'enable.ssl.certificate.verification'),
+  checkServerIdentity: option.knownAs(option.function, 'ssl.endpoint.identification.algorithm'),
+  minVersion: option.string,
+  maxVersion: option.string,
+  ciphers: option.string,
+  ALPNCallback: option.function,
+  ALPNProtocols: option.anyOf(option.array, BYTES),
+  SNICallback: option.function,
+  allowPartialTrustChain: option.boolean,
+  clientCertEngine: option.string,
+  dhparam: PEM,
+  ecdhCurve: option.string,
+  enableTrace: option.boolean,
+  honorCipherOrder: option.boolean,
+  host: option.string,
+  lookup: option.function,
+  minDHSize: option.number,
+  path: option.string,
+  port: option.number,
+  privateKeyEngine: option.string,
+  privateKeyIdentifier: option.string,
+  pskCallback: option.function,
+  requestCert: option.boolean,
+  secureContext: option.object,
+  secureOptions: option.number,
+  secureProtocol: option.string,
+  session: BYTES,
+  sessionIdContext: option.string,
+  sessionTimeout: option.number,
+  sigalgs: option.string,
+  socket: option.object,
+  ticketKeys: BYTES,
+  timeout: option.number,
+  ...UNDECLARED_TLS_OPTIONS,
+}
+
+const PLAIN_OPTIONS = {
+  mechanism: option.string,
+  username: option.knownAs(option.required(option.string), 'user', 'sasl.username'),
+  password: option.knownAs(option.required(option.string), 'pass', 'sasl.password'),
+}
+const SCRAM_OPTIONS = { ...PLAIN_OPTIONS, delegationToken: option.knownAs(option.boolean, 'tokenauth') }
+
+const SASL_OPTIONS: { readonly [Options in SaslOptions as Options['mechanism']]: OptionRules<Options> } = {
+  plain: PLAIN_OPTIONS,
+  'scram-sha-256': SCRAM_OPTIONS,
+  'scram-sha-512': SCRAM_OPTIONS,
+  oauthbearer: { mechanism: option.string, token: option.knownAs(option.required(option.function), 'oauthBearer*') },
+  custom: {
+    mechanism: option.string,
+    name: option.required(option.string),
+    exchange: option.knownAs(option.required(option.function), 'authenticationProvider'),
+  },
+}
+
+/** Throws a KafkaError INVALID_ARGUMENT. The mechanism determines which other options exist. */
+export function checkSaslOptions(sasl: SaslOptions): void {
+  const { mechanism } = sasl
+  checkOptions('`sasl`', { mechanism }, { mechanism: option.required(option.oneOf(...Object.keys(SASL_OPTIONS))) })
+  checkOptions('`sasl`', sasl, SASL_OPTIONS[mechanism])
+}
