@@ -46,7 +46,7 @@ function measure(): Memory {
 
 const TOPIC = 'soak'
 const STEP_MS = 100
-const { Kafka } = (await import(join(import.meta.dirname, '..', 'dist', 'npm', 'client', 'index.js'))) as {
+const { Kafka } = (await import(new URL('../dist/npm/client/index.js', import.meta.url).href)) as {
   readonly Kafka: typeof OttlaKafka
 }
 const dir = mkdtempSync(join(tmpdir(), 'ottla-soak-'))
