@@ -11,7 +11,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,3 +20,36 @@ jobs:
       - run: sudo -E env "PATH=$PATH" bash .ci/run
         env:
           CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+  # The two commands of the README, without root and in a path with a space. Git on Windows defaults to CRLF.
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        working-directory: my projects/ottla
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          path: my projects/ottla
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20.19"
+      - run: node tools/start-try.mjs
+      - run: npm test
+  alpine:
+    runs-on: ubuntu-24.04
+    container: node:24-alpine
+    timeout-minutes: 30
+    steps:
+      - run: apk add --no-cache git
+      - uses: actions/checkout@v4
+        with:
+          path: my projects/ottla
+      - working-directory: my projects/ottla
+        run: |
+          chown -R node .
+          su node -c 'node tools/start-try.mjs && npm test'

@@ -6,12 +6,7 @@ permissions:
   contents: read
 jobs:
   all-stages:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 150
-    steps:
-      - uses: actions/checkout@v4
-      - uses: ./.github/actions/set-up
-      - run: sudo -E env "PATH=$PATH" bash .ci/run --all
+    uses: ./.github/workflows/all-stages.yml
   publish:
     needs: all-stages
     runs-on: ubuntu-24.04

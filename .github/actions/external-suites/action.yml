@@ -1,0 +1,40 @@
+name: External suites
+description: Checks out the test suites of KafkaJS, Karapace and the ksqlDB tutorials, and installs their test runners.
+runs:
+  using: composite
+  steps:
+    - uses: actions/checkout@v4
+      with:
+        repository: tulios/kafkajs
+        ref: 55b0b416308b9e597a5a6b97b0a6fd6b846255dc
+        path: suites/kafkajs
+        persist-credentials: false
+    - uses: actions/checkout@v4
+      with:
+        repository: Aiven-Open/karapace
+        ref: 3bbc1f8d30d7b650f49b75128ba9a46fdab61a67
+        path: suites/karapace
+        persist-credentials: false
+    - uses: actions/checkout@v4
+      with:
+        repository: confluentinc/kafka-tutorials
+        ref: 6225e7c1957911520391c7fe0e857138638714fe
+        path: suites/kafka-tutorials
+        persist-credentials: false
+    - name: Move the suites out of the working tree, where the linters would check them
+      shell: bash
+      run: |
+        mv suites "$RUNNER_TEMP/suites"
+        {
+          echo "KAFKAJS_CHECKOUT=$RUNNER_TEMP/suites/kafkajs"
+          echo "KARAPACE_CHECKOUT=$RUNNER_TEMP/suites/karapace"
+          echo "TUTORIALS_CHECKOUT=$RUNNER_TEMP/suites/kafka-tutorials"
+          echo "PYTHON=$RUNNER_TEMP/suites/python/bin/python"
+        } >> "$GITHUB_ENV"
+    - name: Install Jest, pytest and the libraries that the suites import
+      shell: bash
+      working-directory: ${{ runner.temp }}/suites
+      run: |
+        npx --yes yarn@1.22.22 --cwd kafkajs install --frozen-lockfile --ignore-scripts --ignore-engines
+        python3.12 -m venv python
+        python/bin/pip install --quiet --no-deps --requirement karapace/requirements/requirements-dev.txt
