@@ -49,7 +49,13 @@ export const layers: Readonly<Record<string, Layer>> = {
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
   // need its native package.
-  'io-node': { level: 2, pure: false, imports: below('base'), tests: below('net'), entryPoints: ['/disk'] },
+  'io-node': {
+    level: 2,
+    pure: false,
+    imports: below('base'),
+    tests: below('net'),
+    entryPoints: ['/config-providers', '/disk'],
+  },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
   'streams-state': { level: 2, pure: false, imports: below('base') },
   'state-machine': { level: 2, pure: true, imports: below('base') },
@@ -110,7 +116,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   connect: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'object-store', 'client', 'schema'),
+    imports: below('base', 'http', 'io-node', 'object-store', 'client', 'schema'),
     tests: below('testing', 'io-sim'),
     entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },
@@ -206,7 +212,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'server',
       'sql-server',
     ),
-    entryPoints: ['/addresses', '/config-providers', '/login', '/process', '/services'],
+    entryPoints: ['/addresses', '/login', '/process', '/services'],
   },
   cli: {
     level: 7,
@@ -218,6 +224,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'connect',
       'console',
       'host',
+      'io-node',
       'mcp',
       'object-store',
       'project',

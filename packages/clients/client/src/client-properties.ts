@@ -1,7 +1,7 @@
 /** Converts the properties of Java's clients and of librdkafka to options of Ottla's client. */
 
 import type { SaslOptions } from '@ottla/base'
-import { parseJaas } from '@ottla/net'
+import { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
 import { KafkaError } from './errors.ts'
 import type { KafkaOptions } from './kafka.ts'
 
@@ -22,7 +22,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 
 /** These properties say nothing about the connection, so they are ignored. */
 const HARMLESS =
-  /^(ssl\.(truststore|keystore)\.type|ssl\.protocol|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
+  /^(ssl\.(truststore|keystore)\.type|ssl\.protocol|config\.providers(\..*)?|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
 
 /**
  * Throws a KafkaError INVALID_ARGUMENT for a property that the client does not support. Its message has no password.
@@ -50,6 +50,11 @@ export async function kafkaOptionsOf(
   if (unknown.length > 0) {
     throw invalid(`ottla does not know the client property ${unknown.join(', ')}. Remove it, or check its name`)
   }
+  if (!properties.get('security.protocol') && (sasl !== null || tls.ca !== undefined || tls.cert !== undefined)) {
+    throw invalid(
+      'the sasl.* and ssl.* properties would be ignored without security.protocol: set it to SASL_SSL, SSL or SASL_PLAINTEXT',
+    )
+  }
   if (protocol.startsWith('SASL_') && sasl === null) {
     throw invalid(`security.protocol=${protocol} needs sasl.mechanism, sasl.username and sasl.password`)
   }
@@ -64,7 +69,7 @@ export async function kafkaOptionsOf(
 
 type Take = (key: string) => string | undefined
 
-async function tlsOf(take: Take, readFile: ReadFile): Promise<NonNullable<KafkaOptions['tls']>> {
+async function tlsOf(take: Take, readFile: ReadFile): Promise<Extract<KafkaOptions['tls'], object>> {
   const ca = take('ssl.truststore.certificates') ?? (await pemFile('ssl.truststore.location', take, readFile))
   take('ssl.truststore.password')
   const store = await pemFile('ssl.keystore.location', take, readFile)
@@ -103,6 +108,8 @@ function saslOf(take: Take): SaslOptions | null {
     const form = 'MODULE required username="NAME" password="PASSWORD";'
     throw invalid(`sasl.jaas.config is malformed: write ${form} with the semicolon`)
   }
+  const unsupported = unsupportedJaas(entry ?? '')
+  if (unsupported !== null) throw invalid(`sasl.jaas.config ${unsupported}`)
   const mechanism = take('sasl.mechanism')?.toLowerCase()
   const username = take('sasl.username') ?? jaas?.get('username')
   const password = take('sasl.password') ?? jaas?.get('password')
@@ -113,7 +120,7 @@ function saslOf(take: Take): SaslOptions | null {
   if (username === undefined || password === undefined) {
     throw invalid(`sasl.mechanism=${mechanism} needs sasl.username and sasl.password`)
   }
-  return { mechanism, username, password }
+  return { mechanism, username, password, ...delegationTokenOption(jaas) }
 }
 
 function invalid(message: string): KafkaError {

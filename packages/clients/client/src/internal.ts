@@ -1,7 +1,7 @@
 /**
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
-export { parseJaas } from '@ottla/net'
+export { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
 export { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './admin/audit.ts'
 export {

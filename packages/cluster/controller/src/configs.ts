@@ -1,4 +1,6 @@
 /** Changes of the configs of topics, brokers, groups and client metrics. */
+
+import { hasPlaceholder } from '@ottla/base'
 import {
   type BrokerConfigLayers,
   brokerConfigOf,
@@ -253,6 +255,13 @@ function checkDynamic(type: number, name: string, changed: readonly [string, str
   // Other brokers trust what a broker says about its own keys, so only its file may set them.
   const fixed = keys.filter((key) => key.startsWith('ottla.'))
   if (fixed.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)
+  // Resolving a reference here would let a client read the files and the environment of a broker.
+  const unresolved = changed.find(([key, value]) => /(^|\.)(ssl|sasl)\./.test(key) && hasPlaceholder(value ?? ''))
+  if (unresolved !== undefined) {
+    throw invalidRequest(
+      `Config providers do not apply to dynamic configs, so set ${unresolved[0]} in server.properties`,
+    )
+  }
   // A truststore has only public certificates, so its password opens nothing.
   const secrets = keys.filter(
     (key) => brokerConfigOf(key)?.type === 'password' && !key.endsWith('.ssl.truststore.password'),

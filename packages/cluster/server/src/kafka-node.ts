@@ -34,6 +34,7 @@ import { NodeMetadata } from './roles/metadata.ts'
 import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
 import { authorizerOf } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
+import { refuseIgnoredSecuritySettings } from './security/ignored-settings.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
 import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
@@ -89,6 +90,7 @@ export class KafkaNode {
     }
     const { config, world } = options
     const settings = nodeSettingsOf(config)
+    refuseIgnoredSecuritySettings(config)
     checkServable(config, settings)
     const remoteStorage = config.isBroker ? remoteStorageOf(config) : null
     if (remoteStorage?.url === null && world.objectStore === undefined) {

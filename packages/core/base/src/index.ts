@@ -5,6 +5,12 @@ export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
 export { ByAddress } from './by-address.ts'
 export { refuseChangedByJson } from './changed-by-json.ts'
 export { type Clock, scheduleAt, settledWithin, sleep, type Timer } from './clock.ts'
+export {
+  type ConfigReference,
+  configReferencesIn,
+  hasPlaceholder,
+  hasPlaceholderCredential,
+} from './config-references.ts'
 export { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
 export type { Cryptography, HashAlgorithm } from './cryptography.ts'
 export { Decimal, fitsNumber, jsonNumber, type Rounding } from './decimal.ts'

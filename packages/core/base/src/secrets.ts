@@ -1,7 +1,8 @@
 /** Apache Kafka shows this text in place of a password. */
 export const HIDDEN = '[hidden]'
 
-const SECRET_NAME = /password|secret|credential|token|authorization|jaas|private|user\.info|api.?key|keystore\.key/i
+const SECRET_NAME =
+  /password|passphrase|secret|credential|token|authorization|jaas|private|user\.info|api.?key|keystore\.key/i
 /** The login and the host of an address. A web address works with any number of slashes before them. */
 const AUTHORITY = /(?<=:\/\/|https?:)(\/*)([^/]*)/gi
 /** A password can have `;` and spaces, so only `&` or the end of the line ends it. */

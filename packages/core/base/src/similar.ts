@@ -17,3 +17,14 @@ export function didYouMean(wrong: string, names: readonly string[]): string | nu
   const close = similar(wrong, names)
   return close.length === 0 ? null : `Did you mean ${close.join(' or ')}?`
 }
+
+const MAX_TYPOS = 2
+
+/**
+ * True if `name` differs from the dotted, lower-case `known` only in case, separators and at most two characters. This
+ * is strict enough to reject a name, whereas `similar` only makes suggestions.
+ */
+export function isMisspellingOf(name: string, known: string): boolean {
+  if (name === known || Math.abs(name.length - known.length) > MAX_TYPOS) return false
+  return distance(name.toLowerCase().replaceAll(/[_-]/g, '.'), known) <= MAX_TYPOS
+}

@@ -18,7 +18,7 @@ export { type OutgoingResponse, RequestFrame } from './request-frame.ts'
 export { RequestMemory } from './request-memory.ts'
 export { authenticatorOf, saslExchange } from './sasl/authenticate.ts'
 export { AuthenticationError } from './sasl/error.ts'
-export { parseJaas } from './sasl/jaas.ts'
+export { delegationTokenOption, parseJaas, unsupportedJaas } from './sasl/jaas.ts'
 export {
   type CloseReason,
   type ConnectionHandler,

@@ -2,6 +2,7 @@
 import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { MetadataRequestType } from '@ottla/protocol'
 import type { Command } from 'commander'
 import { keyValues } from '../input/key-values.ts'
@@ -50,7 +51,7 @@ export async function withKafka<T>(
 
 /** The options for a client of the cluster, and how many addresses the user has given. */
 export async function clusterOf(options: ClusterOptions): Promise<{ options: KafkaOptions; given: number }> {
-  const { brokers, ...rest } = await kafkaOptionsOf(await propertiesOf(options))
+  const { brokers, ...rest } = await kafkaOptionsOf(await unresolvedPropertiesOf(options))
   const given = brokers as readonly string[]
   return {
     options: {
@@ -82,11 +83,21 @@ export async function reach({ engine }: Kafka, addresses: number): Promise<void>
   }
 }
 
+/** The client properties with their references resolved. They may contain secrets, so never store them. */
+export async function propertiesOf(options: ClusterOptions): Promise<Map<string, string>> {
+  return await resolveOwnReferences(await unresolvedPropertiesOf(options))
+}
+
 /**
  * Collects the client properties from the profile, the environment, the file, `-X` and `-b`. If several of these set
  * the same property, the last one in this order counts.
  */
-export async function propertiesOf({ brokers, config, profile, X }: ClusterOptions): Promise<Map<string, string>> {
+export async function unresolvedPropertiesOf({
+  brokers,
+  config,
+  profile,
+  X,
+}: ClusterOptions): Promise<Map<string, string>> {
   const fromEnvironment = process.env['OTTLA_BROKERS']
   // The user names another cluster than the one in the current profile. The settings of that profile do not fit it.
   const isNamed = brokers !== undefined || config !== undefined || fromEnvironment !== undefined

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { kafkaOptionsOf } from './properties.ts'
 
 function optionsWith(jaasOptions: string): ReturnType<typeof kafkaOptionsOf> {
-  const file = `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.PlainLoginModule required ${jaasOptions}`
+  const file = `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=PlainLoginModule required ${jaasOptions}`
   return kafkaOptionsOf(parseProperties(file))
 }
 
@@ -17,3 +17,15 @@ it('refuses a malformed sasl.jaas.config, and does not show the password', async
   await expect(refused).rejects.toThrow('sasl.jaas.config is malformed')
   await expect(refused).rejects.not.toThrow('hunter2')
 })
+
+it('applies tokenauth, and rejects a JAAS option that would be ignored', async () => {
+  expect((await optionsWith('username=id password=hmac tokenauth=true;')).sasl).toMatchObject({ delegationToken: true })
+  await expect(optionsWith('username=id password=hmac tokenAuth=true;')).rejects.toThrow('has the option tokenAuth')
+})
+
+it.each(['ssl.ca.pem=CERTIFICATE', 'sasl.mechanism=PLAIN\nsasl.username=a\nsasl.password=b'])(
+  'rejects %j without security.protocol',
+  async (text) => {
+    await expect(kafkaOptionsOf(parseProperties(text))).rejects.toThrow('ignored without security.protocol')
+  },
+)

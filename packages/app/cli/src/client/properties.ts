@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import type { KafkaOptions } from '@ottla/client'
 import { kafkaOptionsOf as convert } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
 
 /** The properties with which a profile names its services for `ottla console` and `ottla sql`. */
 export const CONSOLE_URLS = {
@@ -13,14 +14,16 @@ export const CONSOLE_URLS = {
 } as const
 
 /**
+ * Resolves references to config providers first, and throws ConfigProviderError if that fails.
  * Throws CliError for a property that the client does not support. Without it, a command could do something unexpected.
  */
 export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): Promise<KafkaOptions> {
-  const ofClient = new Map(properties)
+  const resolved = await resolveOwnReferences(properties)
+  const ofClient = new Map(resolved)
   for (const key of Object.values(CONSOLE_URLS)) ofClient.delete(key)
   try {
     return await convert(ofClient, (path) => readFile(path, 'latin1'))
   } catch (error) {
-    throw new CliError((error as Error).message, { exitCode: 2 })
+    throw new CliError(redactResolvedValues((error as Error).message, properties, resolved), { exitCode: 2 })
   }
 }

@@ -1,7 +1,6 @@
 /** `ottla mirror-maker`: runs the file of Apache Kafka's MirrorMaker 2. */
 import { ConfigError, list } from '@ottla/connect'
 import { type Backlog, mirrorMakerStatus, startMirrorMaker } from '@ottla/connect/mirror-maker'
-import { resolveOwnReferences } from '@ottla/host/config-providers'
 import { CliError, StopWish } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { duration, print } from '../client/print.ts'
@@ -43,7 +42,7 @@ Example of a file:
 
 async function run(file: string, options: Options): Promise<void> {
   const given = Array.from(await readProperties(file), ([name, value]) => [name, value.trim()] as const)
-  const properties = await resolveOwnReferences(Object.fromEntries(given))
+  const properties = Object.fromEntries(given)
   const clusters = list('').read((options.clusters ?? []).join(','))
   if (options.status === true || options.json === true) {
     const backlogs = await mirrorMakerStatus(properties, { clusters })

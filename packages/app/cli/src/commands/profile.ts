@@ -1,6 +1,6 @@
 /** `ottla profile`: names for clusters, so that commands need no `-b` and `-X`. */
 import type { Command } from 'commander'
-import { type ClusterOptions, propertiesOf, withCluster } from '../client/cluster.ts'
+import { type ClusterOptions, unresolvedPropertiesOf, withCluster } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { profileNamed, readProfiles, writeProfiles } from '../client/profiles.ts'
@@ -40,7 +40,7 @@ Examples:
 }
 
 async function create(name: string, options: ClusterOptions): Promise<void> {
-  const properties = await propertiesOf(options)
+  const properties = await unresolvedPropertiesOf(options)
   await kafkaOptionsOf(properties)
   const { profiles } = await readProfiles()
   await writeProfiles({ current: name, profiles: { ...profiles, [name]: Object.fromEntries(properties) } })

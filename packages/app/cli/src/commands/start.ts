@@ -10,6 +10,7 @@ import {
   NodeClock,
   NodeDisk,
   nodeSettingsOf,
+  refuseJvmSecurityOptions,
   replicationAdvice,
   securityWarnings,
 } from '@ottla/server'
@@ -36,6 +37,7 @@ export async function start(options: StartOptions, onReady: (nodeId: number) => 
 async function run(options: StartOptions, onReady: (nodeId: number) => void): Promise<void> {
   refuseDebugger()
   const config = await readConfig(options.config, withoutUnits(keyValues('--override', options.override)))
+  refuseJvmSecurityOptions(config, process.env)
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
   logKeys(config, logger)

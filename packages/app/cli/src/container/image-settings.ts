@@ -2,7 +2,10 @@
  * Turns the environment variables of the container image `apache/kafka` into the lines of a server.properties.
  * KAFKA_LOG_DIRS becomes `log.dirs`, two underscores become one, and three become a hyphen.
  */
+
+import { configReferencesIn } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
+import { isBrokerKey } from '@ottla/metadata'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -56,11 +59,21 @@ const OPEN_PORTS: readonly (readonly [string, string])[] = [
  * `mounted` is the text of the user's own server.properties, or null. The variables replace its keys. Throws CliError.
  */
 export function serverProperties(environment: Environment, mounted: string | null, readSecret: ReadSecret): string {
-  const given = [...keysOf(withListeners(environment)), ...secretsOf(environment, readSecret)]
+  const variables = withoutReferenced(withListeners(environment), mounted)
+  const given = [...keysOf(variables), ...secretsOf(environment, readSecret)]
   const isEmpty = given.length === 0 && (mounted ?? '').trim() === ''
   const lines = (pairs: readonly (readonly [string, string])[]): string =>
     pairs.map(([key, value]) => `${key}=${value}\n`).join('')
   return `${lines(OPEN_PORTS)}${isEmpty ? lines(SINGLE_NODE) : `${mounted ?? ''}\n${lines(given)}`}`
+}
+
+/** Drops variables that exist only for a reference such as `${env:KAFKA_PASSWORD}`, to keep secrets off the disk. */
+function withoutReferenced(environment: Environment, mounted: string | null): Environment {
+  const references = [mounted, ...Object.values(environment)].flatMap((text) => configReferencesIn(text ?? ''))
+  const referenced = new Set(references.map(({ key }) => key))
+  return Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !referenced.has(name) || isBrokerKey(keyOf(name))),
+  )
 }
 
 function keysOf(environment: Environment): [string, string][] {

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { resolveReferences } from '@ottla/host/config-providers'
+import { resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
@@ -98,7 +98,9 @@ it('S51 S55: with a config provider, only the connector gets the password', asyn
   expect(checked).toContain('Invalid configuration tasks.max: the reason is hidden')
   expect(checked).not.toContain('canary')
   const forbidden = { ...config, topic: reference('env:PATH') }
-  await expect(ask('PUT', '/connectors/web/config', forbidden)).rejects.toThrow('do not allow it')
+  await expect(ask('PUT', '/connectors/web/config', forbidden)).rejects.toThrow('excludes it')
+  const undeclared = { ...config, 'http.headers.authorization': reference('vault:shop:token') }
+  await expect(ask('PUT', '/connectors/web/config', undeclared)).rejects.toThrow('unresolved placeholder')
 }, 60_000)
 
 it('S55: errors, states and tasks show no piece of the value of a reference', async () => {
@@ -144,7 +146,13 @@ it('S43 S51: a config provider reads only the files that the worker allows', asy
     'config.providers.dir.param.allowed.paths': secrets,
   }
   const resolve = async (text: string, more: object = allowed) =>
-    (await resolveReferences({ ...PROVIDERS, ...more }, { value: `<${reference(text)}>` }))['value']
+    (
+      await resolveUntrustedReferences(
+        new Map([['value', `<${reference(text)}>`]]),
+        new Map(Object.entries({ ...PROVIDERS, ...more })),
+        'the settings',
+      )
+    ).get('value')
   expect(await resolve(`file:${secrets}/shop:password`)).toBe('<a$&b>')
   expect(await resolve(`dir:${secrets}:shop`)).toBe('<password=a$&b>')
   expect(await resolve('vault:shop:password')).toBe(`<${reference('vault:shop:password')}>`)

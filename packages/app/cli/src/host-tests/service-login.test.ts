@@ -172,7 +172,7 @@ it('a connector with its own sasl.jaas.config has only the permissions of this u
     'connector.class': 'Datagen',
     quickstart: 'users',
     'kafka.topic': 'users',
-    'producer.override.sasl.jaas.config': 'a.Module required username="alice" password="alice-secret";',
+    'producer.override.sasl.jaas.config': 'PlainLoginModule required username="alice" password="alice-secret";',
   })
   const status = async (): Promise<string> => JSON.stringify(await ask(worker, 'GET', '/connectors/a/status'))
   await vi.waitFor(async () => expect(await status()).toMatch(/FAILED.*users/), { timeout: 30_000, interval: 20 })

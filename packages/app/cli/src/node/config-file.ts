@@ -4,17 +4,27 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { parseProperties } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
-import { BrokerConfig } from '@ottla/metadata'
+import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
+import { BrokerConfig, ConfigError } from '@ottla/metadata'
 
-/** Throws ConfigError. Throws CliError if the file cannot be read. */
+/**
+ * Resolves the references to config providers in the file and the overrides. Throws ConfigError or ConfigProviderError,
+ * or CliError if the file cannot be read.
+ */
 export async function readConfig(
   file: string,
   overrides: ReadonlyMap<string, string> = new Map(),
 ): Promise<BrokerConfig> {
-  return new BrokerConfig(new Map([...(await readProperties(file)), ...overrides]))
+  const written = new Map([...(await readProperties(file)), ...overrides])
+  const resolved = await resolveOwnReferences(written)
+  try {
+    return new BrokerConfig(resolved)
+  } catch (error) {
+    throw error instanceof ConfigError ? new ConfigError(redactResolvedValues(error.message, written, resolved)) : error
+  }
 }
 
-/** Throws PropertiesError. Throws CliError if the file cannot be read. */
+/** Leaves references unresolved. Throws PropertiesError. Throws CliError if the file cannot be read. */
 export async function readProperties(file: string): Promise<ReadonlyMap<string, string>> {
   return parseProperties(await textOf(resolve(file)))
 }

@@ -4,7 +4,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { parseProperties } from '@ottla/base'
+import { hasPlaceholder, parseProperties } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
 import { CliError } from '../process/cli-error.ts'
 import type { HttpUser } from './http-login.ts'
@@ -42,6 +42,13 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
     password: value.replace(ONLY_READS, ''),
     mayChange: !ONLY_READS.test(value),
   }))
+  const unresolved = users.find(({ password }) => hasPlaceholder(password))
+  if (unresolved !== undefined) {
+    throw new CliError(
+      `--users ${file}: the password of ${unresolved.name} is a placeholder. This file has no config providers, so write the password itself`,
+      { exitCode: 2 },
+    )
+  }
   if (users.length > 0 && users.every(({ password }) => password !== '')) return users
   throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
 }

@@ -20,6 +20,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'AuthenticationError',
   'CliError',
   'ConfigError',
+  'ConfigProviderError',
   'CorruptLogError',
   'DamagedMetadataError',
   'DebugLogError',

@@ -52,7 +52,6 @@ export async function openConnect(
   const { Plugins, Worker } = await import('@ottla/connect')
   const { connectApp } = await import('@ottla/connect/http')
   const { connectWithLogin } = await import('./with-login.ts')
-  const { resolveReferences } = await import('./config-providers.ts')
   const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
   const kafka = await connect()
   try {
@@ -67,7 +66,6 @@ export async function openConnect(
       }),
       hasTls: options.tls !== undefined,
       hasAuthentication: login !== null,
-      resolve: (given) => resolveReferences(props, given),
     })
     const close = async (): Promise<void> => {
       login?.close()

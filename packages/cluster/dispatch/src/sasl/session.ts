@@ -7,7 +7,7 @@ import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } f
 export interface SaslServer {
   readonly mechanisms: ReadonlyMap<string, SaslMechanism>
   /** `connections.max.reauth.ms`: a client must authenticate again after this time. 0 means never. */
-  readonly sessionMs: number
+  readonly sessionMs: (mechanism: string) => number
   readonly throttle: LoginThrottle
   readonly clock: Clock
 }
@@ -128,8 +128,9 @@ export class SaslSession {
     this.#user = user
     this.#isByToken = isByToken
     this.#isDeleted = isDeleted
+    const configuredMs = this.#server.sessionMs(this.#mechanism)
     const limits = [
-      ...(this.#server.sessionMs > 0 ? [this.#server.sessionMs] : []),
+      ...(configuredMs > 0 ? [configuredMs] : []),
       ...(expiresAtMs === undefined ? [] : [Math.max(0, expiresAtMs - clock.now())]),
     ]
     if (limits.length === 0) return 0

@@ -88,10 +88,10 @@ describe('BrokerConfig', () => {
   it('lists configs that only work in a JVM, and ignores them', () => {
     const subject = config({
       'metric.reporters': 'com.example.Reporter',
-      'create.topic.policy.class.name': 'com.example.Policy',
+      'client.quota.callback.class': 'com.example.Quotas',
       'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
     })
-    expect(subject.jvmOnlyKeys).toEqual(['metric.reporters', 'create.topic.policy.class.name'])
+    expect(subject.jvmOnlyKeys).toEqual(['metric.reporters', 'client.quota.callback.class'])
   })
 
   it('a controller may listen on all addresses without an entry in advertised.listeners', () => {

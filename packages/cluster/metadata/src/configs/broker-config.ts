@@ -14,16 +14,16 @@ import {
 import { parseConfigValue } from './value.ts'
 
 /** Configs of plugins and of Ottla. They get no warning about unknown keys. */
-const FREE_PREFIXES = ['ottla.', 'rsm.config.', 'rlmm.config.', 'listener.name.']
+const FREE_PREFIXES = ['ottla.', 'rsm.config.', 'rlmm.config.', 'listener.name.', 'config.providers.']
 /** Only the authorizer reads these keys. */
-const AUTHORIZER_KEYS = ['super.users', 'allow.everyone.if.no.acl.found']
+export const AUTHORIZER_KEYS: readonly string[] = ['super.users', 'allow.everyone.if.no.acl.found']
 
 /**
  * A server.properties file, parsed and checked like Kafka's `KafkaConfig`. The values never change. Some configs may
  * change while the broker runs: ask a ConfigResolver for those. It uses these `properties` if nothing else is set.
  */
 export class BrokerConfig {
-  /** The keys and values of the file, unchanged. */
+  /** The keys and values of the file, with references to config providers already resolved. */
   readonly properties: ReadonlyMap<string, string>
   /** Keys that Ottla does not know, in the order of the file. They get a warning, as in Kafka. */
   readonly unknownKeys: readonly string[]
@@ -200,13 +200,19 @@ export class BrokerConfig {
   }
 }
 
+/** True if server.properties may contain this key without a warning. */
+export function isBrokerKey(key: string): boolean {
+  return (
+    brokerConfigs.has(key) || AUTHORIZER_KEYS.includes(key) || FREE_PREFIXES.some((prefix) => key.startsWith(prefix))
+  )
+}
+
 function checkKeys(properties: ReadonlyMap<string, string>): string[] {
   const unknown: string[] = []
   for (const [key, value] of properties) {
     const refusal = refusalOf(key, value)
     if (refusal !== null) throw new ConfigError(refusal)
-    const known = brokerConfigs.has(key) || AUTHORIZER_KEYS.includes(key)
-    if (!known && !FREE_PREFIXES.some((prefix) => key.startsWith(prefix))) unknown.push(key)
+    if (!isBrokerKey(key)) unknown.push(key)
   }
   return unknown
 }

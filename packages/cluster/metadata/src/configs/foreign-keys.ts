@@ -1,6 +1,7 @@
 /**
  * Keys of server.properties that Ottla does not follow. Keys for ZooKeeper stop the start, because the cluster would
  * not be the one that the file describes. Keys that only work in a JVM are ignored, and the log lists them once.
+ * Keys that affect authentication or authorization do not belong here: the server refuses to start with them.
  */
 
 const ZOOKEEPER_KEYS: ReadonlySet<string> = new Set([
@@ -16,26 +17,14 @@ const ZOOKEEPER_KEYS: ReadonlySet<string> = new Set([
 
 /** Keys that name Java classes or settings of Java libraries, with the values that need no code of the user. */
 const JVM_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['alter.config.policy.class.name', []],
   ['client.quota.callback.class', []],
-  ['config.providers', []],
-  ['create.topic.policy.class.name', []],
   ['group.streams.topology.description.plugin.class', []],
   ['kafka.metrics.reporters', []],
   ['metric.reporters', ['org.apache.kafka.common.metrics.JmxReporter']],
-  ['principal.builder.class', ['org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder']],
   ['remote.log.metadata.manager.class.path', []],
   ['remote.log.storage.manager.class.path', []],
   ['replica.selector.class', ['org.apache.kafka.common.replica.RackAwareReplicaSelector']],
-  ['sasl.client.callback.handler.class', []],
-  ['sasl.login.callback.handler.class', []],
-  ['sasl.login.class', []],
-  ['security.providers', []],
-  ['ssl.engine.factory.class', []],
-  ['ssl.keymanager.algorithm', []],
-  ['ssl.provider', []],
   ['ssl.secure.random.implementation', []],
-  ['ssl.trustmanager.algorithm', []],
 ])
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'

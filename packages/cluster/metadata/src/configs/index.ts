@@ -1,4 +1,4 @@
-export { BrokerConfig } from './broker-config.ts'
+export { AUTHORIZER_KEYS, BrokerConfig, isBrokerKey } from './broker-config.ts'
 export { parseConnectionOverrides } from './connection-overrides.ts'
 export {
   type ConfigDefinition,

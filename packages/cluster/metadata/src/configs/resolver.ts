@@ -1,3 +1,4 @@
+import { hidePasswords } from '@ottla/base'
 import type { ConfigDefinition, ConfigType } from './definition.ts'
 import {
   brokerConfigOf,
@@ -168,7 +169,7 @@ export class ConfigResolver {
     const text = defaultsOnly ? (this.#layers().dynamicDefault.get(name) ?? null) : this.brokerValue(name)
     return {
       name,
-      value: sensitive ? null : text,
+      value: sensitive || text === null ? null : withoutUrlCredentials(name, text),
       source: synonyms[0]?.source ?? ConfigSource.DEFAULT,
       sensitive,
       readOnly: !dynamicBrokerConfigs.has(definition?.name ?? name),
@@ -203,7 +204,8 @@ export class ConfigResolver {
     const add = (source: number, valueOf: (name: string) => string | null | undefined) => {
       for (const synonym of names) {
         const value = valueOf(synonym) ?? null
-        if (value !== null) found.push({ name: synonym, value: sensitive ? null : value, source })
+        if (value !== null)
+          found.push({ name: synonym, value: sensitive ? null : withoutUrlCredentials(name, value), source })
       }
     }
     add(ConfigSource.DYNAMIC_BROKER, (synonym) => dynamicBroker.get(synonym))
@@ -235,6 +237,11 @@ export class ConfigResolver {
     }
     return { value: definition.defaultValue ?? firstOfDefault(definition), source: ConfigSource.DEFAULT }
   }
+}
+
+/** A URL is not sensitive as a whole, but may embed a password or token. */
+function withoutUrlCredentials(name: string, value: string): string {
+  return name.endsWith('.url') || name === 'ottla.remote.storage' ? hidePasswords(value) : value
 }
 
 /** Converts a synonym's value to the unit of the config, for example hours to milliseconds. */

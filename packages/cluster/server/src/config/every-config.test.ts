@@ -12,7 +12,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
 /** These files name configs only to describe them, or to check their values. */
 const ONLY_NAMES =
-  /test|simulation|metadata.src.configs.(?!broker-config|resolver)|dynamic-config-checks|dev-properties/
+  /test|simulation|metadata.src.configs.(?!broker-config|resolver)|dynamic-config-checks|ignored-settings|dev-properties/
 const code = globSync(
   'packages/cluster/{broker,controller,coordinator,dispatch,log,metadata,raft,server,tiering}/src/**/*.ts',
   {
@@ -20,6 +20,7 @@ const code = globSync(
   },
 )
   .filter((path) => !ONLY_NAMES.test(path))
+  .concat('packages/core/io-node/src/config-providers.ts')
   .map(read)
   .join('')
 

@@ -1,15 +1,15 @@
 /** Runs the mirrors of a broker. It is loaded when the cluster has its first mirror. */
-import { readFile, stat } from 'node:fs/promises'
 import { type Clock, formatAddress, type Logger, parseProperties, silentLogger } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { kafkaOptionsOf } from '@ottla/client/internal'
 import { NodeNetwork, nodeCryptography } from '@ottla/io-node'
+import { readConfigFile, redactResolvedValues, resolveUntrustedReferences } from '@ottla/io-node/config-providers'
+import type { BrokerConfig } from '@ottla/metadata'
 import { BrokerMirrors } from '@ottla/mirror'
 import type { MirrorLink } from '@ottla/protocol'
 import type { NodeContext } from '../lifecycle/parts.ts'
 
-const MAX_FILE_BYTES = 1 << 20
 /** A round waits this long in ms for a cluster that does not respond, and then reports that. */
 const CALL_TIMEOUT_MS = 10_000
 
@@ -29,7 +29,7 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
     world: { ...world, network: toBrokers!.network },
   })
   const connect = async (link: MirrorLink): Promise<Kafka> => {
-    const { tls, ...rest } = await sourceOptions(link)
+    const { tls, ...rest } = await sourceOptions(link, options.config)
     const secure = typeof tls === 'object' ? new NodeNetwork({ tls }) : network
     return new Kafka({ ...common, ...rest, world: { ...world, network: secure } })
   }
@@ -61,22 +61,23 @@ function ownAddresses({ metadata, config }: Broker): string[] {
 }
 
 /** Errors do not quote the file before it has shown that it is meant for this source. */
-async function sourceOptions({ from, configFile }: MirrorLink): Promise<KafkaOptions> {
+async function sourceOptions({ from, configFile }: MirrorLink, config: BrokerConfig): Promise<KafkaOptions> {
   const brokers = from.split(',')
   if (configFile === undefined) return { brokers }
-  const content = await readSmallFile(configFile).catch((error: NodeJS.ErrnoException) => {
+  const content = await readConfigFile(configFile).catch((error: NodeJS.ErrnoException) => {
     throw new Error(`${configFile} cannot be read (${error.code}). Each broker needs this file`)
   })
+  // A client can put arbitrary lines into a log segment by producing them.
+  if (content.includes('\0')) throw new Error(`${configFile} is not a text file`)
   const properties = parseProperties(content)
   const allowed = (properties.get('bootstrap.servers') ?? '').split(',').map((address) => address.trim())
   if (!brokers.every((address) => allowed.includes(address))) {
     throw new Error(`${configFile} must have the line bootstrap.servers=${from}, so that its password goes only there`)
   }
-  return { ...(await kafkaOptionsOf(properties, readSmallFile)), brokers }
-}
-
-async function readSmallFile(path: string): Promise<string> {
-  const found = await stat(path)
-  if (!found.isFile() || found.size > MAX_FILE_BYTES) throw Object.assign(new Error(path), { code: 'not a small file' })
-  return await readFile(path, 'utf8')
+  // A client chooses the file, so the providers that the file itself declares do not count.
+  const resolved = await resolveUntrustedReferences(properties, config.properties, 'the settings of the broker')
+  const options = await kafkaOptionsOf(resolved, readConfigFile).catch((error: Error) => {
+    throw new Error(redactResolvedValues(error.message, properties, resolved))
+  })
+  return { ...options, brokers }
 }

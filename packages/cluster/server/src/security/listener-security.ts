@@ -100,3 +100,23 @@ export function authenticationOf(
 export function usesSasl({ securityProtocols }: BrokerConfig, listener: string): boolean {
   return securityProtocols.get(listener)?.startsWith('SASL_') === true
 }
+
+export function usesTls({ securityProtocols }: BrokerConfig, listener: string): boolean {
+  return securityProtocols.get(listener)?.endsWith('SSL') === true
+}
+
+/** The names of the listeners that this node serves or connects to. */
+export function listenersInUse({ listeners, controllerListenerNames }: BrokerConfig): string[] {
+  return [...new Set([...listeners.map(({ name }) => name), ...controllerListenerNames.slice(0, 1)])]
+}
+
+/** The SASL mechanisms that this node accepts on a listener, or uses to authenticate to it. */
+export function mechanismsInUse(config: BrokerConfig, listener: string): string[] {
+  if (!usesSasl(config, listener)) return []
+  const isServed = config.listeners.some(({ name }) => name === listener)
+  const mechanisms = isServed ? [...(config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[])] : []
+  if (listener === config.controllerListenerNames[0])
+    mechanisms.push(config.text('sasl.mechanism.controller.protocol')!)
+  if (listener === config.interBrokerListenerName) mechanisms.push(config.text('sasl.mechanism.inter.broker.protocol')!)
+  return mechanisms
+}

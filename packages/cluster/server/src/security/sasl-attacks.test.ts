@@ -95,7 +95,10 @@ it('S21: nobody can authenticate with one name and act with another', async () =
 })
 
 function sessionOf(clock: Clock, throttle: LoginThrottle): SaslSession {
-  return new SaslSession({ mechanisms: new Map([['PLAIN', plain]]), sessionMs: 5000, throttle, clock }, '10.0.0.1')
+  return new SaslSession(
+    { mechanisms: new Map([['PLAIN', plain]]), sessionMs: () => 5000, throttle, clock },
+    '10.0.0.1',
+  )
 }
 
 function logIn(session: SaslSession, user: string, password: string): Promise<unknown> {

@@ -10,7 +10,7 @@ import {
   scramMechanism,
 } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
-import { type Authenticate, authenticatorOf, parseJaas } from '@ottla/net'
+import { type Authenticate, authenticatorOf, delegationTokenOption, parseJaas } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 import { tokenLogins } from './delegation-tokens.ts'
 import { tokenCheckOf } from './token-settings.ts'
@@ -41,10 +41,14 @@ export function saslServerOf(
       mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world)))
     } else throw notServed(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
   }
-  return {
-    ...saslServer(config, world, mechanisms),
-    sessionMs: Number(config.ofListener(listener, 'connections.max.reauth.ms')),
-  }
+  // Parsed now, so that an invalid value fails the start instead of a login.
+  const lifetimesMs = new Map(
+    Array.from(mechanisms.keys(), (name) => [
+      name,
+      Number(config.ofMechanism(listener, name, 'connections.max.reauth.ms')),
+    ]),
+  )
+  return { ...saslServer(config, world, mechanisms), sessionMs: (mechanism) => lifetimesMs.get(mechanism)! }
 }
 
 /** Knows all users with SCRAM credentials in the metadata log. For nodes without a listener that has them. */
@@ -58,7 +62,7 @@ export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => 
 
 function saslServer(config: BrokerConfig, { clock }: NodeWorld, mechanisms: SaslServer['mechanisms']): SaslServer {
   const delayMs = config.number('connection.failed.authentication.delay.ms')
-  return { mechanisms, sessionMs: 0, throttle: new LoginThrottle(clock, delayMs), clock }
+  return { mechanisms, sessionMs: () => 0, throttle: new LoginThrottle(clock, delayMs), clock }
 }
 
 function scramOf(
@@ -95,7 +99,7 @@ export function loginOf(
     )
   }
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
-  const login: SaslOptions = { mechanism, username, password }
+  const login: SaslOptions = { mechanism, username, password, ...delegationTokenOption(options) }
   return authenticatorOf(login, { cryptography: security!.cryptography, random })
 }
 
@@ -108,7 +112,7 @@ function passwordsOf(config: BrokerConfig, listener: string): ReadonlyMap<string
 }
 
 /** Like Kafka, this ignores `sasl.jaas.config` without the name of the mechanism. */
-function jaasOf(config: BrokerConfig, listener: string, mechanism: string): ReadonlyMap<string, string> | null {
+export function jaasOf(config: BrokerConfig, listener: string, mechanism: string): ReadonlyMap<string, string> | null {
   const key = jaasKey(listener, mechanism)
   const text = config.properties.get(key) ?? config.properties.get(`${mechanism.toLowerCase()}.sasl.jaas.config`)
   if (text === undefined) return null
@@ -118,7 +122,7 @@ function jaasOf(config: BrokerConfig, listener: string, mechanism: string): Read
   return options
 }
 
-function jaasKey(listener: string, mechanism: string): string {
+export function jaasKey(listener: string, mechanism: string): string {
   return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
 }
 

@@ -1,6 +1,7 @@
 /** Verifies signed tokens (JWT) with the keys of the server that issues them (JWKS). */
 import { readFile } from 'node:fs/promises'
 import type { Clock, Logger } from '@ottla/base'
+import { hidePasswords } from '@ottla/base'
 import type { TokenCheck } from '@ottla/dispatch'
 import type * as Jose from 'jose'
 import type { TokenRules } from '../node-options.ts'
@@ -23,7 +24,10 @@ export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): T
       if (typeof user === 'string' && user.trim() !== '') return { user, expiresAtMs: payload.exp! * 1000 }
       logger.log('warn', 'a token was refused', { why: `its field ${userClaim} has no name` })
     } catch (error) {
-      logger.log('warn', 'a token was refused', { why: (error as Error).message, keys: rules.keysUrl.href })
+      logger.log('warn', 'a token was refused', {
+        why: hidePasswords((error as Error).message),
+        keys: hidePasswords(rules.keysUrl.href),
+      })
     }
     return null
   }

@@ -32,7 +32,11 @@ async function start(config: Record<string, string> = {}): Promise<KafkaNode> {
 }
 
 it('S40 S41 S42: no response, file, metric or line of the log has a secret', async () => {
-  const secrets = { 'delegation.token.secret.key': 'token-canary', 'ssl.key.password': 'key-canary' }
+  const secrets = {
+    'delegation.token.secret.key': 'token-canary',
+    'ssl.key.password': 'key-canary',
+    'sasl.oauthbearer.jwks.endpoint.url': 'https://idp/keys?token=url-canary',
+  }
   await using node = await start(secrets)
   await using kafka = loginAs(node, 'admin')
   const { users, tokens, configs } = kafka.admin()
@@ -90,6 +94,8 @@ it('S22 S42 S43 S50: a client cannot weaken passwords, end the audit, read varia
     await expect(configs.change(BROKER, { set: { [key]: 'file:///etc/passwd' } })).rejects.toThrow('dynamically')
   }
   const reference = ['$', '{env:PATH}'].join('')
+  const password = { 'listener.name.clients.ssl.truststore.password': reference }
+  await expect(configs.change(BROKER, { set: password })).rejects.toThrow('do not apply to dynamic configs')
   await configs.change(BROKER, { set: { 'errors.deadletterqueue.topic.name.prefix': reference } })
   expect(inspect(await configs.describe(BROKER), { depth: null, maxArrayLength: null })).toContain(`'${reference}'`)
 })

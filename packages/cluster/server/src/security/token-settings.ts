@@ -8,7 +8,6 @@ const HANDLER_KEY = 'sasl.server.callback.handler.class'
 const URL_KEY = 'sasl.oauthbearer.jwks.endpoint.url'
 const SIGNED = 'OAuthBearerValidatorCallbackHandler'
 const UNSIGNED = 'OAuthBearerUnsecuredValidatorCallbackHandler'
-const VALIDATORS: readonly string[] = ['DefaultJwtValidator', 'BrokerJwtValidator']
 
 /** Throws ConfigError. */
 export function tokenCheckOf(
@@ -29,10 +28,6 @@ export function tokenCheckOf(
     return unsignedTokens(clock)
   }
   if (handler !== null && handler !== SIGNED) throw javaClass(HANDLER_KEY, handler, SIGNED)
-  const validator = classOf(textOf('sasl.oauthbearer.jwt.validator.class'))
-  if (validator !== null && !VALIDATORS.includes(validator)) {
-    throw javaClass('sasl.oauthbearer.jwt.validator.class', validator, VALIDATORS[0]!)
-  }
   const url = textOf(URL_KEY)
   if (url === null) {
     throw new ConfigError(

@@ -129,7 +129,7 @@ it.each([
   [{}, `set ${URL_KEY}`],
   [{ [URL_KEY]: 'ftp://a' }, 'write an address with https, http or file'],
   [{ [URL_KEY]: 'https://a' }, 'set sasl.oauthbearer.expected.issuer'],
-  [{ [HANDLER]: 'com.example.Own' }, 'names the Java class Own, which Ottla cannot run'],
+  [{ [HANDLER]: 'com.example.Own' }, 'selects Java code that Ottla cannot run'],
 ])('S31: does not start with wrong settings (%#)', async (config, text) => {
   await expect(startSecured('SASL_PLAINTEXT', { ...SASL, ...config })).rejects.toThrow(text)
 })

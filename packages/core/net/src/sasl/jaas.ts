@@ -1,4 +1,4 @@
-/** Reads the option lists in `sasl.jaas.config`: `MODULE required NAME="VALUE" ... ;`. Only the options matter here. */
+/** Reads the option lists in `sasl.jaas.config`: `MODULE required NAME="VALUE" ... ;`. */
 
 const QUOTED = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'`
 const BARE = String.raw`[^\s"';][^\s";]*`
@@ -19,4 +19,41 @@ export function parseJaas(text: string): ReadonlyMap<string, string> | null {
       quoted === undefined ? bare! : quoted.slice(1, -1).replaceAll(/\\(.)/g, '$1'),
     ]),
   )
+}
+
+/** Kafka's own modules. Shaded clients put a prefix before the package. */
+const BUILT_IN_MODULE =
+  /^(?:(?:[\w.]+\.)?org\.apache\.kafka\.common\.security\.\w+\.)?(?:Plain|Scram|OAuthBearer)LoginModule$/
+const SUPPORTED_OPTION = /^(?:username|password|user_.*|tokenauth)$/
+/** Options for Kerberos and for obtaining an OAuth token. Selecting either kind of login is an error of its own. */
+const UNUSED_OPTION = /^(?:serviceName|debug|clientId|clientSecret|scope|extension_.*|unsecuredLogin.*)$/
+const OPTION_DEFAULTS: ReadonlyMap<string, string> = new Map([
+  ['unsecuredValidatorPrincipalClaimName', 'sub'],
+  ['unsecuredValidatorScopeClaimName', 'scope'],
+  ['unsecuredValidatorAllowableClockSkewMs', '0'],
+])
+
+/**
+ * Describes the login module or option of an entry that Ottla would ignore, as a phrase to follow the setting's name.
+ * Returns null if there is none, or if the entry is malformed, which `parseJaas` reports.
+ */
+export function unsupportedJaas(text: string): string | null {
+  const options = parseJaas(text)
+  if (options === null) return null
+  const [loginModule = ''] = text.trim().split(/\s/, 1)
+  if (!BUILT_IN_MODULE.test(loginModule)) {
+    return `names the login module ${loginModule}, which Ottla cannot run: use Apache Kafka's own module for the mechanism.`
+  }
+  for (const [name, value] of options) {
+    if (SUPPORTED_OPTION.test(name) || UNUSED_OPTION.test(name) || OPTION_DEFAULTS.get(name) === value) continue
+    return `has the option ${name}, which Ottla would ignore: correct or remove it.`
+  }
+  return null
+}
+
+/** The SCRAM option for an entry with `tokenauth=true`, whose credentials are those of a delegation token (KIP-48). */
+export function delegationTokenOption(options: ReadonlyMap<string, string> | null | undefined): {
+  readonly delegationToken?: true
+} {
+  return options?.get('tokenauth')?.toLowerCase() === 'true' ? { delegationToken: true } : {}
 }

@@ -1,17 +1,15 @@
 /**
  * Answers hide the secrets of connectors. A tool can send such a response back, and the connector keeps its secrets.
  */
-import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
+import { configReferencesIn, HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import type { Plugins } from '../worker/plugins.ts'
-
-/** `${file:/run/secrets/shop:password}` only says where a secret is. */
-const REFERENCE = /^\$\{[^:}]+:[^}]*\}$/
 
 export function withoutSecrets(plugins: Plugins, props: Props): Props {
   const known = plugins.find(props['connector.class'] ?? '')?.config ?? {}
   const shown = (name: string, value: string): string => {
-    if (REFERENCE.test(value)) return value
+    // A reference only says where the secret is.
+    if (configReferencesIn(value)[0]?.text === value) return value
     // A setting stays when `connector.class` changes, so the passwords of all connectors count.
     if (plugins.connectors.some(({ config }) => config[name]?.type === 'PASSWORD')) return HIDDEN
     // The worker has no definition for settings of converters, of clients, and of connectors that only other workers

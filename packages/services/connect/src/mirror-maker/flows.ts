@@ -1,8 +1,11 @@
 /** Reads an `mm2.properties` as Apache Kafka does: one worker and three connectors for each pair of clusters. */
+
+import { isSecretName } from '@ottla/base'
 import { boolean, list } from '../config/key.ts'
 import { checkOtherSettings } from '../config/other-settings.ts'
 import { shortName } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import { misspelledSecuritySettings } from '../config/security-names.ts'
 import type { Connector } from '../connector.ts'
 import { mirrorCheckpoint } from '../connectors/mirror/checkpoint.ts'
 import { mirrorHeartbeat } from '../connectors/mirror/heartbeat.ts'
@@ -46,6 +49,8 @@ function isOfConnectors(name: string): boolean {
 
 /** `targets` limits the flows to those that write to these clusters. Throws a ConfigError. */
 export function flowsOf(file: Props, targets: readonly string[] = []): Flow[] {
+  const misspelled = misspelledSecuritySettings(file).map(([, message]) => message)
+  if (misspelled.length > 0) throw new ConfigError(misspelled.join('\n'))
   const clusters = clustersOf(file)
   const unknown = targets.find((name) => !clusters.includes(name))
   if (unknown !== undefined)
@@ -134,12 +139,12 @@ export function propsOf(flow: Flow, connector: Connector): Props {
   return { ...flow.connectors, name: shortName(connector.class), 'connector.class': connector.class }
 }
 
-const SECRET = /(^|\.)(sasl|ssl)\.|password|secret/
+const isSecret = (name: string): boolean => /(^|\.)(sasl|ssl)\./.test(name) || isSecretName(name)
 const ADDRESS = /(^|\.)(bootstrap\.servers|security\.protocol)$/
 
 /** What the topic of the configurations gets. */
 export function withoutSecrets(props: Props): Props {
-  return only(props, (name) => !SECRET.test(name))
+  return only(props, (name) => !isSecret(name))
 }
 
 /**
@@ -149,6 +154,6 @@ export function withoutSecrets(props: Props): Props {
 export function withSecrets(flow: Flow, stored: Props): Props {
   if (!CONNECTORS.some((one) => one.class === stored['connector.class']))
     throw new ConfigError('MirrorMaker runs only its own three connectors')
-  const isLocal = (name: string): boolean => SECRET.test(name) || ADDRESS.test(name)
+  const isLocal = (name: string): boolean => isSecret(name) || ADDRESS.test(name)
   return { ...only(stored, (name) => !isLocal(name)), ...only(flow.connectors, isLocal) }
 }

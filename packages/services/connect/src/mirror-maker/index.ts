@@ -3,6 +3,7 @@ import { hidePasswords, type Logger, type LogLevel } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { readConfig } from '../config/read.ts'
+import { resolveFileProps } from '../config/references.ts'
 import { connectionOf } from '../connectors/mirror/clusters.ts'
 import { ConfigError } from '../errors.ts'
 import { acceptConnector, acceptWorker } from '../worker/accept.ts'
@@ -40,8 +41,9 @@ export async function startMirrorMaker(
   options: MirrorMakerOptions = {},
 ): Promise<MirrorMaker> {
   const { clock, logger } = nodeWorld({ logger: options.logger ?? 'warn' })
-  const flows = flowsOf(properties, options.clusters)
-  for (const warning of unusedSettings(properties)) logger.log('warn', 'a setting has no effect', { warning })
+  const resolved = await resolveFileProps(properties)
+  const flows = flowsOf(resolved, options.clusters)
+  for (const warning of unusedSettings(resolved)) logger.log('warn', 'a setting has no effect', { warning })
   const targets = await Promise.all(flows.map((flow) => checked(flow)))
   const stopping = new AbortController()
   const { signal } = stopping
@@ -70,7 +72,7 @@ export async function mirrorMakerStatus(
   options: MirrorMakerOptions = {},
 ): Promise<Backlog[]> {
   const { logger } = nodeWorld({ logger: options.logger ?? 'warn' })
-  const flows = flowsOf(properties, options.clusters).filter(({ isEnabled }) => isEnabled)
+  const flows = flowsOf(await resolveFileProps(properties), options.clusters).filter(({ isEnabled }) => isEnabled)
   return await Promise.all(flows.map((flow) => backlogOf(flow, logger, new AbortController().signal)))
 }
 

@@ -1,5 +1,6 @@
 /** The checks that keep a worker or a connector from starting with settings that it would not obey. */
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import { misspelledSecuritySettings } from '../config/security-names.ts'
 import type { Connector } from '../connector.ts'
 import { ConfigError } from '../errors.ts'
 import { clients, ROLES } from './client-settings.ts'
@@ -8,6 +9,8 @@ import { CONVERTERS, checkSections, clientSections, converterSections, sectionsO
 import { otherWorkerSettings, workerConfig } from './settings.ts'
 import type { Cluster } from './task.ts'
 import { problemsOfClient, problemsOfOverrides } from './task-clients.ts'
+
+const OF_KAFKA_CLIENTS = /^(producer|consumer|admin|source|target)\./
 
 interface Findings {
   readonly problems: readonly Problem[]
@@ -31,7 +34,10 @@ export function acceptWorker(host: Cluster): readonly string[] {
     const problems = problemsOfClient(host, withPrefix(workerProps, `${role}.`))
     return problems.map(([name, message]): Problem => [`${role}.${name}`, message])
   })
-  return accepted({ problems: [...errors, ...ofClients], warnings: [...warnings.values()] })
+  return accepted({
+    problems: [...errors, ...misspelledSecuritySettings(props), ...ofClients],
+    warnings: [...warnings.values()],
+  })
 }
 
 /** Returns the warnings. Throws a ConfigError. */
@@ -43,7 +49,12 @@ export function acceptConnector(host: Cluster, connector: Connector, props: Prop
 export function findingsOf(host: Cluster, connector: Connector, props: Props): Findings {
   const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
   const ofType = connector.type === 'sink' ? problemsOfSink(props) : problemsOfSource(host, props)
-  return { problems: [...errors, ...ofType, ...problemsOfOverrides(host, props)], warnings: [...warnings.values()] }
+  // Other names belong to the connector, which may define similar ones of its own.
+  const misspelled = misspelledSecuritySettings(props).filter(([name]) => OF_KAFKA_CLIENTS.test(name))
+  return {
+    problems: [...errors, ...misspelled, ...ofType, ...problemsOfOverrides(host, props)],
+    warnings: [...warnings.values()],
+  }
 }
 
 function problemsOfSource({ worker }: Cluster, props: Props): Problem[] {

@@ -119,7 +119,6 @@ export const TUNING: OtherSettings = noEffect('The client chooses buffers, retri
   'metrics.*',
   'metric.reporters',
   'enable.metrics.push',
-  'security.providers',
 ])
 
 const MONITORING = 'io.confluent.monitoring.clients.interceptor.Monitoring'
@@ -128,6 +127,7 @@ const BYTES = 'org.apache.kafka.common.serialization.ByteArray'
 function client(role: Role, config: ConfigDef, others: readonly OtherSettings[]): Plugin {
   const shared = [
     TUNING,
+    refused('The worker runs no Java classes.', ['security.providers']),
     noEffect('The worker runs no interceptors.', ['confluent.monitoring.interceptor.*']),
     noEffect('The providers of the worker resolve references.', ['config.providers']),
     refused('A task uses the TLS settings of its worker. In the file of the worker, a copy of them is accepted.', [

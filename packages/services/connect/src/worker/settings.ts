@@ -117,6 +117,7 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
     'status.storage.*',
   ]),
   TUNING,
+  refused('The worker runs no Java classes.', ['security.providers']),
   noEffect('The worker runs no Java classes. `--connector` loads connectors of your own.', [
     'plugin.path',
     'plugin.discovery',

@@ -12,7 +12,7 @@ import type { Cluster } from './task.ts'
 const STRINGS = { 'value.converter': 'StringConverter' }
 const hostOf = (workerProps: Props): Cluster =>
   ({ workerProps, worker: readConfig(workerConfig, workerProps) }) as Cluster
-const jaas = (user: string): string => `a.Module required username="${user}" password="s3cret";`
+const jaas = (user: string): string => `PlainLoginModule required username="${user}" password="s3cret";`
 
 it('a source creates its topics with the settings of their group, and keeps its offsets in its own topic', async () => {
   const { ask, dir, kafka } = await startConnect({ 'offset.storage.segment.ms': '77000' })
@@ -116,4 +116,13 @@ it('a worker accepts a usual file of Apache Kafka, and refuses what it would not
   expect(source({}, { 'exactly.once.support': 'required' })).toThrow('exactly-once')
   expect(source({ 'topic.creation.enable': 'false' }, { 'topic.creation.default.partitions': '2' })).toThrow('Create')
   expect(source({}, { 'topic.creation.big.partitions': '2' })()).toEqual([expect.stringContaining('does not have big')])
+})
+
+it.each([
+  ['rest.extension.class', 'com.example.Auth', 'Did you mean rest.extension.classes?'],
+  ['producer.security.protcol', 'SSL', 'Did you mean security.protocol?'],
+  ['security.providers', 'com.example.Provider', 'does not support security.providers'],
+  ['consumer.sasl.jaas.config', 'com.example.Vault required username=a password=b;', 'login module com.example.Vault'],
+])('a worker does not ignore %s', (name, value, message) => {
+  expect(() => acceptWorker(hostOf({ 'security.protocol': 'SASL_SSL', [name]: value }))).toThrow(message)
 })

@@ -1,7 +1,7 @@
 /** The clients of a task, with the settings of the worker and the overrides of the connector. */
 import type { SaslOptions } from '@ottla/base'
 import { type Admin, type ConsumerOptions, Kafka, type Producer, type ProducerOptions } from '@ottla/client'
-import { parseJaas } from '@ottla/client/internal'
+import { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/client/internal'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import {
@@ -92,7 +92,7 @@ export function optionsOf(config: Readonly<Record<string, ClientKey>>, settings:
   return Object.fromEntries(given.map(([name, { option }]) => [option!, values[name]]))
 }
 
-/** null: the user of the worker. No message has a part of the setting. */
+/** null: the user of the worker. No message contains the credentials. */
 function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   const entry = settings['sasl.jaas.config']
   if (entry === undefined) return null
@@ -101,11 +101,13 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   if (username === undefined || password === undefined) {
     throw new ConfigError('Write sasl.jaas.config as MODULE required username="NAME" password="PASSWORD";')
   }
+  const unsupported = unsupportedJaas(entry)
+  if (unsupported !== null) throw new ConfigError(`sasl.jaas.config ${unsupported}`)
   if (!/^SASL_/i.test(workerProps['security.protocol'] ?? '')) {
     throw new ConfigError('A task can have its own user only if the security.protocol of the worker has SASL')
   }
   const mechanism = (settings['sasl.mechanism'] ?? workerProps['sasl.mechanism'] ?? 'PLAIN').trim().toLowerCase()
-  return { mechanism: mechanism as 'plain', username, password }
+  return { mechanism: mechanism as 'plain', username, password, ...delegationTokenOption(options) }
 }
 
 /** What is wrong with the overrides of a connector, beyond the form of their values. */

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, hidePasswords, Pump } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
+import { resolveConnectorProps } from '../config/references.ts'
 import type { Part } from '../group/messages.ts'
 import { WorkerGroup } from '../group/worker-group.ts'
 import { acceptConnector, acceptWorker } from './accept.ts'
@@ -39,8 +40,8 @@ export interface WorkerOptions {
   /** True if users must authenticate. Then the worker checks its peers, and limits connectors. Default: false. */
   readonly hasAuthentication?: boolean
   /**
-   * Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: references stay
-   * as they are.
+   * Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: the config
+   * providers that `props` declares.
    */
   readonly resolve?: (props: Props) => Promise<Props>
 }
@@ -86,7 +87,7 @@ export class Worker {
     this.address = options.address
     this.checksPeers = options.hasAuthentication === true && !host.worker['ottla.trust.group.members']
     this.plugins = options.plugins
-    this.resolve = options.resolve ?? (async (props) => props)
+    this.resolve = options.resolve ?? ((props) => resolveConnectorProps(options.props, props))
     this.host = host
     this.loggers = new Loggers(host.logger, host.kafka.engine.world.clock)
     this.#runsConnectors = options.runsConnectors ?? true

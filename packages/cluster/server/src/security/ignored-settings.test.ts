@@ -1,0 +1,124 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: references to config providers have this syntax
+import { parseProperties } from '@ottla/base'
+import { NodeClock, NodeNetwork } from '@ottla/io-node'
+import { BrokerConfig, brokerConfigs } from '@ottla/metadata'
+import { PeerConnection } from '@ottla/net'
+import { SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
+import { expect, it } from 'vitest'
+import { refuseIgnoredSecuritySettings } from './ignored-settings.ts'
+import { refuseJvmSecurityOptions } from './jvm-options.ts'
+import { startSecured, WITH_USERS } from './secured.test-support.ts'
+
+const JAAS = 'listener.name.clients.plain.sasl.jaas.config'
+
+function brokerWith(lines: string): BrokerConfig {
+  return new BrokerConfig(
+    parseProperties(`
+      process.roles=broker
+      node.id=1
+      controller.quorum.voters=2@localhost:9090
+      controller.listener.names=CONTROLPLANE-9090
+      listeners=CLIENTS://:9092,NODES://:9091
+      inter.broker.listener.name=NODES
+      listener.security.protocol.map=CONTROLPLANE-9090:SSL,CLIENTS:SASL_SSL,NODES:PLAINTEXT,UNUSED:SSL
+      sasl.enabled.mechanisms=PLAIN,OAUTHBEARER
+      ${lines}`),
+  )
+}
+
+it.each([
+  'principal.builder.class=com.example.Builder',
+  'listener.name.clients.principal.builder.class=com.example.DefaultKafkaPrincipalBuilder',
+  'create.topic.policy.class.name=com.example.Policy',
+  'alter.config.policy.class.name=com.example.Policy',
+  'listener.name.clients.plain.sasl.server.callback.handler.class=com.example.Ldap',
+  'sasl.login.class=com.example.Login',
+  'sasl.oauthbearer.jwt.validator.class=com.example.Validator',
+  'ssl.trustmanager.algorithm=Spiffe',
+  'listener.name.client.ssl.client.auth=required',
+  'listener.name.CLIENTS.ssl.client.auth=required',
+  'listener.name.clients.plain.ssl.client.auth=required',
+  'listener.name.clients.scram.sha.512.sasl.jaas.config=ScramLoginModule required;',
+  'listener.name.clients.super.users=User:carol',
+  'listeners.name.clients.ssl.client.auth=required',
+  'oauthbearer.sasl.oauthbearer.expected.issuer=idp',
+  'ssl.client.authentication=required',
+  'authoriser.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'cfg.super.users=User:admin',
+  'connection.max.reauth.ms=1000',
+  `${JAAS}=com.example.LdapLoginModule required user_admin="canary";`,
+  `${JAAS}=PlainLoginModule required user_admin="canary" usr_bob="canary";`,
+  `${JAAS}=PlainLoginModule required user_bob="canary" user_admin="\${env:PASSWORD}";`,
+  'delegation.token.secret.key=${SECRET}',
+  'listener.name.clients.ssl.client.auth=required',
+])('refuses to start with %s', async (line) => {
+  const [key, value] = [...parseProperties(line)][0]!
+  const message = await startSecured('SASL_PLAINTEXT', { ...WITH_USERS, [key]: value }).then(
+    (node) => node.stop().then(() => 'started'),
+    (error: Error) => error.message,
+  )
+  expect(message).toContain(`${key} `)
+  expect(message).not.toContain('canary')
+})
+
+it.each([
+  'principal.builder.class=',
+  'ssl.secure.random.implementation=SHA1PRNG',
+  'ssl.keystore.filename=node.jks',
+  'security.protocol=SSL',
+  'sasl.kerberos.service.name=kafka',
+  'confluent.metrics.reporter.ssl.truststore.location=ca.jks',
+  'listener.name.controlplane-9090.ssl.client.auth=required',
+  'listener.name.unused.principal.builder.class=com.example.Builder',
+  'listener.name.missing.max.connections=5',
+  'listener.name.clients.gssapi.sasl.jaas.config=com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true;',
+  'listener.name.clients.oauthbearer.sasl.login.callback.handler.class=com.example.Login',
+  'listener.name.clients.oauthbearer.sasl.jaas.config=OAuthBearerLoginModule required unsecuredLoginStringClaim_sub=a;',
+])('accepts the harmless %s', (line) => {
+  expect(() => refuseIgnoredSecuritySettings(brokerWith(line))).not.toThrow()
+})
+
+it("accepts each of Kafka's defaults", () => {
+  const defaults = [...brokerConfigs.values()].map(({ name, defaultValue }) => [name, defaultValue ?? ''] as const)
+  const properties = new Map([...defaults.filter(([, value]) => value !== ''), ...brokerWith('').properties])
+  properties.delete('security.inter.broker.protocol')
+  expect(() => refuseIgnoredSecuritySettings(new BrokerConfig(properties))).not.toThrow()
+})
+
+it.each([
+  ['java.security.auth.login.config', `sasl.enabled.mechanisms=PLAIN\n${JAAS}=PlainLoginModule required;`],
+  ['javax.net.ssl.trustStore', 'ssl.truststore.location=ca.pem'],
+])('refuses %s in KAFKA_OPTS unless server.properties overrides it', (property, override) => {
+  const environment = { KAFKA_OPTS: `-Xmx1g -D${property}=/etc/kafka/file` }
+  expect(() => refuseJvmSecurityOptions(brokerWith(''), environment)).toThrow(property)
+  expect(() => refuseJvmSecurityOptions(brokerWith(override), environment)).not.toThrow()
+})
+
+it('applies the session lifetime of a single mechanism', async () => {
+  const config = { ...WITH_USERS, 'listener.name.clients.plain.connections.max.reauth.ms': '60000' }
+  await using node = await startSecured('SASL_PLAINTEXT', config)
+  const address = node.addresses.get('CLIENTS')!
+  const peer = await PeerConnection.connect({
+    network: new NodeNetwork(),
+    address,
+    clock: new NodeClock(),
+    clientId: null,
+  })
+  await peer.request(
+    SaslHandshakeRequestType,
+    SaslHandshakeRequestType.response,
+    1,
+    SaslHandshakeRequestType.create({ mechanism: 'PLAIN' }),
+    5000,
+  )
+  const request = SaslAuthenticateRequestType.create({ authBytes: Buffer.from('\0carol\0carol-canary') })
+  const response = await peer.request(
+    SaslAuthenticateRequestType,
+    SaslAuthenticateRequestType.response,
+    1,
+    request,
+    5000,
+  )
+  peer.close()
+  expect(response.sessionLifetimeMs).toBe(60_000)
+})

@@ -1,0 +1,174 @@
+/**
+ * Kafka's file, directory and environment config providers (KIP-297, KIP-421, KIP-887), with their allowlists
+ * (KIP-993). Kafka keeps the text of a reference that it cannot resolve. Here that is an error, because the text could
+ * become a password.
+ */
+import { readFile, realpath, stat } from 'node:fs/promises'
+import { join, sep } from 'node:path'
+import { type ConfigReference, configReferencesIn, hasPlaceholderCredential, parseProperties } from '@ottla/base'
+
+type Properties = ReadonlyMap<string, string>
+
+/** A reference cannot be resolved. The message names the setting, and never contains a resolved value. */
+class ConfigProviderError extends Error {
+  override readonly name = 'ConfigProviderError'
+}
+
+interface Provider {
+  /** The parameter that restricts what the provider may read. */
+  readonly allowlistParam: string
+  /** An undefined `allowlist` allows everything. */
+  read(reference: ConfigReference, allowlist: string | undefined): Promise<string>
+}
+
+interface Scope {
+  /** The properties that contain `config.providers`. */
+  readonly declarations: Properties
+  /** How error messages refer to `declarations`. */
+  readonly source: string
+  /** Whether the references have the same author as the declarations. */
+  readonly isTrusted: boolean
+}
+
+const PACKAGE = 'org.apache.kafka.common.config.provider.'
+const MAX_FILE_BYTES = 1 << 20
+/** Bounds the files that one set of properties can have read, and the size to which it can expand. */
+const MAX_REFERENCES = 10_000
+const MAX_RESOLVED_LENGTH = 16 << 20
+/** Shorter values occur in unrelated text too often to be replaced there. */
+const MIN_REDACTED_LENGTH = 4
+
+const PROVIDERS: ReadonlyMap<string, Provider> = new Map([
+  [`${PACKAGE}EnvVarConfigProvider`, { allowlistParam: 'allowlist.pattern', read: readVariable }],
+  [`${PACKAGE}FileConfigProvider`, { allowlistParam: 'allowed.paths', read: readProperty }],
+  [`${PACKAGE}DirectoryConfigProvider`, { allowlistParam: 'allowed.paths', read: readDirectoryEntry }],
+])
+
+/**
+ * Resolves properties written by the operator, using the providers that they declare themselves. A provider without an
+ * allowlist may read everything. Rejects with a ConfigProviderError unless every reference can be resolved.
+ */
+export async function resolveOwnReferences(properties: Properties): Promise<Map<string, string>> {
+  return await resolveAll(properties, { declarations: properties, source: 'the settings', isTrusted: true })
+}
+
+/**
+ * Resolves properties chosen by a remote user, using only the providers in the operator's `declarations`, which error
+ * messages call `source`. A provider without an allowlist reads nothing. A reference to an undeclared provider is kept
+ * unless it would be a credential, because connectors use the same syntax for templates. Rejects with a
+ * ConfigProviderError.
+ */
+export async function resolveUntrustedReferences(
+  properties: Properties,
+  declarations: Properties,
+  source: string,
+): Promise<Map<string, string>> {
+  return await resolveAll(properties, { declarations, source, isTrusted: false })
+}
+
+/** Replaces each resolved value that an error message quotes with the value as it was written. */
+export function redactResolvedValues(message: string, written: Properties, resolved: Properties): string {
+  let redacted = message
+  for (const [name, original] of written) {
+    const value = resolved.get(name)!.trim()
+    if (value === original.trim() || value.length < MIN_REDACTED_LENGTH) continue
+    // Some parsers normalize the case of a value before they reject it.
+    for (const form of new Set([value, value.toUpperCase(), value.toLowerCase()])) {
+      redacted = redacted.replaceAll(form, () => original)
+    }
+  }
+  return redacted
+}
+
+async function resolveAll(properties: Properties, scope: Scope): Promise<Map<string, string>> {
+  const resolved = new Map<string, string>()
+  let referenceCount = 0
+  let resolvedLength = 0
+  for (const [name, written] of properties) {
+    let value = ''
+    let position = 0
+    for (const reference of configReferencesIn(written)) {
+      if (!scope.isTrusted && !isDeclared(reference, scope)) continue
+      const replacement = await lookUp(reference, scope).catch((error: Error) => {
+        throw new ConfigProviderError(`${name} refers to ${reference.text}, but ${error.message}`)
+      })
+      referenceCount++
+      resolvedLength += replacement.length
+      if (referenceCount > MAX_REFERENCES || resolvedLength > MAX_RESOLVED_LENGTH) {
+        throw new ConfigProviderError(`${name}: there are too many references, or their values are too large`)
+      }
+      value += written.slice(position, reference.index) + replacement
+      position = reference.index + reference.text.length
+    }
+    value += written.slice(position)
+    if (hasPlaceholderCredential(name, value)) {
+      throw new ConfigProviderError(
+        `${name} contains an unresolved placeholder, which must not become a credential: write \${PROVIDER:KEY} or \${PROVIDER:PATH:KEY} without nesting, and declare the provider in config.providers in ${scope.source}`,
+      )
+    }
+    resolved.set(name, value)
+  }
+  return resolved
+}
+
+function isDeclared({ provider }: ConfigReference, { declarations }: Scope): boolean {
+  return itemsOf(declarations.get('config.providers') ?? '').includes(provider)
+}
+
+async function lookUp(reference: ConfigReference, scope: Scope): Promise<string> {
+  const { declarations, source, isTrusted } = scope
+  if (!isDeclared(reference, scope)) throw new Error(`config.providers does not list ${reference.provider}`)
+  const prefix = `config.providers.${reference.provider}`
+  const provider = PROVIDERS.get(declarations.get(`${prefix}.class`)?.trim() ?? '')
+  if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...PROVIDERS.keys()].join(', ')}`)
+  const allowlistKey = `${prefix}.param.${provider.allowlistParam}`
+  const allowlist = declarations.get(allowlistKey)?.trim()
+  if (!isTrusted && !allowlist) throw new Error(`${source} need ${allowlistKey}`)
+  return await provider.read(reference, allowlist)
+}
+
+async function readVariable({ path, key }: ConfigReference, pattern: string | undefined): Promise<string> {
+  if (path !== '') throw new Error('an environment variable takes neither a path nor a default value')
+  if (pattern !== undefined) {
+    const { Pattern } = await import('@ottla/base/pattern')
+    if (!Pattern.ofConfig(pattern).matches(key)) throw new Error('the `allowlist.pattern` of the provider excludes it')
+  }
+  const value = process.env[key]
+  if (typeof value !== 'string') throw new Error(`the environment variable ${key} is not set`)
+  return value
+}
+
+async function readProperty({ path, key }: ConfigReference, allowedPaths: string | undefined): Promise<string> {
+  const value = parseProperties(await readAllowedFile(path, allowedPaths)).get(key)
+  if (value === undefined) throw new Error(`${path} has no key ${key}`)
+  return value
+}
+
+async function readDirectoryEntry({ path, key }: ConfigReference, allowedPaths: string | undefined): Promise<string> {
+  return await readAllowedFile(join(path, key), allowedPaths)
+}
+
+/** A missing file and a forbidden one produce the same error, so that a remote user cannot probe for files. */
+async function readAllowedFile(path: string, allowedPaths = ''): Promise<string> {
+  const [file, ...roots] = await Promise.all(
+    [path, ...itemsOf(allowedPaths)].map((entry) => realpath(entry).catch(() => null)),
+  )
+  const isAllowed =
+    allowedPaths === '' || roots.some((root) => root !== null && `${file}${sep}`.startsWith(join(root, sep)))
+  if (!file || !isAllowed) throw new Error(`${path} does not exist, or is not in \`allowed.paths\` of the provider`)
+  return await readConfigFile(file)
+}
+
+/** Reads a regular file of at most 1 MiB as UTF-8; a device or a pipe might never end. Errors have a `code`. */
+export async function readConfigFile(path: string): Promise<string> {
+  const stats = await stat(path)
+  if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path, 'utf8')
+  throw Object.assign(new Error(`${path} is not a regular file of at most 1 MiB`), { code: 'not a small file' })
+}
+
+function itemsOf(list: string): string[] {
+  return list
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '')
+}

@@ -1,0 +1,27 @@
+/** Adapts the config providers to Connect's `Props` and `ConfigError`. */
+import { resolveOwnReferences, resolveUntrustedReferences } from '@ottla/io-node/config-providers'
+import { ConfigError } from '../errors.ts'
+import type { Props } from './read.ts'
+
+/** Resolves a connector's references as far as the worker's providers allow. Rejects with a ConfigError. */
+export async function resolveConnectorProps(worker: Props, props: Props): Promise<Props> {
+  return await merged(props, resolveUntrustedReferences(mapOf(props), mapOf(worker), 'the settings of the worker'))
+}
+
+/** Resolves the references of a file that declares its own providers. Rejects with a ConfigError. */
+export async function resolveFileProps(props: Props): Promise<Props> {
+  return await merged(props, resolveOwnReferences(mapOf(props)))
+}
+
+/** Skips null values, which an Apache Kafka worker can store. */
+function mapOf(props: Props): Map<string, string> {
+  return new Map(Object.entries(props).filter(([, value]) => typeof value === 'string'))
+}
+
+async function merged(props: Props, resolving: Promise<Map<string, string>>): Promise<Props> {
+  try {
+    return { ...props, ...Object.fromEntries(await resolving) }
+  } catch (error) {
+    throw new ConfigError((error as Error).message)
+  }
+}
