@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join, sep } from 'node:path'
 import { configDefaults, defineConfig } from 'vitest/config'
 
 const ALL = [
@@ -7,23 +9,12 @@ const ALL = [
   'bench/*.test.ts',
   '.ci/*.test.ts',
 ]
-/** These try thousands of random or hostile inputs, and need half of the time. `npm run test:long` runs them. */
-const LONG = [
-  '{packages/*/*/src/**,examples/*}/*.long.test.ts',
-  'packages/app/simulator/src/{sim,campaign,shrink}.test.ts',
-  // These are short, but need their own process: a simulation replaces gzip and zstd.
-  'packages/app/simulator/src/{cut-off-leader,fixed-codecs,tiering}.test.ts',
-  'packages/*/*/src/**/{crash,damage,fuzz,hostile-*}.test.ts',
-  'packages/cluster/log/src/log-move.test.ts',
-  'packages/app/cli/src/runbook.test.ts',
-  'packages/cluster/server/src/cluster-tests/whole-replicas.test.ts',
-  'packages/cluster/server/src/backup-tests/{drill,faults}.test.ts',
-  'packages/cluster/server/src/tiering-tests/small-cache.test.ts',
-  'packages/cluster/server/src/mirror-tests/campaign.test.ts',
-  'packages/app/testing/src/mirror.test.ts',
-  'packages/cluster/server/src/cluster-tests/versions/every-version.test.ts',
-  'packages/app/cli/src/debug/debug-batches.test.ts',
-]
+/** Multi-process scenarios, simulations and fuzz campaigns. `npm run test:long` runs each in its own process. */
+const LONG = ALL.map((pattern) => pattern.replace('.test.ts', '.long.test.ts'))
+/** Files with a few tests tagged `long`. `npm test` skips those tests, and the long suite runs the whole file. */
+const PARTLY_LONG = globSync(ALL, { cwd: import.meta.dirname })
+  .filter((file) => /tags: .*'long'|@module-tag long/.test(readFileSync(join(import.meta.dirname, file), 'utf8')))
+  .map((file) => file.replaceAll(sep, '/'))
 
 export default defineConfig({
   test: {
@@ -33,7 +24,9 @@ export default defineConfig({
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
     testTimeout: 180_000,
     hookTimeout: 180_000,
-    maxWorkers: 2,
+    tags: [{ name: 'long', description: 'Too slow for `npm test`. Runs in `npm run test:long`.' }],
+    // Tests spend much of their time waiting for timers and sockets, so three workers pay off even on two cores.
+    maxWorkers: 3,
     // Node loads the TypeScript files itself. That is several times faster than Vite, but `vi.mock` does not work.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // Only code that runs in the process of a test counts, so the command and the browser's code look less tested.
@@ -49,7 +42,7 @@ export default defineConfig({
         extends: true,
         test: { name: 'quick', include: ALL, exclude: [...configDefaults.exclude, ...LONG], isolate: false },
       },
-      { extends: true, test: { name: 'long', include: LONG } },
+      { extends: true, test: { name: 'long', include: [...LONG, ...PARTLY_LONG] } },
     ],
   },
 })

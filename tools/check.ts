@@ -23,7 +23,7 @@ const isLong = process.argv[2] === '--long'
 const tsc = packageScript(root, 'typescript', 'tsc')
 
 const CHECKS: readonly Step[] = [
-  { name: 'types', args: [tsc, '-p', '.'] },
+  { name: 'types', args: [tsc, '-p', '.', '--singleThreaded'] },
   { name: 'types of the playground', args: [tsc, '-p', 'packages/app/playground/page'] },
   { name: 'types of the console', args: [tsc, '-p', 'packages/services/console/app'] },
   { name: 'format', args: [packageScript(root, '@biomejs/biome', 'biome'), 'check', '.'] },
@@ -38,7 +38,7 @@ const TESTS: Step = {
   args: [
     packageScript(root, 'vitest'),
     'run',
-    `--project=${isLong ? 'long' : 'quick'}`,
+    ...(isLong ? ['--project=long'] : ['--project=quick', '--tagsFilter=!long']),
     '--reporter=./tools/test-progress.ts',
     '--reporter=./.ci/reporter.ts',
     ...process.argv.slice(isLong ? 3 : 2),
@@ -75,6 +75,9 @@ function readTestCounts(): Counts {
 
 // Some tools start `node` from the PATH, and must find this one.
 process.env['PATH'] = [dirname(process.execPath), process.env['PATH']].join(delimiter)
+// The type checker and the linter are Go programs. On one thread, they need a quarter less CPU time and leave the
+// other cores to the tests.
+process.env['GOMAXPROCS'] ??= '1'
 process.env['CI_REPORT'] = reportFile
 
 const testing = run(TESTS)

@@ -8,7 +8,7 @@ const PROGRAM = `import(${JSON.stringify(FILE)}).then(({ npmProcess }) => consol
 /** Runs `npmProcess` in an application that this process starts in a shell, as npm does. */
 function startedWith(script: string, env: Record<string, string>): string {
   const all = { ...process.env, npm_lifecycle_event: undefined, ...env, NODE: process.execPath, PROGRAM }
-  return execFileSync('bash', ['-c', script], { env: all, encoding: 'utf8' }).trim()
+  return execFileSync('sh', ['-c', script], { env: all, encoding: 'utf8' }).trim()
 }
 
 it.skipIf(process.platform === 'win32')('finds npm, also if its shell is replaced by the application', () => {

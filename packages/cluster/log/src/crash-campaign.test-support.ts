@@ -1,6 +1,6 @@
 /**
  * Thousands of crashes: truncated files, flipped bits, and power cuts during work. The expected result is computed from
- * the written data, not with the code under test. `crash.test.ts` runs a small number, a campaign a large one. Each
+ * the written data, not with the code under test. `crash.long.test.ts` runs a small number, a campaign a large one. Each
  * failure prints the name of its case, which can be run alone.
  */
 import { MetricRegistry, silentLogger } from '@ottla/base'

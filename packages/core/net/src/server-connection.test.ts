@@ -118,7 +118,8 @@ describe('memory of frames', () => {
       server.handler.onRequest = (each) => {
         // Every byte of the body is the low byte of the id. This is checked now, and again at the response if the frame
         // is kept.
-        const intact = (): boolean => each.bytes.subarray(8).every((byte) => byte === (each.correlationId & 0xff))
+        const intact = (): boolean =>
+          Buffer.alloc(each.bytes.length - 8, each.correlationId).equals(each.bytes.subarray(8))
         seen.push(intact())
         if (random.chance(0.3)) {
           each.respond([answerTo(each)])

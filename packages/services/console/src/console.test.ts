@@ -28,7 +28,7 @@ it('shows topics, groups and how far they are behind', async () => {
   expect(overview).toMatchObject({ brokers: 1, topics: 2, partitions: 3, groups: 1, problems: [], outage: null })
 })
 
-it('shows the old numbers and the reason when the brokers do not answer any more', async () => {
+it('shows the old numbers and the reason when the brokers do not answer any more', { tags: 'long' }, async () => {
   const server = await startKafka({ topics: ['orders'] })
   const base = await serveConsole(server.bootstrapServers)
   await get(`${base}/api/overview`)
@@ -115,7 +115,7 @@ it('describes its API', async () => {
   expect(Object.keys(api.components.schemas)).toEqual(expect.arrayContaining([...used].map(([, name]) => name)))
 })
 
-it('runs the demo, and leaves nothing behind', async () => {
+it('runs the demo, and leaves nothing behind', { tags: 'long' }, async () => {
   await using server = await startKafka()
   const base = await serveConsole(server.bootstrapServers)
   expect(await send('POST', `${base}/api/demo`, {})).toMatchObject({ status: 200 })

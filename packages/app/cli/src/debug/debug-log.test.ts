@@ -286,7 +286,7 @@ describe('ottla debug log', () => {
     expect(error).toBe(`batch at position ${bytes.length / 2}: Incorrect declared batch size, premature EOF reached`)
   })
 
-  it('prints every damaged file, or fails with a DebugLogError', async () => {
+  it('prints every damaged file, or fails with a DebugLogError', { tags: 'long' }, async () => {
     const numbers = seeded(3)
     let errors = 0
     const sources = ['3-transactions', '5-groups', '7-killed'].flatMap((name) =>

@@ -166,7 +166,7 @@ describe('a restore', () => {
     expect(await site.run(admin.groups.list())).toMatchObject([{ groupId: 'g' }, { type: 'share' }])
   })
 
-  it('has the tiered records of a topic, and tiers them again if the cluster can', async () => {
+  it('has the tiered records of a topic, and tiers them again if the cluster can', { tags: 'long' }, async () => {
     await loadOptionalParts()
     const tiering = {
       'remote.log.storage.system.enable': 'true',
@@ -194,7 +194,7 @@ describe('a restore', () => {
     expect(site.warnings[0]).toContain('this cluster has no tiered storage')
   })
 
-  it('warns about records that the retention will delete, and can keep them', async () => {
+  it('warns about records that the retention will delete, and can keep them', { tags: 'long' }, async () => {
     const site = await Site.start()
     await site.run(site.kafka.admin().topics.create({ name: 'orders', configs: { 'retention.ms': '5000' } }))
     await site.write('orders', ['a'])

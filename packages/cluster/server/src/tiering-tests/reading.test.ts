@@ -132,7 +132,7 @@ it.for([
   ['.log', 'has a changed length', flip(9)],
   ['.rsm-manifest', 'is missing', () => null],
   ['.rsm-manifest', 'is compressed', (bytes: Buffer) => Buffer.from(String(bytes).replace('n":false', 'n":true'))],
-] as const)('reports an error, and skips nothing, if %s %s', async ([suffix, , change]) => {
+] as const)('reports an error, and skips nothing, if %s %s', { tags: 'long' }, async ([suffix, , change]) => {
   const t = await TieredCluster.start()
   const written = await t.write(3)
   await t.allRemote()

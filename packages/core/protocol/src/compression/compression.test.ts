@@ -102,7 +102,9 @@ describe.each(CODECS)('$name', ({ codec }) => {
     expect(refused).toBeGreaterThanOrEqual(compressed.length - 5)
   })
 
-  it('throws only CompressionError for damaged bytes, never exceeds the limit, and uses little memory', () => {
+  it('throws only CompressionError for damaged bytes, never exceeds the limit, and uses little memory', {
+    tags: 'long',
+  }, () => {
     const originals = [words(40), words(900), noise(100), Buffer.alloc(5000)].map((bytes) => compress(codec, bytes))
     let refused = 0
     let most = 0

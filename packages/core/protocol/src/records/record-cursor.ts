@@ -297,7 +297,7 @@ export class RecordCursor {
   /**
    * Reads a record if all its numbers have one or two bytes, which is true for nearly all records. Otherwise it returns
    * false and changes nothing, and `readAnyRecord` reads the record. The code is written out with local variables
-   * because producing and consuming spend most time here: it takes 25 ns per record instead of 37. fuzz.test.ts
+   * because producing and consuming spend most time here: it takes 25 ns per record instead of 37. fuzz.long.test.ts
    * compares both functions with a slow and simple reader.
    */
   private readShortRecord(): boolean {

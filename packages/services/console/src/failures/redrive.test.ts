@@ -69,7 +69,9 @@ it('leaves out aborted transactions, and does not wait for an open one', async (
   expect(await valuesOf('orders.dlq')).toEqual(['open'])
 })
 
-it('decodes no failed record in the thread of the broker, and reads batches that are too large for one job', async () => {
+it('decodes no failed record in the thread of the broker, and reads batches that are too large for one job', {
+  tags: 'long',
+}, async () => {
   const { kafka, failures, redrive, valuesOf } = await setUp()
   const values = Array.from({ length: 40 }, (_, n) => String(n).padEnd(300_000, 'x'))
   const records = values.map((value) => ({ value, headers: FROM_ORDERS }))

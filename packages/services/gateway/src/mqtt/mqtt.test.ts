@@ -243,7 +243,7 @@ it('a flood of pings leaves turns for the rest of the process', async () => {
   await vi.waitUntil(() => device.got.length === 20_000, WAIT)
 })
 
-it('survives hostile bytes, and refuses a large packet before it arrives', async () => {
+it('survives hostile bytes, and refuses a large packet before it arrives', { tags: 'long' }, async () => {
   await using cluster = await startKafka({ topics: ['heat'] })
   const url = await gatewayOf(cluster, {})
   const large = new Probe(url)
@@ -287,7 +287,7 @@ it('at the limit of connections, a stranger makes room, and a device that has lo
   await expect(gatewayOf(cluster, { host: '0.0.0.0' })).rejects.toThrow('only on loopback')
 })
 
-it('takes a thousand devices of one user that connect at once', async () => {
+it('takes a thousand devices of one user that connect at once', { tags: 'long' }, async () => {
   await using cluster = await startKafka({ config: SECURED, topics: ['heat'] })
   const url = await gatewayOf(cluster, {}, { sasl: ALICE })
   const login = { username: 'alice', password: Buffer.from('secret') }

@@ -27,7 +27,7 @@ it('refuses numbers that are short to write, but have very many digits', async (
   expect(await post('1e-9999')).toEqual(refusal(400, 'scale of a decimal'))
 })
 
-it('refuses records that the defaults of a schema make huge', async () => {
+it('refuses records that the defaults of a schema make huge', { tags: 'long' }, async () => {
   const { url } = await setUp({ topics: ['a'], registry: true })
   const fields = [{ name: 'text', type: 'string', default: 'x'.repeat(200_000) }]
   const schema = JSON.stringify({ type: 'record', name: 'Large', fields })

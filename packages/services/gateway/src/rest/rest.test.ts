@@ -44,7 +44,7 @@ describe('version 2', () => {
     expect(wrong.json).toMatchObject({ error_code: 42_203 })
   })
 
-  it('skips no record while the registry refuses the caller', async () => {
+  it('skips no record while the registry refuses the caller', { tags: 'long' }, async () => {
     let status = 403
     await using registry = createServer((_, response) => {
       response.writeHead(status, { connection: 'close' }).end(JSON.stringify(status === 200 ? { schema: '"int"' } : {}))
@@ -103,7 +103,7 @@ describe('version 2', () => {
     expect((await read(base)).json).toMatchObject([{ offset: 0 }])
   })
 
-  it('answers a read while the group is in a rebalance', async () => {
+  it('answers a read while the group is in a rebalance', { tags: 'long' }, async () => {
     const { kafka, url } = await setUp({ topics: [{ name: 'a', partitions: 2 }] })
     const [stuck, joined] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const other = kafka.consumer({

@@ -127,7 +127,9 @@ it.each([
     await producer.send(topic, { value: await serde.serialize({ age: 36, email: one } as never, context) })
 })
 
-it('without the rules, a broker refuses only the records of topics that had a check, until it has them', async () => {
+it('without the rules, a broker refuses only the records of topics that had a check, until it has them', {
+  tags: 'long',
+}, async () => {
   await using cluster = await startKafka({ brokers: 3 })
   await using client = new Kafka({ brokers: cluster.brokers, logger: 'error' })
   await client
