@@ -20,6 +20,8 @@ export function writeSummary(
 
 ![How many times better Ottla is than Apache Kafka. The table below has the same numbers.](${basename(picture)})
 
+**These measurements use a single partition, and most of them disable Ottla's default flush.** With keyed records, many partitions and default settings, Ottla is currently slower than Apache Kafka.
+
 Ottla is ahead of Apache Kafka 4.4.0 in ${bars.filter(({ lead }) => lead > 1).length} of these ${rows.length} measurements, and behind in ${bars.filter(({ lead }) => lead < 1).length}. All are from one run on ${run.day}, on one machine with ${machine}, which the servers share with the client.
 Compare only the numbers in one row. We have not measured a larger machine, on which Apache Kafka can use more processors than [one broker of Ottla](design.md#4-speed).
 
