@@ -24,6 +24,12 @@ const NEVER_COPIED: ReadonlySet<string> = new Set([
   'upgrade',
 ])
 
+/**
+ * Security checks read these headers, so a client cannot remove them by naming them in `Connection`. Without `host`,
+ * for example, Node substitutes the upstream's address, and the request appears to be meant for loopback.
+ */
+const ALWAYS_END_TO_END = /^(?:host|origin|content-type|forwarded|x-forwarded-.*|sec-fetch-.*)$/
+
 /** The server that receives a forwarded request, over HTTP/1.1. */
 interface Upstream extends Pick<RequestOptions, 'agent' | 'ca' | 'createConnection'> {
   /** Only the scheme, host and port are used. */
@@ -108,8 +114,8 @@ export async function proxy(
   })
   try {
     outgoing.writeHead(response.status, response.headers)
-    // A client may wait for the headers before it sends the rest of its request.
-    if (!incoming.complete) flushHeaders(outgoing)
+    // A client may wait for the headers before it sends the rest of its request, and a stream may begin idle.
+    if (!incoming.complete || response.headers['content-length'] === undefined) flushHeaders(outgoing)
     process.getBuiltinModule('node:stream').pipeline(response.body, outgoing, () => {})
   } catch {
     outgoing.destroy()
@@ -172,9 +178,8 @@ function checkTransferCoding({ 'transfer-encoding': coding = 'chunked' }: Incomi
 
 /** Also drops HTTP/2's pseudo-headers, and the headers that `Connection` names. */
 function endToEnd(headers: IncomingHttpHeaders): IncomingHttpHeaders {
-  const hopByHop = new Set(headers.connection?.split(',').map((name) => name.trim().toLowerCase()))
-  // Node would substitute the upstream's address, and the request would appear to be meant for loopback.
-  hopByHop.delete('host')
+  const named = headers.connection?.split(',').map((name) => name.trim().toLowerCase())
+  const hopByHop = new Set(named?.filter((name) => !ALWAYS_END_TO_END.test(name)))
   const isCopied = (name: string): boolean => !NEVER_COPIED.has(name) && !hopByHop.has(name) && !name.startsWith(':')
   return Object.fromEntries(Object.entries(headers).filter(([name, value]) => value !== undefined && isCopied(name)))
 }

@@ -235,3 +235,17 @@ it('does not let a truncated response look complete', async () => {
   onTestFinished(() => session.destroy())
   await expect(text(session.request())).rejects.toThrow('NGHTTP2_INTERNAL_ERROR')
 })
+
+it('does not let Connection remove a header that security checks read', async () => {
+  const { port, seen } = await recordingProxy()
+  const kept = { origin: 'http://localhost', 'sec-fetch-site': 'same-site', 'x-forwarded-for': '10.0.0.1' }
+  await send(port, { version: '1.1', headers: Object.entries({ ...kept, connection: Object.keys(kept).join() }) })
+  expect(seen).toMatchObject([{ headers: kept }])
+})
+
+it('relays the headers of a stream before its first byte, and then the failure of the upstream', async () => {
+  const upstream = createServer((_, response) => response.flushHeaders())
+  const response = await fetch(`http://127.0.0.1:${await proxyTo(upstream)}`)
+  upstream.closeAllConnections()
+  await expect(response.text()).rejects.toThrow()
+})

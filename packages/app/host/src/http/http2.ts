@@ -25,9 +25,9 @@ export function addHttp2(
   firstBytesMs: number,
 ): () => void {
   const sockets = new Set<Socket>()
-  let second: Http2Server | undefined
-  const [first] = server.listeners(event) as [(socket: Socket) => void]
-  server.off(event, first).on(event, (socket: Socket) => {
+  let http2Server: Http2Server | undefined
+  const [serveHttp1] = server.listeners(event) as [(socket: Socket) => void]
+  server.off(event, serveHttp1).on(event, (socket: Socket) => {
     sockets.add(socket.once('close', () => sockets.delete(socket)).on('error', () => {}))
     const timer = setTimeout(() => socket.destroy(), firstBytesMs).unref()
     socket.on('readable', function choose() {
@@ -38,11 +38,11 @@ export function addHttp2(
       if (bytes.length < PREFACE.length) return void socket.destroy()
       socket.unshift(bytes)
       if (bytes.toString() === PREFACE) {
-        second ??= bridge(onRequest)
+        http2Server ??= bridge(onRequest)
         // An HTTP/1 server accepts half-open sockets, on which a session would never notice that its client has left.
         socket.allowHalfOpen = false
-        second.emit('connection', socket.setKeepAlive(true, PROBE_MS))
-      } else first.call(server, socket)
+        http2Server.emit('connection', socket.setKeepAlive(true, PROBE_MS))
+      } else serveHttp1.call(server, socket)
     })
   })
   return () => {
@@ -67,15 +67,15 @@ function bridge(onRequest: RequestListener): Http2Server {
 }
 
 async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, inner: Server): Promise<void> {
-  const [near, far] = duplexPair()
+  const [clientSide, serverSide] = duplexPair()
   const disconnect = (): void => {
-    near.destroy()
-    far.destroy()
+    clientSide.destroy()
+    serverSide.destroy()
   }
   // Node ends the body of a reset stream normally. `aborted` comes first, so the app never sees that end.
   stream.once('aborted', disconnect).once('close', disconnect)
-  far.once('close', () => far.writableFinished || near.destroy())
-  inner.emit('connection', Object.assign(far, { remoteAddress: stream.session?.socket.remoteAddress }))
+  serverSide.once('close', () => serverSide.writableFinished || clientSide.destroy())
+  inner.emit('connection', Object.assign(serverSide, { remoteAddress: stream.session?.socket.remoteAddress }))
   const request = {
     method: headers[':method'],
     path: headers[':path'],
@@ -83,7 +83,7 @@ async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, in
     body: stream.endAfterHeaders ? null : stream,
   }
   try {
-    await respond(await forward({ url: 'http://localhost', createConnection: () => near }, request), stream)
+    await respond(await forward({ url: 'http://localhost', createConnection: () => clientSide }, request), stream)
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
     stream.respond({ ':status': error.status }, { endStream: true })
@@ -95,10 +95,10 @@ async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, in
 async function respond({ status, headers, body }: UpstreamResponse, stream: ServerHttp2Stream): Promise<void> {
   stream.respond({ ...headers, ':status': status })
   // Some clients take each frame of this format as one row.
-  const isInLines = headers['content-type']?.includes('delimited') === true
+  const isLineDelimited = headers['content-type']?.includes('delimited') === true
   for await (const chunk of body as AsyncIterable<Buffer>) {
     for (let at = 0; at < chunk.length; ) {
-      const end = (isInLines && chunk.indexOf('\n', at) + 1) || chunk.length
+      const end = (isLineDelimited && chunk.indexOf('\n', at) + 1) || chunk.length
       await new Promise((resolve) => stream.write(chunk.subarray(at, end), resolve))
       at = end
     }

@@ -83,7 +83,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       ? createServer(limits, onRequest)
       : createSecureServer({ ...limits, handshakeTimeout: REQUEST_TIMEOUT_MS, ...protocols, ...options.tls }, onRequest)
   if (options.keepAlive === false) server.maxRequestsPerSocket = 1
-  const closeSecond =
+  const closeHttp2 =
     options.hasHttp2 === true
       ? addHttp2(server, options.tls === undefined ? 'connection' : 'secureConnection', onRequest, REQUEST_TIMEOUT_MS)
       : null
@@ -107,7 +107,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       new Promise((resolve) => {
         server.close(() => resolve())
         server.closeAllConnections()
-        closeSecond?.()
+        closeHttp2?.()
       }),
   }
 }

@@ -112,3 +112,11 @@ it('replaces the variables of a request', async () => {
     expect(await (await post(`${first.url}/${path}`, { ...body, sessionVariables })).text()).toContain(`["EU'; --"]`)
   expect((await post(`${first.url}/ksql`, { ksql, sessionVariables: { total: {} } })).status).toBe(400)
 })
+
+it('keeps the connection open after a 413, because a reset during the upload would discard the response', async () => {
+  const { sql } = await setUp()
+  const response = await post(`${sql.url}/ksql`, { ksql: ' '.repeat(2 * 1024 * 1024) })
+  expect([response.status, response.headers.get('connection')]).toEqual([413, 'keep-alive'])
+  await response.text()
+  for (const _ of [1, 2, 3]) await sql.execute('show streams')
+})

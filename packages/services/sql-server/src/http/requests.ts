@@ -52,8 +52,6 @@ export async function bodyOf<T>(
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T> {
   const timer = server.options.clock.schedule(server.limits.patienceMs, () => c.env.incoming.destroy())
-  // The rest of a body that is too large is never read, so the connection cannot be used again.
-  if (Number(c.req.header('content-length')) > MAX_BODY_BYTES) c.env.outgoing.setHeader('connection', 'close')
   const bytes = await readBody(c, MAX_BODY_BYTES).finally(() => timer.cancel())
   try {
     return checked(schema, JSON.parse(bytes.toString()))
