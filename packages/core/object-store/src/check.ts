@@ -21,3 +21,18 @@ export async function checkObjectStore(
     await store.delete(key)
   }
 }
+
+/** Some S3-compatible servers ignore `ifAbsent` and overwrite the object. Rejects with an `ObjectStoreError`. */
+export async function hasConditionalWrites(store: ObjectStore): Promise<boolean> {
+  const key = `ottla-check-${randomUUID()}`
+  await store.put(key, Buffer.from('first'))
+  try {
+    await store.put(key, Buffer.from('second'), { ifAbsent: true })
+    return false
+  } catch (error) {
+    if (error instanceof ObjectStoreError && error.code === 'exists') return true
+    throw error
+  } finally {
+    await store.delete(key)
+  }
+}

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '@ottla/base'
 import { SimBucket } from '@ottla/io-sim'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { conformance } from './conformance.test-support.ts'
-import { checkObjectStore, openObjectStore } from './index.ts'
+import { checkObjectStore, hasConditionalWrites, openObjectStore } from './index.ts'
 
 function newFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-store-'))
@@ -39,6 +39,16 @@ it('ends a call at its deadline', async () => {
   const put = store.put('a', { size: 1, read: () => new Promise(() => {}) })
   await expect(put).rejects.toMatchObject({ code: 'unavailable' })
   await expect(put).rejects.toThrow('within 50 ms')
+})
+
+it('detects a store that ignores the condition of a write', async () => {
+  const bucket = new SimBucket()
+  const store = bucket.connect({} as Clock)
+  expect(await hasConditionalWrites(store)).toBe(true)
+  const put = store.put.bind(store)
+  vi.spyOn(store, 'put').mockImplementation((key, body) => put(key, body))
+  expect(await hasConditionalWrites(store)).toBe(false)
+  expect(bucket.objects.size).toBe(0)
 })
 
 it('reports a path that is a file', async () => {

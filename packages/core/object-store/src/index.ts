@@ -1,3 +1,3 @@
-export { checkObjectStore } from './check.ts'
+export { checkObjectStore, hasConditionalWrites } from './check.ts'
 export { openObjectStore } from './open.ts'
 export type { ObjectStoreOptions } from './options.ts'

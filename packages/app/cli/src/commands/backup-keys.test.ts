@@ -99,6 +99,33 @@ it('an erasure from a restored cluster removes only that person from the backup 
   expect(await listKeys(backup, '--person', 'ben')).toHaveLength(1)
 })
 
+it('a restore after the loss of both key topics accepts writes for earlier persons', async () => {
+  const [production, spare, backup] = [await startCluster(), await startCluster(), scratchDir()]
+  await pay(production, 'ENCRYPT_PERSON', 'ada')
+  await output('backup', 'create', backup, '-b', production)
+  for (const name of [DEKS, '_ottla_person_keys']) await output('topic', 'delete', name, '--yes', '-b', production)
+  await pay(production, 'ENCRYPT_PERSON', 'ben')
+  await output('backup', 'create', backup, '-b', production)
+
+  const { err } = await run('backup', 'restore', backup, '-b', spare)
+  await pay(spare, 'ENCRYPT_PERSON', 'ada', 'ben')
+  expect(err).toMatch(/omits 2 encryption keys.*--key-generation 1/)
+  expect(await restoredCards(backup, 1, '--key-generation', '1')).toEqual(["ada's card"])
+})
+
+it('an erasure warns about an unknown person, and does not ban a person who returns', async () => {
+  const [broker, backup] = [await startCluster(), scratchDir()]
+  const erase = (id: string) =>
+    withRegistry(broker, (_, url) => run('erase', id, '--yes', '--backup', backup, '-b', broker, '-r', url))
+  await pay(broker, 'ENCRYPT_PERSON', 'ada')
+  await output('backup', 'create', backup, '-b', broker)
+  expect((await erase('Ada')).err).toContain('has no key of this person')
+  expect((await erase('ada')).err).not.toContain('Warning')
+  await pay(broker, 'ENCRYPT_PERSON', 'ada')
+  await output('backup', 'create', backup, '-b', broker)
+  expect(await restoredCards(backup, 2)).toEqual([null, "ada's card"])
+})
+
 it('mirror reverse does not discard keys that only the old source has', async () => {
   await using source = await startKafka()
   await using target = await startKafka()

@@ -14,7 +14,7 @@ import {
 import { type ObjectStore, ObjectStoreError } from '@ottla/base'
 import { nodeWorld } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
-import { checkObjectStore, openObjectStore } from '@ottla/object-store'
+import { checkObjectStore, hasConditionalWrites, openObjectStore } from '@ottla/object-store'
 import { personOf } from '@ottla/schema'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
@@ -157,9 +157,15 @@ export async function withStore<T>(
     }
     progress!.done = done
   }
+  const onWarning = (text: string): void => note(`Warning: ${text}.`)
   try {
     await checkObjectStore(store, { write })
-    return await work(store, { onProgress, onWarning: (text) => note(`Warning: ${text}.`) })
+    if (write && !(await hasConditionalWrites(store))) {
+      onWarning(
+        `${store.url} ignores conditional writes. Never let runs or erasures overlap: that can lose records and keys, or undo an erasure`,
+      )
+    }
+    return await work(store, { onProgress, onWarning })
   } catch (error) {
     return asCliError(error)
   } finally {

@@ -165,7 +165,12 @@ async function backupSteps(
   const steps: Step[] = []
   for (const url of urls) {
     const place = await withStore(url, false, (store) => Promise.resolve(store.url))
-    const run = (): Promise<unknown> => withStore(url, true, (store) => erasePersonFromBackup(kafka, store, owner))
+    const run = (): Promise<unknown> =>
+      withStore(url, true, async (store, { onWarning }) => {
+        const erased = await erasePersonFromBackup(kafka, store, owner)
+        if (erased === 0)
+          onWarning?.(`${place} has no key of this person. If you expected one, check the id and the URL`)
+      })
     steps.push({ kind: 'backup', place, action: "erase the person's keys", run, remains: PLAIN })
   }
   const [notes] = await rightsOfTopics(kafka.engine, [BACKUPS_TOPIC])

@@ -108,6 +108,18 @@ describe('a run', () => {
     },
   )
 
+  it('does not fall back to a lost key after its successor is deleted and compacted away', async () => {
+    const fixture = await backedUp()
+    fixture.recreate()
+    fixture.write('a', 'new')
+    await fixture.run()
+    fixture.write('a', null)
+    fixture.compact()
+    await fixture.run()
+    expect(await fixture.selected(3)).toEqual([])
+    expect(await fixture.selected(1, true)).toEqual(['old'])
+  })
+
   it('treats a soft deletion as the same key', async () => {
     const fixture = await backedUp('a', '{"encryptedKeyMaterial":"x","ts":1,"deleted":false}')
     const softDeleted = '{"encryptedKeyMaterial":"x","ts":2,"deleted":true}'

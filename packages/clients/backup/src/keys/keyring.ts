@@ -115,7 +115,12 @@ function markAbsent(keys: readonly SavedKey[], topics: readonly KeyTopic[]): Sav
     const isGap = saved.offset >= log.start && saved.offset < log.end && !log.offsets.has(saved.offset)
     return isGap ? 'deleted' : 'lost'
   }
-  return keys.map((saved) => ({ ...saved, state: stateOf(saved) }))
+  // A tombstone covers the lost keys of its slot too, even if compaction has removed it before this run.
+  const emptiedSlots = new Set(
+    keys.filter((saved) => saved.state === 'current' && stateOf(saved) === 'deleted').map(slotOf),
+  )
+  for (const record of liveRecords(topics)) emptiedSlots.delete(slotOf(record))
+  return keys.map((saved) => ({ ...saved, state: emptiedSlots.has(slotOf(saved)) ? 'deleted' : stateOf(saved) }))
 }
 
 /** Returns the next generation without the matching keys. Their fingerprints stop later runs from copying them. */
@@ -134,6 +139,10 @@ export function withoutKeys(
   }
 }
 
+export function wasCurrentAt({ spans }: SavedKey, generation: number): boolean {
+  return spans.some(({ first, last }) => first <= generation && generation <= last)
+}
+
 /**
  * Picks one key per slot: the one that the cluster had at `generation`, or else most recently before it, or else
  * soonest after it. A deleted key qualifies only with `undelete`, and only if the cluster had it at `generation`.
@@ -143,8 +152,7 @@ export function selectKeys(keyring: Keyring, generation: number, undelete: boole
     spans.findLast(({ first }) => first <= generation)?.first ?? -spans[0]!.first
   const selected = new Map<string, SavedKey>()
   for (const key of keyring.keys) {
-    const wasCurrent = key.spans.some(({ first, last }) => first <= generation && generation <= last)
-    if (key.state === 'deleted' && !(undelete && wasCurrent)) continue
+    if (key.state === 'deleted' && !(undelete && wasCurrentAt(key, generation))) continue
     const rival = selected.get(slotOf(key))
     if (rival === undefined || rankOf(key) > rankOf(rival)) selected.set(slotOf(key), key)
   }

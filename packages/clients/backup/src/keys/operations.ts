@@ -89,12 +89,14 @@ export async function eraseBackupKeys(
  * the id, and `topic` is the registry's person key topic. An id can mean someone else elsewhere, so the cluster must
  * be the source of the backup or have been restored from that source. Rejects with a BackupError, an ObjectStoreError
  * or a KafkaError. The keys may then still exist, and the call can be repeated.
+ *
+ * Resolves to the number of the person's keys that the backup held when the call began.
  */
 export async function erasePersonFromBackup(
   kafka: Kafka,
   store: ObjectStore,
   { topic, person }: { readonly topic: string; readonly person: string },
-): Promise<void> {
+): Promise<number> {
   const { clock, cryptography } = kafka.engine.world
   const archive = new Archive(store, clock)
   const keyring = await openKeyring(archive)
@@ -103,12 +105,9 @@ export async function erasePersonFromBackup(
       `${archive.url} is a backup of the cluster ${keyring.clusterId}. Connect to that cluster, or use: ottla backup erase-key`,
     )
   }
-  await erase(
-    archive,
-    keyring,
-    (saved) => saved.topic === topic && propertiesOf(saved.key)['person'] === person,
-    cryptography,
-  )
+  const matches = (saved: SavedKey): boolean => saved.topic === topic && propertiesOf(saved.key)['person'] === person
+  await erase(archive, keyring, matches, cryptography)
+  return keyring.keys.filter(matches).length
 }
 
 /** Writes a generation even if no key matches, which forces a concurrent run to read the cluster again. */

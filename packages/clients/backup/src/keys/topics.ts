@@ -6,8 +6,10 @@ import { recordsOf } from '../transactions.ts'
 import { nameOf } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
+export const DATA_KEY_TOPIC = '_dek_registry_keys'
+export const PERSON_KEY_TOPIC = '_ottla_person_keys'
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
-const DEFAULT_NAMES = ['_dek_registry_keys', '_ottla_person_keys']
+const DEFAULT_NAMES = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
 
 export const isKeyTopic = (name: string): boolean => DEFAULT_NAMES.some((prefix) => name.startsWith(prefix))
 

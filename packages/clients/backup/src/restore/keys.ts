@@ -1,9 +1,9 @@
 /** Chooses the encryption keys of a restore, and writes them to the target. */
 import type { Kafka } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
-import { BackupError, type KeyRecord, type Keyring, type TopicSettings } from '../format.ts'
-import { describeKeys, identityOf, selectKeys } from '../keys/keyring.ts'
-import { readClusterKeys } from '../keys/topics.ts'
+import { BackupError, type KeyRecord, type Keyring, type SavedKey, type TopicSettings } from '../format.ts'
+import { describeKeys, identityOf, propertiesOf, selectKeys, wasCurrentAt } from '../keys/keyring.ts'
+import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, readClusterKeys } from '../keys/topics.ts'
 import { PartitionRestore } from './partition-restore.ts'
 import { listed } from './target.ts'
 
@@ -29,19 +29,20 @@ export function planKeys(
   if (!Number.isInteger(generation) || generation < 1 || generation > keyring.generation) {
     throw new BackupError(`--key-generation must be between 1 and ${keyring.generation}. See: ottla backup keys`)
   }
-  const keys = selectKeys(keyring, generation, requested !== undefined)
+  const keys = withoutOrphans(selectKeys(keyring, generation, requested !== undefined), keyring, generation)
   const selected = new Set(keys)
   const omitted = keyring.keys.filter((key) => !selected.has(key) && key.spans[0]!.first <= after)
   if (omitted.length > 0) {
     const generations = [...new Set(omitted.map(({ spans }) => String(spans.at(-1)!.last)))]
     warn(
-      `this restore omits ${describeKeys(omitted)}, deleted in the source or in conflict with another key of the same name. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${listed(generations)}`,
+      `this restore omits ${describeKeys(omitted)}, deleted in the source, in conflict with another key of the same name, or wrapped by such a key. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${listed(generations)}`,
     )
   }
-  const undeleted = keys.filter(({ state }) => state === 'deleted')
-  if (undeleted.length > 0) {
+  // An erasure leaves no tombstone for a key that the source had already lost.
+  const recovered = keys.filter(({ state }) => state !== 'current')
+  if (recovered.length > 0) {
     warn(
-      `this restore brings back ${describeKeys(undeleted)} that the source deleted. Repeat any erasure that was made without --backup`,
+      `this restore brings back ${describeKeys(recovered)} that the source deleted or lost. Repeat any erasure that was made without --backup`,
     )
   }
   return keyring.topics.map((topic) => {
@@ -53,6 +54,29 @@ export function planKeys(
     // A key topic that was recreated with the cluster's defaults would let the restored keys expire.
     const { 'remote.storage.enable': _, ...configs } = topic.configs
     return { ...topic, configs: { ...configs, 'cleanup.policy': 'compact' }, partitions }
+  })
+}
+
+/**
+ * Drops the person keys that were lost before `generation` and whose data key is not restored. They could decrypt
+ * nothing, and would make every write for their persons fail, although the source accepted such writes.
+ */
+function withoutOrphans(selected: readonly SavedKey[], keyring: Keyring, generation: number): SavedKey[] {
+  const scopeOf = ({ topic, key }: SavedKey): string => {
+    const { kekName, subject } = propertiesOf(key)
+    return JSON.stringify([topic.replace(PERSON_KEY_TOPIC, DATA_KEY_TOPIC), kekName, subject])
+  }
+  const restored = new Set(selected)
+  // Version 1 of a subject's data key wraps its person keys.
+  const wrappingKeys = Map.groupBy(
+    keyring.keys.filter(({ topic, key }) => topic.startsWith(DATA_KEY_TOPIC) && propertiesOf(key)['version'] === 1),
+    scopeOf,
+  )
+  return selected.filter((key) => {
+    const created = key.spans[0]!.first
+    if (!key.topic.startsWith(PERSON_KEY_TOPIC) || created > generation || wasCurrentAt(key, generation)) return true
+    const candidates = wrappingKeys.get(scopeOf(key))?.filter((dataKey) => wasCurrentAt(dataKey, created)) ?? []
+    return candidates.length === 0 || candidates.some((dataKey) => restored.has(dataKey))
   })
 }
 

@@ -117,7 +117,7 @@ async function finishRestore(
       '--key-generation has no effect, because the keys of this cluster are already restored. Use an empty cluster',
     )
   }
-  // Some topics that are gone since then must not look restored.
+  // Topics that have been deleted since must not be reported as restored.
   if (wasComplete) await checkComplete(kafka, point)
   await makeWritable(kafka, marks)
   return { atMs: point.atMs, topics: marks.size, wasComplete }

@@ -203,6 +203,8 @@ export async function kekOf(
 function personKeyOf({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: Dek): PersonKey {
   const key = decrypt(dek.key, Buffer.from(encryptedKeyMaterial, 'base64'))
   if (key?.length !== 32)
-    throw new SchemaError('the key of the person was not wrapped with the data key of this subject')
+    throw new SchemaError(
+      'the key of the person was not wrapped with the data key of this subject. Recover the original data key from a backup, or give up the old fields with: ottla erase ID --keys-only',
+    )
   return { id: Buffer.from(keyId!, 'hex'), key }
 }

@@ -10,7 +10,7 @@ const BEN = `${tombstone('ben')}secret-b`
 
 const holds = (site: Site, text: string): boolean =>
   [...site.bucket.objects.values()].some((bytes) => bytes.includes(text))
-const eraseAnna = (site: Site, kafka: Kafka = site.kafka): Promise<void> =>
+const eraseAnna = (site: Site, kafka: Kafka = site.kafka): Promise<number> =>
   erasePersonFromBackup(kafka, site.store, { topic: KEYS, person: 'anna' })
 
 async function withKeys(properties = {}): Promise<Site> {
@@ -102,6 +102,7 @@ it('the keys of a deleted topic are restored into a compacted topic', async () =
   await site.backUp({ exclude: '_.*' })
   const kafka = await site.restored()
   expect(await site.read(kafka, KEYS)).toEqual([`0:${ANNA}`, `1:${BEN}`])
+  expect(site.warnings.at(-1)).toContain('brings back 2 encryption keys')
   const configs = await site.run(
     kafka.admin().configs.describe({ type: 'topic', name: KEYS }, { keys: ['cleanup.policy'] }),
   )
