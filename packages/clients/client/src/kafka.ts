@@ -64,7 +64,7 @@ export class Kafka {
       registry === undefined
         ? {}
         : { registry: { ...registryConnection(registry, tls), sendDeadLetter, clock: chosen.clock } }
-    this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas }, chosen)
+    this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas, isPlaintext: tls === false }, chosen)
   }
 
   /**

@@ -1,6 +1,6 @@
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
-import { Kafka } from './index.ts'
+import { Kafka, string, topic } from './index.ts'
 import { Kafka as KafkaJs } from './kafkajs.ts'
 
 const brokers = ['127.0.0.1:1']
@@ -12,6 +12,7 @@ const noop = (): void => {}
 
 const CALLS = {
   client: (options) => new Kafka({ brokers, ...options }),
+  connect: (options) => new Kafka({ brokers, callTimeoutMs: 1000, logger: 'error', ...options }).admin().topics.list(),
   producer: (options) => kafka.producer(options),
   send: (options) => kafka.producer({ deliveryTimeoutMs: 1 }).send('a', { value: 'a' }, options),
   consumer: (options) => kafka.consumer(options),
@@ -46,6 +47,8 @@ it.each<[keyof typeof CALLS, object, string]>([
   ['client', { registry: { url: 'https://a', tls: { serverName: 'a' } } }, 'Did you mean servername?'],
   ['client', { logger: { info: noop, child: noop } }, 'need an adapter'],
   ['client', { requestTimeoutMs: Number.NaN }, 'received NaN'],
+  ['client', { brokers: ['a:1, SASL_SSL://b:1'], sasl: plain }, 'TLS is not enabled'],
+  ['connect', { brokers: () => ['SSL://127.0.0.1:1'] }, 'TLS is not enabled'],
   ['producer', { linger: 1 }, 'Did you mean lingerMs?'],
   ['producer', { 'enable.idempotence': true }, 'Did you mean idempotent?'],
   ['producer', { acks: -1 }, "must be one of 'all', 1, 0"],
@@ -64,6 +67,7 @@ it.each<[keyof typeof CALLS, object, string]>([
   ['topic', { numPartitions: 3 }, 'Did you mean partitions?'],
   ['acl', { permissionType: 'deny' }, 'Did you mean permission?'],
   ['aclFilter', { principle: 'User:a' }, 'Did you mean principal?'],
+  ['aclFilter', { principal: undefined }, '`principal` is undefined'],
 ])('%s refuses %o', async (call, options, message) => {
   const result = Promise.resolve(options).then<unknown>(CALLS[call])
   await expect(result).rejects.toThrow(message)
@@ -75,6 +79,52 @@ it.each<[keyof typeof CALLS, object, string]>([
 
 it('treats an undefined option as absent', () => {
   expect(() => CALLS.producer({ lingerMs: undefined, other: undefined })).not.toThrow()
+})
+
+it('treats an undefined TLS option as absent', async () => {
+  await expect(CALLS.connect({ callTimeoutMs: 200, tls: { checkServerIdentity: undefined } })).rejects.toMatchObject({
+    name: 'KafkaError',
+  })
+})
+
+it('refuses an unknown option that is a getter of a class', () => {
+  class Config {
+    readonly brokers = brokers
+    get ssl(): boolean {
+      return this.brokers.length > 0
+    }
+  }
+  expect(() => new Kafka(new Config())).toThrow('Did you mean tls?')
+})
+
+it('applies the defaults of an ACL to undefined fields', async () => {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+  }
+  await using cluster = await startKafka({ config })
+  await using client = new Kafka({ brokers: cluster.brokers })
+  const absent: object = { pattern: undefined, host: undefined, permission: undefined }
+  const acl = { resource: 'topic', name: 'a', principal: 'User:a', operation: 'read', ...absent } as const
+  expect(await client.admin().acls.create(acl)).toMatchObject([{ pattern: 'literal', host: '*', permission: 'allow' }])
+})
+
+it('accepts a listener name that agrees with `tls`', async () => {
+  await expect(CALLS.client({ brokers: ['SASL_SSL://a:1'], tls: true }).close()).resolves.toBeUndefined()
+  await expect(CALLS.client({ brokers: ['PLAINTEXT://ssl:1'] }).close()).resolves.toBeUndefined()
+})
+
+it('a typed topic does not ignore a misplaced serde or setting', () => {
+  const define = (serdes: object) => () => topic('a', serdes)
+  expect(define({ valueSerde: string() })).toThrow('Did you mean value?')
+  expect(define(string())).toThrow('Did you mean value?')
+  expect(define({ configs: { 'retention.ms': -1 } })).toThrow('no option `configs`')
+  expect(topic('b', topic('a')).name).toBe('b')
+})
+
+it('the KafkaJS replacement does not connect to a TLS address in plaintext', async () => {
+  const client = new KafkaJs({ brokers: ['SASL_SSL://127.0.0.1:1'], logLevel: 0, retry: { retries: 0 } })
+  await expect(client.admin().connect()).rejects.toThrow('TLS is not enabled')
 })
 
 it('checks the options of every admin call', async () => {
@@ -90,12 +140,15 @@ it('checks the options of every admin call', async () => {
   }
 })
 
-it.each<object>([{ tls: true }, { tls: {}, ssl: false }, { SSL: true }, { 'security.protocol': 'sasl_ssl' }])(
-  'the KafkaJS replacement does not connect in plaintext with %o',
-  (config) => {
-    expect(() => new KafkaJs({ brokers, ...config })).toThrow('Did you mean ssl?')
-  },
-)
+it.each<object>([
+  { tls: true },
+  { tls: {}, ssl: false },
+  { SSL: true },
+  { 'security.protocol': 'sasl_ssl' },
+  { sasl: { ...plain, ssl: true } },
+])('the KafkaJS replacement does not connect in plaintext with %o', (config) => {
+  expect(() => new KafkaJs({ brokers, ...config })).toThrow('Did you mean ssl?')
+})
 
 it('the KafkaJS replacement accepts what KafkaJS ignores', async () => {
   await using cluster = await startKafka()
@@ -103,6 +156,8 @@ it('the KafkaJS replacement accepts what KafkaJS ignores', async () => {
     { sasl: null, ssl: null },
     { sasl: false, ssl: '' },
     { other: 1, tls: false },
+    { requestTimeout: '5000', connectionTimeout: '5000' },
+    { sslEnabled: 'false', useTls: '0' },
     { ssl: false, sslCa: 'a' },
   ]
   for (const config of configs) {

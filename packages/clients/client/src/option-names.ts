@@ -26,7 +26,7 @@ const TIMESTAMP: OptionRule = {
   accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
 }
 
-export const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
+export const CLIENT_OPTIONS: OptionRules<KafkaOptions & Omit<EngineOptions, 'isPlaintext'>> = {
   brokers: {
     ...required(anyOf(arrayOf(option.string), option.function)),
     expected: "an array such as ['localhost:9092'], or a function that returns one",

@@ -1,6 +1,13 @@
 /** Typed topics. A typed topic has the serdes of its keys and values. Producers and consumers can use the same one. */
 
-import { parseJson, type RegistryConnection, refuseChangedByJson, stringifyJson } from '@ottla/base'
+import {
+  assertOptions,
+  option,
+  parseJson,
+  type RegistryConnection,
+  refuseChangedByJson,
+  stringifyJson,
+} from '@ottla/base'
 import type { RecordHeaders } from './consumer/record.ts'
 
 /** The result of a serializer. Strings are encoded as UTF-8. */
@@ -53,17 +60,29 @@ export interface TypedTopic<K, V, KeyInput = K, ValueInput = V> extends Topic<K,
   readonly '~input': (key: KeyInput, value: ValueInput) => void
 }
 
+/** `topic` checks the serdes itself, to give more specific advice. */
+const SERDE = { expected: 'a serde', accepts: () => true }
+/** An ignored serde would skip the validation and encryption of its schema. */
+const TOPIC_OPTIONS = {
+  key: option.knownAs(SERDE, 'key*'),
+  value: option.knownAs(SERDE, 'value*', 'schema', 'serde', 'serialize', 'deserialize'),
+  // Another typed topic can supply the serdes.
+  name: option.internal,
+}
+
 /**
  * Defines a topic and the serdes of its records:
  *
  *     const orders = topic('orders', { key: string(), value: json<Order>() })
  *
- * Without serdes, keys and values are bytes. Throws a TypeError if `key` or `value` is not a serde.
+ * Without serdes, keys and values are bytes. Throws a TypeError for an unknown option, or if `key` or `value` is not
+ * a serde.
  */
 export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
   name: string,
   form: { readonly key?: Serde<K> & Takes<KeyInput>; readonly value?: Serde<V> & Takes<ValueInput> } = {},
 ): TypedTopic<K, V, KeyInput, ValueInput> {
+  assertOptions(`the topic "${name}"`, form, TOPIC_OPTIONS)
   for (const part of ['key', 'value'] as const) {
     const serde: Partial<Serde<unknown>> = form[part] ?? bytes()
     if (serde.serialize !== undefined || serde.deserialize !== undefined) continue

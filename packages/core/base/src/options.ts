@@ -67,8 +67,8 @@ export const option: RuleBuilders = {
 export function optionsProblem(owner: string, options: unknown, rules: Rules): string | null {
   if (!option.object.accepts(options)) return `${owner} needs an object with options, but received ${kindOf(options)}`
   const given = options as Readonly<Record<string, unknown>>
-  for (const name in given) {
-    if (given[name] === undefined || Object.hasOwn(rules, name)) continue
+  for (const name of propertyNames(given)) {
+    if (Object.hasOwn(rules, name) || given[name] === undefined) continue
     return `${owner} has no option \`${name}\`. ${adviceFor(name, rules)}`
   }
   for (const [name, rule] of Object.entries(rules)) {
@@ -83,6 +83,16 @@ export function optionsProblem(owner: string, options: unknown, rules: Rules): s
 export function assertOptions<Options>(owner: string, options: Options, rules: OptionRules<NoInfer<Options>>): void {
   const problem = optionsProblem(owner, options, rules)
   if (problem !== null) throw new TypeError(problem)
+}
+
+/** The enumerable properties, and the getters of a configuration class, which `for...in` would skip. */
+function propertyNames(object: object | null): string[] {
+  if (object === null || object === Object.prototype) return []
+  const own = Object.entries(Object.getOwnPropertyDescriptors(object))
+    // An object from another realm, such as a Jest test, has a different `Object.prototype`.
+    .filter(([name, property]) => property.enumerable === true || ('get' in property && name !== '__proto__'))
+    .map(([name]) => name)
+  return [...own, ...propertyNames(Object.getPrototypeOf(object) as object | null)]
 }
 
 function adviceFor(unknown: string, rules: Rules): string {

@@ -71,8 +71,10 @@ export class NodeNetwork implements Network {
     const { host, port } = address
     // Certificates contain names of machines. For an IP address there is no name to check.
     const name = net.isIP(host) === 0 ? { servername: host } : {}
+    // An undefined option would override the server name, and Node's own defaults.
+    const defined = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
     return new Promise((resolve, reject) => {
-      const socket = tls.connect({ host, port, ...name, ...options })
+      const socket = tls.connect({ host, port, ...name, ...defined })
       const fail = (error: NodeJS.ErrnoException): void => {
         socket.destroy()
         reject(tlsError(address, error))

@@ -8,6 +8,7 @@ import {
 import { checkOptions } from '../check-options.ts'
 import { anyBroker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { KafkaError } from '../errors.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, many, type OneOrMany, Outcomes } from './partial.ts'
 
@@ -88,7 +89,14 @@ export class Acls {
   async create(acls: OneOrMany<NewAcl>, options: AdminCallOptions = {}): Promise<Acl[]> {
     checkOptions('`acls.create`', options, CALL_OPTIONS)
     for (const acl of many(acls)) checkOptions('an ACL', acl, ACL_FIELDS)
-    const wanted = many(acls).map((acl): Acl => ({ pattern: 'literal', host: '*', permission: 'allow', ...acl }))
+    const wanted = many(acls).map(
+      ({ pattern = 'literal', host = '*', permission = 'allow', ...acl }): Acl => ({
+        pattern,
+        host,
+        permission,
+        ...acl,
+      }),
+    )
     const type = CreateAclsRequestType
     const body = type.create({
       creations: wanted.map((acl) => ({
@@ -116,6 +124,14 @@ export class Acls {
    */
   async delete(filter: Partial<Acl>, options: AdminCallOptions = {}): Promise<Acl[]> {
     checkOptions('`acls.delete`', options, CALL_OPTIONS)
+    // A variable that is undefined by mistake must not widen the deletion.
+    for (const [field, value] of Object.entries<unknown>(filter)) {
+      if (value !== undefined) continue
+      throw new KafkaError(
+        'INVALID_ARGUMENT',
+        `\`${field}\` is undefined in the ACL filter. To match any value, omit it.`,
+      )
+    }
     const type = DeleteAclsRequestType
     const body = type.create({ filters: [filterOf(filter)] })
     const response = await this.#engine.call(type, body, controller, {

@@ -65,7 +65,7 @@ export class Engine {
   constructor(options: EngineOptions, world: ClientWorld) {
     this.options = options
     this.world = world
-    if (typeof options.brokers !== 'function') this.#bootstrap = addressesOf(options.brokers)
+    if (typeof options.brokers !== 'function') this.#bootstrap = addressesOf(options.brokers, options)
     this.#channels = new Channels(options, world)
     // A record gets its timestamp before the first connection.
     for (const address of this.#bootstrap) world.clock.follow?.(address)
@@ -327,8 +327,10 @@ export class Engine {
     const known = [...this.metadata.brokers.values()].map((info) => this.channel(info, lane))
     const usable = known.filter((channel) => !channel.failing)
     if (usable.some(({ failures }) => failures === 0)) return this.#channels.best(usable)
-    if (typeof this.options.brokers === 'function')
-      this.#bootstrap = addressesOf(await this.deadline(undefined).within(Promise.resolve(this.options.brokers())))
+    if (typeof this.options.brokers === 'function') {
+      const brokers = await this.deadline(undefined).within(Promise.resolve(this.options.brokers()))
+      this.#bootstrap = addressesOf(brokers, this.options)
+    }
     const first = this.#bootstrap.map((address) => this.channel(address, lane))
     const ready = [...usable, ...first.filter((channel) => !channel.failing)]
     return this.#channels.best(ready.length > 0 ? ready : first)
@@ -402,7 +404,7 @@ function topicOf(to: Destination): { topic?: string; partition?: number } {
   return to.kind === 'leader' ? { topic: to.topic, partition: to.partition } : {}
 }
 
-function addressesOf(brokers: readonly string[]): Address[] {
+function addressesOf(brokers: readonly string[], { isPlaintext }: EngineOptions): Address[] {
   if (!Array.isArray(brokers as unknown)) {
     const message = `\`brokers\` must be an array such as ['localhost:9092'], but has the type ${typeof brokers}`
     throw new KafkaError('INVALID_ARGUMENT', message)
@@ -410,5 +412,13 @@ function addressesOf(brokers: readonly string[]): Address[] {
   if (brokers.length === 0) {
     throw new KafkaError('INVALID_ARGUMENT', '`brokers` is empty. Name at least one, for example localhost:9092.')
   }
-  return brokers.flatMap((text) => text.split(',')).map(parseAddress)
+  const addresses = brokers.flatMap((text) => text.split(','))
+  const tlsAddress = addresses.find((text) => /(?:\b|_)(?:SSL|TLS):\/\//.test(text))
+  if (isPlaintext === true && tlsAddress !== undefined) {
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      `"${tlsAddress}" names a TLS listener, but TLS is not enabled. Set \`tls\` (\`ssl\` in KafkaJS, security.protocol in client properties).`,
+    )
+  }
+  return addresses.map(parseAddress)
 }

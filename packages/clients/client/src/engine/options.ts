@@ -30,6 +30,8 @@ export interface ConnectionOptions {
 export interface EngineOptions extends ConnectionOptions {
   /** See `ChannelOptions.authenticate` of `@ottla/net`. */
   readonly authenticate?: (connection: PeerConnection) => Promise<number>
+  /** True if connections have no TLS. Bootstrap addresses such as `SASL_SSL://host:9093` are then refused. */
+  readonly isPlaintext?: boolean
   /** Serdes get it in their context. */
   readonly registry?: RegistryConnection
   /** Called after each response of a broker, and after each request that has timed out. */

@@ -7,6 +7,7 @@ import { Engine } from '../engine/engine.ts'
 import { nodeWorld } from '../node-world.ts'
 import type { ClientWorld } from '../world.ts'
 import { type ChannelHooks, KafkaJsChannel } from './channel.ts'
+import { isPlaintext } from './check-tls.ts'
 import { kafkaJsError } from './convert-error.ts'
 import { KafkaJSConnectionError, KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
 import { Events } from './events.ts'
@@ -63,7 +64,7 @@ export class Client<Names extends CommonEvents> {
     this.logger = logger.namespace(role[0]!.toUpperCase() + role.slice(1))
     this.events = new Events(role, events, this.world.clock, this.logger)
     this.retry = retryOf(config.retry, options.retry)
-    this.callTimeoutMs = totalTimeMs(this.retry, config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS)
+    this.callTimeoutMs = totalTimeMs(this.retry, requestTimeoutOf(config))
   }
 
   get isConnected(): boolean {
@@ -138,11 +139,12 @@ export class Client<Names extends CommonEvents> {
     }
     const options = {
       brokers: typeof brokers === 'function' ? () => askFor(brokers) : checked(brokers),
+      isPlaintext: isPlaintext(config),
       tracing,
       openChannel: (own: ChannelOptions) => new KafkaJsChannel(own, hooks),
       clientId,
-      connectTimeoutMs: connectionTimeout,
-      requestTimeoutMs: config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS,
+      connectTimeoutMs: Number(connectionTimeout),
+      requestTimeoutMs: requestTimeoutOf(config),
       callTimeoutMs: this.callTimeoutMs,
       onExchange: (exchange: Exchange) => this.#report(exchange, clientId),
       ...(metadataMaxAge === undefined ? {} : { metadataMaxAgeMs: metadataMaxAge }),
@@ -178,6 +180,11 @@ export class Client<Names extends CommonEvents> {
 const DEFAULT_CONNECT_TIMEOUT_MS = 1000
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const API_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ApiKey).map(([name, key]) => [key, name]))
+
+/** The value may be a string from the environment. */
+function requestTimeoutOf(config: KafkaConfig): number {
+  return Number(config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS)
+}
 
 function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {
   if (given !== undefined) return given

@@ -29,9 +29,9 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
     world: { ...world, network: toBrokers!.network },
   })
   const connect = async (link: MirrorLink): Promise<Kafka> => {
-    const { tls, ...rest } = await sourceOptions(link, options.config)
-    const secure = typeof tls === 'object' ? new NodeNetwork({ tls }) : network
-    return new Kafka({ ...common, ...rest, world: { ...world, network: secure } })
+    const source = await sourceOptions(link, options.config)
+    const secure = typeof source.tls === 'object' ? new NodeNetwork({ tls: source.tls }) : network
+    return new Kafka({ ...common, ...source, world: { ...world, network: secure } })
   }
   const mirrors = new BrokerMirrors({ broker, logger, local, connect })
   return {
