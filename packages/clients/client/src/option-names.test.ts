@@ -1,5 +1,6 @@
+import { NodeClock } from '@ottla/io-node'
 import { startKafka } from '@ottla/testing'
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { Kafka, string, topic } from './index.ts'
 import { Kafka as KafkaJs } from './kafkajs.ts'
 
@@ -156,7 +157,6 @@ it('the KafkaJS replacement accepts what KafkaJS ignores', async () => {
     { sasl: null, ssl: null },
     { sasl: false, ssl: '' },
     { other: 1, tls: false },
-    { requestTimeout: '5000', connectionTimeout: '5000' },
     { sslEnabled: 'false', useTls: '0' },
     { ssl: false, sslCa: 'a' },
   ]
@@ -165,4 +165,19 @@ it('the KafkaJS replacement accepts what KafkaJS ignores', async () => {
     expect(await client.listTopics()).toEqual([])
     await client.disconnect()
   }
+})
+
+it('the KafkaJS replacement accepts numbers from the environment', async () => {
+  await using cluster = await startKafka()
+  const schedule = vi.spyOn(NodeClock.prototype, 'schedule')
+  onTestFinished(() => schedule.mockRestore())
+  const timeouts: object = { requestTimeout: '20000', connectionTimeout: '20000' }
+  const client = new KafkaJs({ brokers: cluster.brokers, logLevel: 0, ...timeouts }).admin()
+  await client.connect()
+  // Added to the current time, a string would make a request time out at once.
+  expect.soft(schedule.mock.calls.filter(([delayMs]) => !Number.isFinite(delayMs))).toEqual([])
+  const topics = [{ topic: 'a', numPartitions: '3', replicationFactor: '1' }]
+  await client.createTopics({ topics, validateOnly: null } as never)
+  expect(await client.fetchTopicOffsets('a')).toHaveLength(3)
+  await client.disconnect()
 })

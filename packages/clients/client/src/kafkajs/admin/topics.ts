@@ -34,10 +34,12 @@ export async function listTopics(engine: Engine): Promise<string[]> {
 }
 
 export async function createTopics(engine: Engine, options: Options<'createTopics'>): Promise<boolean> {
-  const { topics, validateOnly = false, waitForLeaders = true, timeout = DEFAULT_TIMEOUT_MS } = options
+  const { topics, validateOnly, waitForLeaders = true, timeout = DEFAULT_TIMEOUT_MS } = options
   checkTopics(topics)
   for (const { topic, configEntries } of topics) checkConfigEntries(topic, configEntries)
-  const { failed } = await partial(new Topics(engine).create(topics.map(newTopic), { validateOnly }))
+  const { failed } = await partial(
+    new Topics(engine).create(topics.map(newTopic), { validateOnly: Boolean(validateOnly) }),
+  )
   const errors = [...failed].map(([topic, error]) => {
     return new KafkaJSCreateTopicError(protocolError(error.errorCode, error), topic)
   })
@@ -55,8 +57,9 @@ function newTopic({ topic, numPartitions, replicationFactor, replicaAssignment, 
   for (const { partition, replicas } of replicaAssignment ?? []) assignments[partition] = replicas
   return {
     name: topic,
-    ...(numPartitions === undefined ? {} : { partitions: numPartitions }),
-    ...(replicationFactor === undefined ? {} : { replicationFactor }),
+    // The counts may be strings from the environment.
+    ...(numPartitions === undefined ? {} : { partitions: Number(numPartitions ?? -1) }),
+    ...(replicationFactor === undefined ? {} : { replicationFactor: Number(replicationFactor ?? -1) }),
     ...(assignments.length === 0 ? {} : { assignments }),
     configs: Object.fromEntries((configEntries ?? []).map(({ name, value }) => [name, value])),
   }
