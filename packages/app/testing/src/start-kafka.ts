@@ -12,6 +12,7 @@ import {
   silentLogger,
 } from '@ottla/base'
 import type { ConsumerRecord, Topic } from '@ottla/client'
+import { resolveOwnReferences } from '@ottla/io-node/config-providers'
 import { createTopics, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
 import { ClusterClock, type TestClock } from './clock.ts'
 import { keepTicksReal } from './fake-ticks.ts'
@@ -143,7 +144,11 @@ export async function startKafka(options: StartKafkaOptions = {}): Promise<Runni
   if (typeof mqtt === 'object') assertOptions('`mqtt`', mqtt, { routes: option.arrayOf(option.string) })
   if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
-  const run = new Run(new TestCluster({ brokers, properties: new ClusterProperties(brokers, config), port, loggerOf }))
+  const strings = Object.entries(config).filter((entry): entry is [string, string] => typeof entry[1] === 'string')
+  const resolved = { ...config, ...Object.fromEntries(await resolveOwnReferences(new Map(strings))) }
+  const run = new Run(
+    new TestCluster({ brokers, properties: new ClusterProperties(brokers, resolved), port, loggerOf }),
+  )
   try {
     await run.start(options)
   } catch (error) {

@@ -20,9 +20,9 @@ const ALIASES: Readonly<Record<string, string>> = {
   'ssl.key.pem': 'ssl.keystore.key',
 }
 
-/** These properties say nothing about the connection, so they are ignored. */
+/** Customary properties that can be ignored without affecting security or durability. */
 const HARMLESS =
-  /^(ssl\.(truststore|keystore)\.type|ssl\.protocol|config\.providers(\..*)?|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
+  /^(ssl\.(truststore|keystore)\.type|ssl\.(protocol|client\.auth)|client\.dns\.lookup|session\.timeout\.ms|config\.providers(\..*)?|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
 
 /**
  * Throws a KafkaError INVALID_ARGUMENT for a property that the client does not support. Its message has no password.
@@ -46,6 +46,8 @@ export async function kafkaOptionsOf(
   const clientId = take('client.id')
   const requestTimeoutMs = take('request.timeout.ms') ?? take('socket.timeout.ms')
   const brokers = (take('bootstrap.servers') ?? '').split(',').filter((address) => address !== '')
+  // Producers already wait for all in-sync replicas by default.
+  if (/^(all|-1)$/.test(keys.get('acks')?.trim() ?? '')) take('acks')
   const unknown = [...keys.keys()].filter((key) => !HARMLESS.test(key))
   if (unknown.length > 0) {
     throw invalid(`ottla does not know the client property ${unknown.join(', ')}. Remove it, or check its name`)
@@ -75,7 +77,8 @@ async function tlsOf(take: Take, readFile: ReadFile): Promise<Extract<KafkaOptio
   const store = await pemFile('ssl.keystore.location', take, readFile)
   const cert = take('ssl.keystore.certificate.chain') ?? store
   const key = take('ssl.keystore.key') ?? (await pemFile('ssl.key.location', take, readFile)) ?? store
-  const passphrase = take('ssl.key.password') ?? take('ssl.keystore.password')
+  const storePassword = take('ssl.keystore.password')
+  const passphrase = take('ssl.key.password') ?? storePassword
   const checksName = take('ssl.endpoint.identification.algorithm') !== 'none'
   const checksCertificate = take('enable.ssl.certificate.verification') !== 'false'
   return {

@@ -12,6 +12,7 @@ import {
   groupConfigs,
   topicConfigs,
   validateClientMetricsConfigs,
+  validateDynamicSecurityConfigs,
   validateGroupConfigs,
   validateRemoteStorage,
   validateTopicConfigs,
@@ -201,7 +202,8 @@ export class ConfigControl {
         validateRemoteStorage(name, this.#state.configs(type, name), configs, this.resolver)
       } else if (type === ConfigResourceType.GROUP) validateGroupConfigs(configs)
       else if (type === ConfigResourceType.CLIENT_METRICS) validateClientMetricsConfigs(configs, invalidRequest)
-      // A broker checks its own configs before it passes them on, because only the broker knows its listeners.
+      // A broker validates its other configs before forwarding them. Clients may also call a controller directly.
+      else validateDynamicSecurityConfigs(this.#state.configs(type, name), configs)
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       throw new ControllerError(ErrorCode.INVALID_CONFIG, error.message)

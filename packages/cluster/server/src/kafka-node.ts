@@ -15,7 +15,7 @@
 import type { Address } from '@ottla/base'
 import { type Broker, factsOf } from '@ottla/broker'
 import type { AuditLog, SaslServer } from '@ottla/dispatch'
-import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
+import { type BrokerConfig, ConfigError, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 import type { Tiering } from '@ottla/tiering'
 import { remoteStorageOf } from './config/remote-storage.ts'
 import { checkServable, nodeSettingsOf } from './config/settings.ts'
@@ -34,7 +34,7 @@ import { NodeMetadata } from './roles/metadata.ts'
 import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
 import { authorizerOf } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
-import { refuseIgnoredSecuritySettings } from './security/ignored-settings.ts'
+import { refuseIgnoredSecuritySettings, refuseIgnoredStoredConfigs } from './security/ignored-settings.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
 import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
@@ -238,6 +238,8 @@ async function open(context: NodeContext): Promise<Opened> {
   // their logs aside.
   await failure.unless(cluster.caughtUp())
   refuseUnknownFeatures(metadata.loader.image, context)
+  const storedFor = (name: string) => metadata.loader.image.configs.of(ConfigResourceType.BROKER, name)
+  refuseIgnoredStoredConfigs(config, new Map([...storedFor(''), ...storedFor(String(config.nodeId))]))
   const { remoteStorage } = context
   if (remoteStorage !== null) await checkStore(world, remoteStorage, hasRemoteSegments(metadata.loader.image))
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)

@@ -34,7 +34,8 @@ export function hasPlaceholder(value: string): boolean {
 /** True if a placeholder would serve as a credential: in a setting named like a secret, or as the password of a URL. */
 export function hasPlaceholderCredential(name: string, value: string): boolean {
   if (!hasPlaceholder(value)) return false
-  if (isSecretName(name)) return true
+  // The user chooses the alias of a transformation, so a word such as `token` in it does not indicate a secret.
+  if (isSecretName(name.replace(/^(transforms|predicates)\.[^.]*\./, ''))) return true
   // The slashes in a reference would end the authority of a URL, so a marker stands in for each placeholder.
   const marked = value.replace(PLACEHOLDER, '\0')
   return hidePasswords(marked).split('\0').length < marked.split('\0').length

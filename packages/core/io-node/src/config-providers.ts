@@ -32,11 +32,18 @@ interface Scope {
 
 const PACKAGE = 'org.apache.kafka.common.config.provider.'
 const MAX_FILE_BYTES = 1 << 20
-/** Bounds the files that one set of properties can have read, and the size to which it can expand. */
+/** Limits the number of lookups for one set of properties, and the total size of their results. */
 const MAX_REFERENCES = 10_000
 const MAX_RESOLVED_LENGTH = 16 << 20
 /** Shorter values occur in unrelated text too often to be replaced there. */
 const MIN_REDACTED_LENGTH = 4
+
+/** Settings in which an empty value is an empty password or disables a check. */
+const SECURITY_SETTING = /(^|\.)(ssl|sasl|security|authorizer|delegation\.token)\./
+/** An unencrypted key or store legitimately has an empty password. */
+const STORE_PASSWORD = /ssl\.(key|keystore|truststore)\.password$/
+/** The value of a JAAS option: double-quoted, single-quoted or bare. */
+const JAAS_VALUE = /=\s*(?:(")(?:\\.|[^"\\])*|(')(?:\\.|[^'\\])*|(?:\$\{[^{}]*\}|[^\s;])*)/g
 
 const PROVIDERS: ReadonlyMap<string, Provider> = new Map([
   [`${PACKAGE}EnvVarConfigProvider`, { allowlistParam: 'allowlist.pattern', read: readVariable }],
@@ -66,18 +73,49 @@ export async function resolveUntrustedReferences(
   return await resolveAll(properties, { declarations, source, isTrusted: false })
 }
 
-/** Replaces each resolved value that an error message quotes with the value as it was written. */
+/**
+ * Replaces each resolved value that a message quotes with its reference. This is a best effort: it misses a value that
+ * has been encoded or truncated.
+ */
 export function redactResolvedValues(message: string, written: Properties, resolved: Properties): string {
-  let redacted = message
+  const referenceByText = new Map<string, string>()
   for (const [name, original] of written) {
-    const value = resolved.get(name)!.trim()
-    if (value === original.trim() || value.length < MIN_REDACTED_LENGTH) continue
-    // Some parsers normalize the case of a value before they reject it.
-    for (const form of new Set([value, value.toUpperCase(), value.toLowerCase()])) {
-      redacted = redacted.replaceAll(form, () => original)
+    for (const [value, reference] of substitutionsIn(original, resolved.get(name) ?? original)) {
+      // Parsers split lists and normalize case before they reject a value.
+      const forms = [value, ...itemsOf(value)].flatMap((text) => [text, text.toUpperCase(), text.toLowerCase()])
+      for (const form of forms) {
+        if (form.length >= MIN_REDACTED_LENGTH && message.includes(form)) referenceByText.set(form, reference)
+      }
     }
   }
-  return redacted
+  // Odd positions hold the inserted references, which must not be searched again.
+  let parts = [message]
+  for (const [text, reference] of [...referenceByText].sort(([a], [b]) => b.length - a.length)) {
+    parts = parts.flatMap((part, index) =>
+      index % 2 === 1
+        ? [part]
+        : part
+            .split(text)
+            .flatMap((piece) => [reference, piece])
+            .slice(1),
+    )
+  }
+  return parts.join('')
+}
+
+/** Maps each substituted value to its reference, by locating the literal text between the references. */
+function substitutionsIn(written: string, resolved: string): Map<string, string> {
+  const references = configReferencesIn(written)
+  const substitutions = new Map<string, string>()
+  let start = references[0]?.index ?? 0
+  for (const [position, { index, text }] of references.entries()) {
+    const next = references[position + 1]
+    const literal = written.slice(index + text.length, next?.index)
+    const end = next === undefined ? resolved.length - literal.length : resolved.indexOf(literal, start)
+    substitutions.set(resolved.slice(start, end).trim(), text)
+    start = end + literal.length
+  }
+  return substitutions
 }
 
 async function resolveAll(properties: Properties, scope: Scope): Promise<Map<string, string>> {
@@ -85,6 +123,7 @@ async function resolveAll(properties: Properties, scope: Scope): Promise<Map<str
   let referenceCount = 0
   let resolvedLength = 0
   for (const [name, written] of properties) {
+    const jaasQuotes = name.endsWith('sasl.jaas.config') ? jaasQuotesOf(written) : new Map<number, string>()
     let value = ''
     let position = 0
     for (const reference of configReferencesIn(written)) {
@@ -97,6 +136,8 @@ async function resolveAll(properties: Properties, scope: Scope): Promise<Map<str
       if (referenceCount > MAX_REFERENCES || resolvedLength > MAX_RESOLVED_LENGTH) {
         throw new ConfigProviderError(`${name}: there are too many references, or their values are too large`)
       }
+      const problem = replacementProblem(name, jaasQuotes.get(reference.index), replacement)
+      if (problem !== null) throw new ConfigProviderError(`${name} refers to ${reference.text}, but ${problem}`)
       value += written.slice(position, reference.index) + replacement
       position = reference.index + reference.text.length
     }
@@ -109,6 +150,33 @@ async function resolveAll(properties: Properties, scope: Scope): Promise<Map<str
     resolved.set(name, value)
   }
   return resolved
+}
+
+/** Maps the position of each reference within a JAAS option's value to the enclosing quote, or to '' if it has none. */
+function jaasQuotesOf(entry: string): Map<number, string> {
+  const quotes = new Map<number, string>()
+  for (const match of entry.matchAll(JAAS_VALUE)) {
+    for (const { index } of configReferencesIn(match[0])) quotes.set(match.index + index, match[1] ?? match[2] ?? '')
+  }
+  return quotes
+}
+
+/**
+ * Substitution is textual, as in Kafka, so a secret that is already escaped for JAAS keeps working. An unescaped quote
+ * would let the owner of one password define other users.
+ */
+function replacementProblem(name: string, jaasQuote: string | undefined, replacement: string): string | null {
+  if (replacement.trim() === '' && SECURITY_SETTING.test(name) && !STORE_PASSWORD.test(name)) {
+    return 'its value is empty: provide a value, or remove the reference'
+  }
+  if (jaasQuote === undefined) return null
+  if (/[\r\n]/.test(replacement)) return 'its value contains a line break, possibly at the end: remove it'
+  if (jaasQuote === '') {
+    return /[\s"';]/.test(replacement) ? 'its value is not a single word: enclose the reference in double quotes' : null
+  }
+  const unescaped = replacement.replaceAll(/\\["'\\]/g, '')
+  if (!unescaped.includes(jaasQuote) && !unescaped.includes('\\')) return null
+  return 'its value contains a quote or backslash that JAAS would interpret: escape each one with a backslash'
 }
 
 function isDeclared({ provider }: ConfigReference, { declarations }: Scope): boolean {

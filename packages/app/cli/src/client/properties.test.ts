@@ -29,3 +29,14 @@ it.each(['ssl.ca.pem=CERTIFICATE', 'sasl.mechanism=PLAIN\nsasl.username=a\nsasl.
     await expect(kafkaOptionsOf(parseProperties(text))).rejects.toThrow('ignored without security.protocol')
   },
 )
+
+it.each([
+  'client.dns.lookup=use_all_dns_ips\nsession.timeout.ms=45000\nacks=all',
+  'ssl.keystore.password=a\nssl.key.password=b\nssl.client.auth=required',
+])('accepts the customary %j', async (text) => {
+  expect(await kafkaOptionsOf(parseProperties(`security.protocol=SSL\n${text}`))).toHaveProperty('tls')
+})
+
+it('rejects an acks value that it would not apply', async () => {
+  await expect(kafkaOptionsOf(parseProperties('acks=0'))).rejects.toThrow('acks')
+})

@@ -19,10 +19,10 @@ export const CONSOLE_URLS = {
  */
 export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): Promise<KafkaOptions> {
   const resolved = await resolveOwnReferences(properties)
-  const ofClient = new Map(resolved)
-  for (const key of Object.values(CONSOLE_URLS)) ofClient.delete(key)
+  const clientProperties = new Map(resolved)
+  for (const key of Object.values(CONSOLE_URLS)) clientProperties.delete(key)
   try {
-    return await convert(ofClient, (path) => readFile(path, 'latin1'))
+    return await convert(clientProperties, (path) => readFile(path, 'latin1'))
   } catch (error) {
     throw new CliError(redactResolvedValues((error as Error).message, properties, resolved), { exitCode: 2 })
   }

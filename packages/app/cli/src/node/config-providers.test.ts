@@ -101,3 +101,17 @@ it('rejects a placeholder as a password where there are no providers', async () 
   const users = fileWith(`admin=${REFERENCE}`)
   await expect(ServiceLogin.for({ brokers: [] }, '_schemas', users)).rejects.toThrow('is a placeholder')
 })
+
+it('resolves the config of startKafka', async () => {
+  await using cluster = await startKafka({
+    config: {
+      ...Object.fromEntries(parseProperties(PROVIDERS)),
+      listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+      'sasl.enabled.mechanisms': 'PLAIN',
+      'plain.sasl.jaas.config': `PlainLoginModule required user_admin="${REFERENCE}";`,
+    },
+  })
+  expect(await run('topic', 'ls', '-b', cluster.bootstrapServers, '--config', fileWith(CLIENT))).toMatchObject({
+    code: 0,
+  })
+})

@@ -10,6 +10,7 @@ import {
   ConfigResolver,
   ConfigResourceType,
   validateDynamicBrokerConfigs,
+  validateDynamicSecurityConfigs,
   withoutEffect,
 } from '@ottla/metadata'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
@@ -88,6 +89,7 @@ export function brokerRefusal(broker: Broker, name: string, after: ReadonlyMap<s
     const layers = { ...broker.metadata.configLayers(), ...changed }
     checkDynamicChange(broker.metadata.configs, new ConfigResolver(() => layers), broker.config.logDirs)
     checkDynamicListeners(broker.metadata.configs, layers)
+    validateDynamicSecurityConfigs(broker.metadata.image.configs.of(ConfigResourceType.BROKER, name), after)
     if (name !== '') broker.checkSecurityConfigs(after)
     warnOfNoEffect(broker, name, after)
     return null

@@ -1,6 +1,7 @@
 /**
  * Dynamic broker configs that can be set, but that this release does not follow. Kafka's tools set them, so the broker
  * accepts them. It logs a warning when one is changed, and their documentation says that they have no effect.
+ * Security configs are the exception: see `validateDynamicSecurityConfigs`.
  *
  * If you make a config work, remove it here. A test checks that every dynamic config is either followed or listed.
  */

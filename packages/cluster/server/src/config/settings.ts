@@ -22,6 +22,8 @@ export interface NodeSettings {
   readonly allowRemotePlaintext: boolean
   /** `ottla.http.allow.plaintext.passwords`: HTTP may carry passwords between machines. */
   readonly allowPlaintextPasswords: boolean
+  /** `ottla.ignore.stored.security.configs`: start despite dynamic security configs that cannot be applied. */
+  readonly ignoresStoredSecurityConfigs: boolean
   /** `ottla.audit.first.access`: the first read and write of each user to each topic is an event. */
   readonly auditsFirstAccess: boolean
   /** `ottla.audit.interval.ms`: how often the sums of reads and writes become events. 0 means never. */
@@ -36,6 +38,7 @@ export interface NodeSettings {
   readonly trustedProxies: readonly IpNetwork[]
 }
 
+export const IGNORE_STORED_SECURITY = 'ottla.ignore.stored.security.configs'
 const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
 const PROXIES = 'ottla.http.trusted.proxies'
 const DISK_TIMEOUT = 'ottla.disk.timeout.ms'
@@ -50,6 +53,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.audit.first.access',
   'ottla.audit.topic',
   AUDIT_INTERVAL,
+  IGNORE_STORED_SECURITY,
   PROXIES,
   DISK_TIMEOUT,
   SCRUB_LIMIT,
@@ -77,6 +81,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     durability: durability as Durability,
     allowRemotePlaintext: flagOf(config, 'ottla.allow.remote.plaintext'),
     allowPlaintextPasswords: flagOf(config, 'ottla.http.allow.plaintext.passwords'),
+    ignoresStoredSecurityConfigs: flagOf(config, IGNORE_STORED_SECURITY),
     auditsFirstAccess: flagOf(config, 'ottla.audit.first.access'),
     auditIntervalMs: auditIntervalOf(config),
     searchBytesPerSecond,

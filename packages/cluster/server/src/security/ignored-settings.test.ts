@@ -1,13 +1,14 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: references to config providers have this syntax
 import { parseProperties } from '@ottla/base'
 import { NodeClock, NodeNetwork } from '@ottla/io-node'
+import { MemoryDisk } from '@ottla/io-sim'
 import { BrokerConfig, brokerConfigs } from '@ottla/metadata'
 import { PeerConnection } from '@ottla/net'
 import { SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import { refuseIgnoredSecuritySettings } from './ignored-settings.ts'
+import { refuseIgnoredSecuritySettings, refuseIgnoredStoredConfigs } from './ignored-settings.ts'
 import { refuseJvmSecurityOptions } from './jvm-options.ts'
-import { startSecured, WITH_USERS } from './secured.test-support.ts'
+import { loginAs, startSecured, WITH_USERS } from './secured.test-support.ts'
 
 const JAAS = 'listener.name.clients.plain.sasl.jaas.config'
 
@@ -44,6 +45,8 @@ it.each([
   'oauthbearer.sasl.oauthbearer.expected.issuer=idp',
   'ssl.client.authentication=required',
   'authoriser.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users=User:${ADMIN}',
+  'sasl.oauthbearer.expected.audience=${env:AUDIENCE',
   'cfg.super.users=User:admin',
   'connection.max.reauth.ms=1000',
   `${JAAS}=com.example.LdapLoginModule required user_admin="canary";`,
@@ -66,6 +69,8 @@ it.each([
   'ssl.secure.random.implementation=SHA1PRNG',
   'ssl.keystore.filename=node.jks',
   'security.protocol=SSL',
+  'ssl.principal.mapping.rules=RULE:^CN=(?<user>.*)$/${user}/',
+  'allow.everyone.if.no.acl.found=true',
   'sasl.kerberos.service.name=kafka',
   'confluent.metrics.reporter.ssl.truststore.location=ca.jks',
   'listener.name.controlplane-9090.ssl.client.auth=required',
@@ -121,4 +126,57 @@ it('applies the session lifetime of a single mechanism', async () => {
   )
   peer.close()
   expect(response.sessionLifetimeMs).toBe(60_000)
+})
+
+it('refuses to deny access by default without an authorizer', () => {
+  const config = brokerWith('allow.everyone.if.no.acl.found=false')
+  expect(() => refuseIgnoredSecuritySettings(config)).toThrow('authorizer.class.name')
+})
+
+it('rejects dynamic security configs that would be ignored', async () => {
+  await using node = await startSecured('SASL_PLAINTEXT', WITH_USERS)
+  await using kafka = loginAs(node, 'admin')
+  for (const [key, value] of parseProperties(`
+    ssl.client.auth=required
+    listener.name.clients.ssl.client.auth=required
+    listener.name.clients.sasl.enabled.mechanisms=SCRAM-SHA-256
+    listener.name.clients.principal.builder.class=com.example.Builder
+    listener.name.clients.ssl.truststore.locaton=ca.pem
+    super.users=User:carol`)) {
+    const change = kafka.admin().configs.change({ type: 'broker', name: '1' }, { set: { [key]: value } })
+    await expect(change).rejects.toThrow(`only from server.properties: [${key}]`)
+  }
+})
+
+it.each([
+  ['listener.name.clients.ssl.client.auth=required', 'ssl.client.auth=required'],
+  ['sasl.enabled.mechanisms=PLAIN', ''],
+  [`${JAAS}=PlainLoginModule required user_admin="new";`, `${JAAS}=PlainLoginModule required user_admin="old";`],
+])('refuses the stored config %s until server.properties repeats it', (line, written) => {
+  const stored = parseProperties(line)
+  expect(() => refuseIgnoredStoredConfigs(brokerWith(written), stored)).toThrow(`[${line.split('=')[0]}]`)
+  expect(() => refuseIgnoredStoredConfigs(brokerWith(line), stored)).not.toThrow()
+})
+
+it('accepts stored configs that take effect, repeat a default or are unused', () => {
+  const stored = parseProperties(`
+    listener.name.clients.ssl.keystore.location=new.pem
+    listener.name.clients.ssl.key.password=secret
+    listener.name.unused.ssl.client.auth=required
+    ssl.client.auth=none
+    log.retention.ms=1000`)
+  expect(() => refuseIgnoredStoredConfigs(brokerWith(''), stored)).not.toThrow()
+})
+
+it('starts with less security than the metadata log specifies only if told to', async () => {
+  const disk = new MemoryDisk(new NodeClock())
+  {
+    await using node = await startSecured('SASL_PLAINTEXT', WITH_USERS, {}, { disk })
+    await using kafka = loginAs(node, 'admin')
+    const set = { 'listener.security.protocol.map': 'CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT' }
+    await kafka.admin().configs.change({ type: 'broker', name: '1' }, { set })
+  }
+  const restart = (config = {}) => startSecured('PLAINTEXT', config, {}, { disk }).then((node) => node.stop())
+  await expect(restart()).rejects.toThrow('[listener.security.protocol.map]')
+  await restart({ 'ottla.ignore.stored.security.configs': 'true' })
 })

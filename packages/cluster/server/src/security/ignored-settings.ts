@@ -2,10 +2,11 @@
  * Stops a node from starting if it would ignore a setting that affects authentication or authorization. Settings for a
  * listener or SASL mechanism that this node does not use are harmless, because one file often serves several roles.
  */
-import { configReferencesIn, hasPlaceholderCredential } from '@ottla/base'
+import { configReferencesIn, hasPlaceholder } from '@ottla/base'
 import { didYouMean, isMisspellingOf } from '@ottla/base/similar'
-import { AUTHORIZER_KEYS, type BrokerConfig, brokerConfigs, ConfigError } from '@ottla/metadata'
+import { AUTHORIZER_KEYS, type BrokerConfig, brokerConfigs, ConfigError, isStaticSecurityConfig } from '@ottla/metadata'
 import { unsupportedJaas } from '@ottla/net'
+import { IGNORE_STORED_SECURITY, nodeSettingsOf } from '../config/settings.ts'
 import { listenersInUse, mechanismsInUse, usesTls } from './listener-security.ts'
 
 /** `[listener.name.LISTENER.][MECHANISM.]NAME` */
@@ -77,18 +78,40 @@ const PLUGIN_KEYS: Readonly<Record<string, readonly string[]>> = {
 /** Throws a ConfigError that names every offending key. The message contains no credentials. */
 export function refuseIgnoredSecuritySettings(config: BrokerConfig): void {
   const problems = [...config.properties].flatMap(([key, value]) => {
-    const [, listener, mechanism, name = ''] = KEY.exec(key)!
-    const problem = problemOf(config, { key, listener, mechanism, name, value: value.trim() })
+    const problem = problemOf(config, parseSetting(key, value))
     return problem === null ? [] : [`${key} ${problem}`]
   })
   if (problems.length > 0) throw new ConfigError(problems.join('\n'))
+}
+
+/**
+ * Throws a ConfigError if the broker's dynamic configs contain a security setting that differs from server.properties.
+ * Apache Kafka may have stored such a value, and would give it precedence.
+ */
+export function refuseIgnoredStoredConfigs(config: BrokerConfig, stored: ReadonlyMap<string, string>): void {
+  if (nodeSettingsOf(config).ignoresStoredSecurityConfigs) return
+  const ignored = Array.from(stored, ([key, value]) => parseSetting(key, value))
+    .filter(({ key }) => isStaticSecurityConfig(key) || key === 'listener.security.protocol.map')
+    .filter((setting) => SECURITY_KEYS.includes(setting.name) && isInUse(config, setting))
+    .filter(({ key, value }) => value !== (config.properties.get(key)?.trim() ?? brokerConfigs.get(key)?.defaultValue))
+    .map(({ key }) => key)
+  if (ignored.length === 0) return
+  throw new ConfigError(
+    `The metadata log contains dynamic security configs for this broker that Ottla would ignore: [${ignored.join(', ')}]. Set the same values in server.properties, or start once with ${IGNORE_STORED_SECURITY}=true and delete them.`,
+  )
+}
+
+function parseSetting(key: string, value: string): Setting {
+  const [, listener, mechanism, name = ''] = KEY.exec(key)!
+  return { key, listener, mechanism, name, value: value.trim() }
 }
 
 function problemOf(config: BrokerConfig, setting: Setting): string | null {
   const { listener, name, value } = setting
   if (value === '') return null
   if (!SECURITY_KEYS.includes(name)) return unknownKeyProblem(setting)
-  if (hasPlaceholderCredential(name, value) || configReferencesIn(value).length > 0) {
+  // In a mapping rule, `${name}` refers to a named group.
+  if (name.endsWith('.rules') ? configReferencesIn(value).length > 0 : hasPlaceholder(value)) {
     return 'contains an unresolved placeholder: replace it with the value.'
   }
   const declared = [...config.securityProtocols.keys()].map((declaredName) => declaredName.toLowerCase())
@@ -139,6 +162,9 @@ function valueProblem(config: BrokerConfig, { listener, name, value }: Setting):
   if (name === 'ssl.client.auth' && value === 'required' && listener !== undefined) {
     if (usesTls(config, listener.toUpperCase())) return null
     return 'would be ignored, because the listener has no TLS: change listener.security.protocol.map.'
+  }
+  if (name === 'allow.everyone.if.no.acl.found' && value.toLowerCase() !== 'true' && !config.hasAuthorizer) {
+    return 'would be ignored, because a node without an authorizer allows everything: set authorizer.class.name, or remove it.'
   }
   const builtIn = PLUGIN_KEYS[name]
   if (builtIn === undefined || builtIn.some((known) => known === value || known.endsWith(`.${value}`))) return null

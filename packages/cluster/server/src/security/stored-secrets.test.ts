@@ -57,7 +57,9 @@ it('S40 S41 S42: no response, file, metric or line of the log has a secret', asy
   await using stranger = loginAs(node, 'stranger')
   await fails(stranger.admin().topics.list())
   expect(errors).toEqual(
-    [/in the clear/, /in the clear/, /Invalid username/].map((text) => expect.stringMatching(text) as string),
+    [/in the clear/, /only from server.properties/, /Invalid username/].map(
+      (text) => expect.stringMatching(text) as string,
+    ),
   )
 
   const described = inspect(await configs.describe(BROKER), { depth: null, maxArrayLength: null })

@@ -1,5 +1,6 @@
 /** Adapts the config providers to Connect's `Props` and `ConfigError`. */
-import { resolveOwnReferences, resolveUntrustedReferences } from '@ottla/io-node/config-providers'
+import type { Logger } from '@ottla/base'
+import { redactResolvedValues, resolveOwnReferences, resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import { ConfigError } from '../errors.ts'
 import type { Props } from './read.ts'
 
@@ -11,6 +12,21 @@ export async function resolveConnectorProps(worker: Props, props: Props): Promis
 /** Resolves the references of a file that declares its own providers. Rejects with a ConfigError. */
 export async function resolveFileProps(props: Props): Promise<Props> {
   return await merged(props, resolveOwnReferences(mapOf(props)))
+}
+
+/** Wraps a logger so that messages, string fields and errors show references in place of their resolved values. */
+export function redactingLogger(logger: Logger, written: Props, resolved: Props): Logger {
+  const redact = (text: string): string => redactResolvedValues(text, mapOf(written), mapOf(resolved))
+  const redactField = (value: unknown): unknown =>
+    typeof value === 'string' || value instanceof Error ? redact(String(value)) : value
+  return {
+    enabled: (level) => logger.enabled(level),
+    child: (name) => redactingLogger(logger.child(name), written, resolved),
+    log: (level, message, fields = {}) => {
+      const redacted = Object.entries(fields).map(([name, value]) => [name, redactField(value)] as const)
+      logger.log(level, redact(message), Object.fromEntries(redacted))
+    },
+  }
 }
 
 /** Skips null values, which an Apache Kafka worker can store. */

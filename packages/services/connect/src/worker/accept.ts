@@ -10,7 +10,7 @@ import { otherWorkerSettings, workerConfig } from './settings.ts'
 import type { Cluster } from './task.ts'
 import { problemsOfClient, problemsOfOverrides } from './task-clients.ts'
 
-const OF_KAFKA_CLIENTS = /^(producer|consumer|admin|source|target)\./
+const KAFKA_CLIENT_PREFIX = /^(producer|consumer|admin|source|target)\./
 
 interface Findings {
   readonly problems: readonly Problem[]
@@ -50,7 +50,7 @@ export function findingsOf(host: Cluster, connector: Connector, props: Props): F
   const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
   const ofType = connector.type === 'sink' ? problemsOfSink(props) : problemsOfSource(host, props)
   // Other names belong to the connector, which may define similar ones of its own.
-  const misspelled = misspelledSecuritySettings(props).filter(([name]) => OF_KAFKA_CLIENTS.test(name))
+  const misspelled = misspelledSecuritySettings(props).filter(([name]) => KAFKA_CLIENT_PREFIX.test(name))
   return {
     problems: [...errors, ...misspelled, ...ofType, ...problemsOfOverrides(host, props)],
     warnings: [...warnings.values()],

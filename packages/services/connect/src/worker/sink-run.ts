@@ -67,7 +67,7 @@ class SinkRun {
     this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf({ ...defaults, ...task.props }, worker, workerProps)
     sendRuleDeadLetters(this.#converters, clients)
-    this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
+    this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetters.of(clients, this.#config, task.task, {
       ...this.#converters.classes,
       TASK_PUT: task.props['task.class'] ?? this.#config['connector.class'],

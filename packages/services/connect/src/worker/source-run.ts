@@ -72,7 +72,7 @@ class SourceRun {
     this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf(task.props, worker, host.workerProps)
     sendRuleDeadLetters(this.#converters, clients)
-    this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
+    this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
     const { key, value, header } = this.#converters
     this.#keepsBytes =
       this.#config.transforms.length === 0 && [key, value, header].every((one) => one === bytesConverter)

@@ -1,10 +1,9 @@
 /** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
 import { backoffMs } from '@ottla/base'
-import type { Kafka } from '@ottla/client'
 import { ConfigError, DataError, RetriableError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import { pause } from './pause.ts'
-import type { Task } from './task.ts'
+import type { Task, TaskHost } from './task.ts'
 
 /** Kafka's names for the steps of a record. */
 export type Stage =
@@ -45,14 +44,14 @@ export function withoutSecrets(error: StageError): StageError {
 }
 
 export class Tolerance {
-  readonly #kafka: Kafka
+  readonly #host: TaskHost
   readonly #connector: string
   readonly #config: CommonConfig
   readonly #reportRetry: Task['reportRetry']
 
-  constructor(kafka: Kafka, config: CommonConfig, reportRetry: Task['reportRetry']) {
+  constructor(host: TaskHost, config: CommonConfig, reportRetry: Task['reportRetry']) {
     this.#reportRetry = reportRetry
-    this.#kafka = kafka
+    this.#host = host
     this.#connector = config.name
     this.#config = config
   }
@@ -67,7 +66,7 @@ export class Tolerance {
     signal: AbortSignal,
     onDropped: (error: StageError) => Promise<void> = async () => {},
   ): Promise<T | null> {
-    const { clock } = this.#kafka.engine.world
+    const { clock } = this.#host.kafka.engine.world
     const limit = this.#config['errors.retry.timeout']
     const end = limit < 0 ? Infinity : clock.monotonic() + limit
     for (let retries = 0; ; retries++) {
@@ -100,8 +99,7 @@ export class Tolerance {
   drop(error: StageError, where: object): void {
     if (this.#config['errors.log.enable']) {
       const details = this.#config['errors.log.include.messages'] ? where : {}
-      const { logger } = this.#kafka.engine.world
-      logger.log('error', 'a record failed', {
+      this.#host.logger.log('error', 'a record failed', {
         connector: this.#connector,
         stage: error.stage,
         error: error.message,

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, hidePasswords, Pump } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
-import { resolveConnectorProps } from '../config/references.ts'
+import { redactingLogger, resolveConnectorProps } from '../config/references.ts'
 import type { Part } from '../group/messages.ts'
 import { WorkerGroup } from '../group/worker-group.ts'
 import { acceptConnector, acceptWorker } from './accept.ts'
@@ -40,10 +40,15 @@ export interface WorkerOptions {
   /** True if users must authenticate. Then the worker checks its peers, and limits connectors. Default: false. */
   readonly hasAuthentication?: boolean
   /**
-   * Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: the config
+   * Resolves references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: the config
    * providers that `props` declares.
    */
   readonly resolve?: (props: Props) => Promise<Props>
+}
+
+/** The host of one connector or task. Its logger redacts the resolved values of references. */
+interface ConnectorHost extends TaskHost {
+  readonly hasReferences: boolean
 }
 
 const RESTART_PAUSES_MS = [1000, 60_000] as const
@@ -215,12 +220,14 @@ export class Worker {
     this.#divided.set(name, wanted)
     await this.#plans.stop([name])
     let resolved = config
+    let host = this.#hostFor(config, resolved)
     try {
       const connector = this.plugins.connector(config['connector.class']!)
       if (targetState !== 'STOPPED') {
         resolved = await this.resolve(config)
+        host = this.#hostFor(config, resolved)
         for (const warning of acceptConnector(this.host, connector, resolved)) {
-          this.host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
+          host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
         }
       }
       const divided =
@@ -233,20 +240,26 @@ export class Worker {
         this.#plans.start(name, wanted, (signal) => this.#plan({ ...about, props: config, signal }))
       }
     } catch (error) {
-      await this.#fail(name, null, error, !isDeepStrictEqual(resolved, config))
+      await this.#fail(name, null, error, host)
     }
+  }
+
+  #hostFor(written: Props, resolved: Props): ConnectorHost {
+    const hasReferences = !isDeepStrictEqual(resolved, written)
+    const logger = hasReferences ? redactingLogger(this.host.logger, written, resolved) : this.host.logger
+    return { ...this.host, logger, hasReferences }
   }
 
   async #plan(planned: Omit<Planned, 'reportRetry'>): Promise<void> {
     const { name, signal } = planned
-    const hasReferences = !isDeepStrictEqual(planned.resolved, planned.props)
-    const reportRetry = this.#retryReporter(name, null, signal, () => hasReferences)
+    const host = this.#hostFor(planned.props, planned.resolved)
+    const reportRetry = this.#retryReporter(name, null, signal, host)
     try {
       await this.reach.run((refused) =>
-        runPlan(this.host, this.configs, { ...planned, reportRetry, signal: AbortSignal.any([signal, refused]) }),
+        runPlan(host, this.configs, { ...planned, reportRetry, signal: AbortSignal.any([signal, refused]) }),
       )
     } catch (error) {
-      if (!signal.aborted) await this.#fail(name, null, error, hasReferences)
+      if (!signal.aborted) await this.#fail(name, null, error, host)
     }
   }
 
@@ -292,22 +305,26 @@ export class Worker {
     }
   }
 
-  #retryReporter(name: string, task: TaskNumber, signal: AbortSignal, isHidden: () => boolean): Task['reportRetry'] {
+  #retryReporter(name: string, task: TaskNumber, signal: AbortSignal, host: ConnectorHost): Task['reportRetry'] {
     let shown: string | null = null
     return (reason) => {
       if (reason === shown || signal.aborted) return
       shown = reason
       if (reason !== null)
-        this.host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
-      void this.#say(name, task, 'RUNNING', reason === null ? null : `retries: ${isHidden() ? HIDDEN_TRACE : reason}`)
+        host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
+      void this.#say(
+        name,
+        task,
+        'RUNNING',
+        reason === null ? null : `retries: ${host.hasReferences ? HIDDEN_TRACE : reason}`,
+      )
     }
   }
 
   async #run({ name, config, tasks, tasksVersion }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
     // A connector of Apache Kafka need not copy the settings that are meant for the worker into those of its tasks.
     const given = { ...config, ...tasks[task] }
-    let hasReferences = false
-    const reportRetry = this.#retryReporter(name, task, signal, () => hasReferences)
+    let host = this.#hostFor(given, given)
     const isCurrent = async (): Promise<boolean> => {
       await this.configs.catchUp()
       return this.configs.get(name)?.tasksVersion === tasksVersion
@@ -315,27 +332,28 @@ export class Worker {
     try {
       await this.#say(name, task, 'RUNNING')
       const props = await this.resolve(given)
-      hasReferences = !isDeepStrictEqual(props, given)
+      host = this.#hostFor(given, props)
+      const reportRetry = this.#retryReporter(name, task, signal, host)
       const connector = this.plugins.connector(props['connector.class']!)
       // A worker of Apache Kafka may have accepted these settings, and stored the tasks.
       acceptConnector(this.host, connector, props)
       await this.reach.run((refused) => {
         const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), isCurrent, reportRetry }
-        return connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one)
+        return connector.type === 'sink' ? runSink(host, connector, one) : runSource(host, connector, one)
       })
     } catch (error) {
-      if (!signal.aborted) await this.#fail(name, task, error, hasReferences)
+      if (!signal.aborted) await this.#fail(name, task, error, host)
     }
   }
 
   /** An error can have the value of a reference in any form, so the state of such a connector gets no text of it. */
-  async #fail(connector: string, task: TaskNumber, why: unknown, hasReferences: boolean): Promise<void> {
+  async #fail(connector: string, task: TaskNumber, why: unknown, host: ConnectorHost): Promise<void> {
     const { message, stack = message } = why instanceof Error ? why : { message: String(why) }
-    this.host.logger.log('error', 'a connector has failed', {
+    host.logger.log('error', 'a connector has failed', {
       connector: partName(connector, task),
       error: hidePasswords(message),
     })
-    await this.#say(connector, task, 'FAILED', hasReferences ? HIDDEN_TRACE : stack)
+    await this.#say(connector, task, 'FAILED', host.hasReferences ? HIDDEN_TRACE : stack)
   }
 
   async #say(connector: string, task: TaskNumber, state: RunState, why: string | null = null): Promise<void> {
