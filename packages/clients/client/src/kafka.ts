@@ -64,7 +64,8 @@ export class Kafka {
       registry === undefined
         ? {}
         : { registry: { ...registryConnection(registry, tls), sendDeadLetter, clock: chosen.clock } }
-    this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas, isPlaintext: tls === false }, chosen)
+    // A client derived from another one shares its network, and so inherits `isPlaintext` instead of receiving `tls`.
+    this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, chosen)
   }
 
   /**

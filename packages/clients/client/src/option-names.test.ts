@@ -115,6 +115,12 @@ it('accepts a listener name that agrees with `tls`', async () => {
   await expect(CALLS.client({ brokers: ['PLAINTEXT://ssl:1'] }).close()).resolves.toBeUndefined()
 })
 
+it('derives a client from the options and network of a TLS client', async () => {
+  await using parent = CALLS.client({ brokers: ['SSL://a:1'], tls: true })
+  const { options, world } = parent.engine
+  await expect(CALLS.client({ ...options, world }).close()).resolves.toBeUndefined()
+})
+
 it('a typed topic does not ignore a misplaced serde or setting', () => {
   const define = (serdes: object) => () => topic('a', serdes)
   expect(define({ valueSerde: string() })).toThrow('Did you mean value?')

@@ -26,7 +26,7 @@ const TIMESTAMP: OptionRule = {
   accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
 }
 
-export const CLIENT_OPTIONS: OptionRules<KafkaOptions & Omit<EngineOptions, 'isPlaintext'>> = {
+export const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
   brokers: {
     ...required(anyOf(arrayOf(option.string), option.function)),
     expected: "an array such as ['localhost:9092'], or a function that returns one",
@@ -45,6 +45,7 @@ export const CLIENT_OPTIONS: OptionRules<KafkaOptions & Omit<EngineOptions, 'isP
   missingTopicTimeoutMs: knownAs(option.number, 'topic.metadata.propagation.max.ms'),
   world: option.internal,
   authenticate: option.internal,
+  isPlaintext: option.internal,
   onExchange: option.internal,
   openChannel: option.internal,
 }
