@@ -92,6 +92,7 @@ export default {
         '/docs/mirror-maker': 'MirrorMaker',
         '/docs/tiered-storage': 'Tiered storage',
         '/docs/runbook': 'Runbook',
+        '/docs/platforms': 'Supported platforms',
         '/docs/deployment': 'Deployment',
         '/docs/security': 'Security',
         '/docs/security-checks': 'Security checks',
