@@ -93,5 +93,6 @@ if (testFailure !== null) failures.push(testFailure)
 
 const testCounts = readTestCounts()
 for (const failure of failures) console.log(failure)
+if (!isLong) console.log('Slow tests are skipped here. `npm run test:long` runs them.')
 console.log(lineOf([checkCounts, testCounts]))
 process.exitCode = failures.length === 0 && testCounts.passed > 0 ? 0 : 1

@@ -90,7 +90,7 @@ it('shows the cluster, masks tagged fields, and leaves no trace', async () => {
   await expect(call('search_records', { topic: 'none' })).rejects.toThrow('none')
 })
 
-it('reads the streams of the SQL server, but not those over internal topics', async () => {
+it('reads the streams of the SQL server, but not those over internal topics', { tags: 'long' }, async () => {
   const script = `create stream prices (n int) with (kafka_topic = 'price-list', partitions = 1, value_format = 'json');
     insert into prices values (7);
     create stream harmless (text string) with (kafka_topic = '_schemas', value_format = 'kafka')`
@@ -100,7 +100,9 @@ it('reads the streams of the SQL server, but not those over internal topics', as
   await expect(call('query_sql', { query: 'select * from harmless' })).rejects.toThrow('can hold secrets')
 })
 
-it('masks the error of a connector whose topic has tagged fields, because it can quote a record', async () => {
+it('masks the error of a connector whose topic has tagged fields, because it can quote a record', {
+  tags: 'long',
+}, async () => {
   const { call } = await agent()
   await kafka.producer().send('notes', { value: 'a' })
   for (const topic of ['people', 'notes']) {
@@ -121,7 +123,7 @@ it('masks the error of a connector whose topic has tagged fields, because it can
   expect(await call('cluster_health')).not.toContain('JSON')
 })
 
-it('limits each result, and says what is left out', async () => {
+it('limits each result, and says what is left out', { tags: 'long' }, async () => {
   const records = Array.from({ length: 200 }, (_, n) => ({ value: JSON.stringify({ n, text: 'é'.repeat(20_000) }) }))
   await kafka.producer().sendBatch('large', records)
   const { call } = await agent('--max-result-bytes', '3000')
@@ -158,7 +160,7 @@ it('writes only if that is allowed, and then with the schema of the topic', asyn
   await expect(blind.call('produce_record', { topic: 'made', value: '{}' })).rejects.toThrow('withoutSchema')
 })
 
-it('starts while the cluster is down, and gives the reason', async () => {
+it('starts while the cluster is down, and gives the reason', { tags: 'long' }, async () => {
   const { call } = await agent('-b', '127.0.0.1:1', '--timeout', '1s')
   await expect(call('cluster_health')).rejects.toThrow(/127\.0\.0\.1:1|within 1000 ms/)
 })

@@ -79,7 +79,7 @@ it('no error shows a value, and a slow or unknown rule refuses the record', asyn
   await refused('WASM', 'odd', await ruled(condition('true', { type: 'WASM' })), {})
 })
 
-it('a rule that gets around its budget is stopped, and the next batch is checked', { timeout: 120_000 }, async () => {
+it('a rule that gets around its budget is stopped, and the next batch is checked', { tags: 'long' }, async () => {
   // The budget counts the lengths of the strings, but the search needs their product. It would take minutes.
   const search = condition('message.list.all(one, message.text.lastIndexOf(message.part) < 0)')
   const id = await declare('slow', { domainRules: [search] })
