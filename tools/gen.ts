@@ -4,7 +4,7 @@
  */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 import { generatedFiles } from './gen/files.ts'
 
 const PROTOCOL = join(import.meta.dirname, '..', 'packages', 'core', 'protocol')
@@ -19,7 +19,9 @@ export function staleFiles(): string[] {
     if (!existsSync(file) || readFileSync(file, 'utf8') !== text) stale.push(path)
   }
   for (const entry of existsSync(root) ? readdirSync(root, { recursive: true, withFileTypes: true }) : []) {
-    const path = join(entry.parentPath, entry.name).slice(root.length + 1)
+    const path = join(entry.parentPath, entry.name)
+      .slice(root.length + 1)
+      .replaceAll(sep, '/')
     if (entry.isFile() && !files.has(path)) stale.push(path)
   }
   return stale

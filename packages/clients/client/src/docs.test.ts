@@ -36,8 +36,8 @@ it.each(Object.entries(pages))('the code of %s works', async (page, { prints, en
   await using server = await startKafka({ topics })
   const program = [...blocks, end, '']
     .join('\n')
-    .replace("'ottla/client'", JSON.stringify(join(import.meta.dirname, 'index.ts')))
-    .replace("'ottla/kafkajs'", JSON.stringify(join(import.meta.dirname, 'kafkajs.ts')))
+    .replace("'ottla/client'", JSON.stringify(new URL('index.ts', import.meta.url)))
+    .replace("'ottla/kafkajs'", JSON.stringify(new URL('kafkajs.ts', import.meta.url)))
     .replace('localhost:9092', server.bootstrapServers)
   const dir = mkdtempSync(join(tmpdir(), 'ottla-docs-'))
   const printed: unknown[][] = []

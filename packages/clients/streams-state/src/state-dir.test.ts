@@ -102,5 +102,6 @@ test('a cleared table replaces only the state that did not fit', async () => {
 })
 
 test('a path that cannot be a directory gives a clear error', () => {
-  expect(() => new StateDir('/dev/null/state')).toThrow(/^the directory "\/dev\/null\/state" cannot keep the state: /)
+  const path = join(import.meta.filename, 'state')
+  expect(() => new StateDir(path)).toThrow(`the directory "${path}" cannot keep the state: `)
 })

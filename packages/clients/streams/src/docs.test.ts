@@ -11,7 +11,7 @@ const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'streams.
 it('the code of docs/streams.md works', async () => {
   await using server = await startKafka({ topics: ['web-orders', 'orders-by-region'] })
   const blocks = [...readFileSync(page, 'utf8').matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code!)
-  const file = (name: string): string => JSON.stringify(join(import.meta.dirname, name))
+  const file = (name: string): string => JSON.stringify(new URL(name, import.meta.url))
   const program = [...blocks, 'export { kafka, running, streams }', '']
     .join('\n')
     .replaceAll("'ottla/client'", file('../../client/src/index.ts'))

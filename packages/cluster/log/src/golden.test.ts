@@ -1,11 +1,11 @@
 /** Reads directories that Apache Kafka wrote, and compares the records with those that Kafka's client saw. */
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
 import { batchLeaderEpoch, batchProducerId, isControlBatch, isTransactional, RecordCursor } from '@ottla/protocol'
+import { extract } from 'tar'
 import { describe, expect, it } from 'vitest'
 import { LogDir } from './log-dir.ts'
 import { LogManager } from './log-manager.ts'
@@ -43,7 +43,7 @@ async function unpack(name: string): Promise<TestWorld> {
   const clock = new SimClock({ wallMs: 1_795_228_200_000, barrier: turn })
   const sim = new SimDisk({ clock, random: new SimRandom(1) })
   try {
-    execFileSync('tar', ['xzf', `${GOLDEN}${name}.tar.gz`, '-C', temporary])
+    extract({ file: `${GOLDEN}${name}.tar.gz`, cwd: temporary, sync: true, strict: true })
     await copy(join(temporary, name), '/logs', sim)
   } finally {
     rmSync(temporary, { recursive: true })

@@ -17,7 +17,10 @@ export interface Disk {
   stat(path: string): Promise<DiskStat | null>
   /** Makes the directory and its missing parents. */
   makeDir(path: string): Promise<void>
-  /** Atomic. Replaces a file that already has the new name. */
+  /**
+   * Atomic. Replaces a file that already has the new name. Windows refuses to replace an open file, and to rename a
+   * directory that contains one, so close those files first.
+   */
   rename(from: string, to: string): Promise<void>
   /** Removes a file. Does nothing if it is missing. */
   remove(path: string): Promise<void>

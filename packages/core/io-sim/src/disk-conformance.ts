@@ -135,10 +135,10 @@ async function closed(disk: Disk, dir: string): Promise<void> {
 
 async function list(disk: Disk, dir: string): Promise<void> {
   same((await disk.list(dir)).length, 0)
-  for (const name of ['b', 'B', 'a-10', 'a-2', '.hidden']) await (await disk.open(`${dir}/${name}`, 'create')).close()
+  for (const name of ['b', 'C', 'a-10', 'a-2', '.hidden']) await (await disk.open(`${dir}/${name}`, 'create')).close()
   await disk.makeDir(`${dir}/_dir`)
   const entries = await disk.list(dir)
-  same(entries.map((entry) => entry.name).join(' '), '.hidden B _dir a-10 a-2 b')
+  same(entries.map((entry) => entry.name).join(' '), '.hidden C _dir a-10 a-2 b')
   same(entries.filter((entry) => entry.isDirectory).length, 1)
   await fails(disk.list(`${dir}/missing`), 'ENOENT')
   await fails(disk.list(`${dir}/b`), 'ENOTDIR')
@@ -182,14 +182,18 @@ async function renameFile(disk: Disk, dir: string): Promise<void> {
 async function renameDir(disk: Disk, dir: string): Promise<void> {
   await disk.makeDir(`${dir}/t-0`)
   await put(disk, `${dir}/t-0/log`, 'records')
-  const open = await disk.open(`${dir}/t-0/log`, 'write')
+  const isWindows = /^[A-Za-z]:/.test(dir)
+  // Windows cannot rename a directory that contains an open file.
+  const open = isWindows ? null : await disk.open(`${dir}/t-0/log`, 'write')
   await disk.rename(`${dir}/t-0`, `${dir}/t-0-delete`)
   same(await text(disk, `${dir}/t-0-delete/log`), 'records')
-  await open.write([bytes('R')], 0)
-  await open.close()
-  same(await text(disk, `${dir}/t-0-delete/log`), 'Records')
+  if (open !== null) {
+    await open.write([bytes('R')], 0)
+    await open.close()
+    same(await text(disk, `${dir}/t-0-delete/log`), 'Records')
+  }
   await disk.makeDir(`${dir}/t-1`)
-  await fails(disk.rename(`${dir}/t-1`, `${dir}/t-0-delete`), 'ENOTEMPTY')
+  await fails(disk.rename(`${dir}/t-1`, `${dir}/t-0-delete`), isWindows ? 'EPERM' : 'ENOTEMPTY')
 }
 
 async function remove(disk: Disk, dir: string): Promise<void> {

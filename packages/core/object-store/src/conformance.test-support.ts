@@ -44,7 +44,9 @@ export const conformance: Readonly<Record<string, (store: ObjectStore) => Promis
     deepStrictEqual(winners, [(await store.get('lock')).toString()])
   },
   'lists by prefix in the order of keys, with sizes': async (store) => {
-    const keys = ['a b+c%20&<ü>=(1)', 'a-b', 'a/b/c', 'a/d', 'a0', 'b']
+    // Windows does not allow angle brackets in file names.
+    const unusual = process.platform === 'win32' ? 'a b+c%20&ü=(1)' : 'a b+c%20&<ü>=(1)'
+    const keys = [unusual, 'a-b', 'a/b/c', 'a/d', 'a0', 'b']
     for (const key of keys.toReversed()) await store.put(key, bytes(key))
     deepStrictEqual(await keysOf(store), keys)
     deepStrictEqual(await keysOf(store, 'a'), keys.slice(0, 5))

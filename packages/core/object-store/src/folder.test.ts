@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type { Clock } from '@ottla/base'
 import { SimBucket } from '@ottla/io-sim'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -27,7 +28,7 @@ it('hides temporary files, and removes old ones and empty folders', async () => 
   mkdirSync(uploads)
   for (const name of ['old', 'running']) writeFileSync(join(uploads, name), '')
   utimesSync(join(uploads, 'old'), 0, 0)
-  const store = await openObjectStore(`file://${folder}`)
+  const store = await openObjectStore(pathToFileURL(folder).href)
   await store.put('a/b/c', Buffer.from('x'))
   await store.delete('a/b/c')
   expect((await store.list('')[Symbol.asyncIterator]().next()).done).toBe(true)

@@ -181,7 +181,7 @@ export class FolderStore implements ObjectStore {
 
   #pathOf(key: string): string {
     checkObjectKey(key)
-    if (key.split('/')[0] === TEMPORARY || (process.platform === 'win32' && /[\\:]/.test(key))) {
+    if (key.split('/')[0] === TEMPORARY || (process.platform === 'win32' && /[\\:<>"|?*]/.test(key))) {
       throw new ObjectStoreError('refused', `${JSON.stringify(key)} is not a valid key in a folder`)
     }
     return join(this.#root, key)

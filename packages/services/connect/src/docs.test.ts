@@ -20,7 +20,7 @@ async function connectorsOfPage(): Promise<Connector[]> {
   const blocks = [...readFileSync(PAGE, 'utf8').matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code!)
   const modules = blocks.map(async (code, at) => {
     const file = join(dir, `${at}.ts`)
-    writeFileSync(file, code.replace("'ottla/connect'", JSON.stringify(join(import.meta.dirname, 'authoring.ts'))))
+    writeFileSync(file, code.replace("'ottla/connect'", JSON.stringify(new URL('authoring.ts', import.meta.url))))
     return Object.values((await import(pathToFileURL(file).href)) as Record<string, Connector>)
   })
   return (await Promise.all(modules)).flat()

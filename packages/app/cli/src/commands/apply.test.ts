@@ -100,8 +100,8 @@ it.each([
 })
 
 it('takes topics and schemas from typed topics, and resolves references', async () => {
-  const sources = ['client/src/index.ts', 'schema/src/serde/serdes.ts'].map((path) =>
-    join(import.meta.dirname, '../../../../clients', path),
+  const sources = ['client/src/index.ts', 'schema/src/serde/serdes.ts'].map(
+    (path) => new URL(`../../../../clients/${path}`, import.meta.url).href,
   )
   const project = fileWith(
     `topicsFrom: ./events.mjs

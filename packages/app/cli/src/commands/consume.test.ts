@@ -3,7 +3,8 @@ import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
 import { Ottla } from '../child.test-support.ts'
 
-it('leaves its group, also if Ctrl-C sends two signals', async () => {
+// On Windows, `kill` terminates a process instead of delivering SIGINT.
+it.skipIf(process.platform === 'win32')('leaves its group, also if Ctrl-C sends two signals', async () => {
   await using server = await startKafka({ topics: ['orders'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   await kafka.producer().send('orders', { value: 'tea' })

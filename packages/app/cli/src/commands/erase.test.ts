@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { type Disk, readWhole } from '@ottla/base'
 import { Kafka, string, topic } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
@@ -113,7 +114,7 @@ it('after the time in the report, no file has the key or the values', { timeout:
   while (!(await placesOf('ada visit')).includes('bucket')) await advance()
 
   expect((await erase(source, '--dry-run')).at(-1)).toMatchObject({
-    place: expect.stringContaining(backup) as string,
+    place: expect.stringContaining(pathToFileURL(backup).href) as string,
     remains: expect.stringMatching(/^the keys, until you erase again with --backup/) as string,
   })
   expect(await run('erase', 'ada', ...at(source))).toMatchObject({ code: 2 })

@@ -70,7 +70,7 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
 
   it('stores clusters with names, in a file that only the user can read', async () => {
     await output('profile', 'create', 'test', '-b', server.bootstrapServers, '-X', 'client.id=me')
-    expect(statSync(join(home, 'ottla', 'profiles.json')).mode & 0o777).toBe(0o600)
+    if (process.platform !== 'win32') expect(statSync(join(home, 'ottla', 'profiles.json')).mode & 0o777).toBe(0o600)
     vi.stubEnv('OTTLA_BROKERS', undefined)
     expect(await output('topic', 'ls')).toContain('orders')
     expect(await output('profile', 'ls', '-o', 'csv')).toBe(

@@ -38,13 +38,14 @@ it('ottla watch tells when a broker dies and comes back, and tries again if the 
   await expect.poll(ofBroker, { timeout: 50_000 }).toEqual([false, true])
   watching.child.kill('SIGINT')
   const { code, err } = await watching.ended
-  expect(code).toBe(0)
+  if (process.platform !== 'win32') expect(code).toBe(0)
   expect(err).toContain('the webhook did not take a message')
   expect(err).not.toContain('secret')
   chat.close()
 })
 
-it('ends at Ctrl-C, and does not wait for the next look', async () => {
+// On Windows, `kill` terminates a process instead of delivering SIGINT.
+it.skipIf(process.platform === 'win32')('ends at Ctrl-C, and does not wait for the next look', async () => {
   await using server = await startKafka()
   const watching = new Ottla(['watch', '-b', server.bootstrapServers, '--every', '1h'])
   await expect.poll(() => watching.err, { timeout: 50_000 }).toContain('Ctrl-C ends')

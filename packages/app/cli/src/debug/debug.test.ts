@@ -1,11 +1,12 @@
 /** Runs the debug commands as processes, with test vectors on standard input. */
 
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { parseJson, printJson } from '@ottla/protocol'
+import { extract } from 'tar'
 import { describe, expect, it } from 'vitest'
 
 const PACKAGES = join(import.meta.dirname, '..', '..', '..', '..')
@@ -49,12 +50,12 @@ describe('ottla debug', () => {
   it('log: prints files, and one line for a file that it cannot read', () => {
     const directory = mkdtempSync(join(tmpdir(), 'ottla-debug-'))
     try {
-      execFileSync('tar', [
-        'xzf',
-        join(PACKAGES, 'cluster', 'log', 'testdata', 'golden', '1-started.tar.gz'),
-        '-C',
-        directory,
-      ])
+      extract({
+        file: join(PACKAGES, 'cluster', 'log', 'testdata', 'golden', '1-started.tar.gz'),
+        cwd: directory,
+        sync: true,
+        strict: true,
+      })
       const partition = join(directory, '1-started', '__cluster_metadata-0')
       const segment = join(partition, `${'0'.repeat(20)}.log`)
       const { status, stdout } = ottla(['log', segment, join(partition, 'quorum-state')])

@@ -152,6 +152,7 @@ describe('errors', () => {
     vi.unstubAllEnvs()
     expect(ottlaCommand({}, '/usr/local/bin/ottla')).toBe('ottla')
     expect(ottlaCommand({}, '/shop/node_modules/.bin/ottla')).toBe('npx ottla')
+    expect(ottlaCommand({ npm_command: 'exec' }, 'C:\\shop\\node_modules\\ottla\\launcher.mjs')).toBe('npx ottla')
     expect(devCommand({}, '/shop/node_modules/.bin/ottla')).toBe('npx ottla dev')
     expect(devCommand({ OTTLA_DEV_COMMAND: 'npm start --' })).toBe('npm start --')
   })

@@ -140,7 +140,7 @@ it('S43 S51: a config provider reads only the files that the worker allows', asy
   mkdirSync(secrets)
   writeFileSync(join(secrets, 'shop'), 'password=a$&b')
   writeFileSync(`${secrets}-of-others`, 'password=canary')
-  symlinkSync(`${secrets}-of-others`, join(secrets, 'link'))
+  symlinkSync(`${secrets}-of-others`, join(secrets, 'link'), 'junction')
   const allowed = {
     'config.providers.file.param.allowed.paths': secrets,
     'config.providers.dir.param.allowed.paths': secrets,

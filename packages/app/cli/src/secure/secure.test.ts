@@ -69,7 +69,7 @@ it('S6: keeps secrets for the owner, and overwrites nothing', async () => {
   const dir = join(scratchDir(), 'secure')
   await output('secure', 'init', '--dir', dir)
   for (const secret of ['ca.key', 'node.pem', 'client.properties']) {
-    expect(statSync(join(dir, secret)).mode & 0o077, secret).toBe(0)
+    if (process.platform !== 'win32') expect(statSync(join(dir, secret)).mode & 0o077, secret).toBe(0)
   }
   expect(readFileSync(join(dir, '.gitignore'), 'utf8')).toBe('*\n')
   const before = readFileSync(join(dir, 'ca.pem'), 'utf8')

@@ -56,7 +56,7 @@ it('runs a statement at its semicolon, goes on after an error or Ctrl-C, and kee
   await expect.poll(() => ran.at(-1), WAIT).toBe('select a from b;')
   type(CTRL_D)
   await ended
-  expect(statSync(join(state, 'ottla', 'sql-history')).mode & 0o077).toBe(0)
+  if (process.platform !== 'win32') expect(statSync(join(state, 'ottla', 'sql-history')).mode & 0o077).toBe(0)
 
   const later = open()
   later.type(`${UP}\rexit\r`)

@@ -1,13 +1,14 @@
 /**
  * The command that the user typed to start this program. Messages contain it, so that users can copy their commands.
  */
-import { sep } from 'node:path'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** Returns `ottla`, or `npx ottla` if the shell does not find `ottla`. */
 export function ottlaCommand(env: Environment = process.env, program: string = process.argv[1] ?? ''): string {
-  return env['OTTLA_COMMAND'] ?? (program.includes(`${sep}node_modules${sep}.bin${sep}`) ? 'npx ottla' : 'ottla')
+  // On Windows, npm starts the script by its real path, so only the environment reveals npx.
+  const isLocal = program.includes('/node_modules/.bin/') || (program.includes('\\') && env['npm_command'] === 'exec')
+  return env['OTTLA_COMMAND'] ?? (isLocal ? 'npx ottla' : 'ottla')
 }
 
 /** Returns `ottla dev` as the user can type it. Options can follow. In a clone this may be `npm start --`. */

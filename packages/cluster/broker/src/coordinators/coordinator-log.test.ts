@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,6 +7,7 @@ import { defaultGroupConfig, GroupCoordinator, groupRecordCodec, type RecordCode
 import { SimRandom } from '@ottla/io-sim'
 import { createOffsetFetchRequest, createOffsetFetchRequestGroup, ErrorCode } from '@ottla/protocol'
 import { AppendError, type LogUnderTest, REPLICATED_LOG_CONFORMANCE } from '@ottla/state-machine'
+import { extract } from 'tar'
 import { describe, expect, it } from 'vitest'
 import {
   EPOCH,
@@ -220,7 +220,7 @@ describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
   it('loads the same offsets that the admin client saw, including those of transactions', async () => {
     const temporary = mkdtempSync(join(tmpdir(), 'golden-'))
     try {
-      execFileSync('tar', ['xzf', `${GOLDEN}5-groups.tar.gz`, '-C', temporary])
+      extract({ file: `${GOLDEN}5-groups.tar.gz`, cwd: temporary, sync: true, strict: true })
       const root = join(temporary, '5-groups')
       const dirs = readdirSync(root).filter((name) => name.startsWith('__consumer_offsets-'))
       const world = makeDisk()
@@ -251,7 +251,7 @@ describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
     async (name) => {
       const temporary = mkdtempSync(join(tmpdir(), 'golden-'))
       try {
-        execFileSync('tar', ['xzf', `${GOLDEN}${name}.tar.gz`, '-C', temporary])
+        extract({ file: `${GOLDEN}${name}.tar.gz`, cwd: temporary, sync: true, strict: true })
         const root = join(temporary, name)
         for (const dir of readdirSync(root).filter((each) => each.startsWith('__consumer_offsets-'))) {
           const kafka = readFileSync(join(root, dir, '00000000000000000000.log'))

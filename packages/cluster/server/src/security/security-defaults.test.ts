@@ -67,24 +67,28 @@ it('S5: a node advertises neither 0.0.0.0 nor a listener that it does not have',
   expect(advertising('OTHER://localhost:9092')).toThrow('OTHER')
 })
 
-it('S6: only the owner can read new directories, and the log warns of a key that others can read', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'ottla-modes-'))
-  onTestFinished(() => rmSync(dir, { recursive: true }))
-  await new NodeDisk().makeDir(join(dir, 'data'))
-  expect(statSync(join(dir, 'data')).mode & 0o077).toBe(0)
-  const file = join(dir, 'node.pem')
-  copyFileSync(certificate('node.pem'), file)
-  const logAt = async (mode: number): Promise<string> => {
-    chmodSync(file, mode)
-    let log = ''
-    const logger = lineLogger(new NodeClock(), 'warn', (line) => void (log += line))
-    const config = { ...TLS, 'ssl.keystore.location': file, 'ssl.client.auth': 'required' }
-    await (await startSecured('SSL', config, {}, { logger })).stop()
-    return log
-  }
-  expect(await logAt(0o644)).toContain(`run chmod o-r ${file}`)
-  expect(await logAt(0o640)).not.toContain('chmod')
-})
+// Windows has ACLs instead of permission bits.
+it.skipIf(process.platform === 'win32')(
+  'S6: only the owner can read new directories, and the log warns of a key that others can read',
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'ottla-modes-'))
+    onTestFinished(() => rmSync(dir, { recursive: true }))
+    await new NodeDisk().makeDir(join(dir, 'data'))
+    expect(statSync(join(dir, 'data')).mode & 0o077).toBe(0)
+    const file = join(dir, 'node.pem')
+    copyFileSync(certificate('node.pem'), file)
+    const logAt = async (mode: number): Promise<string> => {
+      chmodSync(file, mode)
+      let log = ''
+      const logger = lineLogger(new NodeClock(), 'warn', (line) => void (log += line))
+      const config = { ...TLS, 'ssl.keystore.location': file, 'ssl.client.auth': 'required' }
+      await (await startSecured('SSL', config, {}, { logger })).stop()
+      return log
+    }
+    expect(await logAt(0o644)).toContain(`run chmod o-r ${file}`)
+    expect(await logAt(0o640)).not.toContain('chmod')
+  },
+)
 
 it('S32: a listener that accepts tokens without a signature is only for this machine', () => {
   const unsigned = {

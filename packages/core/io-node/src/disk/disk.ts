@@ -89,7 +89,7 @@ export class NodeDisk implements Disk {
 
   async syncDir(path: string): Promise<void> {
     // Windows cannot open directories, and NTFS makes names durable by itself.
-    if (process.platform === 'win32') return
+    if (process.platform === 'win32') return await call('syncDir', path, (done) => fs.access(path, done))
     const fd = await call<number>('syncDir', path, (done) =>
       fs.open(path, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY, done),
     )

@@ -58,12 +58,13 @@ it('S50: with authentication, connectors use only the allowed files', async () =
   const [data, secret] = [join(dir, 'data'), join(dir, 'data-secret')]
   mkdirSync(data)
   writeFileSync(secret, 'password\n')
-  symlinkSync(secret, join(data, 'link'))
-  symlinkSync(join(dir, 'missing'), join(data, 'dangling'))
+  // On Windows, only administrators can create symbolic links to files.
+  const links = process.platform === 'win32' ? {} : { [`${data}/link`]: secret, [`${data}/dangling`]: `${dir}/missing` }
+  for (const [link, target] of Object.entries<string>(links)) symlinkSync(target, link)
   const { connectors, expectFailure } = await start({ 'ottla.connector.allowed.paths': data })
   const source = { 'connector.class': 'FileStreamSource', topic: 'stolen' }
   const sink = { 'connector.class': 'FileStreamSink', topics: 'lines', ...STRINGS }
-  for (const file of [secret, `${data}/../data-secret`, `${data}/link`, `${data}/dangling`]) {
+  for (const file of [secret, `${data}/../data-secret`, ...Object.keys(links)]) {
     for (const config of [source, sink]) {
       await expect(connectors.put('a', { ...config, file }, null, true)).rejects.toThrow('allowed.paths')
     }

@@ -242,7 +242,10 @@ function checked(fields: object): MirrorLink {
   const link = parseMirrorLink(JSON.stringify(fields))
   if (link === null) throw invalid('a setting of the mirror is missing, unknown or has the wrong type')
   for (const address of link.from.split(',')) parseAddress(address)
-  if (link.configFile?.startsWith('/') === false) throw invalid('`configFile` must be an absolute path on the brokers')
+  // The brokers may run on another operating system than this client.
+  if (link.configFile !== undefined && !/^(\/|[A-Za-z]:[\\/])/.test(link.configFile)) {
+    throw invalid('`configFile` must be an absolute path on the brokers')
+  }
   return link
 }
 
