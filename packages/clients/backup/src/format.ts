@@ -4,7 +4,7 @@
  * | key | content |
  * | --- | --- |
  * | `runs/N.json` | what run N has added, and the state of the cluster. The run counts from the moment this exists |
- * | `records/N-ATTEMPT/TOPIC/PARTITION/OFFSET` | a chunk: batches as Fetch returns them |
+ * | `records/N-ATTEMPT/TOPIC/PARTITION/OFFSET` | a chunk: batches as Fetch returns them. See `topicFolder` |
  * | `keys/N` | generation N of the keyring: a header, then one line of JSON per encryption key. Only the highest N counts |
  * | `backup.json` | a run that must exist, so that the loss of the last one is noticed |
  */
@@ -143,3 +143,15 @@ export interface KeysFormat1 {
 }
 
 export const padded = (number: number, digits = 10): string => String(number).padStart(digits, '0')
+
+/**
+ * The folder of a topic's chunks. It contains no capitals, because a backup may be written or copied to a
+ * case-insensitive file system. A bit mask of the capitals keeps topics apart: `Orders` becomes `orders/case-20`.
+ * Readers take each chunk's key from its run, so they do not depend on this layout.
+ */
+export function topicFolder(topic: string): string {
+  const lowerCase = topic.toLowerCase()
+  if (topic === lowerCase) return topic
+  const bits = Array.from(topic, (character) => (/[A-Z]/.test(character) ? '1' : '0')).join('')
+  return `${lowerCase}/case-${BigInt(`0b${bits}`).toString(16)}`
+}

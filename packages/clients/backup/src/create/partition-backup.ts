@@ -10,7 +10,7 @@ import {
   isTransactional,
 } from '@ottla/protocol'
 import { type Archive, hasCode } from '../archive.ts'
-import { BackupError, type Chunk, type Marker, padded, type SavedPartition } from '../format.ts'
+import { BackupError, type Chunk, type Marker, padded, type SavedPartition, topicFolder } from '../format.ts'
 import { fetchFrom, offsetsOf } from '../source.ts'
 import { OpenTransactions } from '../transactions.ts'
 import { nameOf, sum } from '../work.ts'
@@ -140,7 +140,7 @@ export class PartitionBackup {
     if (last === undefined) return
     const { archive, prefix } = this.#attempt
     const [from, to] = [this.end, batchNextOffset(last, 0)]
-    const key = `${prefix}${this.at.topic}/${this.at.partition}/${padded(from, 20)}`
+    const key = `${prefix}${topicFolder(this.at.topic)}/${this.at.partition}/${padded(from, 20)}`
     const bytes = Buffer.concat(batches)
     await archive.put(key, bytes)
     const markers = new Map<string, Marker>()

@@ -9,6 +9,18 @@ const ORDERS = { topic: 'orders', partition: 0 }
 const COMPACT = { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.cleanable.dirty.ratio': '0.01' }
 
 describe('a restore', () => {
+  it('keeps topics apart whose names differ only in case, even if the store folds case', async () => {
+    const site = await Site.start()
+    const names = ['orders', 'ORDERS', 'Orders']
+    await site.run(site.kafka.admin().topics.create(names))
+    for (const name of names) await site.write(name, [name])
+    await site.backUp()
+    const keys = site.keys('records/')
+    expect(keys).toEqual(keys.map((key) => key.toLowerCase()))
+    const kafka = await site.restored()
+    for (const name of names) expect(await site.read(kafka, name)).toEqual([`0:${name}`])
+  })
+
   it('brings back topics, configs, records, offsets and ACLs on three brokers', async () => {
     const site = await Site.start(3, { ...WITH_ACLS, 'log.retention.ms': '999999999' })
     const admin = site.kafka.admin()
