@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -20,6 +20,18 @@ const set = (table: StateTable, key: string, value: string | null) =>
   table.set(key, value === null ? null : Buffer.from(value), 5)
 const contents = (table: StateTable, from = '', to = 'z') =>
   Array.from(table.range(from, to), ({ id, value, timestamp }) => [id, String(value), timestamp])
+
+test('refuses the directory of an application whose id differs only in case', async () => {
+  const [lower, upper] = [join(path, 'counter'), join(path, 'COUNTER')]
+  const first = new StateDir(lower)
+  // On a case-sensitive file system, a link gives the directory its second spelling.
+  if (!existsSync(upper)) symlinkSync(lower, upper, 'junction')
+  expect(() => new StateDir(upper)).toThrow('belongs to the application "counter"')
+  const table = first.table('counts/0')
+  set(table, 'a', '1')
+  expect(await first.write([{ table, mark: markAt(1) }])).toEqual([])
+  await first.close()
+})
 
 test('keeps the values of each table with its mark', async () => {
   const table = dir.table('counts/0')

@@ -1,3 +1,5 @@
+import { realpathSync } from 'node:fs'
+import { basename } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { type Database, open, type RootDatabase } from 'lmdb'
 import { loadTable } from './load-table.ts'
@@ -30,6 +32,22 @@ function isAlive({ pid, threadId: thread }: Owner): boolean {
   }
 }
 
+/** On a case-insensitive file system, applications whose ids differ only in case would share their tables. */
+function refuseCaseCollision(path: string): void {
+  let stored: string
+  try {
+    // Only the native variant returns the spelling on disk.
+    stored = basename(realpathSync.native(path))
+  } catch {
+    // Some virtual drives on Windows cannot resolve paths, but can hold a database.
+    return
+  }
+  const wanted = basename(path)
+  if (stored !== wanted && stored.toLowerCase() === wanted.toLowerCase()) {
+    throw new Error(`it belongs to the application "${stored}", because the file system is case-insensitive`)
+  }
+}
+
 /** The tables of one application. */
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
@@ -43,12 +61,17 @@ export class StateDir {
 
   constructor(path: string) {
     this.#path = path
+    let root: RootDatabase<Buffer, Buffer> | undefined
     try {
-      this.#root = open({ path, maxDbs: MAX_TABLES, ...BYTES })
+      root = open({ path, maxDbs: MAX_TABLES, ...BYTES })
+      // Checked after opening, because two applications may race to create the directory.
+      refuseCaseCollision(path)
     } catch (cause) {
+      void root?.close()
       const reason = cause instanceof Error ? cause.message : String(cause)
       throw new Error(`the directory "${path}" cannot keep the state: ${reason}. Choose another directory`, { cause })
     }
+    this.#root = root
     this.#marks = this.#root.openDB<Mark, string>({ name: 'marks', encoding: 'json' })
     this.#processes = this.#root.openDB<Owner, string>({ name: 'threads', encoding: 'json' })
   }
