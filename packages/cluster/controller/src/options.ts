@@ -15,6 +15,8 @@ export interface ControllerOptions {
   readonly defaultPartitions: number
   readonly defaultReplicationFactor: number
   readonly deleteTopicEnable: boolean
+  /** A log directory of this node is case-insensitive, so new topic names must differ in more than case. */
+  readonly hasCaseInsensitiveDisk?: boolean
   /** An idle client may create and delete as many partitions at once as its quota allows in this time. */
   readonly mutationBurstSeconds: number
   /** True if ACLs have an effect. Otherwise nobody can create them. */
@@ -39,7 +41,7 @@ export function controllerOptionsOf(
   {
     tokenHmac = null,
     ...rest
-  }: Pick<ControllerOptions, 'clusterId' | 'bootstrapRecords' | 'cryptography'> & {
+  }: Pick<ControllerOptions, 'clusterId' | 'bootstrapRecords' | 'cryptography' | 'hasCaseInsensitiveDisk'> & {
     /** Returns the secret of a delegation token. null if the cluster has none. */
     readonly tokenHmac?: ((tokenId: string) => Buffer) | null
   },

@@ -27,3 +27,26 @@ export function validateTopicName(name: string): void {
 export function collisionName(name: string): string {
   return name.replaceAll('.', '_')
 }
+
+/** Topic names as a case-insensitive file system compares them: `orders` and `ORDERS` would share their directories. */
+export class CaseInsensitiveNames {
+  readonly #byLowerCase = new Map<string, string>()
+
+  constructor(names: Iterable<string>) {
+    for (const name of names) this.add(name)
+  }
+
+  add(name: string): void {
+    this.#byLowerCase.set(name.toLowerCase(), name)
+  }
+
+  /** Throws ControllerError: INVALID_TOPIC_EXCEPTION. */
+  checkAvailable(name: string): void {
+    const other = this.#byLowerCase.get(name.toLowerCase())
+    if (other === undefined) return
+    throw new ControllerError(
+      ErrorCode.INVALID_TOPIC_EXCEPTION,
+      `Topic '${name}' collides with existing topic: ${other}. The names differ only in case, and the file system is case-insensitive. Choose another name, or move log.dirs to a case-sensitive volume.`,
+    )
+  }
+}

@@ -28,6 +28,7 @@ import { ControllerError } from './controller-error.ts'
 import type { MutationAllowance, MutationQuota } from './mutation-quota.ts'
 import type { ControllerOptions } from './options.ts'
 import type { ControllerState } from './state.ts'
+import { CaseInsensitiveNames } from './topic-names.ts'
 import type { TopicControl } from './topics.ts'
 
 /**
@@ -85,7 +86,12 @@ export class TopicRequests {
     const describable = context.authorize('DESCRIBE_CONFIGS', 'TOPIC', names)
     const allowance = this.#quota.of(context, context.apiVersion >= CREATE_OVER_QUOTA, nowMs)
     const mayCreate = ({ name }: CreateTopicsRequestCreatableTopic) => creatable === null || creatable.has(name)
-    const topics = candidates.filter(mayCreate).map((topic) => this.#create(topic, describable, allowance, records))
+    const takenNames = this.#options.hasCaseInsensitiveDisk
+      ? new CaseInsensitiveNames([METADATA_TOPIC, ...this.#state.topicIds.keys()])
+      : null
+    const topics = candidates
+      .filter(mayCreate)
+      .map((topic) => this.#create(topic, describable, allowance, takenNames, records))
     for (const name of twice) topics.push(refusedTopic(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
     if (!twice.has(METADATA_TOPIC) && request.topics.some(({ name }) => name === METADATA_TOPIC)) {
       const message = `Creation of internal topic ${METADATA_TOPIC} is prohibited.`
@@ -120,13 +126,16 @@ export class TopicRequests {
     topic: CreateTopicsRequestCreatableTopic,
     describable: AllowedNames,
     allowance: MutationAllowance,
+    takenNames: CaseInsensitiveNames | null,
     records: MetadataRecord[],
   ): CreateTopicsResponseCreatableTopicResult {
     const { name } = topic
     return answered(
       () => {
         const made = this.#topics.create(topic)
+        takenNames?.checkAvailable(name)
         allowance.take(made.partitions)
+        takenNames?.add(name)
         records.push(...made.records)
         const result = createCreateTopicsResponseCreatableTopicResult({
           name,

@@ -17,7 +17,7 @@ import type { CheckpointName, LogDir } from './log-dir.ts'
 import type { LogWorld } from './types.ts'
 
 /** The metadata log: Raft opens it. */
-const METADATA_DIR = '__cluster_metadata-0'
+export const METADATA_DIR = '__cluster_metadata-0'
 
 export interface FoundPartition extends PartitionName {
   /** `topic-partition`, the name of the directory. */

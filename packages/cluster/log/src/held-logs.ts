@@ -1,5 +1,6 @@
 /** The open logs of a broker, by partition, by topic and by directory. */
 import type { Metrics } from '@ottla/base'
+import { DirectoryNames } from './case-collisions.ts'
 import type { CheckpointName, LogDir } from './log-dir.ts'
 import type { PartitionLog } from './partition-log.ts'
 
@@ -26,6 +27,8 @@ export interface PartitionName {
 export class HeldLogs {
   /** By `topic-partition`. `count` has counted them. */
   readonly unopened: Map<string, UnopenedLog> = new Map()
+  /** Includes logs that are unopened or being created, so the caller adds names. `remove` deletes them. */
+  readonly names: DirectoryNames = new DirectoryNames()
   readonly #metrics: Metrics
   readonly #byName = new Map<string, HeldLog>()
   /** By topic, so that a config change does not have to search thousands of other logs. */
@@ -91,6 +94,7 @@ export class HeldLogs {
     const held = this.#byName.get(name)
     if (held === undefined) return undefined
     this.#byName.delete(name)
+    this.names.delete(name)
     this.count(held.dir, -1)
     const siblings = this.#byTopic.get(topic)
     siblings?.delete(held.log)

@@ -5,6 +5,7 @@ import {
   CLEAN_SHUTDOWN_FILE,
   type CleanShutdownMarker,
   FLUSH_MARKER_FILE,
+  META_PROPERTIES_FILE,
   type MetaProperties,
   readMarker,
   readMetaProperties,
@@ -33,6 +34,7 @@ export class LogDir {
   #failure: Error | null = null
   #intactEpoch = -1
   #hasFlushMarker = false
+  #isCaseInsensitive = false
   /** Running writes. A second write of the same file waits for the first. */
   readonly #writing = new Map<CheckpointName, Promise<void>>()
   /** Checkpoints without a line. They are not written again as long as they stay empty. */
@@ -64,6 +66,9 @@ export class LogDir {
       if (meta === null) throw new Error(`${path} has no meta.properties: it is not formatted`)
       const marker = await readMarker(disk, `${path}/${CLEAN_SHUTDOWN_FILE}`)
       const flushed = await readMarker(disk, `${path}/${FLUSH_MARKER_FILE}`)
+      const isCaseInsensitive =
+        disk.isAlwaysCaseSensitive !== true &&
+        (await disk.stat(`${path}/${META_PROPERTIES_FILE.toUpperCase()}`)) !== null
       if (marker !== null) {
         await disk.remove(`${path}/${CLEAN_SHUTDOWN_FILE}`)
         await disk.syncDir(path)
@@ -71,6 +76,7 @@ export class LogDir {
       const dir = new LogDir(options, lock, meta, marker)
       dir.#intactEpoch = (marker ?? flushed)?.brokerEpoch ?? -1
       dir.#hasFlushMarker = flushed !== null
+      dir.#isCaseInsensitive = isCaseInsensitive
       return dir
     } catch (error) {
       await lock.release()
@@ -87,6 +93,10 @@ export class LogDir {
 
   get directoryId(): Uuid | null {
     return this.meta.directoryId
+  }
+  /** True if names that differ only in case denote the same file, as is the default on macOS and Windows. */
+  get isCaseInsensitive(): boolean {
+    return this.#isCaseInsensitive
   }
   get online(): boolean {
     return this.#failure === null

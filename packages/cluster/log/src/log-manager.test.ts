@@ -1,6 +1,6 @@
 /** A broker's log directories: start, stop, create, delete, checkpoints, failures. */
 import { randomUuid } from '@ottla/base'
-import { SimDisk, Trace } from '@ottla/io-sim'
+import { mountCaseInsensitive, SimDisk, Trace } from '@ottla/io-sim'
 import { ErrorCode, setLeaderEpoch } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { LogDir } from './log-dir.ts'
@@ -55,6 +55,26 @@ describe('log manager', () => {
     const found = again.get('orders', 3)!
     expect([found.topicId, found.endOffset, found.highWatermark]).toEqual([id, 2, 2])
     expect(await readValues(found)).toEqual(['a', 'b'])
+  })
+
+  it('on a case-insensitive disk, refuses a log that collides with one being created or not yet opened', async () => {
+    const world = makeWorld()
+    await format(world)
+    const open = async (): Promise<LogManager> => {
+      const mounted = { ...world, disk: mountCaseInsensitive(world.sim) }
+      const dirs = [await LogDir.open({ path: '/logs', world: mounted })]
+      return await LogManager.open({ dirs, configFor: () => config(), world: mounted, mayOpenLater: () => true })
+    }
+    let manager = await world.clock.drive(open())
+    const create = (topic: string) => manager.create(topic, 0, randomUuid(world.random))
+    const results = await world.clock.drive(Promise.allSettled([create('orders'), create('ORDERS')]))
+    expect(results).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'EEXIST' } }])
+    await world.clock.drive(manager.shutdown(1))
+
+    manager = await world.clock.drive(open())
+    expect(manager.isUnopened('orders', 0)).toBe(true)
+    await expect(world.clock.drive(create('ORDERS'))).rejects.toThrow('ORDERS-0 collides with orders-0')
+    expect(manager.dirs[0]!.online).toBe(true)
   })
 
   it('an epoch without records does not claim the older records that the replica copies later', async () => {

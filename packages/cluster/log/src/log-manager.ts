@@ -3,6 +3,7 @@
  * at the stop.
  */
 import { DiskError, type Uuid } from '@ottla/base'
+import { CaseCollisionError } from './case-collisions.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from './cleaner/log-cleaner.ts'
 import { dropIfNoSegment, type FoundPartition, scanDir } from './dir-scan.ts'
 import { DiskRoom } from './disk-room.ts'
@@ -185,6 +186,15 @@ export class LogManager {
     return this.#logs.get(`${topic}-${partition}`)?.dir ?? null
   }
 
+  /**
+   * The name of another partition that could share a directory with this one, or null. Logs can move between log
+   * directories, so a single case-insensitive one restricts the whole broker.
+   */
+  caseCollisionOf(topic: string, partition: number): string | null {
+    if (!this.dirs.some((dir) => dir.isCaseInsensitive)) return null
+    return this.#logs.names.otherSpellings(`${topic}-${partition}`)[0] ?? null
+  }
+
   *logs(): Generator<PartitionLog> {
     for (const { log } of this.#logs.values()) yield log
   }
@@ -192,12 +202,17 @@ export class LogManager {
   /**
    * Creates a log in the online directory with the fewest logs that is not cordoned. Resolves when the new directory is
    * flushed. On a full disk it resolves to a log in state `full`, which creates its files as soon as there is space.
-   * Throws DiskError.
+   * Throws DiskError, also for a name collision (see `caseCollisionOf`).
    */
   async create(topic: string, partition: number, topicId: Uuid): Promise<PartitionLog> {
     const known = this.get(topic, partition)
     if (known !== null) return known
-    const dir = this.#placeOf(`${topic}-${partition}`) ?? this.#emptiestDir()
+    const name = `${topic}-${partition}`
+    const collision = this.caseCollisionOf(topic, partition)
+    if (collision !== null) throw new CaseCollisionError(name, collision)
+    const dir = this.#placeOf(name) ?? this.#emptiestDir()
+    // The name stays reserved after a failure, which may leave its directory behind.
+    this.#logs.names.add(name)
     this.#logs.count(dir, 1)
     try {
       const options = { ...this.#openOptions(dir, { topic, partition }), topicId, cleanShutdown: true }
@@ -355,6 +370,7 @@ export class LogManager {
     const next = partitions.values()
     const worker = async (): Promise<void> => {
       for (const found of next) {
+        this.#logs.names.add(found.name)
         if (dir.cleanShutdown !== null && this.#options.mayOpenLater?.(found) === true) {
           this.#logs.unopened.set(found.name, { ...found, dir })
           this.#logs.count(dir, 1)
@@ -386,7 +402,10 @@ export class LogManager {
   }
 
   async #loadOne(dir: LogDir, found: FoundPartition): Promise<void> {
-    if (await dropIfNoSegment(this.#options.world, dir, found)) return
+    if (await dropIfNoSegment(this.#options.world, dir, found)) {
+      this.#logs.names.delete(found.name)
+      return
+    }
     const { offsets } = found
     const highWatermark = offsets['replication-offset-checkpoint']
     const logStartOffset = offsets['log-start-offset-checkpoint']

@@ -18,7 +18,7 @@ export interface CleanShutdownMarker {
   readonly brokerEpoch: number
 }
 
-const META_PROPERTIES_FILE = 'meta.properties'
+export const META_PROPERTIES_FILE = 'meta.properties'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 /**
  * Only in Ottla: in this broker epoch, all logs flushed their records before they acknowledged them. So a crash loses

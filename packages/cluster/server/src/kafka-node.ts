@@ -218,7 +218,7 @@ async function open(context: NodeContext): Promise<Opened> {
 
   const metadata = await NodeMetadata.open(context, storage)
   watchForHangs(context, metadata)
-  const controller = await openController(context, clusterId, metadata)
+  const controller = await openController(context, storage, metadata)
   if (config.isController) {
     const isActive = (): boolean => controller.services.activeController() !== null
     addControllerMetrics(metrics, () => metadata.loader.image, isActive)

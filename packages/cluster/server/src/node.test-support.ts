@@ -1,7 +1,8 @@
 /** A machine with a node in a simulated world, and a client. For tests. */
 
-import { type Disk, type Logger, MetricRegistry, silentLogger } from '@ottla/base'
+import { type Logger, MetricRegistry, silentLogger } from '@ottla/base'
 import {
+  mountCaseInsensitive,
   ProcessClock,
   SimClock,
   SimDisk,
@@ -48,6 +49,8 @@ export class SimMachine {
   readonly random: SimRandom
   /** The logger of nodes that are started from now on. */
   logger: Logger = silentLogger
+  /** Whether nodes that are started from now on see a case-insensitive file system. */
+  isCaseInsensitive = false
   #process: ProcessClock | null = null
   #starts = 0
 
@@ -76,7 +79,7 @@ export class SimMachine {
       world: {
         clock: this.#process,
         random,
-        disk: this.disk.mount() as Disk,
+        disk: this.isCaseInsensitive ? mountCaseInsensitive(this.disk) : this.disk.mount(),
         network: this.host,
         logger: this.logger,
         summarizer: new SimSummarizer(this.#process, random),

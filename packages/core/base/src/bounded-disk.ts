@@ -37,6 +37,7 @@ const RETRY_MS = 100
 const COMPLAIN_MS = 60_000
 
 export class BoundedDisk implements Disk {
+  readonly isAlwaysCaseSensitive: boolean
   readonly #options: BoundedDiskOptions
   readonly #disk: Disk
   /** The files with a descriptor. `#idlest` moves recently used files to the end. */
@@ -49,6 +50,7 @@ export class BoundedDisk implements Disk {
   constructor(options: BoundedDiskOptions) {
     this.#options = options
     this.#disk = options.disk
+    this.isAlwaysCaseSensitive = options.disk.isAlwaysCaseSensitive ?? false
   }
 
   /** The number of used descriptors. */

@@ -41,6 +41,8 @@ export interface Disk {
    * EMFILE. Left out: no limit. `BoundedDisk` keeps a program below this limit.
    */
   readonly maxOpenFiles?: number
+  /** True if names are known to be case-sensitive everywhere. Otherwise it depends on the volume, and callers probe. */
+  readonly isAlwaysCaseSensitive?: boolean
   /**
    * Runs the start of a node. No client waits yet, so the disk may hold up the event loop for moments if that makes the
    * start shorter.

@@ -1,3 +1,4 @@
+export { mountCaseInsensitive } from './case-insensitive-disk.ts'
 export { CLOCK_CONFORMANCE, type ClockConformanceCase } from './clock-conformance.ts'
 export { DISK_CONFORMANCE, type DiskConformanceCase } from './disk-conformance.ts'
 export type { DiskFault, DiskFaults, DiskOperation } from './disk-faults.ts'

@@ -15,6 +15,7 @@ import { byName, DirNode, FileNode, FileTree, type TreeNode } from './file-tree.
  * ends. Each operation takes effect before its promise is returned.
  */
 export class MemoryDisk implements Disk {
+  readonly isAlwaysCaseSensitive = true
   readonly #tree = new FileTree()
   readonly #locked = new Set<TreeNode>()
   readonly #clock: Clock

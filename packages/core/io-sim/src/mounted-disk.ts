@@ -20,6 +20,7 @@ import type { SimDisk } from './sim-disk.ts'
  * completes: code that still has a reference must not continue.
  */
 export class MountedDisk implements Disk {
+  readonly isAlwaysCaseSensitive = true
   readonly disk: SimDisk
   openFiles = 0
   #alive = true

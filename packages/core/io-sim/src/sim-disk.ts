@@ -22,6 +22,7 @@ import type { Trace } from './trace.ts'
  * controls for tests, and is also the Disk of the current process. `mount` returns only that Disk.
  */
 export class SimDisk implements Disk {
+  readonly isAlwaysCaseSensitive = true
   readonly faults: DiskFaults = new DiskFaults()
   /** The duration of an operation in milliseconds. */
   latency: DiskLatency

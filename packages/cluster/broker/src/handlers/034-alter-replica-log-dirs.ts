@@ -8,6 +8,7 @@
  *   partition, it uses the directory.
  * - For an unknown directory the response is LOG_DIR_NOT_FOUND. For an offline directory it is KAFKA_STORAGE_ERROR.
  * - If the name of the copy would be too long for a directory, the response is INVALID_TOPIC_EXCEPTION.
+ *   The same applies if the name collides with another partition on a case-insensitive file system.
  * - If the request names a partition twice, the last directory counts.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'
@@ -62,6 +63,7 @@ const MAX_NAME_LENGTH = 255
 
 function place({ replicas }: Broker, topic: string, partition: number, path: string): number {
   if (`${topic}-${partition}`.length + COPY_SUFFIX_LENGTH > MAX_NAME_LENGTH) return ErrorCode.INVALID_TOPIC_EXCEPTION
+  if (replicas.logs.caseCollisionOf(topic, partition) !== null) return ErrorCode.INVALID_TOPIC_EXCEPTION
   const dir = replicas.logs.dirs.find((one) => one.path === path)
   if (dir === undefined) return ErrorCode.LOG_DIR_NOT_FOUND
   if (!dir.online) return ErrorCode.KAFKA_STORAGE_ERROR

@@ -8,7 +8,7 @@ import { readBootstrapRecords } from '@ottla/raft'
 import type { NodeContext } from '../lifecycle/parts.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
-import { formatRecords } from '../storage/storage.ts'
+import { formatRecords, type Storage } from '../storage/storage.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 export interface NodeController {
@@ -20,7 +20,7 @@ export interface NodeController {
 /** From now on, the node runs a controller in each of its terms. Throws DamagedMetadataError and DiskError. */
 export async function openController(
   { options, closers }: NodeContext,
-  clusterId: string,
+  { clusterId, logDirs }: Storage,
   { quorum, loader }: NodeMetadata,
 ): Promise<NodeController> {
   const { config, world } = options
@@ -31,6 +31,7 @@ export async function openController(
       clusterId,
       bootstrapRecords: bootstrap ?? formatRecords()!,
       cryptography: world.security?.cryptography,
+      hasCaseInsensitiveDisk: logDirs.some((dir) => dir.isCaseInsensitive),
       tokenHmac: tokenHmacOf(config, world),
     }),
     clock: world.clock,

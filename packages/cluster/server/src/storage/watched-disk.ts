@@ -18,6 +18,7 @@ interface OpenCall extends DiskCall {
  * that was suspended does not blame its disk.
  */
 export class WatchedDisk implements Disk {
+  readonly isAlwaysCaseSensitive: boolean
   readonly maxOpenFiles: number
   readonly limitMs: number
   readonly #disk: Disk
@@ -32,6 +33,7 @@ export class WatchedDisk implements Disk {
 
   constructor(disk: Disk, clock: Clock, limitMs: number) {
     this.#disk = disk
+    this.isAlwaysCaseSensitive = disk.isAlwaysCaseSensitive ?? false
     this.#clock = clock
     this.limitMs = limitMs
     this.maxOpenFiles = disk.maxOpenFiles ?? Infinity
