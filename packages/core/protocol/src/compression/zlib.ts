@@ -5,6 +5,7 @@
 import * as zlib from 'node:zlib'
 import { type Codec, CompressionError } from './codec.ts'
 import { ReusedDecoder } from './reused-decoder.ts'
+import { zstdFrameEnd } from './zstd-frame.ts'
 
 /**
  * Refuse frames that need a window above 2^27 bytes. Kafka's own readers have the same limit, and Java's writer
@@ -66,7 +67,8 @@ export const zstd: Codec = {
   },
   decompress(bytes, maxOutput, _magic, borrows) {
     requireZstd()
-    const usual = zstdDecoder.decode(bytes, maxOutput, borrows)
+    const isOneFrame = zstdFrameEnd(bytes, 0) === bytes.length
+    const usual = isOneFrame ? zstdDecoder.decode(bytes, maxOutput, borrows) : null
     if (usual !== null) return usual
     // Empty input has no frames. Java's reader accepts it too, and then reports that records are missing.
     const frames: Buffer[] = []
@@ -79,10 +81,12 @@ export const zstd: Codec = {
         continue
       }
       if (frames.length === ZSTD_MAX_FRAMES) throw new CompressionError(`zstd: more than ${ZSTD_MAX_FRAMES} frames`)
-      const { output, consumed } = zstdFrame(bytes.subarray(at), room)
+      const end = zstdFrameEnd(bytes, at)
+      if (end === null) throw new CompressionError('zstd: the frame is truncated or damaged')
+      const output = zstdFrame(bytes.subarray(at, end), room)
       frames.push(output)
       room -= output.length
-      at += consumed
+      at = end
     }
     return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames)
   },
@@ -163,19 +167,13 @@ export function hasZstd(): boolean {
   return typeof zlib.zstdDecompressSync === 'function'
 }
 
-function zstdFrame(bytes: Buffer, maxOutput: number): { readonly output: Buffer; readonly consumed: number } {
-  let consumed = 0
-  const output = guarded('zstd', maxOutput, () => {
-    const result = zlib.zstdDecompressSync(bytes, {
+function zstdFrame(frame: Buffer, maxOutput: number): Buffer {
+  return guarded('zstd', maxOutput, () =>
+    zlib.zstdDecompressSync(frame, {
       maxOutputLength: Math.max(1, maxOutput),
       params: { [zlib.constants.ZSTD_d_windowLogMax]: ZSTD_MAX_WINDOW_LOG },
-      info: true,
-    }) as unknown as Informed
-    consumed = result.engine.bytesWritten
-    return result.buffer
-  })
-  if (!(consumed > 0)) throw new CompressionError('zstd: no frame')
-  return { output, consumed }
+    }),
+  )
 }
 
 function requireZstd(): void {
