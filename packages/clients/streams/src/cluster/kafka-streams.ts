@@ -284,6 +284,8 @@ export class KafkaStreams {
 
 /** The published package does not install the database, because most applications do not need it. */
 function withAdvice(cause: NodeJS.ErrnoException): never {
-  if (cause.code?.endsWith('MODULE_NOT_FOUND') !== true) throw cause
+  if (cause.code?.endsWith('MODULE_NOT_FOUND') !== true) {
+    throw new Error(`\`stateDir\` needs the native add-on lmdb, which does not load here: ${cause.message}`, { cause })
+  }
   throw new Error('`stateDir` needs a package that is not installed. Run: npm install lmdb@3', { cause })
 }
