@@ -20,8 +20,10 @@ describe('the stages', () => {
   })
 
   test('every trigger names a path that exists', () => {
-    const triggers = stages.flatMap(({ requiredBy = [], relatedTo = [] }) => [requiredBy, relatedTo].flat())
-    expect(triggers.filter((path) => path !== 'always' && !exists(path))).toEqual([])
+    const triggers = stages.flatMap(({ requiredBy = [], relatedTo = [], covers = [] }) =>
+      [requiredBy, relatedTo, covers].flat(),
+    )
+    expect(triggers.filter((path) => !/^(always|\*|interop)/.test(path) && !exists(path))).toEqual([])
   })
 })
 
@@ -49,6 +51,8 @@ describe('the selection', () => {
     ['packages/services/sql-server/src/', SQL],
     ['packages/clients/streams/src/', ['streams/dsl', ...SQL]],
     ['packages/clients/backup/src/', ['cluster/backup']],
+    ['CHANGELOG.md', ['docs']],
+    ['packages/app/cli/src/node/', DURABILITY],
     ['tools/bootstrap.mjs', ['npm-start', 'packages']],
     ['package-lock.json', [...DURABILITY, ...SECURITY, ...SCHEMAS, ...CONNECT, ...SQL]],
   ])('%s runs its required stages, even without any budget', (path, required) => {
@@ -73,13 +77,21 @@ describe('the selection', () => {
     expect(selected).not.toContain('cluster/failover')
   })
 
-  test('related stages beyond the budget are listed, and an edited test takes priority', () => {
+  test('related stages beyond the budget are listed', () => {
     const paths = ['packages/cluster/log/src/log-writer.ts']
     const { selected, overBudget } = select(stages, paths, BUDGET)
     expect(costOf(selected)).toBeLessThanOrEqual(BUDGET)
     expect(names([...selected, ...overBudget])).toEqual(selectedFor(paths, Infinity))
     expect(names(overBudget)).toContain('protocol/scenarios')
-    expect(selectedFor([...paths, 'interop/protocol/scenarios.test.ts'])).toContain('protocol/scenarios')
+  })
+
+  test.each([
+    ['interop/protocol/scenarios.test.ts', 'protocol/scenarios'],
+    ['packages/services/connect/src/connectors/debezium/', 'connect/debezium'],
+    ['packages/services/console/', 'console/console'],
+    ['packages/clients/streams/', 'streams/kills'],
+  ])('a wide change that includes %s still runs %s', (path, stage) => {
+    expect(selectedFor(['package-lock.json', path], 0)).toContain(stage)
   })
 })
 

@@ -34,7 +34,7 @@ function selectForChange(): Selection {
   const base = process.env['CI_BASE'] ?? 'origin/main'
   const paths = changedPaths('.', base)
   if (paths === null)
-    console.log(`A comparison with ${base} does not show the change, so every path counts as changed.`)
+    console.log(`A comparison with ${base} does not show the change, so the required stages of every area run.`)
   else console.log(`Paths changed since ${base}: ${paths.length}`)
   return select(stages, paths, BUDGET)
 }

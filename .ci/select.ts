@@ -13,20 +13,24 @@ export function costOf(stages: readonly Stage[]): number {
 }
 
 /**
- * Selects every stage that the paths require, whatever it costs. Related stages fill the rest of the budget: first
- * those whose own test file changed, then the cheapest. If `paths` is null, every path counts as changed.
+ * Selects every stage that the paths require, whatever it costs. Related stages fill the rest of the budget, cheapest
+ * first. `paths` is null if the change is unknown, which matches every `requiredBy` and `relatedTo`.
  */
 export function select(stages: readonly Stage[], paths: readonly string[] | null, budget: number): Selection {
-  const hasChanged = (prefixes: readonly string[] = []): boolean =>
-    prefixes.some((prefix) => paths === null || paths.some((path) => path.startsWith(prefix)))
-  const selected = stages.filter(({ requiredBy }) => requiredBy === 'always' || hasChanged(requiredBy))
-  const others = stages.filter((stage) => !selected.includes(stage)).sort((a, b) => a.cost - b.cost)
-  const edited = others.filter(({ name }) => paths?.includes(`interop/${name}.test.ts`))
-  const related = others.filter(({ relatedTo }) => hasChanged(relatedTo))
+  const hasChanged = (patterns: readonly string[] = []): boolean =>
+    patterns.some((pattern) => paths === null || paths.some((path) => matches(pattern, path)))
+  const isRequired = ({ requiredBy, covers }: Stage): boolean =>
+    requiredBy === 'always' || hasChanged(requiredBy) || (paths !== null && hasChanged(covers))
+  const selected = stages.filter(isRequired)
+  const related = stages.filter((stage) => !isRequired(stage) && hasChanged(stage.relatedTo))
   const overBudget: Stage[] = []
-  for (const stage of new Set([...edited, ...related])) {
+  for (const stage of related.sort((a, b) => a.cost - b.cost)) {
     if (costOf([...selected, stage]) <= budget) selected.push(stage)
     else overBudget.push(stage)
   }
   return { selected, overBudget }
+}
+
+function matches(pattern: string, path: string): boolean {
+  return pattern.startsWith('*') ? path.endsWith(pattern.slice(1)) : path.startsWith(pattern)
 }

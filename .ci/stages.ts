@@ -1,9 +1,11 @@
 // All stages of CI. The costs are rough and static, so that the selection never depends on a clock.
 
-/** Both lists hold path prefixes. A stage with neither runs nightly, and when its own test file changes. */
+/** The lists hold path prefixes, or suffixes such as `*.md`. A stage without triggers runs only with `--all`. */
 interface Triggers {
   /** A change to one of these paths always runs the stage. */
   readonly requiredBy?: 'always' | readonly string[]
+  /** The code that the stage exists to test. Like `requiredBy`, but subject to the budget if the change is unknown. */
+  readonly covers?: readonly string[]
   /** A change to one of these paths runs the stage if the budget allows. */
   readonly relatedTo?: readonly string[]
 }
@@ -24,7 +26,16 @@ export const BUDGET = 4200
 // Each area includes the code that it is built on.
 const CORE = ['packages/core/', 'package-lock.json']
 const APP = ['packages/app/cli/', 'packages/app/host/', 'packages/app/ottla/']
-const BROKER = [...CORE, 'packages/cluster/', 'packages/app/host/src/node/', 'packages/app/host/src/process/']
+const BROKER = [
+  ...CORE,
+  'packages/cluster/',
+  'packages/app/host/src/node/',
+  'packages/app/host/src/process/',
+  'packages/app/cli/src/node/',
+  'packages/app/cli/src/commands/start.ts',
+  'packages/app/cli/src/commands/storage-format.ts',
+  'packages/app/cli/src/commands/storage-repair.ts',
+]
 const CLIENT = [...CORE, 'packages/clients/client/']
 const CLUSTER = [...BROKER, ...CLIENT]
 const SECURITY = [...CLUSTER, ...APP]
@@ -38,9 +49,15 @@ const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json', '.gita
 const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'
 
 function interop(name: string, cost: number, triggers?: Triggers): Stage {
-  if (triggers === undefined) return { name, cost }
-  const testCode = [`interop/${name.split('/')[0]!}/`, 'interop/harness/']
-  return { name, cost, ...triggers, relatedTo: [...(triggers.relatedTo ?? []), ...testCode] }
+  const covers = [`interop/${name}.test.ts`, `interop/${name}/`, ...(triggers?.covers ?? [])]
+  if (triggers === undefined) return { name, cost, covers }
+  const testCode = [
+    `interop/${name.split('/')[0]!}/`,
+    'interop/harness/',
+    'interop/main.ts',
+    'interop/vitest.config.ts',
+  ]
+  return { name, cost, ...triggers, covers, relatedTo: [...(triggers.relatedTo ?? []), ...testCode] }
 }
 
 export const stages: readonly Stage[] = [
@@ -59,7 +76,7 @@ export const stages: readonly Stage[] = [
   {
     name: 'docs',
     cost: 70,
-    requiredBy: ['docs/', 'README.md', 'tools/site/', 'packages/app/ottla/', 'packages/app/playground/'],
+    requiredBy: ['docs/', '*.md', 'tools/site/', 'packages/app/ottla/', 'packages/app/playground/'],
     command: "npm run docs && echo '1 passed, 0 failed'",
   },
   { name: 'npm-start', cost: 50, requiredBy: PACKAGING, command: 'node tools/start-try.mjs' },
@@ -98,28 +115,43 @@ export const stages: readonly Stage[] = [
   interop('cluster/rebalance', 80, { relatedTo: [...CLIENT, ...APP] }),
   interop('cluster/rolling-migration', 130, { relatedTo: BROKER }),
   interop('connect/databases', 70, { requiredBy: CONNECT }),
-  interop('connect/debezium', 270, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
-  interop('connect/functions', 25, { relatedTo: CONNECT }),
-  interop('connect/iceberg', 130, { relatedTo: CONNECT }),
+  interop('connect/debezium', 270, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/functions', 25, { covers: ['packages/services/connect/src/connectors/http/'], relatedTo: CONNECT }),
+  interop('connect/iceberg', 130, {
+    covers: ['packages/services/connect/src/connectors/iceberg/'],
+    relatedTo: CONNECT,
+  }),
   interop('connect/iceberg-spark', 70),
-  interop('connect/mirror-maker', 100, { relatedTo: CONNECT }),
-  interop('connect/mongodb', 90, { relatedTo: ['packages/services/connect/src/connectors/mongodb/'] }),
-  interop('connect/mysql', 90, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
-  interop('connect/mysql-tables', 70, { relatedTo: CONNECT }),
-  interop('connect/mysql-values', 50, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
-  interop('connect/opensearch', 50, { relatedTo: ['packages/services/connect/src/connectors/elasticsearch/'] }),
-  interop('connect/postgres', 90, { relatedTo: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/mirror-maker', 100, {
+    covers: ['packages/services/connect/src/mirror-maker/', 'packages/services/connect/src/connectors/mirror/'],
+    relatedTo: CONNECT,
+  }),
+  interop('connect/mongodb', 90, { covers: ['packages/services/connect/src/connectors/mongodb/'] }),
+  interop('connect/mysql', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/mysql-tables', 70, {
+    covers: ['packages/services/connect/src/connectors/jdbc/'],
+    relatedTo: CONNECT,
+  }),
+  interop('connect/mysql-values', 50, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
+  interop('connect/opensearch', 50, { covers: ['packages/services/connect/src/connectors/elasticsearch/'] }),
+  interop('connect/postgres', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/runtime', 80, { requiredBy: CONNECT }),
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
   interop('connect/transforms', 10, { requiredBy: CONNECT }),
-  interop('console/console', 690, { relatedTo: [...CLIENT, ...APP, 'packages/services/console/'] }),
+  interop('console/console', 690, {
+    covers: ['packages/services/console/'],
+    relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],
+  }),
   interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),
   interop('gateway/brokers', 40, { requiredBy: GATEWAY }),
   interop('gateway/browser', 30, { requiredBy: [...GATEWAY, 'packages/clients/web/', 'examples/live-page/'] }),
   interop('gateway/karapace-rest', 300),
   interop('gateway/mcp', 15, { requiredBy: [...APP, 'packages/services/mcp/', 'packages/services/console/'] }),
   interop('gateway/mqtt', 20, { requiredBy: GATEWAY }),
-  interop('gateway/playground', 70, { relatedTo: [...CLUSTER, 'packages/app/playground/', 'tools/site/'] }),
+  interop('gateway/playground', 70, {
+    covers: ['packages/app/playground/'],
+    relatedTo: [...CLUSTER, 'packages/app/playground/', 'tools/site/'],
+  }),
   interop('operations/admin-tools', 50, { relatedTo: BROKER }),
   interop('operations/chart', 10, { requiredBy: ['deploy/'] }),
   interop('operations/image', 90, { requiredBy: ['deploy/', 'packages/app/cli/src/container/'], relatedTo: PACKAGING }),
@@ -128,6 +160,7 @@ export const stages: readonly Stage[] = [
   interop('operations/otlp', 10, { relatedTo: [...BROKER, ...APP] }),
   interop('operations/share-tools', 30, { relatedTo: BROKER }),
   interop('project/shop', 210, {
+    covers: ['examples/orders/', 'docs/tutorial.md'],
     relatedTo: [
       ...STREAMS,
       ...CONNECT,
@@ -160,7 +193,7 @@ export const stages: readonly Stage[] = [
   interop('storage/disk-faults', 240, { requiredBy: BROKER }),
   interop('storage/file-descriptors', 20, { relatedTo: BROKER }),
   interop('storage/kill', 110, { requiredBy: BROKER }),
-  interop('storage/object-store', 20, { relatedTo: CORE }),
+  interop('storage/object-store', 20, { covers: ['packages/core/object-store/'], relatedTo: CORE }),
   interop('storage/tiered', 120, {
     requiredBy: ['packages/cluster/tiering/', 'packages/core/object-store/'],
     relatedTo: BROKER,
@@ -169,6 +202,9 @@ export const stages: readonly Stage[] = [
   interop('streams/examples', 10, { relatedTo: [...STREAMS, 'examples/'] }),
   interop('streams/java-exactly-once', 180, { relatedTo: BROKER }),
   interop('streams/java-handover', 90),
-  interop('streams/kills', 110, { relatedTo: STREAMS }),
+  interop('streams/kills', 110, {
+    covers: ['packages/clients/streams/', 'packages/clients/streams-state/'],
+    relatedTo: STREAMS,
+  }),
   interop('streams/tools', 40, { relatedTo: BROKER }),
 ]
