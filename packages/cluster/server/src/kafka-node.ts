@@ -240,6 +240,8 @@ async function open(context: NodeContext): Promise<Opened> {
   refuseUnknownFeatures(metadata.loader.image, context)
   const storedFor = (name: string) => metadata.loader.image.configs.of(ConfigResourceType.BROKER, name)
   refuseIgnoredStoredConfigs(config, new Map([...storedFor(''), ...storedFor(String(config.nodeId))]))
+  if (!nodeSettingsOf(config).ignoresStoredSecurityConfigs)
+    world.security?.checkConfigs(storedFor(String(config.nodeId)))
   const { remoteStorage } = context
   if (remoteStorage !== null) await checkStore(world, remoteStorage, hasRemoteSegments(metadata.loader.image))
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)

@@ -1,14 +1,19 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: references to config providers have this syntax
+
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { parseProperties } from '@ottla/base'
+import { Kafka } from '@ottla/client'
 import { NodeClock, NodeNetwork } from '@ottla/io-node'
 import { MemoryDisk } from '@ottla/io-sim'
 import { BrokerConfig, brokerConfigs } from '@ottla/metadata'
 import { PeerConnection } from '@ottla/net'
 import { SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { refuseIgnoredSecuritySettings, refuseIgnoredStoredConfigs } from './ignored-settings.ts'
 import { refuseJvmSecurityOptions } from './jvm-options.ts'
-import { loginAs, startSecured, WITH_USERS } from './secured.test-support.ts'
+import { addressOf, certificate, loginAs, startSecured, TLS, WITH_USERS } from './secured.test-support.ts'
 
 const JAAS = 'listener.name.clients.plain.sasl.jaas.config'
 
@@ -178,5 +183,24 @@ it('starts with less security than the metadata log specifies only if told to', 
   }
   const restart = (config = {}) => startSecured('PLAINTEXT', config, {}, { disk }).then((node) => node.stop())
   await expect(restart()).rejects.toThrow('[listener.security.protocol.map]')
+  await restart({ 'ottla.ignore.stored.security.configs': 'true' })
+})
+
+it('does not fall back to the static truststore when the dynamic one is unreadable', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'ottla-truststore-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const truststore = join(directory, 'ca.pem')
+  copyFileSync(certificate('ca.pem'), truststore)
+  const disk = new MemoryDisk(new NodeClock())
+  {
+    await using node = await startSecured('SSL', TLS, {}, { disk })
+    await using kafka = new Kafka({ brokers: [addressOf(node)], tls: { ca: readFileSync(truststore) } })
+    const set = { 'listener.name.clients.ssl.truststore.location': truststore }
+    await kafka.admin().configs.change({ type: 'broker', name: '1' }, { set })
+  }
+  const restart = (config = {}) => startSecured('SSL', { ...TLS, ...config }, {}, { disk }).then((node) => node.stop())
+  await restart()
+  rmSync(truststore)
+  await expect(restart()).rejects.toThrow(truststore)
   await restart({ 'ottla.ignore.stored.security.configs': 'true' })
 })

@@ -17,6 +17,8 @@ export class ListenerCertificates {
   #config: BrokerConfig
   /** The dynamic configs in `#config`, as JSON. */
   #dynamic = '[]'
+  /** The value of `#dynamic` from which `#context` was read. It lags behind if the stores were unusable. */
+  #applied = '[]'
   #context: SecureContextOptions
   #seen: string
   #lookAtMs: number
@@ -45,7 +47,10 @@ export class ListenerCertificates {
   /** Throws ConfigError if these dynamic configs of the node name certificates that must not be used. */
   check(dynamic: ReadonlyMap<string, string>): void {
     const own = this.#own(dynamic)
-    if (JSON.stringify(own) !== this.#dynamic) this.#read(this.#with(own))
+    // An outdated keystore is harmless, but an outdated truststore may admit clients that the operator has excluded.
+    const hasTruststore = own.some(([key]) => key.includes('.ssl.truststore.'))
+    const accepted = hasTruststore ? this.#applied : this.#dynamic
+    if (JSON.stringify(own) !== accepted) this.#read(this.#with(own))
   }
 
   reconfigure(dynamic: ReadonlyMap<string, string>): void {
@@ -80,6 +85,7 @@ export class ListenerCertificates {
     this.#seen = state
     try {
       this.#context = this.#read(this.#config)
+      this.#applied = this.#dynamic
       const files = storeFiles(this.#config, listener).join(',')
       this.#logger.log('info', 'new certificates are in use', { listener, files })
     } catch (error) {
