@@ -73,6 +73,10 @@ function readTestCounts(): Counts {
   }
 }
 
+if (readFileSync(join(root, 'tsconfig.json'), 'utf8').includes('\r\n')) {
+  console.error('This checkout has CRLF line endings, which .gitattributes prevents in new clones. Clone it again.')
+  process.exit(1)
+}
 // Some tools start `node` from the PATH, and must find this one.
 process.env['PATH'] = [dirname(process.execPath), process.env['PATH']].join(delimiter)
 // The type checker and the linter are Go programs. On one thread, they need a quarter less CPU time and leave the

@@ -30,13 +30,17 @@ export function installationState(directory) {
   if (!existsSync(join(directory, 'node_modules', '.package-lock.json'))) return 'missing'
   const isInstalled = ([path, locked]) => {
     const manifest = join(directory, path, 'package.json')
-    // npm skips the optional packages of other platforms.
-    if (!existsSync(manifest)) return locked.optional === true
+    if (!existsSync(manifest)) return locked.optional === true && !isBinaryForThisPlatform(locked)
     return locked.link === true || readJson(manifest).version === locked.version
   }
   const { packages } = readJson(join(directory, 'package-lock.json'))
   const dependencies = Object.entries(packages).filter(([path]) => path.includes('node_modules/'))
   return dependencies.every(isInstalled) ? 'current' : 'outdated'
+}
+
+/** Such a binary is absent after `--omit=optional`, or if another operating system installed `node_modules`. */
+function isBinaryForThisPlatform({ os, cpu, libc }) {
+  return libc === undefined && [os].flat().includes(process.platform) && [cpu].flat().includes(process.arch)
 }
 
 /** Installs the locked dependencies of `directory`, unless they are already installed. Throws if npm fails. */

@@ -9,6 +9,7 @@ const root = join(import.meta.dirname, '..')
 const INSTALLED = {
   'node_modules/library': { version: '1.0.0' },
   'node_modules/linter': { version: '2.0.0', dev: true },
+  'node_modules/native': { version: '1.0.0', optional: true, os: [process.platform], cpu: process.arch },
   'node_modules/workspace': { resolved: 'packages/workspace', link: true },
 }
 const LOCKED = { '': {}, ...INSTALLED, 'node_modules/binary': { version: '3.0.0', optional: true } }
@@ -16,6 +17,7 @@ const LOCKED = { '': {}, ...INSTALLED, 'node_modules/binary': { version: '3.0.0'
 test.each([
   ['nothing is installed', null, 'missing'],
   ['only the binaries of other platforms are absent', {}, 'current'],
+  ['a binary for this platform is absent', { 'node_modules/native': undefined }, 'outdated'],
   ['a version differs', { 'node_modules/library': { version: '0.9.0' } }, 'outdated'],
   ['the version of an optional package differs', { 'node_modules/binary': { version: '2.0.0' } }, 'outdated'],
   ['development dependencies were omitted', { 'node_modules/linter': undefined }, 'outdated'],

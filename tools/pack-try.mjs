@@ -17,6 +17,7 @@ import { homedir, tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { PACKAGED_NODES } from './bootstrap.mjs'
 import { freePort } from './free-port.mjs'
 
 const here = dirname(fileURLToPath(import.meta.url))
@@ -72,7 +73,7 @@ function expect(holds, message) {
 
 /** The folder with the executable of a Node version. The first call installs it into the user's cache. */
 function nodeFolder(version) {
-  const name = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`
+  const [name] = PACKAGED_NODES[`${process.platform}-${process.arch}`].split('/')
   const into = join(cacheHome, 'ottla-nodes', version)
   const folder = join(into, 'node_modules', name, 'bin')
   if (!existsSync(join(folder, 'node'))) {

@@ -1,6 +1,6 @@
 /** Reads the project's text files once. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export interface SourceFile {
@@ -18,15 +18,27 @@ export interface Finding {
 
 const TEXT = /\.(ts|tsx|mts|mjs|cjs|js|json|md|txt|tsv|yml|yaml|py|java|sh|xml)$/
 
+const BUILD_OUTPUT = /(^|\/)(node_modules|dist|coverage|\.ottla)$|^data$/
+
+function walk(root: string, prefix = ''): string[] {
+  return readdirSync(join(root, prefix), { withFileTypes: true }).flatMap((entry) => {
+    const path = prefix + entry.name
+    if (BUILD_OUTPUT.test(path)) return []
+    return entry.isDirectory() ? walk(root, `${path}/`) : path
+  })
+}
+
+function listFiles(root: string): string[] {
+  // A source archive has no repository to ask.
+  if (!existsSync(join(root, '.git'))) return walk(root)
+  const args = ['ls-files', '--cached', '--others', '--exclude-standard', '-z']
+  return execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 << 20 }).split('\0')
+}
+
 /** Returns the tracked files, and new files that git does not ignore. */
 export function readFiles(root: string): SourceFile[] {
-  const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '-z'], {
-    cwd: root,
-    encoding: 'utf8',
-    maxBuffer: 64 << 20,
-  })
   const files: SourceFile[] = []
-  for (const path of new Set(listed.split('\0'))) {
+  for (const path of new Set(listFiles(root))) {
     if (path === '' || !TEXT.test(path) || path === 'package-lock.json') continue
     try {
       files.push({ path, text: readFileSync(join(root, path), 'utf8') })

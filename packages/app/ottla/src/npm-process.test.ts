@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
-const FILE = join(import.meta.dirname, '..', 'npm-process.mjs')
+const FILE = new URL('../npm-process.mjs', import.meta.url)
 const PROGRAM = `import(${JSON.stringify(FILE)}).then(({ npmProcess }) => console.log(npmProcess()))`
 
 /** Runs `npmProcess` in an application that this process starts in a shell, as npm does. */

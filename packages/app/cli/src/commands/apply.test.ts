@@ -114,7 +114,7 @@ schemas:
 `,
     {
       'money.proto': 'syntax = "proto3"; message M { int32 cents = 1; }',
-      'events.mjs': `import { topic } from '${sources[0]}'; import { avro } from '${sources[1]}'
+      'events.mjs': `import { topic } from "${sources[0]}"; import { avro } from "${sources[1]}"
 export const orders = topic('orders', { key: avro('"string"'), value: avro('"int"') }), audit = topic('audit')`,
     },
   )

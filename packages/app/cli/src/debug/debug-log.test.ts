@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, sep } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import {
   BatchBuilder,
@@ -45,7 +45,8 @@ async function dump(
   options?: DebugLogOptions,
 ): Promise<{ lines: string[]; error: string | null }> {
   const lines: string[] = []
-  const relative = (text: string): string => text.replaceAll(`${base}/`, '')
+  const relative = (text: string): string =>
+    text.includes(base) ? text.replaceAll(base + sep, '').replaceAll(sep, '/') : text
   try {
     await debugLog(path, (line) => lines.push(...line.split('\n').map(relative)), options)
     return { lines, error: null }
@@ -112,7 +113,7 @@ describe.each(names)('ottla debug log of %s', (name) => {
       const { lines, error } = await dump(path, join(root, name))
       expect(error).toBeNull()
       const text = readFileSync(path, 'utf8').replace(/\n$/, '')
-      expect(lines).toEqual([`Dumping ${file}`, ...(text === '' ? [] : text.split('\n'))])
+      expect(lines).toEqual([`Dumping ${file.replaceAll(sep, '/')}`, ...(text === '' ? [] : text.split('\n'))])
     }
   })
 })
