@@ -50,6 +50,14 @@ export const allowed: readonly Allowed[] = [
       'Apache Kafka writes the password into the metadata log in the clear. Ottla refuses it: write it into server.properties.',
   },
   {
+    request: 'IncrementalAlterConfigs: a `sasl.*` or `ssl.*` config other than a keystore or truststore',
+    label: /^IncrementalAlterConfigs v1 broker (sasl|ssl)\.(?!keystore|truststore)[a-z.]+=/,
+    path: /\.errorCode$/,
+    when: (reference, other) => reference === 0 && other === 42,
+    reason:
+      'Ottla reads these configs only from server.properties, so it rejects a dynamic value instead of ignoring it.',
+  },
+  {
     request: 'DescribeAcls with a filter of the type UNKNOWN',
     label: /^DescribeAcls v\d defaults$/,
     reason: 'Apache Kafka closes the connection. Ottla responds with an error.',

@@ -341,11 +341,12 @@ export const transactions: Conversation = {
       await older(talk, topic, version)
       await read(talk, topic)
     }
+    // Apache Kafka's group coordinator learns of a topic after Metadata shows it, and assigns nothing until then.
+    await talk.topic('tx-848', 1)
     await talk.topic('tx-new', 2)
     await newer(talk, 'tx-new')
     await read(talk, 'tx-new')
     await members(talk, 'tx-member', await talk.topic('tx-member', 1))
-    await talk.topic('tx-848', 1)
     await newMembers(talk, 'tx-848')
     await talk.topic('tx-shown', 1)
     await shown(talk, 'tx-shown')
