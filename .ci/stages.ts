@@ -61,8 +61,8 @@ function interop(name: string, cost: number, triggers?: Triggers): Stage {
 }
 
 export const stages: readonly Stage[] = [
-  { name: 'test', cost: 190, requiredBy: 'always', isAlone: true, command: 'npm test' },
-  { name: 'long-tests', cost: 400, requiredBy: 'always', isAlone: true, command: 'npm run test:long' },
+  { name: 'test', cost: 250, requiredBy: 'always', isAlone: true, command: 'npm test' },
+  { name: 'long-tests', cost: 350, requiredBy: 'always', isAlone: true, command: 'npm run test:long' },
   { name: 'simulation', cost: 250, requiredBy: 'always', command: `${SIMULATE} 1..40` },
   {
     name: 'tiered-simulation',
@@ -79,7 +79,7 @@ export const stages: readonly Stage[] = [
     requiredBy: ['docs/', '*.md', 'tools/site/', 'packages/app/ottla/', 'packages/app/playground/'],
     command: "npm run docs && echo '1 passed, 0 failed'",
   },
-  { name: 'npm-start', cost: 50, requiredBy: PACKAGING, command: 'node tools/start-try.mjs' },
+  { name: 'npm-start', cost: 110, requiredBy: PACKAGING, command: 'node tools/start-try.mjs' },
   // It runs alone, because the test of the image also writes `dist/`.
   {
     name: 'packages',
@@ -97,7 +97,7 @@ export const stages: readonly Stage[] = [
     relatedTo: [...STREAMS, ...PACKAGING, 'packages/clients/schema/', 'packages/app/'],
   }),
   interop('clients/franz-go', 210),
-  interop('clients/kafkajs-suite', 1200),
+  interop('clients/kafkajs-suite', 200),
   interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
   interop('clients/share-groups', 50, { relatedTo: BROKER }),
   interop('cluster/backup', 60, {
