@@ -76,7 +76,8 @@ async function changelog(name: string, kind: Kind, value: Serde<Order>, schema: 
     .stream(input)
     .groupByKey()
     .reduce((one, other) => ({ id: one.id + other.id }), { store: 'ids' })
-  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: name })
+  // The record cache would merge both updates into one changelog record, and offset 1 would never be written.
+  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: name, statestoreCacheMaxBytes: 0 })
   const read = async (): Promise<string | undefined> => {
     const deserializer = new confluent[`${kind}Deserializer`](client, 'VALUE', { validate: true })
     for await (const record of kafka.consumer({ topics: [log], autoOffsetReset: 'earliest' }))

@@ -53,7 +53,10 @@ async function inOrder(server: Server): Promise<void> {
 }
 
 async function errors(server: Server): Promise<void> {
-  const producer = server.kafka.producer({ allowAutoTopicCreation: false, deliveryTimeoutMs: 2000 })
+  // This delivery timeout expires before `missingTopicTimeoutMs`, while the topic could still appear.
+  await using withShortTimeout = server.kafka.producer({ allowAutoTopicCreation: false, deliveryTimeoutMs: 2000 })
+  await refused(withShortTimeout.send('nowhere', { value: 'x' }), 'REQUEST_TIMED_OUT')
+  const producer = server.kafka.producer({ allowAutoTopicCreation: false })
   await refused(producer.send('nowhere', { value: 'x' }), 'UNKNOWN_TOPIC_OR_PARTITION')
   await server.kafka.admin().topics.create({ name: 'small', partitions: 1, configs: { 'max.message.bytes': '1000' } })
   await refused(producer.send('small', { value: 'x'.repeat(2000) }), 'MESSAGE_TOO_LARGE')
