@@ -8,7 +8,7 @@
  */
 import type { Clock, Logger, Meter, Metrics, Network, Random } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
-import type { LogManager, PartitionLog } from '@ottla/log'
+import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
 import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
@@ -17,6 +17,7 @@ import { BrokerPeers } from './cluster/broker-peers.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'
 import type { Coordinators } from './coordinators/coordinators.ts'
 import { createCoordinators } from './coordinators/create.ts'
+import type { FetchKey } from './fetch/context.ts'
 import { FetchMemory } from './fetch/memory.ts'
 import { FetchSessionCache } from './fetch/session.ts'
 import { Waiters } from './fetch/waiters.ts'
@@ -90,8 +91,7 @@ export class Broker implements MetadataPublisher {
   readonly fetchSessions: FetchSessionCache
   /** For what followers copy from this broker. */
   readonly replicationQuota: ReplicationQuota
-  /** Consumers wait for a partition: its high watermark. Followers wait for its log: records that are written. */
-  readonly fetchWaiters: Waiters<Partition | PartitionLog>
+  readonly fetchWaiters: Waiters<FetchKey>
   readonly fetchMemory: FetchMemory = new FetchMemory()
   /** DeleteRecords waits until the followers have deleted the records, too. */
   readonly deleteWaiters: Waiters<Partition>
@@ -167,8 +167,8 @@ export class Broker implements MetadataPublisher {
     this.transactionGate = new TransactionGate({ ...parts, transactions: this.coordinators.transactions })
     this.shares = new SharePartitionManager({ ...parts, autoTopics, shareCoordinator: this.coordinators.shares })
     const slots = config.number('max.incremental.fetch.session.cache.slots')
-    this.fetchSessions = new FetchSessionCache(slots, random.fork('fetch-sessions'), metrics)
     this.fetchWaiters = new Waiters(clock, metrics, 'Fetch')
+    this.fetchSessions = new FetchSessionCache(slots, this.fetchWaiters, random.fork('fetch-sessions'), metrics)
     this.deleteWaiters = new Waiters(clock, metrics, 'DeleteRecords')
     this.topicMetrics = new TopicMetrics(metrics)
     this.recordChecks = new RecordChecks(parts, options.recordRules ?? null, options.checkedTopics ?? null)
@@ -253,8 +253,9 @@ export class Broker implements MetadataPublisher {
     return {
       moved: (partition) => {
         this.fetchWaiters.wake(partition)
+        if (partition.log !== null) this.fetchWaiters.wake(partition.log)
         this.deleteWaiters.wake(partition)
-        this.shares.waiters.wake(partition)
+        this.shares.wake(partition)
       },
       written: ({ log }) => {
         if (log !== null) this.fetchWaiters.wake(log)

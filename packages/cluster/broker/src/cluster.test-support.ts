@@ -205,8 +205,13 @@ export class TestCluster {
     this.#machines.get(id)!.disk.lying = isLossy
   }
 
-  /** Creates a topic with one partition. The first of `replicas` is its leader. */
-  async createTopic(name: string, replicas: readonly number[], configs: Properties = {}): Promise<void> {
+  /** Creates a topic whose partitions all have the same replicas. The first of `replicas` is their leader. */
+  async createTopic(
+    name: string,
+    replicas: readonly number[],
+    configs: Properties = {},
+    partitions = 1,
+  ): Promise<void> {
     const request = createCreateTopicsRequest({
       timeoutMs: 1000,
       topics: [
@@ -214,9 +219,9 @@ export class TestCluster {
           name,
           numPartitions: -1,
           replicationFactor: -1,
-          assignments: [
-            createCreateTopicsRequestCreatableReplicaAssignment({ partitionIndex: 0, brokerIds: [...replicas] }),
-          ],
+          assignments: Array.from({ length: partitions }, (_, partitionIndex) =>
+            createCreateTopicsRequestCreatableReplicaAssignment({ partitionIndex, brokerIds: [...replicas] }),
+          ),
           configs: Object.entries(configs).map(([key, value]) =>
             createCreateTopicsRequestCreatableTopicConfig({ name: key, value }),
           ),

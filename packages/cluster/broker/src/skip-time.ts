@@ -19,7 +19,9 @@ export interface SkippedTime {
 /** Ends locks, sessions and transactions, and shrinks the ISR. Retention and compaction are `LogManager.skipTime`. */
 export async function skipTime(broker: Broker, skipped: SkippedTime): Promise<void> {
   const { ms, goneMembers, goneFollowers, commitLimitMs } = skipped
-  for (const { leaderRole } of goneFollowers.length === 0 ? [] : broker.replicas.all()) {
+  for (const { leaderRole, log } of goneFollowers.length === 0 ? [] : broker.replicas.all()) {
+    // Idle fetch sessions report their last request now. A later report would undo the skip.
+    if (log !== null) broker.fetchWaiters.wake(log)
     for (const id of goneFollowers) leaderRole?.isr.skipTime(id, ms)
     leaderRole?.checkLag()
   }

@@ -134,6 +134,7 @@ export class LogRetention {
     log.highWatermark = Math.max(log.highWatermark, offset)
     log.epochs.truncateFromStart(offset)
     if (log.epochs.dirty) this.#writer.schedule()
+    log.notify()
   }
 
   /** The delay gives readers time to finish. On a full disk there is no delay. */

@@ -38,6 +38,7 @@ export class MetadataView {
   readonly #topicConfigs = new Map<string, TopicConfig>()
   #image: MetadataImage = MetadataImage.EMPTY
   #newest: MetadataImage = MetadataImage.EMPTY
+  #generation = 0
   #waiting: { readonly offset: number; readonly done: () => void }[] = []
 
   constructor(options: MetadataViewOptions) {
@@ -53,6 +54,14 @@ export class MetadataView {
   /** The newest metadata. This broker's partitions may not have applied it yet. */
   get newest(): MetadataImage {
     return this.#newest
+  }
+
+  /**
+   * Increases when topics, brokers, configs or ACLs change in either image. Decisions that depend on them can be cached
+   * until then. Unlike the offset, it ignores the controller's periodic no-op records.
+   */
+  get generation(): number {
+    return this.#generation
   }
 
   /** The offset of the last metadata record in `image`. -1 before the first. */
@@ -101,11 +110,13 @@ export class MetadataView {
 
   /** Call this for each new image from the metadata log. */
   received(image: MetadataImage): void {
+    if (beginsGeneration(this.#newest, image)) this.#generation++
     this.#newest = image
   }
 
   /** Call this when this broker's partitions have applied the image. Clients see it from now on. */
   show(image: MetadataImage, deletedTopics: readonly string[]): void {
+    if (beginsGeneration(this.#image, image)) this.#generation++
     this.#image = image
     for (const topic of deletedTopics) this.#topicConfigs.delete(topic)
     const reached = this.#waiting.filter(({ offset }) => offset <= this.appliedOffset)
@@ -154,4 +165,8 @@ export class MetadataView {
     this.#waiting = []
     for (const { done } of waiting) done()
   }
+}
+
+function beginsGeneration(previous: MetadataImage, next: MetadataImage): boolean {
+  return (['topics', 'cluster', 'configs', 'acls'] as const).some((part) => previous[part] !== next[part])
 }

@@ -13,12 +13,12 @@ import {
 } from '../replication/partition.test-support.ts'
 import { ACKS_ALL, type Partition } from '../replication/partition.ts'
 import { FetchMemory } from './memory.ts'
-import { type FetchLimits, type FetchRead, lookAt, type PartitionOutcome } from './read.ts'
-import type { FetchTarget } from './session.ts'
+import { type FetchLimits, type FetchRead, type FetchTarget, type PartitionOutcome, readPartitions } from './read.ts'
 
 const UNCOMMITTED: FetchLimits = {
   maxBytes: 1 << 20,
   memory: null,
+  hasOnePartition: false,
   readCommitted: false,
   toLogEnd: false,
   fromFollowers: false,
@@ -75,7 +75,7 @@ async function look(
   targets: readonly FetchTarget[],
   limits: FetchLimits = UNCOMMITTED,
 ): Promise<FetchRead> {
-  const found = lookAt(targets, limits, ({ partition }) =>
+  const found = readPartitions(targets, limits, ({ partition }) =>
     partition < 0 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : worlds[partition]!.partition,
   )
   return found instanceof Promise ? await worlds[0]!.clock.drive(found) : found
@@ -271,7 +271,7 @@ describe('reading the partitions of a fetch', () => {
     found.release()
     expect(held).toBe(before)
     const failing = (): unknown =>
-      lookAt([target(0), target(0, { partition: 1 })], UNCOMMITTED, ({ partition }) => {
+      readPartitions([target(0), target(0, { partition: 1 })], UNCOMMITTED, ({ partition }) => {
         if (partition === 1) throw new Error('unforeseen')
         return world.partition
       })
@@ -346,7 +346,7 @@ it('a client whose responses are not sent gets one batch at a time, and others k
   const memory = new FetchMemory()
   const [eve, alice] = ['eve', 'alice'].map((principal) => memory.of({ principal, clientHost: 'host' }))
   const read = async (account = eve!): Promise<FetchRead> =>
-    await lookAt([target(0)], { ...UNCOMMITTED, memory: account }, () => world.partition)
+    await readPartitions([target(0)], { ...UNCOMMITTED, memory: account }, () => world.partition)
   const batchesOf = ({ outcomes }: FetchRead): number => outcomes[0]!.records!.sizeInBytes / size
   eve!.add(eve!.left() - 6 * size)
   const unsent = [await read(), await read(), await read(), await read(alice)]

@@ -12,17 +12,35 @@
  * Records in the object store are read only from the cache. Until they are there, the partition looks empty, and its
  * download wakes the fetch. So a slow store never holds up the other partitions of a request.
  */
+import type { Uuid } from '@ottla/base'
 import type { AbortedTransaction, PartitionLog, ReadResult, RemoteFetch } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import type { Partition } from '../replication/partition.ts'
 import type { FetchAccount } from './memory.ts'
-import type { FetchTarget, TargetOutcome } from './session.ts'
+
+/**
+ * One partition in a fetch. In a session with topic ids, the name is the one that the topic had when the partition was
+ * added.
+ */
+export interface FetchTarget {
+  readonly topicId: Uuid
+  /** null if the topic id is unknown. */
+  readonly topic: string | null
+  readonly partition: number
+  readonly currentLeaderEpoch: number
+  readonly fetchOffset: number
+  readonly lastFetchedEpoch: number
+  readonly logStartOffset: number
+  readonly maxBytes: number
+}
 
 export interface FetchLimits {
   /** The limit of the request, at most `fetch.max.bytes` of the broker. */
   readonly maxBytes: number
   /** null for followers, because consumers must not slow down replication. */
   readonly memory: FetchAccount | null
+  /** True if the fetch has a single partition, counting idle ones. */
+  readonly hasOnePartition: boolean
   readonly readCommitted: boolean
   /**
    * True for the debugging consumer (replica id -2), which reads up to the end of the log. Others read up to the high
@@ -38,7 +56,13 @@ export interface FetchLimits {
 }
 
 /** The result for one partition. */
-export interface PartitionOutcome extends TargetOutcome {
+export interface PartitionOutcome {
+  readonly errorCode: number
+  readonly highWatermark: number
+  readonly logStartOffset: number
+  readonly hasRecords: boolean
+  /** True if there is a diverging epoch or a preferred replica. These must be sent even if nothing else changed. */
+  readonly hasNotice: boolean
   readonly partition: Partition | null
   readonly lastStableOffset: number
   /** The place where the client's records differ from the log (v12+). null if they do not. */
@@ -58,8 +82,14 @@ export function isAbsent(errorCode: number): boolean {
   return errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 }
 
+/** True if the client has every committed record that it may see. An empty result can also be due to a limit. */
+export function isCaughtUp({ fetchOffset }: FetchTarget, outcome: PartitionOutcome, limits: FetchLimits): boolean {
+  if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice || outcome.records !== null) return false
+  return fetchOffset >= (limits.readCommitted ? outcome.lastStableOffset : outcome.highWatermark)
+}
+
 /** Finds the partition for a target, or returns an error code. */
-export type Resolve = (target: FetchTarget) => Partition | number
+export type Resolve = (target: FetchTarget, index: number) => Partition | number
 
 /** The result of reading all partitions once. Its records are retained: call `release` if you do not use it. */
 export class FetchRead {
@@ -75,15 +105,13 @@ export class FetchRead {
   absent = 0
   /** True if a partition waits for the object store. */
   awaitsStore = false
-  readonly hasOneTarget: boolean
   readonly #memory: FetchAccount | null
   #recordBytes = 0
   /** The bytes that `#memory` has counted for this read. */
   #heldBytes = 0
 
-  constructor(memory: FetchAccount | null, hasOneTarget: boolean) {
+  constructor(memory: FetchAccount | null) {
     this.#memory = memory
-    this.hasOneTarget = hasOneTarget
   }
 
   add(outcome: PartitionOutcome, { maxBytes }: FetchTarget, limits: FetchLimits): void {
@@ -124,27 +152,27 @@ export class FetchRead {
 }
 
 /** Synchronous if all partitions can be read from memory. */
-export function lookAt(
+export function readPartitions(
   targets: readonly FetchTarget[],
   limits: FetchLimits,
   resolve: Resolve,
 ): FetchRead | Promise<FetchRead> {
-  const look = new FetchRead(limits.memory, targets.length === 1)
+  const read = new FetchRead(limits.memory)
   try {
     for (let index = 0; index < targets.length; index++) {
-      const outcome = readTarget(targets[index]!, limits, look, resolve)
-      if (outcome instanceof Promise) return finish(look, outcome, targets, index, limits, resolve)
-      look.add(outcome, targets[index]!, limits)
+      const outcome = readTarget(targets[index]!, limits, read, resolve)
+      if (outcome instanceof Promise) return finish(read, outcome, targets, index, limits, resolve)
+      read.add(outcome, targets[index]!, limits)
     }
-    return look
+    return read
   } catch (error) {
-    look.release()
+    read.release()
     throw error
   }
 }
 
 async function finish(
-  look: FetchRead,
+  read: FetchRead,
   pending: Promise<PartitionOutcome>,
   targets: readonly FetchTarget[],
   from: number,
@@ -152,14 +180,15 @@ async function finish(
   resolve: Resolve,
 ): Promise<FetchRead> {
   try {
-    look.add(await pending, targets[from]!, limits)
+    read.add(await pending, targets[from]!, limits)
     for (let index = from + 1; index < targets.length; index++) {
       const target = targets[index]!
-      look.add(await readTarget(target, limits, look, resolve), target, limits)
+      const outcome = readTarget(target, limits, read, resolve)
+      read.add(outcome instanceof Promise ? await outcome : outcome, target, limits)
     }
-    return look
+    return read
   } catch (error) {
-    look.release()
+    read.release()
     throw error
   }
 }
@@ -167,10 +196,10 @@ async function finish(
 function readTarget(
   target: FetchTarget,
   limits: FetchLimits,
-  look: FetchRead,
+  read: FetchRead,
   resolve: Resolve,
 ): PartitionOutcome | Promise<PartitionOutcome> {
-  const partition = resolve(target)
+  const partition = resolve(target, read.outcomes.length)
   if (typeof partition === 'number') return failed(partition, null)
   // In a fetch, any negative epoch means that the client does not know the epoch.
   const epoch = Math.max(target.currentLeaderEpoch, -1)
@@ -200,14 +229,14 @@ function readTarget(
   if (target.fetchOffset > log.writtenOffset) return failed(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
   if (limits.isHeldBack(partition)) return served(partition, log, limits, null, null)
   const limitOffset = limits.readCommitted ? Math.min(end, log.lastStableOffset) : end
-  const minOneBatch = look.bytes === 0
+  const minOneBatch = read.bytes === 0
   if (target.fetchOffset >= limitOffset) return served(partition, log, limits, null, null)
-  const room = Math.min(target.maxBytes, look.left(limits), limits.memory?.left() ?? Infinity)
+  const room = Math.min(target.maxBytes, read.left(limits), limits.memory?.left() ?? Infinity)
   // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
   if (room < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
   if (room === 0 && !minOneBatch) return served(partition, log, limits, null, null)
   const wanted = { offset: target.fetchOffset, maxBytes: room, limitOffset, minOneBatch }
-  return isRemote ? fromStore(partition, limits, look, wanted) : fromDisk(partition, limits, look, wanted)
+  return isRemote ? fromStore(partition, limits, read, wanted) : fromDisk(partition, limits, read, wanted)
 }
 
 type Wanted = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isAlone'>
@@ -215,13 +244,13 @@ type Wanted = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isAlone'>
 function fromDisk(
   partition: Partition,
   limits: FetchLimits,
-  look: FetchRead,
+  read: FetchRead,
   wanted: Wanted,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const log = partition.log!
   const result = log.read(wanted.offset, wanted.maxBytes, wanted)
   if (!(result instanceof Promise)) return fromLog(partition, log, limits, result)
-  look.reserve(wanted.maxBytes)
+  read.reserve(wanted.maxBytes)
   return result.then((late) => {
     const outcome = fromLog(partition, log, limits, late)
     if (!limits.readCommitted || !log.isTiered || wanted.offset >= log.localStartOffset) return outcome
@@ -234,13 +263,18 @@ function fromDisk(
 function fromStore(
   partition: Partition,
   limits: FetchLimits,
-  look: FetchRead,
+  read: FetchRead,
   wanted: Wanted,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const log = partition.log!
   if (log.remote === null) return { ...failed(ErrorCode.REPLICA_NOT_AVAILABLE, partition), awaitsStore: true }
   const { readCommitted, memory } = limits
-  const found = log.remote.tryRead({ ...wanted, readCommitted, client: memory!.client, isAlone: look.hasOneTarget })
+  const found = log.remote.tryRead({
+    ...wanted,
+    readCommitted,
+    client: memory!.client,
+    isAlone: limits.hasOnePartition,
+  })
   if (found === null) return { ...served(partition, log, limits, null, null), awaitsStore: true }
   const { errorCode, sizeInBytes, nextOffset } = found.records
   if (errorCode !== ErrorCode.NONE) {
@@ -248,7 +282,7 @@ function fromStore(
   }
   // A topic that once was compacted has gaps.
   if (sizeInBytes === 0 && nextOffset >= log.localStartOffset) {
-    return fromDisk(partition, limits, look, { ...wanted, offset: nextOffset })
+    return fromDisk(partition, limits, read, { ...wanted, offset: nextOffset })
   }
   const outcome = served(partition, log, limits, found.records, null)
   return readCommitted ? { ...outcome, abortedTransactions: found.aborted } : outcome

@@ -1,23 +1,25 @@
 import { MetricRegistry } from '@ottla/base'
-import { SimRandom } from '@ottla/io-sim'
+import { SimClock, SimRandom } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
-import {
-  type FetchContext,
-  FetchSessionCache,
-  type FetchTarget,
-  nextEpoch,
-  type SessionRequest,
-  type TargetOutcome,
-} from './session.ts'
+import type { FetchContext, FetchResult } from './context.ts'
+import type { FetchTarget, PartitionOutcome } from './read.ts'
+import { FetchSessionCache, nextEpoch, type SessionRequest } from './session.ts'
+import { Waiters } from './waiters.ts'
 
 const ME = 'User:me'
-const IDLE: TargetOutcome = {
+const IDLE: PartitionOutcome = {
   errorCode: 0,
   highWatermark: 10,
   logStartOffset: 0,
   hasRecords: false,
   hasNotice: false,
+  partition: null,
+  lastStableOffset: 10,
+  diverging: null,
+  preferredReplica: null,
+  abortedTransactions: null,
+  records: null,
 }
 
 function target(partition: number, changes: Partial<FetchTarget> = {}): FetchTarget {
@@ -43,22 +45,25 @@ function request(sessionId: number, sessionEpoch: number, changes: Partial<Sessi
     principal: ME,
     targets: [],
     forgotten: [],
+    assumptions: [],
     nameOf: () => null,
     ...changes,
   }
 }
 
-function makeCache(maxSessions = 10): FetchSessionCache {
-  return new FetchSessionCache(maxSessions, new SimRandom(1), new MetricRegistry())
+function makeCache(maxSessions = 10, metrics = new MetricRegistry()): FetchSessionCache {
+  return new FetchSessionCache(maxSessions, new Waiters(new SimClock(), metrics, 'Fetch'), new SimRandom(1), metrics)
 }
 
 function open(cache: FetchSessionCache, ...args: Parameters<typeof request>): FetchContext {
   const context = cache.open(request(...args), 0)
   if ('errorCode' in context) throw new Error(`refused: ${context.errorCode}`)
+  context.beginRead()
   return context
 }
 
-const partitionsOf = (context: FetchContext): number[] => context.targets.map(({ partition }) => partition)
+const included = ({ partitions }: FetchResult): number[] => partitions.map(({ target }) => target.partition)
+const partitionsOf = (context: FetchContext): number[] => context.beginRead().map(({ partition }) => partition)
 
 /** Opens a session for the partitions and returns its id. */
 function begin(
@@ -70,11 +75,11 @@ function begin(
   const targets = partitions.map((partition) => target(partition))
   const context = cache.open(request(0, 0, { targets, ...changes }), now)
   if ('errorCode' in context) throw new Error(`refused: ${context.errorCode}`)
-  const response = context.answer(
-    context.targets.map(() => IDLE),
+  const response = context.complete(
+    context.beginRead().map(() => IDLE),
     now,
   )
-  expect(response.include).toEqual(partitions.map((_, index) => index))
+  expect(included(response)).toEqual(partitions)
   return response.sessionId
 }
 
@@ -89,11 +94,11 @@ describe('a fetch session', () => {
   it.each([true, false])('repeats the log start until a follower has it (follower: %s)', (isFollower) => {
     const cache = makeCache()
     const id = begin(cache, [0], { isFollower })
-    const included = [0, 0, 5].map((logStartOffset, n) => {
+    const counts = [0, 0, 5].map((logStartOffset, n) => {
       const context = open(cache, id, n + 1, { isFollower, targets: [target(0, { logStartOffset })] })
-      return context.answer([{ ...IDLE, logStartOffset: 5 }], 0).include.length
+      return context.complete([{ ...IDLE, logStartOffset: 5 }], 0).partitions.length
     })
-    expect(included).toEqual([1, isFollower ? 1 : 0, 0])
+    expect(counts).toEqual([1, isFollower ? 1 : 0, 0])
   })
 
   it('an id outside the ranges of Kafka fails the whole fetch, with any epoch', () => {
@@ -112,9 +117,9 @@ describe('a fetch session', () => {
     const cache = makeCache()
     const id = begin(cache, [])
     expect(id).toBeGreaterThan(0)
-    expect(open(cache, id, 1, { targets: [target(4)] }).targets).toHaveLength(1)
+    expect(open(cache, id, 1, { targets: [target(4)] }).beginRead()).toHaveLength(1)
     const other = begin(cache, [])
-    expect(open(cache, other, 1).answer([], 0)).toEqual({ errorCode: 0, sessionId: 0, include: [] })
+    expect(open(cache, other, 1).complete([], 0)).toEqual({ errorCode: 0, sessionId: 0, partitions: [] })
     expect(cache.open(request(other, 2), 0)).toEqual({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
   })
 
@@ -129,22 +134,26 @@ describe('a fetch session', () => {
       { ...IDLE, errorCode: 3, highWatermark: -1, logStartOffset: -1 },
       { ...IDLE, hasNotice: true },
     ]
-    expect(open(cache, id, 1).answer(outcomes, 0)).toEqual({ errorCode: 0, sessionId: id, include: [1, 2, 3, 4, 5] })
+    expect(open(cache, id, 1).complete(outcomes, 0)).toMatchObject({
+      errorCode: 0,
+      sessionId: id,
+      partitions: [1, 2, 3, 4, 5].map((partition) => ({ target: { partition } })),
+    })
     const next = open(cache, id, 2)
     // An error is repeated until it is gone. After a notice, the client gets the high watermark again. Other values are
     // sent only once.
     const later = new Map(outcomes.map((outcome, at) => [at, { ...outcome, hasRecords: false, hasNotice: false }]))
-    const response = next.answer(
-      next.targets.map(({ partition }) => later.get(partition)!),
+    const response = next.complete(
+      next.beginRead().map(({ partition }) => later.get(partition)!),
       0,
     )
-    expect(response.include.map((index) => next.targets[index]!.partition)).toEqual([4, 5])
+    expect(included(response)).toEqual([4, 5])
     const idle = open(cache, id, 3)
-    const back = idle.answer(
-      idle.targets.map(({ partition }) => (partition === 4 ? IDLE : later.get(partition)!)),
+    const back = idle.complete(
+      idle.beginRead().map(({ partition }) => (partition === 4 ? IDLE : later.get(partition)!)),
       0,
     )
-    expect(back.include.map((index) => idle.targets[index]!.partition)).toEqual([4])
+    expect(included(back)).toEqual([4])
   })
 
   it('of another epoch or an unknown id is refused', () => {
@@ -176,7 +185,11 @@ describe('a fetch session', () => {
     const targets = [target(0), target(1)]
     for (let round = 0; round < 3; round++) {
       const context = open(cache, 0, 0, { targets })
-      expect(context.answer([IDLE, IDLE], 0)).toEqual({ errorCode: 0, sessionId: 0, include: [0, 1] })
+      expect(context.complete([IDLE, IDLE], 0)).toMatchObject({
+        errorCode: 0,
+        sessionId: 0,
+        partitions: [0, 1].map((partition) => ({ target: { partition } })),
+      })
     }
   })
 
@@ -207,8 +220,8 @@ describe('a fetch session', () => {
     const cache = makeCache()
     const targets = [target(0), target(1, { topicId: 'new-id', topic: null })]
     const context = open(cache, 0, 0, { targets })
-    const id = context.answer([IDLE, { ...IDLE, errorCode: 100 }], 0).sessionId
-    const names = (of: FetchContext) => of.targets.map(({ topic }) => topic)
+    const id = context.complete([IDLE, { ...IDLE, errorCode: 100 }], 0).sessionId
+    const names = (of: FetchContext) => of.beginRead().map(({ topic }) => topic)
     expect(names(open(cache, id, 1))).toEqual(['orders', null])
     expect(names(open(cache, id, 2, { nameOf: (topicId) => (topicId === 'new-id' ? 'new' : null) }))).toEqual([
       'orders',
@@ -217,7 +230,7 @@ describe('a fetch session', () => {
     // Both topics are deleted. The session still uses their old names.
     const gone = [target(0, { topic: null, fetchOffset: 7 })]
     const after = open(cache, id, 3, { targets: gone })
-    expect(after.targets.map(({ topic, fetchOffset }) => [topic, fetchOffset])).toEqual([
+    expect(after.beginRead().map(({ topic, fetchOffset }) => [topic, fetchOffset])).toEqual([
       ['orders', 7],
       ['new', 0],
     ])
@@ -226,7 +239,7 @@ describe('a fetch session', () => {
   it('moves partitions with data to the end, so that all partitions get their turn', () => {
     const cache = makeCache()
     const id = begin(cache, [0, 1, 2])
-    open(cache, id, 1).answer([{ ...IDLE, hasRecords: true }, IDLE, { ...IDLE, highWatermark: 11 }], 0)
+    open(cache, id, 1).complete([{ ...IDLE, hasRecords: true }, IDLE, { ...IDLE, highWatermark: 11 }], 0)
     expect(partitionsOf(open(cache, id, 2))).toEqual([1, 2, 0])
   })
 
@@ -235,12 +248,12 @@ describe('a fetch session', () => {
     const id = begin(cache, [0])
     const last = open(cache, id, -1, { targets: [target(5)] })
     expect(partitionsOf(last)).toEqual([5])
-    expect(last.answer([IDLE], 0).sessionId).toBe(0)
+    expect(last.complete([IDLE], 0).sessionId).toBe(0)
     expect(cache.open(request(id, 1), 0)).toEqual({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
     const other = begin(cache, [0])
     const empty = open(cache, other, 1, { forgotten: [{ topicId: 'topic-id', topic: 'orders', partition: 0 }] })
-    expect(empty.targets).toEqual([])
-    expect(empty.answer([], 0)).toEqual({ errorCode: 0, sessionId: 0, include: [] })
+    expect(empty.beginRead()).toEqual([])
+    expect(empty.complete([], 0)).toEqual({ errorCode: 0, sessionId: 0, partitions: [] })
     expect(cache.open(request(other, 2), 0)).toEqual({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
   })
 
@@ -248,7 +261,7 @@ describe('a fetch session', () => {
     const cache = makeCache(1)
     const id = begin(cache, [0])
     const context = open(cache, id, 0, { targets: [target(3)] })
-    const { sessionId } = context.answer([IDLE], 0)
+    const { sessionId } = context.complete([IDLE], 0)
     expect(sessionId).not.toBe(0)
     expect(cache.open(request(id, 1), 0)).toEqual({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
     expect(partitionsOf(open(cache, sessionId, 1))).toEqual([3])
@@ -259,12 +272,12 @@ describe('a fetch session', () => {
     const id = begin(cache, [0])
     const waiting = open(cache, id, 1)
     const newer = open(cache, id, 2)
-    expect(waiting.answer([{ ...IDLE, hasRecords: true }], 0)).toEqual({
+    expect(waiting.complete([{ ...IDLE, hasRecords: true }], 0)).toEqual({
       errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH,
       sessionId: id,
-      include: [],
+      partitions: [],
     })
-    expect(newer.answer([{ ...IDLE, hasRecords: true }], 0).include).toEqual([0])
+    expect(included(newer.complete([{ ...IDLE, hasRecords: true }], 0))).toEqual([0])
   })
 
   it('counts epochs from 1 to 2^31-1, and then starts at 1 again', () => {
@@ -319,11 +332,11 @@ describe('the cache of fetch sessions', () => {
 
   it('has metrics', () => {
     const metrics = new MetricRegistry()
-    const cache = new FetchSessionCache(1, new SimRandom(1), metrics)
+    const cache = makeCache(1, metrics)
     begin(cache, [0, 1], {}, 0)
     begin(cache, [0], {}, 120_001)
     const values = Object.fromEntries([...metrics.samples()].map(({ id, value }) => [id.name, value]))
-    expect(values).toEqual({
+    expect(values).toMatchObject({
       IncrementalFetchSessionEvictionsPerSec: 1,
       NumIncrementalFetchSessions: 1,
       NumIncrementalFetchPartitionsCached: 1,
@@ -342,7 +355,7 @@ describe('a client that keeps sessions', () => {
   it('always has the same information as a client without sessions, in any order of events', () => {
     for (let seed = 1; seed <= 200; seed++) {
       const random = new SimRandom(seed)
-      const cache = new FetchSessionCache(2, random.fork('cache'), new MetricRegistry())
+      const cache = makeCache(2)
       const world = new Map<number, World>()
       const change = (partition: number): void => {
         world.set(partition, {
@@ -380,11 +393,13 @@ describe('a client that keeps sessions', () => {
           known = new Map()
           continue
         }
-        expect(new Set(context.targets.map(({ partition }) => partition))).toEqual(wanted)
-        const outcomes = context.targets.map(({ partition }): TargetOutcome => {
+        expect(new Set(context.beginRead().map(({ partition }) => partition))).toEqual(wanted)
+        const read = context.beginRead()
+        const outcomes = read.map(({ partition }): PartitionOutcome => {
           const { error, highWatermark, logStartOffset } = world.get(partition)!
           const failed = error !== 0
           return {
+            ...IDLE,
             errorCode: error,
             highWatermark: failed ? -1 : highWatermark,
             logStartOffset: failed ? -1 : logStartOffset,
@@ -392,20 +407,20 @@ describe('a client that keeps sessions', () => {
             hasNotice: false,
           }
         })
-        const response = context.answer(outcomes, step * 30_000)
+        const response = context.complete(outcomes, step * 30_000)
         expect(response.errorCode).toBe(0)
         if (isFull) known = new Map()
         for (const partition of known.keys()) if (!wanted.has(partition)) known.delete(partition)
         // An error ends when it is not repeated.
         for (const [partition, { error }] of known) if (error !== 0) known.delete(partition)
-        for (const index of response.include) {
-          const { errorCode, highWatermark, logStartOffset } = outcomes[index]!
-          known.set(context.targets[index]!.partition, { error: errorCode, highWatermark, logStartOffset })
+        for (const { target, outcome } of response.partitions) {
+          const { errorCode, highWatermark, logStartOffset } = outcome
+          known.set(target.partition, { error: errorCode, highWatermark, logStartOffset })
         }
         for (const [index, outcome] of outcomes.entries()) {
-          if (outcome.hasRecords) expect(response.include).toContain(index)
+          if (outcome.hasRecords) expect(included(response)).toContain(read[index]!.partition)
           const { errorCode: error, highWatermark, logStartOffset } = outcome
-          expect(known.get(context.targets[index]!.partition)).toEqual({ error, highWatermark, logStartOffset })
+          expect(known.get(read[index]!.partition)).toEqual({ error, highWatermark, logStartOffset })
         }
         asked = new Set(wanted)
         session = {

@@ -6,10 +6,20 @@
  * | --- | --- |
  * | any, -1 | close the session, and answer this request without a session |
  * | 0, 0 (or id, 0) | close the old session, open a new one with the partitions of this request |
- * | id, n | the n-th incremental request: change the session, then fetch all its partitions |
+ * | id, n | the n-th incremental request: change the session, then read its partitions that may have news |
  */
 import type { Metrics, Random, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
+import {
+  type FetchContext,
+  type FetchedPartition,
+  type FetchKey,
+  type FetchResult,
+  FullFetchContext,
+} from './context.ts'
+import type { FetchTarget, PartitionOutcome } from './read.ts'
+import type { Parked, Waiter, Waiters } from './waiters.ts'
+import { Watchlist, type WatchlistEntry } from './watchlist.ts'
 
 export const FINAL_EPOCH = -1
 export const INITIAL_EPOCH = 0
@@ -20,32 +30,7 @@ const SHARD_IDS = Math.floor(0x7fffffff / SHARDS)
 /** Sessions that are unused for this many ms may be evicted. */
 const EVICTION_AFTER_MS = 120_000
 
-/**
- * One partition in a fetch. In a session with topic ids, the name is the one that the topic had when the partition was
- * added.
- */
-export interface FetchTarget {
-  readonly topicId: Uuid
-  /** null if the topic id is unknown. */
-  readonly topic: string | null
-  readonly partition: number
-  readonly currentLeaderEpoch: number
-  readonly fetchOffset: number
-  readonly lastFetchedEpoch: number
-  readonly logStartOffset: number
-  readonly maxBytes: number
-}
-
-/** The parts of a partition's result that a session compares. */
-export interface TargetOutcome {
-  readonly errorCode: number
-  readonly highWatermark: number
-  readonly logStartOffset: number
-  readonly hasRecords: boolean
-  /** True if there is a diverging epoch or a preferred replica. These must be sent even if nothing else changed. */
-  readonly hasNotice: boolean
-}
-
+/** What the client asks of a partition, and the offsets that it was last told. */
 interface CachedPartition {
   target: FetchTarget
   highWatermark: number
@@ -58,19 +43,45 @@ class FetchSession {
   /** True for sessions of followers. They are kept longer than those of consumers. */
   readonly privileged: boolean
   readonly principal: string
-  /** In the order in which they are read. Partitions that had data move to the end. */
-  readonly partitions = new Map<string, CachedPartition>()
+  readonly partitions = new Map<string, WatchlistEntry<FetchKey, CachedPartition>>()
+  readonly watchlist: Watchlist<FetchKey, CachedPartition>
   epoch = 1
   lastUsedMs: number
   readonly createdMs: number
 
-  constructor(id: number, usesTopicIds: boolean, privileged: boolean, principal: string, now: number) {
+  constructor(id: number, request: SessionRequest, waiters: Waiters<FetchKey>, now: number) {
     this.id = id
-    this.usesTopicIds = usesTopicIds
-    this.privileged = privileged
-    this.principal = principal
+    this.usesTopicIds = request.usesTopicIds
+    this.privileged = request.isFollower
+    this.principal = request.principal
+    this.watchlist = new Watchlist(waiters)
     this.createdMs = now
     this.lastUsedMs = now
+  }
+
+  /** Adds or updates a partition. The next read includes it. */
+  set(target: FetchTarget): CachedPartition {
+    const key = keyOf(this.usesTopicIds, target)
+    let entry = this.partitions.get(key)
+    if (entry === undefined) {
+      entry = this.watchlist.add({ target, highWatermark: -1, logStartOffset: -1 })
+      this.partitions.set(key, entry)
+    } else {
+      entry.value.target = target.topic === null ? { ...target, topic: entry.value.target.topic } : target
+      this.watchlist.markPending(entry)
+    }
+    return entry.value
+  }
+
+  update({ targets, forgotten, assumptions }: SessionRequest): void {
+    for (const target of targets) this.set(target)
+    for (const partition of forgotten) {
+      const key = keyOf(this.usesTopicIds, partition)
+      const entry = this.partitions.get(key)
+      if (entry !== undefined) this.watchlist.delete(entry)
+      this.partitions.delete(key)
+    }
+    this.watchlist.assume(assumptions)
   }
 }
 
@@ -82,31 +93,90 @@ export interface SessionRequest {
   readonly principal: string
   readonly targets: readonly FetchTarget[]
   readonly forgotten: readonly { readonly topicId: Uuid; readonly topic: string | null; readonly partition: number }[]
+  /** See `Watchlist.assume`. */
+  readonly assumptions: readonly unknown[]
   /** Finds the name for partitions whose topic id was unknown when they were added. */
   readonly nameOf: (topicId: Uuid) => string | null
 }
 
-/** The partitions to read for a request, and the function that writes its response. */
-export interface FetchContext {
-  readonly targets: readonly FetchTarget[]
-  /**
-   * Call this once with the outcomes in the order of `targets`. Returns the session id and the outcomes for the
-   * response. If another request has used the session in the meantime, the result is an error.
-   */
-  answer(outcomes: readonly TargetOutcome[], now: number): FetchAnswer
-  /** Call this instead of `answer` if the client gets nothing now, because it is above its quota. */
-  answerNothing(): FetchAnswer
-}
+/** A request in an existing session. Its response has only the partitions with news. */
+class IncrementalFetchContext implements FetchContext {
+  readonly #session: FetchSession
+  readonly #epoch: number
+  readonly #nameOf: SessionRequest['nameOf']
+  #reading: readonly WatchlistEntry<FetchKey, CachedPartition>[] = []
 
-export interface FetchAnswer {
-  readonly errorCode: number
-  readonly sessionId: number
-  /** Indexes in `targets`. */
-  readonly include: readonly number[]
+  constructor(session: FetchSession, { nameOf }: SessionRequest) {
+    this.#session = session
+    this.#epoch = session.epoch
+    this.#nameOf = nameOf
+  }
+
+  get size(): number {
+    return this.#ownsSession() ? this.#session.watchlist.size : 0
+  }
+
+  beginRead(): readonly FetchTarget[] {
+    this.#reading = this.#ownsSession() ? this.#session.watchlist.beginRead() : []
+    return this.#reading.map(({ value: cached }) => {
+      const { target } = cached
+      if (target.topic === null) cached.target = { ...target, topic: this.#nameOf(target.topicId) }
+      return cached.target
+    })
+  }
+
+  watch(index: number, key: FetchKey): void {
+    if (this.#ownsSession()) this.#session.watchlist.watch(this.#reading[index]!, key)
+  }
+
+  caughtUp(index: number, outcome: PartitionOutcome, onIdleEnd?: (lastFetchMs: number) => void): void {
+    const session = this.#session
+    const entry = this.#reading[index]!
+    if (!this.#ownsSession() || this.#hasNews(entry.value, outcome)) return
+    session.watchlist.markIdle(entry, onIdleEnd === undefined ? null : () => onIdleEnd(session.lastUsedMs))
+  }
+
+  park(delayMs: number, waiter: Waiter): Parked {
+    return this.#session.watchlist.park(delayMs, waiter)
+  }
+
+  complete(outcomes: readonly PartitionOutcome[]): FetchResult {
+    const { id: sessionId, epoch, watchlist } = this.#session
+    const partitions: FetchedPartition[] = []
+    if (epoch !== this.#epoch) return { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId, partitions }
+    for (let index = 0; index < outcomes.length; index++) {
+      const entry = this.#reading[index]!
+      const outcome = outcomes[index]!
+      if (!this.#hasNews(entry.value, outcome)) continue
+      remember(entry.value, outcome)
+      partitions.push({ target: entry.value.target, outcome })
+      if (outcome.hasRecords) watchlist.moveToEnd(entry)
+    }
+    return { errorCode: ErrorCode.NONE, sessionId, partitions }
+  }
+
+  throttle(): FetchResult {
+    return this.complete([])
+  }
+
+  /** The subscriptions belong to the session, which outlives the request. */
+  close(): void {}
+
+  /** False once a newer request has arrived, or the session was evicted or closed. */
+  #ownsSession(): boolean {
+    return this.#session.epoch === this.#epoch && this.#session.watchlist.size > 0
+  }
+
+  /** An error is repeated in every response until it is gone. */
+  #hasNews(cached: CachedPartition, outcome: PartitionOutcome): boolean {
+    if (outcome.hasRecords || outcome.hasNotice || outcome.errorCode !== ErrorCode.NONE) return true
+    if (cached.highWatermark !== outcome.highWatermark || cached.logStartOffset !== outcome.logStartOffset) return true
+    return this.#session.privileged && startsTooEarly(cached.target, outcome)
+  }
 }
 
 /**
- * The maximum number of partitions in all sessions together. Each takes about half a kilobyte. Kafka limits only the
+ * The maximum number of partitions in all sessions together. Each takes less than a kilobyte. Kafka limits only the
  * number of sessions, so each can grow without a limit. Above this limit, a client gets no session or its session ends.
  * Then it sends fetches with all partitions.
  */
@@ -116,11 +186,13 @@ export class FetchSessionCache {
   #cachedPartitions = 0
   readonly #sessions = new Map<number, FetchSession>()
   readonly #maxSessions: number
+  readonly #waiters: Waiters<FetchKey>
   readonly #random: Random
   readonly #evictions: { mark(count: number): void }
 
-  constructor(maxSessions: number, random: Random, metrics: Metrics) {
+  constructor(maxSessions: number, waiters: Waiters<FetchKey>, random: Random, metrics: Metrics) {
     this.#maxSessions = maxSessions
+    this.#waiters = waiters
     this.#random = random
     const id = (name: string): { group: string; type: string; name: string } => ({
       group: 'kafka.server',
@@ -137,7 +209,10 @@ export class FetchSessionCache {
     if (!isInShards(request.sessionId)) return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
     if (request.sessionEpoch === FINAL_EPOCH || request.sessionEpoch === INITIAL_EPOCH) {
       if (request.sessionId !== 0) this.#removeOwned(request.sessionId, request.principal)
-      return request.sessionEpoch === FINAL_EPOCH ? sessionless(request.targets) : this.#full(request)
+      if (request.sessionEpoch === FINAL_EPOCH) return new FullFetchContext(request.targets, this.#waiters)
+      return new FullFetchContext(request.targets, this.#waiters, (partitions, completedMs) =>
+        this.#maybeCreate(request, partitions, completedMs),
+      )
     }
     const session = this.#sessions.get(request.sessionId)
     // If a client guesses the id of another user's session, answer as if it did not exist.
@@ -151,80 +226,23 @@ export class FetchSessionCache {
       return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND }
     }
     const before = session.partitions.size
-    this.#update(session, request)
+    session.update(request)
     this.#cachedPartitions += session.partitions.size - before
     if (session.partitions.size === 0) {
       this.#remove(session)
-      return sessionless([])
+      return new FullFetchContext([], this.#waiters)
     }
     session.epoch = nextEpoch(session.epoch)
     session.lastUsedMs = now
-    return this.#incremental(session)
-  }
-
-  #update(session: FetchSession, request: SessionRequest): void {
-    for (const target of request.targets) {
-      const key = keyOf(session.usesTopicIds, target)
-      const cached = session.partitions.get(key)
-      if (cached === undefined) session.partitions.set(key, { target, highWatermark: -1, logStartOffset: -1 })
-      else cached.target = target.topic === null ? { ...target, topic: cached.target.topic } : target
-    }
-    for (const gone of request.forgotten) session.partitions.delete(keyOf(session.usesTopicIds, gone))
-    for (const cached of session.partitions.values()) {
-      if (cached.target.topic !== null) continue
-      const topic = request.nameOf(cached.target.topicId)
-      if (topic !== null) cached.target = { ...cached.target, topic }
-    }
-  }
-
-  #full(request: SessionRequest): FetchContext {
-    return {
-      targets: request.targets,
-      answer: (outcomes, now) => ({
-        errorCode: ErrorCode.NONE,
-        sessionId: this.#maybeCreate(request, outcomes, now),
-        include: outcomes.map((_, index) => index),
-      }),
-      answerNothing: () => NOTHING,
-    }
-  }
-
-  #incremental(session: FetchSession): FetchContext {
-    const entries = [...session.partitions]
-    const expected = session.epoch
-    const outdated = { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: session.id, include: [] }
-    return {
-      targets: entries.map(([, cached]) => cached.target),
-      answer: (outcomes) => {
-        if (session.epoch !== expected) return outdated
-        const include: number[] = []
-        for (const [index, [key, cached]] of entries.entries()) {
-          const outcome = outcomes[index]!
-          const isNew = remember(cached, outcome)
-          if (!isNew && !(session.privileged && startsTooEarly(cached.target, outcome))) continue
-          include.push(index)
-          // Move partitions with data to the end, so that with a byte limit all partitions get their turn.
-          if (outcome.hasRecords && session.partitions.get(key) === cached) {
-            session.partitions.delete(key)
-            session.partitions.set(key, cached)
-          }
-        }
-        return { errorCode: ErrorCode.NONE, sessionId: session.id, include }
-      },
-      answerNothing: () => (session.epoch === expected ? { ...NOTHING, sessionId: session.id } : outdated),
-    }
+    return new IncrementalFetchContext(session, request)
   }
 
   /** Returns 0 if the cache is full. Then the client continues without a session. */
-  #maybeCreate(request: SessionRequest, outcomes: readonly TargetOutcome[], now: number): number {
+  #maybeCreate(request: SessionRequest, partitions: readonly FetchedPartition[], now: number): number {
     if (this.#cachedPartitions + request.targets.length > MAX_CACHED_PARTITIONS) return 0
     if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(request, now)) return 0
-    const session = new FetchSession(this.#freshId(), request.usesTopicIds, request.isFollower, request.principal, now)
-    for (const [index, target] of request.targets.entries()) {
-      const cached: CachedPartition = { target, highWatermark: -1, logStartOffset: -1 }
-      remember(cached, outcomes[index]!)
-      session.partitions.set(keyOf(request.usesTopicIds, target), cached)
-    }
+    const session = new FetchSession(this.#freshId(), request, this.#waiters, now)
+    for (const { target, outcome } of partitions) remember(session.set(target), outcome)
     this.#sessions.set(session.id, session)
     this.#cachedPartitions += session.partitions.size
     return session.id
@@ -263,6 +281,7 @@ export class FetchSessionCache {
   #remove(session: FetchSession): void {
     this.#sessions.delete(session.id)
     this.#cachedPartitions -= session.partitions.size
+    session.watchlist.clear()
   }
 }
 
@@ -290,44 +309,20 @@ function byWorth(a: Worth, b: Worth): number {
   return Number(a.privileged) - Number(b.privileged) || a.partitions.size - b.partitions.size
 }
 
-const NOTHING: FetchAnswer = { errorCode: ErrorCode.NONE, sessionId: 0, include: [] }
-
-function sessionless(targets: readonly FetchTarget[]): FetchContext {
-  return {
-    targets,
-    answer: (outcomes) => ({ errorCode: ErrorCode.NONE, sessionId: 0, include: outcomes.map((_, index) => index) }),
-    answerNothing: () => NOTHING,
-  }
-}
-
 /**
  * A follower drops a response if the leader epoch changes meanwhile. It must still learn the log start, because it
  * cannot join the ISR before.
  */
-function startsTooEarly({ logStartOffset }: FetchTarget, outcome: TargetOutcome): boolean {
+function startsTooEarly({ logStartOffset }: FetchTarget, outcome: PartitionOutcome): boolean {
   return logStartOffset >= 0 && logStartOffset < outcome.logStartOffset
 }
 
-/** Records the values that the client will know after this response. Returns false if it already knows them. */
-function remember(cached: CachedPartition, outcome: TargetOutcome): boolean {
-  let tell = outcome.hasRecords || outcome.hasNotice
-  if (cached.highWatermark !== outcome.highWatermark) {
-    tell = true
-    cached.highWatermark = outcome.highWatermark
-  }
-  if (cached.logStartOffset !== outcome.logStartOffset) {
-    tell = true
-    cached.logStartOffset = outcome.logStartOffset
-  }
-  if (outcome.errorCode !== ErrorCode.NONE) {
-    // An error is repeated in every response until it is gone. After that the high watermark is sent again.
-    cached.highWatermark = -1
-    tell = true
-  }
-  // A follower that must truncate ignores the rest of this answer. So it gets the high watermark and the log start
-  // again.
-  if (outcome.hasNotice) cached.highWatermark = -1
-  return tell
+/** Records the offsets that the client will know after this response. */
+function remember(cached: CachedPartition, outcome: PartitionOutcome): void {
+  // Clients ignore the offsets that come with an error or a notice, so the next response repeats them.
+  const isIgnored = outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice
+  cached.highWatermark = isIgnored ? -1 : outcome.highWatermark
+  cached.logStartOffset = outcome.logStartOffset
 }
 
 function keyOf(byId: boolean, target: { topicId: Uuid; topic: string | null; partition: number }): string {

@@ -3,21 +3,20 @@
  * disconnected.
  */
 
-import type { Partition } from '../replication/partition.ts'
 import type { FetchRead } from './read.ts'
 import type { Parked, Waiter } from './waiters.ts'
 
 export interface FetchWork<R> {
   /**
-   * Reads the partitions once. Returns a promise if it has to read files. Call `release` on a result that you do not
-   * use.
+   * Reads the pending partitions once. Returns a promise if it has to read files. Call `release` on a result that you
+   * do not use.
    */
-  look(): FetchRead | Promise<FetchRead>
-  isEnough(look: FetchRead): boolean
+  read(): FetchRead | Promise<FetchRead>
+  isEnough(read: FetchRead): boolean
   /** Builds the response from the result. */
-  answer(look: FetchRead): R
-  /** Wakes the waiter when one of the partitions changes, and when the time is over. */
-  park(partitions: readonly Partition[], waiter: Waiter): Parked
+  respond(read: FetchRead): R
+  /** Wakes the waiter when a partition has changed since the last read began, and when the time is over. */
+  park(waiter: Waiter): Parked
 }
 
 export class FetchWait<R> implements Waiter {
@@ -36,18 +35,14 @@ export class FetchWait<R> implements Waiter {
 
   /** The response, or a promise of it. Resolves to null if `cancel` was called. */
   run(): R | Promise<R | null> {
-    const look = this.#work.look()
-    if (!(look instanceof Promise)) return this.#work.isEnough(look) ? this.#work.answer(look) : this.#wait(look)
-    return look.then((late) => {
+    const read = this.#work.read()
+    if (!(read instanceof Promise)) return this.#work.isEnough(read) ? this.#work.respond(read) : this.#wait(read)
+    return read.then((late) => {
       if (this.#isFinished()) {
         late.release()
         return null
       }
-      if (this.#work.isEnough(late)) return this.#work.answer(late)
-      const answer = this.#wait(late)
-      // A partition may have changed while this request was reading files. It was not parked yet, so it was not woken.
-      this.attempt(false)
-      return answer
+      return this.#work.isEnough(late) ? this.#work.respond(late) : this.#wait(late)
     })
   }
 
@@ -58,16 +53,16 @@ export class FetchWait<R> implements Waiter {
       this.#wokenMeanwhile = true
       return false
     }
-    let look: FetchRead | Promise<FetchRead>
+    let read: FetchRead | Promise<FetchRead>
     try {
-      look = this.#work.look()
+      read = this.#work.read()
     } catch (error) {
       this.#fail(error)
       return true
     }
-    if (!(look instanceof Promise)) return this.#settle(look)
+    if (!(read instanceof Promise)) return this.#settle(read)
     this.#state = 'reading files'
-    look.then(
+    read.then(
       (late) => this.#filesRead(late),
       (error: unknown) => this.#fail(error),
     )
@@ -84,31 +79,30 @@ export class FetchWait<R> implements Waiter {
     return this.#state === 'finished'
   }
 
-  #wait(look: FetchRead): Promise<R | null> {
-    const partitions = look.outcomes.flatMap(({ partition }) => partition ?? [])
-    look.release()
+  #wait(read: FetchRead): Promise<R | null> {
+    read.release()
     return new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
-      this.#parked = this.#work.park(partitions, this)
+      this.#parked = this.#work.park(this)
     })
   }
 
-  #filesRead(look: FetchRead): void {
-    if (this.#state === 'finished') return look.release()
+  #filesRead(read: FetchRead): void {
+    if (this.#state === 'finished') return read.release()
     this.#state = 'waiting'
-    const lookAgain = this.#wokenMeanwhile
+    const readAgain = this.#wokenMeanwhile
     this.#wokenMeanwhile = false
-    if (!this.#settle(look) && lookAgain) this.attempt(false)
+    if (!this.#settle(read) && readAgain) this.attempt(false)
   }
 
   /** Returns true if the request is answered. */
-  #settle(look: FetchRead): boolean {
-    if (!this.#isOver && !this.#work.isEnough(look)) {
-      look.release()
+  #settle(read: FetchRead): boolean {
+    if (!this.#isOver && !this.#work.isEnough(read)) {
+      read.release()
       return false
     }
-    this.#finish(this.#work.answer(look))
+    this.#finish(this.#work.respond(read))
     return true
   }
 

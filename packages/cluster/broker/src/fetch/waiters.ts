@@ -17,10 +17,19 @@ export interface Parked {
   cancel(): void
 }
 
+/** Unlike a waiter, a subscriber can outlive a request, and learns of a change synchronously. */
+export interface Subscriber {
+  changed(): void
+}
+
+/** A request waits either for partitions, or for a `Watchlist` that subscribes to them. */
+type WaitKey<K> = K | { park(delayMs: number, waiter: Waiter): Parked }
+
 /** The keys are partitions. A waiter may have several keys. */
 export class Waiters<K> {
   readonly #clock: Clock
-  readonly #byKey = new Map<K, Set<Entry<K>>>()
+  readonly #byKey = new Map<WaitKey<K>, Set<Entry<K>>>()
+  readonly #subscribers = new Map<WaitKey<K>, Set<Subscriber>>()
   #woken: Entry<K>[] = []
   #scheduled = false
   #size = 0
@@ -38,7 +47,25 @@ export class Waiters<K> {
     return this.#size
   }
 
-  park(keys: Iterable<K>, delayMs: number, waiter: Waiter): Parked {
+  get subscriptionCount(): number {
+    let count = 0
+    for (const { size } of this.#subscribers.values()) count += size
+    return count
+  }
+
+  /** The subscription ends with the next `wake` of the key. */
+  subscribe(key: K, subscriber: Subscriber): void {
+    let subscribers = this.#subscribers.get(key)
+    if (subscribers === undefined) this.#subscribers.set(key, (subscribers = new Set()))
+    subscribers.add(subscriber)
+  }
+
+  /** Keeps an empty set for the next request. `wake` removes it, at the latest when the partition closes. */
+  unsubscribe(key: K, subscriber: Subscriber): void {
+    this.#subscribers.get(key)?.delete(subscriber)
+  }
+
+  park(keys: Iterable<WaitKey<K>>, delayMs: number, waiter: Waiter): Parked {
     const entry: Entry<K> = { waiter, keys: [...keys], timer: null, done: false, woken: false }
     for (const key of entry.keys) {
       let set = this.#byKey.get(key)
@@ -53,10 +80,15 @@ export class Waiters<K> {
   }
 
   /**
-   * Call this when something changed at `key`. Its waiters check again after the current work. Many appends in one turn
-   * cause one check.
+   * Call this when something changed at `key`. Its waiters check again at the end of this turn of the event loop, so
+   * all changes of one turn share a response.
    */
-  wake(key: K): void {
+  wake(key: WaitKey<K>): void {
+    const subscribers = this.#subscribers.get(key)
+    if (subscribers !== undefined) {
+      this.#subscribers.delete(key)
+      for (const subscriber of subscribers) subscriber.changed()
+    }
     const set = this.#byKey.get(key)
     if (set === undefined) return
     for (const entry of set) {
@@ -66,8 +98,7 @@ export class Waiters<K> {
     }
     if (this.#woken.length === 0 || this.#scheduled) return
     this.#scheduled = true
-    // Not `queueMicrotask`, which the fake timers of Jest replace.
-    void Promise.resolve().then(() => this.#look())
+    this.#clock.defer(() => this.#attemptWoken())
   }
 
   /** Call this when the broker stops. Every waiter answers now. */
@@ -77,7 +108,7 @@ export class Waiters<K> {
     }
   }
 
-  #look(): void {
+  #attemptWoken(): void {
     this.#scheduled = false
     const woken = this.#woken
     this.#woken = []
@@ -106,7 +137,7 @@ export class Waiters<K> {
 
 interface Entry<K> {
   readonly waiter: Waiter
-  readonly keys: readonly K[]
+  readonly keys: readonly WaitKey<K>[]
   timer: Timer | null
   done: boolean
   woken: boolean

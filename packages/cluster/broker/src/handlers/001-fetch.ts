@@ -36,16 +36,18 @@ import {
   FetchResponseType,
 } from '@ottla/protocol'
 import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import type { FetchContext } from '../fetch/context.ts'
 import { preferredReplica, RACK_AWARE_SELECTOR } from '../fetch/preferred-replica.ts'
 import {
   type FetchLimits,
   type FetchRead,
+  type FetchTarget,
   isAbsent,
-  lookAt,
+  isCaughtUp,
   type PartitionOutcome,
-  type Resolve,
+  readPartitions,
 } from '../fetch/read.ts'
-import type { FetchContext, FetchTarget } from '../fetch/session.ts'
+import { ReadableTopics } from '../fetch/readable-topics.ts'
 import { FetchWait, type FetchWork } from '../fetch/wait.ts'
 import type { Parked, Waiter } from '../fetch/waiters.ts'
 import { type Answered, type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
@@ -84,6 +86,7 @@ function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {
       forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
         partitions.map((partition) => ({ topicId, topic, partition })),
       ),
+      assumptions: assumptionsOf(request, call),
       nameOf: (topicId) => broker.metadata.image.topics.topicById(topicId)?.name ?? null,
     },
     call.clock.monotonic(),
@@ -93,26 +96,41 @@ function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {
     if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return failedWhole(request, call.apiVersion, errorCode)
     return createFetchResponse({ errorCode })
   }
-  const resolve = resolverOf(request, call, context)
-  if (isReading(context, resolve) && !isIsolationLevel(request.isolationLevel)) {
+  let response: Answered<FetchResponse> | undefined
+  try {
+    response = serve(request, call, context)
+    return response instanceof Promise ? response.finally(() => context.close()) : response
+  } finally {
+    if (!(response instanceof Promise)) context.close()
+  }
+}
+
+function serve(request: FetchRequest, call: Call, context: FetchContext): Answered<FetchResponse> {
+  const operation = new FetchOperation(request, call, context)
+  if (!isIsolationLevel(request.isolationLevel) && operation.hasExistingPartition()) {
     return failedWhole(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
   }
-  const wait = new FetchWait(new FetchAnswering(request, call, context, resolve))
-  const answer = wait.run()
-  if (!(answer instanceof Promise)) return answer
-  return whileConnected(connection, answer, () => wait.cancel())
+  const wait = new FetchWait(operation)
+  const response = wait.run()
+  return response instanceof Promise ? whileConnected(call.connection, response, () => wait.cancel()) : response
+}
+
+/** Everything that can change the outcome for an idle partition, although the partition itself has not changed. */
+function assumptionsOf(request: FetchRequest, call: Call): unknown[] {
+  return [
+    call.broker.metadata.generation,
+    call.apiVersion,
+    call.clientHost,
+    call.connection.listenerName,
+    replicaOf(request, call),
+    request.replicaState.replicaEpoch,
+    request.isolationLevel,
+    request.rackId,
+  ]
 }
 
 function replicaOf(request: FetchRequest, call: Call): number {
   return call.apiVersion >= REPLICA_STATE ? request.replicaState.replicaId : request.replicaId
-}
-
-/** True if a partition of the fetch exists. Otherwise Kafka does not check the isolation level. */
-function isReading({ targets }: FetchContext, resolve: Resolve): boolean {
-  return targets.some((target) => {
-    const found = resolve(target)
-    return typeof found !== 'number' || !isAbsent(found)
-  })
 }
 
 function isIsolationLevel(level: number): boolean {
@@ -135,18 +153,20 @@ function failedWhole(request: FetchRequest, apiVersion: number, errorCode: numbe
 }
 
 /** Finds the partition of a target, or the error that says why the client cannot read it here. */
-function resolverOf(request: FetchRequest, call: Call, { targets }: FetchContext): Resolve {
+function resolverOf(
+  request: FetchRequest,
+  call: Call,
+  readable: ReadableTopics,
+): (target: FetchTarget) => Partition | number {
   const { broker, apiVersion } = call
   const replicaId = replicaOf(request, call)
   if (replicaId >= 0) {
     const mayFollow = isAllowedOnCluster(call, 'CLUSTER_ACTION')
     return (target) => (mayFollow ? followedBy(replicaId, target, call) : ErrorCode.TOPIC_AUTHORIZATION_FAILED)
   }
-  const names = new Set(targets.flatMap(({ topic }) => topic ?? []))
-  const allowed = call.authorize('READ', 'TOPIC', [...names])
   return (target) => {
     if (target.topic === null) return ErrorCode.UNKNOWN_TOPIC_ID
-    if (!allowed.has(target.topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    if (!readable.has(target.topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     const topic = broker.metadata.image.topics.topic(target.topic)
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     if (apiVersion >= BY_ID && topic.id !== target.topicId) return ErrorCode.INCONSISTENT_TOPIC_ID
@@ -200,24 +220,26 @@ function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTa
 }
 
 /** Reads the partitions and builds the response. `FetchWait` decides when. */
-class FetchAnswering implements FetchWork<FetchResponse> {
+class FetchOperation implements FetchWork<FetchResponse> {
   readonly #request: FetchRequest
   readonly #call: Call
   readonly #context: FetchContext
-  readonly #resolve: Resolve
+  readonly #readable: ReadableTopics
+  readonly #resolve: (target: FetchTarget) => Partition | number
   readonly #limits: FetchLimits
   readonly #beganMs: number
   readonly #replicaId: number
   #maxWaitMs: number
-  #hasLooked = false
+  #isFirstRead = true
   /** The number of targets that did not exist at the first read. */
   #absentAtFirst: number | null = null
 
-  constructor(request: FetchRequest, call: Call, context: FetchContext, resolve: Resolve) {
+  constructor(request: FetchRequest, call: Call, context: FetchContext) {
     this.#request = request
     this.#call = call
     this.#context = context
-    this.#resolve = resolve
+    this.#readable = new ReadableTopics(call)
+    this.#resolve = resolverOf(request, call, this.#readable)
     this.#beganMs = call.clock.monotonic()
     this.#maxWaitMs = request.maxWaitMs
     this.#replicaId = replicaOf(request, call)
@@ -228,6 +250,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
         this.#replicaId < 0 ? call.broker.clientQuotas.maxFetchBytes(call) : Infinity,
       ),
       memory: this.#replicaId < 0 ? call.broker.fetchMemory.of(call) : null,
+      hasOnePartition: context.size === 1,
       readCommitted: request.isolationLevel === READ_COMMITTED,
       toLogEnd: this.#replicaId >= 0 || this.#replicaId === DEBUGGING_CONSUMER,
       fromFollowers: this.#replicaId < 0 && call.apiVersion >= FROM_FOLLOWERS,
@@ -237,71 +260,97 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     }
   }
 
-  look(): FetchRead | Promise<FetchRead> {
-    const look = lookAt(this.#context.targets, this.#limits, this.#resolve)
-    if (this.#replicaId < 0 || this.#hasLooked) return look
-    this.#hasLooked = true
-    return look instanceof Promise ? look.then((late) => this.#noteFollower(late)) : this.#noteFollower(look)
+  /** Kafka checks the isolation level only if this is true. */
+  hasExistingPartition(): boolean {
+    return this.#beginRead().some((target) => {
+      const found = this.#resolve(target)
+      return typeof found !== 'number' || !isAbsent(found)
+    })
   }
 
-  /**
-   * Tells the partitions how far a follower has stored their records. An offset does not count if the follower's log
-   * differs.
-   */
-  #noteFollower(look: FetchRead): FetchRead {
-    const { replicaId, replicaEpoch } = this.#request.replicaState
-    const brokerEpoch = replicaId === this.#replicaId ? replicaEpoch : -1
-    for (const [index, { partition, errorCode, diverging }] of look.outcomes.entries()) {
-      if (errorCode !== ErrorCode.NONE || diverging !== null) continue
-      const { fetchOffset, logStartOffset } = this.#context.targets[index]!
-      partition?.leaderRole?.followerStartsAt(this.#replicaId, logStartOffset)
-      partition?.leaderRole?.followerFetched(this.#replicaId, fetchOffset, brokerEpoch)
+  read(): FetchRead | Promise<FetchRead> {
+    const targets = this.#beginRead()
+    const read = readPartitions(targets, this.#limits, (target, index) => {
+      const found = this.#resolve(target)
+      // A closed or offline replica has no more changes to report.
+      if (typeof found === 'number' || found.checkReplica(-1) !== ErrorCode.NONE) return found
+      this.#context.watch(index, this.#replicaId < 0 ? found : found.log!)
+      return found
+    })
+    return read instanceof Promise ? read.then((late) => this.#endRead(targets, late)) : this.#endRead(targets, read)
+  }
+
+  #beginRead(): readonly FetchTarget[] {
+    const targets = this.#context.beginRead()
+    if (this.#replicaId < 0) this.#readable.authorize(targets.map(({ topic }) => topic))
+    return targets
+  }
+
+  #endRead(targets: readonly FetchTarget[], read: FetchRead): FetchRead {
+    for (let index = 0; index < targets.length; index++) {
+      const target = targets[index]!
+      const outcome = read.outcomes[index]!
+      if (this.#replicaId >= 0) {
+        // Only the arrival of a request shows that the follower is alive. A wake-up does not.
+        if (this.#isFirstRead) this.#updateFollower(index, target, outcome)
+      } else if (this.#replicaId !== DEBUGGING_CONSUMER && isCaughtUp(target, outcome, this.#limits)) {
+        this.#context.caughtUp(index, outcome)
+      }
     }
-    return look
+    this.#isFirstRead = false
+    return read
   }
 
-  isEnough(look: FetchRead): boolean {
-    if (look.urgent) return true
+  /** Tells the leader how far the follower has stored a partition. The offset does not count if their logs diverge. */
+  #updateFollower(index: number, { fetchOffset, logStartOffset }: FetchTarget, outcome: PartitionOutcome): void {
+    const leader = outcome.partition?.leaderRole ?? null
+    if (leader === null || outcome.errorCode !== ErrorCode.NONE || outcome.diverging !== null) return
+    const followerId = this.#replicaId
+    const { replicaId, replicaEpoch } = this.#request.replicaState
+    leader.followerStartsAt(followerId, logStartOffset)
+    leader.followerFetched(followerId, fetchOffset, replicaId === followerId ? replicaEpoch : -1)
+    if (!leader.isFollowerIdle(followerId, fetchOffset)) return
+    this.#context.caughtUp(index, outcome, (lastFetchMs) => leader.isr.caughtUpAt(followerId, lastFetchMs))
+  }
+
+  isEnough(read: FetchRead): boolean {
+    if (read.urgent) return true
     // Some clients take an empty response for the end of the partition.
-    if (look.awaitsStore && look.bytes === 0) {
+    if (read.awaitsStore && read.bytes === 0) {
       this.#maxWaitMs = Math.max(this.#maxWaitMs, this.#remoteWaitMs())
       return false
     }
     if (this.#request.maxWaitMs <= 0) return true
     // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at
     // once.
-    this.#absentAtFirst ??= look.absent
-    if (look.absent === look.outcomes.length || look.absent > this.#absentAtFirst) return true
-    return look.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)
+    this.#absentAtFirst ??= read.absent
+    if (read.absent >= this.#context.size || read.absent > this.#absentAtFirst) return true
+    return read.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)
   }
 
   #remoteWaitMs(): number {
     return Number(this.#call.broker.metadata.configs.brokerValue('remote.fetch.max.wait.ms'))
   }
 
-  park(partitions: readonly Partition[], waiter: Waiter): Parked {
-    const { broker, clock } = this.#call
+  park(waiter: Waiter): Parked {
     // The time for reading files also counts.
-    const waited = clock.monotonic() - this.#beganMs
+    const waited = this.#call.clock.monotonic() - this.#beganMs
     const delayMs = Math.max(0, Math.min(this.#maxWaitMs, MAX_WAIT_MS) - waited)
-    const keys = this.#replicaId < 0 ? partitions : partitions.flatMap(({ log }) => log ?? [])
-    return broker.fetchWaiters.park(keys, delayMs, waiter)
+    return this.#context.park(delayMs, waiter)
   }
 
-  answer(look: FetchRead): FetchResponse {
+  respond(read: FetchRead): FetchResponse {
     const { clock, broker } = this.#call
-    const throttleTimeMs = this.#replicaId < 0 ? broker.clientQuotas.maySend(this.#call, sizeOf(look)) : 0
+    const throttleTimeMs = this.#replicaId < 0 ? broker.clientQuotas.maySend(this.#call, sizeOf(read)) : 0
     if (throttleTimeMs > 0) {
-      look.release()
-      const { errorCode, sessionId } = this.#context.answerNothing()
+      read.release()
+      const { errorCode, sessionId } = this.#context.throttle()
       return createFetchResponse({ errorCode, sessionId, throttleTimeMs })
     }
-    const answer = this.#context.answer(look.outcomes, clock.monotonic())
-    const response = createFetchResponse({ errorCode: answer.errorCode, sessionId: answer.sessionId })
+    const { errorCode, sessionId, partitions } = this.#context.complete(read.outcomes, clock.monotonic())
+    const response = createFetchResponse({ errorCode, sessionId })
     const nodes = new Map<number, NodeEndpoint>()
-    for (const index of answer.include) {
-      const target = this.#context.targets[index]!
-      const outcome = look.outcomes[index]!
+    for (const { target, outcome } of partitions) {
       let topic = response.responses.at(-1)
       if (topic === undefined || topic.topicId !== target.topicId || topic.topic !== (target.topic ?? '')) {
         topic = createFetchResponseFetchableTopicResponse({ topic: target.topic ?? '', topicId: target.topicId })
@@ -319,7 +368,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
         this.#call.transferred({ api: 'Fetch', topic: partition.topic, partition: partition.index, from, to, bytes })
     }
     response.nodeEndpoints = [...nodes].map(([nodeId, node]) => createFetchResponseNodeEndpoint({ nodeId, ...node }))
-    this.#call.onSent(() => look.release())
+    this.#call.onSent(() => read.release())
     return response
   }
 

@@ -51,8 +51,8 @@ async function shareFetch(request: ShareFetchRequest, call: Call): Promise<Share
     }
     return createShareFetchResponse({ errorCode: session, errorMessage: errorInfo(session).text })
   }
-  const { groupId, memberId, partitions } = session
-  const topicIds = [...request.topics, ...partitions.values()].map(({ topicId }) => topicId)
+  const { groupId, memberId } = session
+  const topicIds = request.topics.map(({ topicId }) => topicId)
   const find = findPartitionFor(topicIds, call)
   const member = { groupId, memberId, mayRenew: request.isRenewAck }
   const isLast = request.shareSessionEpoch === FINAL_EPOCH
@@ -89,6 +89,7 @@ function sessionFor(request: ShareFetchRequest, call: Call): ShareSession | numb
     partitions.map((partition) => ({ topicId, partition })),
   )
   changePartitions(session, added, removed)
+  session.watchlist.assume([call.broker.metadata.generation, call.principal, call.clientHost])
   return session
 }
 
@@ -99,7 +100,7 @@ async function recordsFor(
   find: FindPartition,
   call: Call,
 ): Promise<readonly SharedRecords[] | null> {
-  const wait = new FetchWait(new ShareFetching(request, call, [...session.partitions.values()], find))
+  const wait = new FetchWait(new ShareFetching(request, call, session, find))
   return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
 }
 
@@ -113,17 +114,12 @@ function responseOf(
   const { lockDurationMs } = call.broker.shares.partitions.settingsOf(groupId)
   const response = createShareFetchResponse({ acquisitionLockTimeoutMs: lockDurationMs })
   const leaders = new CurrentLeaders(call)
+  const topics = new Map<string, Map<number, ShareFetchResponsePartitionData>>()
   const dataOf = (topicId: string, partitionIndex: number): ShareFetchResponsePartitionData => {
-    let topic = response.responses.find((one) => one.topicId === topicId)
-    if (topic === undefined) {
-      topic = createShareFetchResponseShareFetchableTopicResponse({ topicId })
-      response.responses.push(topic)
-    }
-    let data = topic.partitions.find((one) => one.partitionIndex === partitionIndex)
-    if (data === undefined) {
-      data = createShareFetchResponsePartitionData({ partitionIndex })
-      topic.partitions.push(data)
-    }
+    let partitions = topics.get(topicId)
+    if (partitions === undefined) topics.set(topicId, (partitions = new Map<number, ShareFetchResponsePartitionData>()))
+    const data = partitions.get(partitionIndex) ?? createShareFetchResponsePartitionData({ partitionIndex })
+    partitions.set(partitionIndex, data)
     return data
   }
   for (const { topicId, partition, errorCode, records: bytes, acquired } of records) {
@@ -147,6 +143,9 @@ function responseOf(
     data.acknowledgeErrorCode = errorCode
     data.acknowledgeErrorMessage = messageOf(errorCode)
   }
+  response.responses = Array.from(topics, ([topicId, partitions]) =>
+    createShareFetchResponseShareFetchableTopicResponse({ topicId, partitions: [...partitions.values()] }),
+  )
   // The records belong to this member already, so it gets them even above its quota. But it has to wait before it gets
   // more.
   const chunks = records.flatMap((one) => one.records)

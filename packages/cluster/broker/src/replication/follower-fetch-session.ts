@@ -23,26 +23,48 @@ export interface WantedPartition {
 
 type SessionPart = Pick<FetchRequest, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
 
-export class FollowerFetchSession {
+export class FollowerFetchSession<P extends WantedPartition> {
   #id = 0
   #epoch = INITIAL_EPOCH
-  /** The partitions that the leader has in this session. */
-  #known: ReadonlyMap<string, WantedPartition> = new Map()
+  readonly #partitions = new Map<string, P>()
+  /** The differences from the previous request. No partition is in both. */
+  readonly #changed = new Map<string, P>()
+  readonly #forgotten = new Map<string, P>()
   readonly #partitionMaxBytes: number
 
   constructor(partitionMaxBytes: number) {
     this.#partitionMaxBytes = partitionMaxBytes
   }
 
-  /** Builds the next request. `wanted` has all partitions that the follower fetches, also unchanged ones. */
-  request(wanted: readonly WantedPartition[]): SessionPart {
-    const next = new Map(wanted.map((partition) => [keyOf(partition), partition]))
+  get size(): number {
+    return this.#partitions.size
+  }
+
+  get(topicId: Uuid, partition: number): P | undefined {
+    return this.#partitions.get(keyOf(topicId, partition))
+  }
+
+  set(wanted: P): void {
+    const key = keyOf(wanted.topicId, wanted.partition)
+    if (!isSame(this.#partitions.get(key), wanted)) this.#changed.set(key, wanted)
+    this.#partitions.set(key, wanted)
+    this.#forgotten.delete(key)
+  }
+
+  delete(wanted: P): void {
+    const key = keyOf(wanted.topicId, wanted.partition)
+    this.#partitions.delete(key)
+    this.#changed.delete(key)
+    this.#forgotten.set(key, wanted)
+  }
+
+  /** Builds the next request. */
+  request(): SessionPart {
     const isFull = this.#epoch === INITIAL_EPOCH
-    const changed = isFull
-      ? wanted
-      : wanted.filter((partition) => !isSame(this.#known.get(keyOf(partition)), partition))
-    const gone = isFull ? [] : [...this.#known].filter(([key]) => !next.has(key)).map(([, partition]) => partition)
-    this.#known = next
+    const changed = [...(isFull ? this.#partitions : this.#changed).values()]
+    const gone = isFull ? [] : [...this.#forgotten.values()]
+    this.#changed.clear()
+    this.#forgotten.clear()
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
@@ -84,7 +106,7 @@ export class FollowerFetchSession {
   }
 }
 
-function keyOf({ topicId, partition }: WantedPartition): string {
+function keyOf(topicId: Uuid, partition: number): string {
   return `${topicId}/${partition}`
 }
 

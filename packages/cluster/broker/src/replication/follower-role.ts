@@ -28,7 +28,7 @@ export class FollowerRole {
    */
   readonly #waiting = new Set<() => void>()
 
-  /** `moved` is called when the high watermark has moved. */
+  /** `moved` is called when the high watermark has moved, and after a truncation. */
   constructor(log: PartitionLog, moved: () => void) {
     this.#log = log
     this.#moved = moved
@@ -146,5 +146,6 @@ export class FollowerRole {
     // `end` waits for the truncation, but ignores its error. The caller of this function gets the error.
     this.#truncating = truncating.catch(() => {})
     await truncating
+    this.#moved()
   }
 }

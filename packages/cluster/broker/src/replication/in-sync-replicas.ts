@@ -81,6 +81,15 @@ export class InSyncReplicas {
     follower.leaderEndAtFetch = leaderEnd
   }
 
+  /**
+   * A fetch session skips `fetched` for an idle partition. When the idle period ends, it reports the time of its last
+   * request instead, so that the follower's lag counts from there.
+   */
+  caughtUpAt(brokerId: number, timeMs: number): void {
+    const follower = this.#followers.get(brokerId)
+    if (follower !== undefined) follower.caughtUpMs = Math.max(follower.caughtUpMs, timeMs)
+  }
+
   /** For a test that has advanced the clock by `ms`, while this follower could not fetch. */
   skipTime(brokerId: number, ms: number): void {
     const follower = this.#followers.get(brokerId)

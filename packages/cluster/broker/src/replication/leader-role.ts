@@ -86,6 +86,8 @@ export class LeaderRole {
    */
   followerFetched(brokerId: number, endOffset: number, brokerEpoch = -1): void {
     const { highWatermark, writtenOffset } = this.#log
+    // This may be a delayed request from an old connection. The follower's current session must then correct it.
+    if (endOffset < this.isr.endOffsetOf(brokerId)) this.#options.written()
     this.isr.fetched(brokerId, endOffset, brokerEpoch, writtenOffset)
     // The high watermark of a new leader may be too low. All records that clients have read are below the start of its
     // epoch. So a follower must have all records below that start before it joins the ISR.
@@ -93,6 +95,16 @@ export class LeaderRole {
     const mayJoin = !this.#hasDeletedRecords(brokerId)
     if (mayJoin && this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
     this.#advance()
+  }
+
+  /**
+   * True if further fetches from `fetchOffset` can change neither the ISR nor the high watermark: the follower is in
+   * sync and has the whole log, and all of it is committed.
+   */
+  isFollowerIdle(brokerId: number, fetchOffset: number): boolean {
+    const { highWatermark, writtenOffset } = this.#log
+    if (fetchOffset !== writtenOffset || highWatermark !== writtenOffset) return false
+    return this.#registration.isr.includes(brokerId) && this.isr.endOffsetOf(brokerId) === fetchOffset
   }
 
   /**

@@ -24,9 +24,12 @@ import { ACKS_ALL, isServing, LeaderRole } from './leader-role.ts'
 export { ACKS_ALL, ACKS_NONE } from './leader-role.ts'
 
 export interface PartitionListener {
-  /** The high watermark, the log start or the role has changed. Requests that wait for this partition check again. */
+  /**
+   * The high watermark, the last stable offset, the log start, the state of the log or the role has changed. Fetch
+   * sessions do not read an idle partition, so they miss any change that is not reported here.
+   */
   moved(partition: Partition): void
-  /** Followers can fetch more records, or the role has changed. The waiting fetches of followers check again. */
+  /** Followers can fetch more records. The waiting fetches of followers check again. */
   written(partition: Partition): void
   /** The leader proposes a new ISR, which is in `leaderRole.isr.proposed`. */
   isrProposed(partition: Partition): void
@@ -72,7 +75,9 @@ export class Partition {
     this.log = log
     this.#options = options
     this.#registration = registration
-    if (log !== null) log.hasOtherReplica = () => this.#registration.isr.some((id) => id !== options.brokerId)
+    if (log === null) return
+    log.hasOtherReplica = () => this.#registration.isr.some((id) => id !== options.brokerId)
+    this.#reportChangesOf(log)
   }
 
   get registration(): PartitionRegistration {
@@ -139,7 +144,7 @@ export class Partition {
       const options = { brokerId, log, minInsyncReplicas, rules, moved, written, isrProposed }
       this.#leader = new LeaderRole(options, registration)
     }
-    this.#roleChanged()
+    this.#options.listener.moved(this)
   }
 
   becomeFollower(registration: PartitionRegistration): void {
@@ -147,7 +152,7 @@ export class Partition {
     this.#endLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (this.log !== null) this.#follower ??= new FollowerRole(this.log, () => this.#options.listener.moved(this))
     if (registration.leaderRecoveryState === LEADER_RECOVERING) this.#follower?.sawUncleanElection()
-    this.#roleChanged()
+    this.#options.listener.moved(this)
   }
 
   /** Call this when the topic is deleted or the broker stops. Waiting requests get `errorCode`. Idempotent. */
@@ -155,7 +160,7 @@ export class Partition {
     this.#endLeading(errorCode)
     void this.#follower?.end()
     this.#follower = null
-    this.#roleChanged()
+    this.#options.listener.moved(this)
   }
 
   /**
@@ -234,8 +239,22 @@ export class Partition {
    * would be acknowledged without being written.
    */
   #forgetForeign(producerId: number, mirror: TopicMirror & { isReadOnly: false }): void {
-    if (producerId < mirror.producerIdFloor)
-      this.log!.forgetProducerBelow(producerId, mirror.stoppedAt[this.index] ?? 0)
+    if (producerId >= mirror.producerIdFloor) return
+    const log = this.log!
+    const { lastStableOffset } = log
+    log.forgetProducerBelow(producerId, mirror.stoppedAt[this.index] ?? 0)
+    if (log.lastStableOffset !== lastStableOffset) this.#options.listener.moved(this)
+  }
+
+  /** Retention and disk errors change the log in any role. The listener lasts as long as the log. */
+  #reportChangesOf(log: PartitionLog): void {
+    let { state, logStartOffset } = log
+    log.onFlushed(() => {
+      if (log.state === state && log.logStartOffset === logStartOffset) return
+      state = log.state
+      logStartOffset = log.logStartOffset
+      this.#options.listener.moved(this)
+    })
   }
 
   #register(next: PartitionRegistration): void {
@@ -244,11 +263,6 @@ export class Partition {
     assert(next.leaderEpoch >= leaderEpoch, 'the leader epoch never goes back')
     assert(next.leader === leader || next.leaderEpoch > leaderEpoch, 'a new leader has a new leader epoch')
     this.#registration = next
-  }
-
-  #roleChanged(): void {
-    this.#options.listener.moved(this)
-    this.#options.listener.written(this)
   }
 
   #endLeading(errorCode: number): void {

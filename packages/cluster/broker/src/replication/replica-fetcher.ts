@@ -67,6 +67,8 @@ const FIRST_BACKOFF_MS = 50
 
 interface Followed {
   readonly partition: Partition
+  /** Stops listening to the log. */
+  readonly unsubscribe: (() => void) | undefined
   failures: number
   /** After an error, the partition is not fetched before this time. */
   notBeforeMs: number
@@ -81,8 +83,12 @@ interface Asked extends WantedPartition {
 export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions
   readonly #channel: Channel
-  readonly #session: FollowerFetchSession
+  readonly #session: FollowerFetchSession<Asked>
   readonly #followed = new Map<Partition, Followed>()
+  /** The partitions whose entry in the session may be out of date. The next request examines only these. */
+  readonly #stale = new Set<Partition>()
+  #metadataGeneration = -1
+  #brokerEpoch = -1
   #failures = 0
   #running: Promise<void> | null = null
   #closed = false
@@ -112,18 +118,23 @@ export class ReplicaFetcher {
 
   /** Begins to fetch a partition. Call it again when the partition has a new leader epoch. */
   add(partition: Partition): void {
-    this.#followed.set(partition, { partition, failures: 0, notBeforeMs: 0 })
+    this.#followed.get(partition)?.unsubscribe?.()
+    const unsubscribe = partition.log?.onFlushed(() => this.#stale.add(partition))
+    this.#followed.set(partition, { partition, unsubscribe, failures: 0, notBeforeMs: 0 })
+    this.#stale.add(partition)
     this.#running ??= this.#run()
   }
 
   remove(partition: Partition): void {
+    this.#followed.get(partition)?.unsubscribe?.()
     this.#followed.delete(partition)
+    this.#stale.add(partition)
   }
 
   /** Stops fetching. Resolves when this object no longer changes any log. */
   async close(): Promise<void> {
     this.#closed = true
-    this.#followed.clear()
+    for (const partition of this.#followed.keys()) this.remove(partition)
     this.#channel.close()
     await this.#running
   }
@@ -132,48 +143,74 @@ export class ReplicaFetcher {
     // Wait until all partitions from the same metadata image are added, so that they share the first request.
     await Promise.resolve()
     while (!this.#closed && this.#followed.size > 0) {
-      const asked = this.#wanted()
-      if (asked.length === 0) await sleep(this.#options.clock, FIRST_BACKOFF_MS)
-      else await this.#fetch(asked)
+      this.#updateSession()
+      if (this.#session.size === 0) await sleep(this.#options.clock, FIRST_BACKOFF_MS)
+      else await this.#fetch()
     }
+    // Release the removed partitions.
+    this.#updateSession()
     this.#running = null
   }
 
-  #wanted(): Asked[] {
-    const { clock, quota, brokerId, brokerEpoch, metadata } = this.#options
+  /** Runs only between requests, so a response always finds the session as it was sent. */
+  #updateSession(): void {
+    const { clock, brokerId, brokerEpoch, metadata } = this.#options
+    if (metadata.generation !== this.#metadataGeneration || brokerEpoch() !== this.#brokerEpoch) {
+      this.#brokerEpoch = brokerEpoch()
+      this.#metadataGeneration = metadata.generation
+      for (const partition of this.#followed.keys()) this.#stale.add(partition)
+    }
+    const now = clock.monotonic()
+    for (const partition of this.#stale) {
+      const followed = this.#followed.get(partition)
+      const position = followed === undefined ? null : this.#fetchPosition(followed, now)
+      if (position === null) this.#removeFromSession(partition)
+      else this.#session.set(position)
+      // No event tells when a pause ends, or when a replica outside the ISR exceeds its quota.
+      const isSteady = position !== null && partition.registration.isr.includes(brokerId)
+      if (isSteady || followed === undefined) this.#stale.delete(partition)
+    }
+  }
+
+  #removeFromSession(partition: Partition): void {
+    const asked = this.#session.get(partition.topicId, partition.index)
+    // After a repair, the entry may already belong to the replica that replaces this one.
+    if (asked?.followed.partition === partition) this.#session.delete(asked)
+  }
+
+  /** Null if the partition must not be fetched now. */
+  #fetchPosition(followed: Followed, now: number): Asked | null {
+    const { quota, brokerId, brokerEpoch, metadata } = this.#options
     const self = metadata.image.cluster.broker(brokerId)
     // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR
     // although it lost records.
-    if (self === undefined || self.epoch !== brokerEpoch()) return []
-    const now = clock.monotonic()
-    return [...this.#followed.values()].flatMap((followed) => {
-      const { partition, notBeforeMs } = followed
-      const { log, followerRole: role } = partition
-      if (log === null || role === null || notBeforeMs > now || log.state !== 'online') return []
-      // A new log stays empty until the controller knows that it is incomplete. After a crash, nothing else would tell.
-      const directory = directoryOf(partition.registration, brokerId)
-      if (directory !== DIRECTORY_INCOMPLETE && !isOnlineDirectory(directory, self.directories)) return []
-      // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not
-      // count them.
-      if (log.flushedOffset < log.endOffset || quota.holdsBack(partition, brokerId)) return []
-      return {
-        followed,
-        role,
-        topicId: partition.topicId,
-        partition: partition.index,
-        currentLeaderEpoch: partition.leaderEpoch,
-        fetchOffset: log.endOffset,
-        lastFetchedEpoch: log.latestEpoch,
-        logStartOffset: log.logStartOffset,
-      }
-    })
+    if (self === undefined || self.epoch !== brokerEpoch()) return null
+    const { partition, notBeforeMs } = followed
+    const { log, followerRole: role } = partition
+    if (log === null || role === null || notBeforeMs > now || log.state !== 'online') return null
+    // A new log stays empty until the controller knows that it is incomplete. After a crash, nothing else would tell.
+    const directory = directoryOf(partition.registration, brokerId)
+    if (directory !== DIRECTORY_INCOMPLETE && !isOnlineDirectory(directory, self.directories)) return null
+    // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not
+    // count them.
+    if (log.flushedOffset < log.endOffset || quota.holdsBack(partition, brokerId)) return null
+    return {
+      followed,
+      role,
+      topicId: partition.topicId,
+      partition: partition.index,
+      currentLeaderEpoch: partition.leaderEpoch,
+      fetchOffset: log.endOffset,
+      lastFetchedEpoch: log.latestEpoch,
+      logStartOffset: log.logStartOffset,
+    }
   }
 
-  async #fetch(asked: readonly Asked[]): Promise<void> {
+  async #fetch(): Promise<void> {
     const { clock, logger } = this.#options
     let response: FetchResponse
     try {
-      response = await this.#channel.request(FetchRequestType, (version) => this.#request(asked, version))
+      response = await this.#channel.request(FetchRequestType, (version) => this.#request(version))
       if (response.errorCode !== ErrorCode.NONE) throw new Error(errorInfo(response.errorCode).name)
     } catch (error) {
       this.#session.reset()
@@ -184,18 +221,19 @@ export class ReplicaFetcher {
     }
     this.#failures = 0
     this.#session.answered(response.sessionId)
-    const byKey = new Map(asked.map((one) => [`${one.topicId}/${one.partition}`, one]))
-    await Promise.all(
-      response.responses.flatMap(({ topicId, partitions }) =>
-        partitions.map(async (data) => {
-          const one = byKey.get(`${topicId}/${data.partitionIndex}`)
-          if (one !== undefined) await this.#take(one, data)
-        }),
-      ),
-    )
+    const storing: Promise<void>[] = []
+    for (const { topicId, partitions } of response.responses) {
+      for (const data of partitions) {
+        const asked = this.#session.get(topicId, data.partitionIndex)
+        if (asked === undefined) continue
+        this.#stale.add(asked.followed.partition)
+        storing.push(this.#take(asked, data))
+      }
+    }
+    await Promise.all(storing)
   }
 
-  #request(asked: readonly Asked[], version: number): FetchRequest {
+  #request(version: number): FetchRequest {
     if (version < BY_ID) throw new Error('the leader is older than Kafka 3.1; this broker cannot copy its partitions')
     const { brokerId, brokerEpoch, config } = this.#options
     return createFetchRequest({
@@ -205,7 +243,7 @@ export class ReplicaFetcher {
       maxWaitMs: config.number('replica.fetch.wait.max.ms'),
       minBytes: config.number('replica.fetch.min.bytes'),
       maxBytes: config.number('replica.fetch.response.max.bytes'),
-      ...this.#session.request(asked),
+      ...this.#session.request(),
     })
   }
 

@@ -3,6 +3,7 @@
 import { isAllowed } from '@ottla/dispatch'
 import { ErrorCode } from '@ottla/protocol'
 import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import { ReadableTopics } from '../fetch/readable-topics.ts'
 import type { Call } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { SessionPartition } from './share-sessions.ts'
@@ -26,15 +27,15 @@ export function checkMember(
   return isMemberId ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST
 }
 
-/** The member needs READ on the topics. `topicIds` are all topics of the request. */
+/** The member needs READ on the topics. `topicIds` are those in the request; others are authorized on demand. */
 export function findPartitionFor(topicIds: Iterable<string>, call: Call): FindPartition {
   const { metadata, replicas } = call.broker
-  const names = new Set(Array.from(topicIds).flatMap((id) => metadata.image.topics.topicById(id)?.name ?? []))
-  const allowed = call.authorize('READ', 'TOPIC', [...names])
+  const readable = new ReadableTopics(call)
+  readable.authorize(Array.from(topicIds, (id) => metadata.image.topics.topicById(id)?.name ?? null))
   return ({ topicId, partition }) => {
     const topic = metadata.image.topics.topicById(topicId)
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
-    if (!allowed.has(topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    if (!readable.has(topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     if (!topic.partitions.has(partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const found = replicas.find(topicId, partition)
     if (typeof found === 'number') return found

@@ -1,16 +1,14 @@
 /** Reads the partitions of a member's session and gives it records. `FetchWait` decides when. */
 import { ErrorCode, type ShareFetchRequest } from '@ottla/protocol'
-import { type FetchLimits, type FetchRead, isAbsent, lookAt } from '../fetch/read.ts'
-import type { FetchTarget } from '../fetch/session.ts'
+import { type FetchLimits, type FetchRead, type FetchTarget, isAbsent, readPartitions } from '../fetch/read.ts'
 import type { FetchWork } from '../fetch/wait.ts'
 import type { Parked, Waiter } from '../fetch/waiters.ts'
 import type { Call } from '../handler.ts'
-import type { Partition } from '../replication/partition.ts'
 import type { FindPartition } from './member-request.ts'
 import { batchesOf, bytesBetween } from './read-batches.ts'
 import type { SharePartition } from './share-partition.ts'
 import type { StateBatch } from './share-partition-state.ts'
-import type { SessionPartition } from './share-sessions.ts'
+import type { SessionPartition, ShareSession, ShareSessionEntry } from './share-sessions.ts'
 
 /** Values of `ShareAcquireMode`. The other one is 0: whole batches. */
 const RECORD_LIMIT = 1
@@ -25,35 +23,32 @@ export interface SharedRecords extends SessionPartition {
 }
 
 interface SharedTarget extends FetchTarget {
+  readonly entry: ShareSessionEntry
   readonly shared: SharePartition
 }
 
 export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
   readonly #request: ShareFetchRequest
   readonly #call: Call
-  readonly #partitions: readonly SessionPartition[]
+  readonly #watchlist: ShareSession['watchlist']
   readonly #find: FindPartition
   readonly #limits: FetchLimits
   readonly #beganMs: number
   #targets: readonly SharedTarget[] = []
   #failed: readonly SharedRecords[] = []
-  /** The partitions whose changes can end the wait. */
-  #watched: readonly (Partition | SharePartition)[] = []
-  #given: { readonly look: FetchRead; readonly results: readonly SharedRecords[] } | null = null
+  #given: { readonly read: FetchRead; readonly results: readonly SharedRecords[] } | null = null
 
-  constructor(request: ShareFetchRequest, call: Call, partitions: readonly SessionPartition[], find: FindPartition) {
+  constructor(request: ShareFetchRequest, call: Call, { watchlist }: ShareSession, find: FindPartition) {
     this.#request = request
     this.#call = call
     this.#find = find
-    // Each fetch begins with another partition, so that all partitions get their turn if there are more records than
-    // `maxRecords`.
-    const first = partitions.length === 0 ? 0 : request.shareSessionEpoch % partitions.length
-    this.#partitions = [...partitions.slice(first), ...partitions.slice(0, first)]
+    this.#watchlist = watchlist
     this.#beganMs = call.clock.monotonic()
     const { config, shares } = call.broker
     this.#limits = {
       maxBytes: Math.min(request.maxBytes, config.number('fetch.max.bytes')),
       memory: call.broker.fetchMemory.of(call),
+      hasOnePartition: watchlist.size === 1,
       readCommitted: shares.partitions.settingsOf(request.groupId!).readCommitted,
       toLogEnd: false,
       fromFollowers: false,
@@ -62,64 +57,59 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     }
   }
 
-  look(): FetchRead | Promise<FetchRead> {
+  read(): FetchRead | Promise<FetchRead> {
     this.#prepare()
     const targets = this.#targets
-    return lookAt(targets, this.#limits, (target) => (target as SharedTarget).shared.partition)
+    return readPartitions(targets, this.#limits, (target) => (target as SharedTarget).shared.partition)
   }
 
-  isEnough(look: FetchRead): boolean {
+  isEnough(read: FetchRead): boolean {
     const { maxWaitMs, maxRecords } = this.#request
-    if (look.urgent || maxWaitMs <= 0 || maxRecords <= 0) return true
-    const isAlone = this.#failed.length === this.#partitions.length
+    if (read.urgent || maxWaitMs <= 0 || maxRecords <= 0) return true
+    const isAlone = this.#failed.length >= this.#watchlist.size
     if (isAlone || this.#failed.some(({ errorCode }) => !isAbsent(errorCode))) return true
-    if (look.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
-    if (this.#give(look).some(({ acquired }) => acquired.length > 0)) return true
-    // The group must not see any of these records. There may be more behind them, so look again as soon as this fetch
+    if (read.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
+    if (this.#give(read).some(({ acquired }) => acquired.length > 0)) return true
+    // The group must not see any of these records. There may be more behind them, so read again as soon as this fetch
     // is parked.
-    if (look.bytes > 0) void Promise.resolve().then(() => this.#wake())
+    if (read.bytes > 0) for (const { entry } of this.#targets) this.#watchlist.markPending(entry)
     return false
   }
 
-  answer(look: FetchRead): readonly SharedRecords[] {
-    this.#call.onSent(() => look.release())
-    return [...this.#failed, ...this.#give(look)]
+  respond(read: FetchRead): readonly SharedRecords[] {
+    this.#call.onSent(() => read.release())
+    return [...this.#failed, ...this.#give(read)]
   }
 
-  park(_partitions: readonly Partition[], waiter: Waiter): Parked {
-    const { broker, clock } = this.#call
-    const waited = clock.monotonic() - this.#beganMs
+  park(waiter: Waiter): Parked {
+    const waited = this.#call.clock.monotonic() - this.#beganMs
     const delayMs = Math.max(0, Math.min(this.#request.maxWaitMs, MAX_WAIT_MS) - waited)
-    return broker.shares.waiters.park(this.#watched, delayMs, waiter)
+    return this.#watchlist.park(delayMs, waiter)
   }
 
-  #wake(): void {
-    for (const one of this.#watched) this.#call.broker.shares.waiters.wake(one)
-  }
-
-  /** Finds the partitions that have records for the member. */
+  /** Finds the partitions that have records for the member. The others are idle until they change. */
   #prepare(): void {
     const { partitions } = this.#call.broker.shares
     const failed: SharedRecords[] = []
-    const watched: (Partition | SharePartition)[] = []
-    const ready: { readonly shared: SharePartition; readonly fetchOffset: number }[] = []
-    for (const one of this.#partitions) {
-      const found = this.#find(one)
+    const ready: Pick<SharedTarget, 'entry' | 'shared' | 'fetchOffset'>[] = []
+    for (const entry of this.#watchlist.beginRead()) {
+      const found = this.#find(entry.value)
       const shared = typeof found === 'number' ? null : partitions.open(this.#request.groupId!, found)
       const errorCode = typeof found === 'number' ? found : shared!.errorCode
       if (shared === null || errorCode !== ErrorCode.NONE) {
-        failed.push({ ...one, errorCode, records: [], acquired: [] })
+        failed.push({ ...entry.value, errorCode, records: [], acquired: [] })
         if (shared !== null) partitions.forget(shared)
         continue
       }
-      watched.push(shared.partition, shared)
+      this.#watchlist.watch(entry, shared)
       const fetchOffset = shared.nextFetchOffset()
-      if (fetchOffset !== null) ready.push({ shared, fetchOffset })
+      if (fetchOffset === null) this.#watchlist.markIdle(entry)
+      else ready.push({ entry, shared, fetchOffset })
     }
     const maxBytes = Math.max(1, Math.floor(this.#limits.maxBytes / Math.max(1, ready.length)))
     this.#failed = failed
-    this.#watched = watched
-    this.#targets = ready.map(({ shared, fetchOffset }) => ({
+    this.#targets = ready.map(({ entry, shared, fetchOffset }) => ({
+      entry,
       shared,
       topicId: shared.partition.topicId,
       topic: shared.partition.topic,
@@ -132,13 +122,13 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     }))
   }
 
-  /** Gives the records to the member. A second call for the same look returns the same records. */
-  #give(look: FetchRead): readonly SharedRecords[] {
-    if (this.#given?.look === look) return this.#given.results
+  /** Gives the records to the member. A second call for the same read returns the same records. */
+  #give(read: FetchRead): readonly SharedRecords[] {
+    if (this.#given?.read === read) return this.#given.results
     const { memberId, maxRecords, batchSize, shareAcquireMode } = this.#request
     let left = maxRecords
-    const results = look.outcomes.map((outcome, index): SharedRecords => {
-      const { shared, fetchOffset, topicId, partition } = this.#targets[index]!
+    const results = read.outcomes.map((outcome, index): SharedRecords => {
+      const { entry, shared, fetchOffset, topicId, partition } = this.#targets[index]!
       const { errorCode, records, abortedTransactions } = outcome
       const result = { topicId, partition, errorCode, records: [], acquired: [] }
       if (records === null || left <= 0) return result
@@ -153,10 +143,11 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
         isExact,
       })
       if (acquired.length === 0) return result
+      this.#watchlist.moveToEnd(entry)
       for (const { first, last } of acquired) left -= last - first + 1
       return { ...result, records: bytesBetween(batches, acquired[0]!.first, acquired.at(-1)!.last), acquired }
     })
-    this.#given = { look, results }
+    this.#given = { read, results }
     return results
   }
 }

@@ -14,7 +14,7 @@ const LATEST = 2
 
 export type Configs = Readonly<Record<string, string>>
 
-export async function startShareGroup(configs: Configs = {}, startOffset = -1): Promise<TestNode> {
+export async function startShareGroup(configs: Configs = {}, startOffset = -1, partitions = 1): Promise<TestNode> {
   const node = await TestNode.start({
     'share.coordinator.state.topic.replication.factor': '1',
     'share.coordinator.state.topic.num.partitions': '1',
@@ -22,7 +22,7 @@ export async function startShareGroup(configs: Configs = {}, startOffset = -1): 
   })
   await allowShareGroups(node)
   await configure(node, { 'share.auto.offset.reset': 'earliest', ...configs })
-  await makeTopic(node, 'orders')
+  await makeTopic(node, 'orders', { partitions })
   await initialize(node, startOffset)
   return node
 }
@@ -44,7 +44,9 @@ export async function configure(node: TestNode, configs: Configs): Promise<void>
 export async function initialize(node: TestNode, startOffset: number, stateEpoch = 0): Promise<void> {
   await node.clock.drive(node.broker.autoTopics.create(['__share_group_state']))
   await node.settle()
-  const partitions = [protocol.createInitializeShareGroupStateRequestPartitionData({ startOffset, stateEpoch })]
+  const partitions = Array.from(node.broker.metadata.image.topics.topic('orders')!.partitions.keys(), (partition) =>
+    protocol.createInitializeShareGroupStateRequestPartitionData({ partition, startOffset, stateEpoch }),
+  )
   const topics = [
     protocol.createInitializeShareGroupStateRequestInitializeStateData({ topicId: topicIdOf(node), partitions }),
   ]
@@ -109,6 +111,15 @@ export class Member {
     )
     const acquired = response.responses.flatMap(({ partitions }) => partitions.flatMap((one) => one.acquiredRecords))
     return [acquired.map((one) => `${one.firstOffset}-${one.lastOffset} x${one.deliveryCount}`).join(', '), response]
+  }
+
+  /** Begins a session with all partitions of the topic. */
+  async subscribe(): Promise<void> {
+    const { id: topicId, partitions: all } = this.#node.broker.metadata.image.topics.topic('orders')!
+    const partitions = Array.from(all.keys(), (partitionIndex) =>
+      protocol.createShareFetchRequestFetchPartition({ partitionIndex }),
+    )
+    await this.fetch({ topics: [protocol.createShareFetchRequestFetchTopic({ topicId, partitions })] })
   }
 
   /** Returns the error of the partition, or of the whole request. */

@@ -22,7 +22,7 @@ export class SharePartitionManager {
   readonly sessions: ShareSessions
   readonly metrics: ShareMetrics
   /** Members wait for new records, and for records that other members release. */
-  readonly waiters: Waiters<Partition | SharePartition>
+  readonly waiters: Waiters<SharePartition>
   readonly #options: SharePartitionManagerOptions
   readonly #byConnection = new WeakMap<ConnectionContext, Set<ShareSession>>()
 
@@ -31,7 +31,7 @@ export class SharePartitionManager {
     this.#options = options
     this.metrics = new ShareMetrics(metrics)
     this.waiters = new Waiters(clock, metrics, 'ShareFetch')
-    this.sessions = new ShareSessions(config.number('group.share.max.share.sessions'), metrics)
+    this.sessions = new ShareSessions(config.number('group.share.max.share.sessions'), this.waiters, metrics)
     this.partitions = new SharePartitions({
       clock,
       metrics,
@@ -41,6 +41,11 @@ export class SharePartitionManager {
       deadLetters: new DeadLetterQueue(options),
       moved: (shared) => this.waiters.wake(shared),
     })
+  }
+
+  /** Call this when a partition has changed. The members of all its groups check again. */
+  wake(partition: Partition): void {
+    for (const shared of this.partitions.groupsOf(partition)) this.waiters.wake(shared)
   }
 
   /** Begins a session, which ends with the connection. Returns an error code if there are too many sessions. */
@@ -69,7 +74,7 @@ export class SharePartitionManager {
     const { groupId, memberId } = session
     const { replicas } = this.#options
     await Promise.all(
-      Array.from(session.partitions.values(), async ({ topicId, partition }) => {
+      Array.from(session.partitions.values(), async ({ value: { topicId, partition } }) => {
         const found = replicas.find(topicId, partition)
         if (typeof found !== 'number') await this.partitions.find(groupId, found)?.release(memberId)
       }),

@@ -38,6 +38,11 @@ export class SharePartitions {
     return this.#byPartition.get(partition)?.get(groupId)
   }
 
+  /** The state of each group that reads this partition. */
+  groupsOf(partition: Partition): Iterable<SharePartition> {
+    return this.#byPartition.get(partition)?.values() ?? []
+  }
+
   skipTime(ms: number): void {
     for (const groups of this.#byPartition.values()) for (const shared of groups.values()) shared.skipTime(ms)
   }
@@ -84,7 +89,7 @@ export class SharePartitions {
 
   /** This broker does not lead the partition any more, or a new leader epoch begins. */
   resigned(partition: Partition): void {
-    for (const shared of this.#byPartition.get(partition)?.values() ?? []) this.forget(shared)
+    for (const shared of this.groupsOf(partition)) this.forget(shared)
   }
 
   /** Call this when the broker stops. */

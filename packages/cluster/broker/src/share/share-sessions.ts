@@ -4,6 +4,9 @@
  */
 import type { Metrics, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
+import type { Waiters } from '../fetch/waiters.ts'
+import { Watchlist, type WatchlistEntry } from '../fetch/watchlist.ts'
+import type { SharePartition } from './share-partition.ts'
 
 export const INITIAL_EPOCH = 0
 export const FINAL_EPOCH = -1
@@ -14,20 +17,25 @@ export interface SessionPartition {
   readonly partition: number
 }
 
+export type ShareSessionEntry = WatchlistEntry<SharePartition, SessionPartition>
+
 export interface ShareSession {
   readonly groupId: string
   readonly memberId: string
   /** The epoch of the next request. */
   epoch: number
-  readonly partitions: Map<string, SessionPartition>
+  readonly partitions: Map<string, ShareSessionEntry>
+  readonly watchlist: Watchlist<SharePartition, SessionPartition>
 }
 
 export class ShareSessions {
   readonly #byGroup = new Map<string, Map<string, ShareSession>>()
   readonly #maxSessions: number
+  readonly #waiters: Waiters<SharePartition>
   #size = 0
 
-  constructor(maxSessions: number, metrics: Metrics) {
+  constructor(maxSessions: number, waiters: Waiters<SharePartition>, metrics: Metrics) {
+    this.#waiters = waiters
     this.#maxSessions = maxSessions
     const id = { group: 'kafka.server', type: 'ShareSessionCache' }
     metrics.gauge({ ...id, name: 'ShareSessionsCount' }, () => this.#size)
@@ -39,7 +47,13 @@ export class ShareSessions {
     const old = this.#byGroup.get(groupId)?.get(memberId)
     if (old !== undefined) this.end(old)
     if (this.#size >= this.#maxSessions) return ErrorCode.SHARE_SESSION_LIMIT_REACHED
-    const session = { groupId, memberId, epoch: INITIAL_EPOCH + 1, partitions: new Map<string, SessionPartition>() }
+    const session: ShareSession = {
+      groupId,
+      memberId,
+      epoch: INITIAL_EPOCH + 1,
+      partitions: new Map(),
+      watchlist: new Watchlist(this.#waiters),
+    }
     let members = this.#byGroup.get(groupId)
     if (members === undefined) this.#byGroup.set(groupId, (members = new Map<string, ShareSession>()))
     members.set(memberId, session)
@@ -69,6 +83,7 @@ export class ShareSessions {
     members.delete(session.memberId)
     if (members.size === 0) this.#byGroup.delete(session.groupId)
     this.#size--
+    session.watchlist.clear()
     return true
   }
 
@@ -85,12 +100,19 @@ export class ShareSessions {
 }
 
 export function changePartitions(
-  { partitions }: ShareSession,
+  { partitions, watchlist }: ShareSession,
   added: readonly SessionPartition[],
   removed: readonly SessionPartition[],
 ): void {
-  for (const one of added) partitions.set(keyOf(one), one)
-  for (const one of removed) partitions.delete(keyOf(one))
+  for (const partition of added) {
+    const key = keyOf(partition)
+    if (!partitions.has(key)) partitions.set(key, watchlist.add(partition))
+  }
+  for (const key of removed.map(keyOf)) {
+    const entry = partitions.get(key)
+    if (entry !== undefined) watchlist.delete(entry)
+    partitions.delete(key)
+  }
 }
 
 function keyOf({ topicId, partition }: SessionPartition): string {

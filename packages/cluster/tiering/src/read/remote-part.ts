@@ -101,7 +101,7 @@ export class RemotePart implements RemoteLog {
   readonly #wake = (): void => {
     const { fetchWaiters, shares } = this.#context.broker
     fetchWaiters.wake(this.#partition)
-    shares.waiters.wake(this.#partition)
+    shares.wake(this.#partition)
   };
 
   *#fetch(wanted: RemoteFetch, aheadFor: string | null): Steps<RemoteRecords> {

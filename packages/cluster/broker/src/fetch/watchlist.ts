@@ -1,0 +1,138 @@
+/**
+ * Tracks which partitions of a fetch need reading, so that its cost follows the partitions that changed.
+ *
+ * An entry is either pending or idle, and fetches read only the pending ones. The reader calls `watch` before it reads
+ * an entry, and `markIdle` if it found nothing to report. The next change of the partition makes the entry pending
+ * again and wakes the parked request.
+ *
+ * A subscription fires once, and only an entry that is still subscribed can become idle. Therefore a change during an
+ * asynchronous read is never lost, and an abandoned session costs each partition at most one notification.
+ */
+import type { Parked, Subscriber, Waiter, Waiters } from './waiters.ts'
+
+/** One partition of a `Watchlist`. All fields but `value` belong to the list. */
+export class WatchlistEntry<K, V> implements Subscriber {
+  readonly value: V
+  /** Entries are read in ascending order of position. */
+  position: number
+  subscribedTo: K | null = null
+  onIdleEnd: (() => void) | null = null
+  readonly #list: Watchlist<K, V>
+
+  constructor(list: Watchlist<K, V>, value: V, position: number) {
+    this.#list = list
+    this.value = value
+    this.position = position
+  }
+
+  changed(): void {
+    this.subscribedTo = null
+    this.#list.markPending(this)
+  }
+}
+
+export class Watchlist<K, V> {
+  readonly #waiters: Waiters<K>
+  readonly #entries = new Set<WatchlistEntry<K, V>>()
+  readonly #pending = new Set<WatchlistEntry<K, V>>()
+  #assumptions: readonly unknown[] = []
+  #nextPosition = 0
+  #changedSinceRead = true
+
+  constructor(waiters: Waiters<K>) {
+    this.#waiters = waiters
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  /** The new entry is pending, and last in the read order. */
+  add(value: V): WatchlistEntry<K, V> {
+    const entry = new WatchlistEntry(this, value, this.#nextPosition++)
+    this.#entries.add(entry)
+    this.#pending.add(entry)
+    return entry
+  }
+
+  delete(entry: WatchlistEntry<K, V>): void {
+    this.#unwatch(entry)
+    this.#entries.delete(entry)
+    this.#pending.delete(entry)
+  }
+
+  /** Releases all subscriptions. A parked request wakes up and finds the list empty. */
+  clear(): void {
+    for (const entry of this.#entries) this.#unwatch(entry)
+    this.#entries.clear()
+    this.#pending.clear()
+    this.#wake()
+  }
+
+  /**
+   * Declares what a read depends on besides the partition itself, such as the ACLs or the isolation level. If a value
+   * differs from that of the previous request, every entry becomes pending.
+   */
+  assume(assumptions: readonly unknown[]): void {
+    if (assumptions.every((value, index) => value === this.#assumptions[index])) return
+    this.#assumptions = assumptions
+    for (const entry of this.#entries) this.markPending(entry)
+  }
+
+  /** Returns the pending entries in read order. They stay pending until `markIdle`. */
+  beginRead(): WatchlistEntry<K, V>[] {
+    this.#changedSinceRead = false
+    return [...this.#pending].sort((a, b) => a.position - b.position)
+  }
+
+  /** Subscribes a pending entry to the next change of `key`. */
+  watch(entry: WatchlistEntry<K, V>, key: K): void {
+    if (entry.subscribedTo === key) return
+    this.#unwatch(entry)
+    entry.subscribedTo = key
+    this.#waiters.subscribe(key, entry)
+  }
+
+  /**
+   * Does nothing if the partition has changed since `watch`. `onIdleEnd` runs synchronously when the entry becomes
+   * pending again or is removed.
+   */
+  markIdle(entry: WatchlistEntry<K, V>, onIdleEnd: (() => void) | null = null): void {
+    if (entry.subscribedTo === null) return
+    entry.onIdleEnd = onIdleEnd
+    this.#pending.delete(entry)
+  }
+
+  markPending(entry: WatchlistEntry<K, V>): void {
+    if (!this.#entries.has(entry)) return
+    this.#unwatch(entry)
+    this.#pending.add(entry)
+    this.#wake()
+  }
+
+  /** Call this for a partition that returned records, so that all partitions get their turn under a limit. */
+  moveToEnd(entry: WatchlistEntry<K, V>): void {
+    entry.position = this.#nextPosition++
+  }
+
+  /** Parks a request until an entry changes. A change since `beginRead` counts too. */
+  park(delayMs: number, waiter: Waiter): Parked {
+    const parked = this.#waiters.park([this], delayMs, waiter)
+    if (this.#changedSinceRead) this.#waiters.wake(this)
+    return parked
+  }
+
+  #wake(): void {
+    if (this.#changedSinceRead) return
+    this.#changedSinceRead = true
+    this.#waiters.wake(this)
+  }
+
+  #unwatch(entry: WatchlistEntry<K, V>): void {
+    const { subscribedTo, onIdleEnd } = entry
+    entry.subscribedTo = null
+    entry.onIdleEnd = null
+    if (subscribedTo !== null) this.#waiters.unsubscribe(subscribedTo, entry)
+    onIdleEnd?.()
+  }
+}
