@@ -5,6 +5,7 @@ import { Command, Help, InvalidArgumentError, Option } from 'commander'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
 import type { StorageInfoOptions } from './commands/storage-info.ts'
+import type { StorageRecoverOptions } from './commands/storage-recover.ts'
 import type { StorageRepairOptions } from './commands/storage-repair.ts'
 import type { DebugLogOptions } from './debug/debug-log.ts'
 import type { DevOptions } from './dev/dev-options.ts'
@@ -159,6 +160,14 @@ function addStorage(root: Command): void {
     .requiredOption('-c, --config <file>', 'server.properties')
     .action(
       async (options: StorageInfoOptions) => await (await import('./commands/storage-info.ts')).storageInfo(options),
+    )
+  storage
+    .command('recover')
+    .description('after a crash: replays the write-ahead log, so that Apache Kafka can start on the directories')
+    .requiredOption('-c, --config <file>', 'server.properties')
+    .action(
+      async (options: StorageRecoverOptions) =>
+        await (await import('./commands/storage-recover.ts')).storageRecover(options),
     )
   const repair = (name: string, description: string, run: 'storageRecoverQuorum' | 'storageResetMetadata'): void => {
     storage

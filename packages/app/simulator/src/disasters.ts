@@ -3,7 +3,8 @@
  * sync, so no acknowledged record may be lost, and clients must be served while a majority of the nodes is healthy.
  */
 import { sleep } from '@ottla/base'
-import type { SimRandom } from '@ottla/io-sim'
+import type { SimDisk, SimRandom } from '@ottla/io-sim'
+import { decodeWalFile, parseMarkerFileName } from '@ottla/log/simulation'
 import { nextBatch } from '@ottla/protocol'
 import { Canary } from './canary.ts'
 import type { Cluster } from './cluster.ts'
@@ -100,18 +101,38 @@ async function outage(disaster: Disaster, canary: Canary, options: DisasterOptio
   await options.untilVoters(cluster.controllers)
 }
 
-/** Damages one flushed batch of one partition. */
+/** Damages one flushed batch of one partition, in its segment or in the write-ahead log. */
 function flipBit(node: NodeProcess, { random, replicas }: DisasterOptions): void {
-  const batches = node.disk.paths().flatMap((path) => {
-    const bytes = SEGMENT.test(path) ? node.disk.peekDurable(path) : null
-    const found: { path: string; at: number; size: number }[] = []
-    for (let at = 0; bytes !== null && nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
-      found.push({ path, at, size: nextBatch(bytes, at) })
-    }
-    return found
-  })
-  const { path, at, size } = random.pick(batches)
+  const { partition, path, at, size } = random.pick([...batchesInSegments(node.disk), ...batchesInWal(node.disk)])
   const position = at + CHECKSUM_AT + random.below(size - CHECKSUM_AT)
   node.disk.flipBit(path, 8 * position + random.below(8))
-  replicas.harm.bitFlipped(node, SEGMENT.exec(path)![1]!, path, position)
+  replicas.harm.bitFlipped(node, partition, path, position)
+}
+
+interface FlushedBatch {
+  readonly partition: string
+  readonly path: string
+  readonly at: number
+  readonly size: number
+}
+
+function* batchesInSegments(disk: SimDisk): Generator<FlushedBatch> {
+  for (const path of disk.paths().filter((path) => SEGMENT.test(path))) {
+    const bytes = disk.peekDurable(path)!
+    for (let at = 0; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
+      yield { partition: SEGMENT.exec(path)![1]!, path, at, size: nextBatch(bytes, at) }
+    }
+  }
+}
+
+function* batchesInWal(disk: SimDisk): Generator<FlushedBatch> {
+  const files = disk.paths().map((path) => ({ path, dir: path.split('/').at(-2)!, name: path.split('/').at(-1)! }))
+  const partitions = new Map(files.map(({ dir, name }) => [parseMarkerFileName(name)?.id, dir]))
+  for (const { path, name } of files.filter(({ name }) => name.endsWith('.wal'))) {
+    const bytes = disk.peekDurable(path)!
+    for (const { markerId, chunks, length } of decodeWalFile(bytes, Number.parseInt(name, 10)).entries) {
+      const partition = partitions.get(markerId)
+      if (partition !== undefined) yield { partition, path, at: chunks[0]!.byteOffset - bytes.byteOffset, size: length }
+    }
+  }
 }

@@ -3,12 +3,14 @@
 import type { SimDisk } from '@ottla/io-sim'
 import { batchBaseOffset, batchError, batchLeaderEpoch, batchNextOffset, nextBatch } from '@ottla/protocol'
 import type { StoredBatch } from '@ottla/raft/simulation'
+import { namesIn, type WalOnDisk } from './wal-on-disk.ts'
 
 const SEGMENT = /^(\d{20})\.log$/
 
 export class LogOnDisk {
   readonly #disk: SimDisk
   readonly #dir: string
+  readonly #wal: WalOnDisk | null
   #batches: StoredBatch[] = []
   #startOffset = 0
   #endOffset = 0
@@ -19,9 +21,10 @@ export class LogOnDisk {
   /** The version of the disk at the last call. */
   #version = -1
 
-  constructor(disk: SimDisk, dir: string) {
+  constructor(disk: SimDisk, dir: string, wal: WalOnDisk | null = null) {
     this.#disk = disk
     this.#dir = dir
+    this.#wal = wal
   }
 
   /** The start of the first segment at the first call. Later deletions do not matter. */
@@ -40,7 +43,7 @@ export class LogOnDisk {
     this.#version = version
     if (this.#segment === null && !this.#begin()) return this.#batches
     for (;;) {
-      const bytes = this.#disk.peekDurable(`${this.#dir}/${this.#segment}`, this.#lastAt)
+      const bytes = this.#durableBytes(this.#segment!, this.#lastAt)
       if (bytes === null || !bytes.subarray(0, this.#last.length).equals(this.#last)) {
         // The log was truncated, or it begins somewhere else.
         if (!this.#begin()) return this.#batches
@@ -48,19 +51,22 @@ export class LogOnDisk {
       }
       this.#take(bytes)
       const next = `${String(this.#endOffset).padStart(20, '0')}.log`
-      const more = next === this.#segment ? null : this.#disk.peekDurable(`${this.#dir}/${next}`)
+      const more = next === this.#segment ? null : this.#durableBytes(next, 0)
       // Only the last batch shows a truncation. So stay with it until the next segment has a batch.
       if (more === null || nextBatch(more, 0) <= 0) return this.#batches
       this.#enter(next)
     }
   }
 
+  #durableBytes(segment: string, position: number): Buffer | null {
+    const flushed = this.#disk.peekDurable(`${this.#dir}/${segment}`, position)
+    return flushed === null || this.#wal === null ? flushed : this.#wal.extend(this.#dir, segment, position, flushed)
+  }
+
   #begin(): boolean {
     this.#batches = []
     this.#segment = null
-    const dir = this.#disk.tree.find(this.#dir)
-    const names = dir === null ? [] : [...this.#disk.tree.dir('list', this.#dir).entries.keys()]
-    const [first] = names.filter((name) => SEGMENT.test(name)).sort()
+    const first = namesIn(this.#disk, this.#dir).find((name) => SEGMENT.test(name))
     this.#startOffset = first === undefined ? 0 : Number(SEGMENT.exec(first)![1])
     this.#endOffset = this.#startOffset
     if (first === undefined) return false

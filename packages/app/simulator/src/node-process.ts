@@ -4,10 +4,12 @@
  */
 
 import { type Clock, type Disk, type Logger, MetricRegistry, type Uuid, ZERO_UUID } from '@ottla/base'
+import type { SimRandom } from '@ottla/io-sim'
 import { type PowerCutOptions, ProcessClock, type SimDisk, type SimHost, SimSummarizer } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import type { QuorumWatcher } from '@ottla/raft'
 import { schemaRules } from '@ottla/registry/enforcement'
+import type { KafkaNodeOptions } from '@ottla/server'
 import { devProperties, KafkaNode } from '@ottla/server'
 import { CONSUMER_SESSION_MS } from './consumer-ops.ts'
 import { BROKER_PORT, CONTROLLER_PORT, hostOf, type Roles } from './shapes.ts'
@@ -191,6 +193,7 @@ export class NodeProcess {
       },
       metrics: new MetricRegistry(),
       logsAtStart: 0,
+      ...drawLogLimits(random.fork('log limits')),
       ...(watch === undefined ? {} : { quorumWatcher: watch(this) }),
       onFatal: (error) => {
         if (incarnation === this.#incarnation) this.fatal = error
@@ -261,4 +264,21 @@ function propertiesOf({ id, roles, config }: NodeProcessOptions, copies: number)
       ...config,
     },
   })
+}
+
+/** A run writes too little to reach the default limits, so most starts get smaller ones. */
+function drawLogLimits(random: SimRandom): Pick<KafkaNodeOptions, 'tailBytes' | 'walLimits'> {
+  if (random.chance(0.25)) return {}
+  return {
+    tailBytes: random.pick([20_000, 1_000_000]),
+    walLimits: {
+      directWriteBytes: random.pick([200, 2000, 50_000]),
+      commitBytes: random.pick([500, 1_000_000]),
+      writeBackBytes: random.pick([500, 100_000]),
+      deferredBytes: random.pick([5000, 1_000_000]),
+      fileBytes: random.pick([2000, 20_000, 1_000_000]),
+      rolledFiles: random.pick([2, 8]),
+      checkpointIntervalMs: random.pick([2000, 30_000]),
+    },
+  }
 }

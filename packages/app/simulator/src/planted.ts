@@ -3,6 +3,7 @@
  * Checkers and clients do not know about the bug. `testdata/planted.json` has a seed for each.
  */
 import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
+import { JournaledSegment } from '@ottla/log/simulation'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
 import { acceptsFormerOwners, ignoresOwners, ignoresSubscriptions, sendsConsumersAway } from './planted-consumers.ts'
@@ -47,6 +48,7 @@ import {
   showsOpenTransactions,
   tellsUnstableOffsets,
 } from './planted-transactions.ts'
+import { replaceMethod } from './replace-method.ts'
 import type { Swarm } from './swarm.ts'
 
 export interface Plant {
@@ -263,6 +265,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'open-offsets-shown': { swarm: TRANSACTIONS, patch: showsOpenOffsets },
   /** Offsets expire although a member reads their topic. */
   'used-offsets-expire': { swarm: CONSUMERS, patch: ignoresSubscriptions },
+  /** Group commits are acknowledged without a flush. */
+  'wal-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/\.wal$/) },
+  /** A checkpoint deletes a file of the write-ahead log although segments still depend on it. */
+  'wal-deleted-early': {
+    swarm: FAILOVERS,
+    patch: () => replaceMethod(JournaledSegment.prototype, 'checkpoint', async () => true),
+  },
 }
 
 /** `sync` does nothing for files that match, and reports success. */

@@ -91,3 +91,15 @@ export async function dropIfNoSegment(
   await disk.syncDir(dir.path)
   return true
 }
+
+/** The paths of the damaged segments that keep their partitions offline. Throws DiskError. */
+export async function findCorruptSegments(disk: Disk, logDir: string): Promise<string[]> {
+  const paths: string[] = []
+  for (const { name: partition, isDirectory } of await disk.list(logDir)) {
+    if (!isDirectory || parsePartitionDir(partition) === null) continue
+    for (const { name } of await disk.list(`${logDir}/${partition}`)) {
+      if (name.endsWith(CORRUPT_SUFFIX)) paths.push(`${logDir}/${partition}/${name}`)
+    }
+  }
+  return paths
+}

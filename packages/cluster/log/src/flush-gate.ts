@@ -36,3 +36,6 @@ export class FlushGate {
 
 /** Node's thread pool has four threads by default. Half of them stay free for reads. */
 export const DEFAULT_CONCURRENT_FLUSHES = 2
+
+/** The duration of every flush of records, whether of a segment or of the write-ahead log. */
+export const FLUSH_TIME_METRIC = { group: 'kafka.log', type: 'LogFlushStats', name: 'LogFlushRateAndTimeMs' } as const

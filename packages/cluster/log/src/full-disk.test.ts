@@ -84,7 +84,8 @@ describe('a full disk', () => {
     expect(await load(world, log, 2)).toBe(2)
     world.sim.latency = () => 1
     world.sim.capacityBytes = world.sim.usedBytes
-    log.append(batch([VALUE], {}, world.clock.now()), CLIENT)
+    // Too large for the space that the write-ahead log has preallocated.
+    log.append(batch([VALUE + VALUE], {}, world.clock.now()), CLIENT)
     while (log.state === 'online') await world.clock.runFor(1)
     log.roll()
     await world.clock.runFor(100)

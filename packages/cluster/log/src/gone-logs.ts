@@ -59,6 +59,8 @@ export class GoneLogs {
     for (const log of logs) {
       const unique = random.bytes(16).toString('hex')
       const path = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, suffix)}`
+      // An operator may still need the renamed directory.
+      await log.writeBack()
       await log.abandon()
       try {
         // On a full disk the log may not have a directory yet.
@@ -73,6 +75,7 @@ export class GoneLogs {
     await disk.syncDir(dir.path)
     for (const [path, log] of renamed) onRenamed(dir, path, log)
     await this.#options.checkpoints.forgetGone(dir)
+    for (const [path, log] of renamed) await log.onRenamed(path)
     if (failure !== null) throw failure
   }
 }

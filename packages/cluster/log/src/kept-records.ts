@@ -34,20 +34,16 @@ export async function keepRecords(log: LogCore, fromOffset: number): Promise<str
   return dir
 }
 
-async function copy({ disk, dir }: LogCore, segment: Segment, from: number, path: string): Promise<void> {
-  const source = await disk.open(segment.path(dir, LOG_SUFFIX), 'read')
+async function copy({ disk, reader }: LogCore, segment: Segment, from: number, path: string): Promise<void> {
+  const source = await reader.fileOf(segment)
+  const target = await disk.open(path, 'replace')
   try {
-    const target = await disk.open(path, 'replace')
-    try {
-      for (let position = from; position < segment.writtenSize; position += COPY_BYTES) {
-        const buffer = Buffer.allocUnsafe(Math.min(COPY_BYTES, segment.writtenSize - position))
-        await target.write([buffer.subarray(0, await source.read(buffer, position))], position - from)
-      }
-      await target.sync()
-    } finally {
-      await target.close()
+    for (let position = from; position < segment.writtenSize; position += COPY_BYTES) {
+      const buffer = Buffer.allocUnsafe(Math.min(COPY_BYTES, segment.writtenSize - position))
+      await target.write([buffer.subarray(0, await source.read(buffer, position))], position - from)
     }
+    await target.sync()
   } finally {
-    await source.close()
+    await target.close()
   }
 }

@@ -16,6 +16,7 @@ import { createSegmentFiles, segmentPaths, writeSnapshot } from './segment-files
 import { Tail } from './tail.ts'
 import { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
 import type { Durability, LogConfig, LogState, LogWorld, OpenLogOptions } from './types.ts'
+import type { JournaledSegment } from './wal/journaled-segment.ts'
 
 /**
  * Kafka's default for `flush.messages` and `flush.ms` is 2^63-1 and means "not set". Values from here on count as not
@@ -57,6 +58,8 @@ export class LogCore {
   /** Never empty. `active` is the last one. */
   segments: Segment[]
   active: Segment
+  /** The segment that uses the write-ahead log. It is the oldest unfinished one. */
+  journaled: JournaledSegment | null = null
   /** The newest producer snapshot on disk. -1 if there is none. */
   lastSnapshotOffset: number
 
@@ -72,9 +75,9 @@ export class LogCore {
    */
   firstOffsetOnDisk: number
   endOffset: number
-  /** All records below this offset are written to the files. */
+  /** All records below this offset are written to a segment or to the write-ahead log. */
   writtenOffset: number
-  /** All records below this offset are flushed with fdatasync. */
+  /** All records below this offset are flushed with fdatasync, in a segment or in the write-ahead log. */
   recoveryPoint: number
   highWatermark: number
   /** All records below this offset were compacted. null if the log was never compacted. */
@@ -110,6 +113,7 @@ export class LogCore {
       () => this.dir,
       () => this.config.indexIntervalBytes,
       shared?.readBuffers ?? new ReadBuffers(DEFAULT_IDLE_READ_BYTES),
+      this.tail,
     )
     this.isTiered = options.isTiered ?? config.remoteStorage
     this.segments = loaded.segments
@@ -196,6 +200,11 @@ export class LogCore {
     this.options.onConditionChanged?.()
   }
 
+  advanceWrittenOffset(offset: number): void {
+    this.writtenOffset = offset
+    for (const listener of this.writtenListeners) listener()
+  }
+
   /** Calls the listeners after `flushedOffset` moved or the state changed. */
   notify(): void {
     this.assertOffsets()
@@ -239,6 +248,15 @@ export class LogCore {
     for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX]) await this.disk.remove(segment.path(this.dir, suffix))
     await this.disk.syncDir(this.dir)
     for (const path of segmentPaths(this.dir, segment)) await this.disk.remove(path)
+    await this.discardWalEntries(segment)
+  }
+
+  /** Call this after the files of a segment were removed or renamed. */
+  async discardWalEntries(segment: Segment): Promise<void> {
+    if (this.journaled?.segment !== segment) return
+    // A power loss must not bring the segment back without its marker.
+    await this.disk.syncDir(this.dir)
+    await this.journaled.discard()
   }
 
   /** Removes the checkpoint of the epochs until the next `writeEpochs`. A start rebuilds it from the batches. */

@@ -4,39 +4,27 @@ import { mountCaseInsensitive, SimDisk, Trace } from '@ottla/io-sim'
 import { ErrorCode, setLeaderEpoch } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { LogDir } from './log-dir.ts'
-import { LogManager, type LogManagerOptions } from './log-manager.ts'
-import { readMetaProperties, writeMetaProperties } from './meta-properties.ts'
-import { batch, CLIENT, config, makeWorld, readValues, type TestWorld, worldOn } from './testkit.test-support.ts'
-import type { LogConfig } from './types.ts'
-
-async function format(world: TestWorld, paths: readonly string[] = ['/logs']): Promise<void> {
-  for (const path of paths) {
-    await world.sim.makeDir(path)
-    const directoryId = randomUuid(world.random)
-    await writeMetaProperties(world.sim, path, { version: 1, clusterId: 'c', nodeId: 1, directoryId })
-    await world.sim.syncDir('/')
-  }
-}
-
-async function start(
-  world: TestWorld,
-  overrides: Partial<LogConfig> = {},
-  more: Partial<LogManagerOptions> & { paths?: string[] } = {},
-): Promise<LogManager> {
-  const dirs: LogDir[] = []
-  const mounted = { ...world, disk: world.sim.mount() }
-  for (const path of more.paths ?? ['/logs']) dirs.push(await world.clock.drive(LogDir.open({ path, world: mounted })))
-  const options = { dirs, configFor: () => config(overrides), world: mounted, ...more }
-  return await world.clock.drive(LogManager.open(options))
-}
+import { LogManager } from './log-manager.ts'
+import { readMetaProperties } from './meta-properties.ts'
+import {
+  batch,
+  CLIENT,
+  config,
+  formatLogDirs,
+  makeWorld,
+  readValues,
+  startLogManager,
+  type TestWorld,
+  worldOn,
+} from './testkit.test-support.ts'
 
 const text = (world: TestWorld, name: string): string | undefined => world.sim.peek(`/logs/${name}`)?.toString()
 
 describe('log manager', () => {
   it('a clean stop writes checkpoints and the marker; the next start removes the marker and scans no segment', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world)
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
     const id = randomUuid(world.random)
     const log = await world.clock.drive(manager.create('orders', 3, id))
     log.append(batch(['a', 'b']), CLIENT)
@@ -49,7 +37,7 @@ describe('log manager', () => {
     expect(text(world, 'log-start-offset-checkpoint')).toBe('0\n0\n')
     expect(text(world, 'orders-3/partition.metadata')).toBe(`version: 0\ntopic_id: ${id}`)
     world.sim.powerCut()
-    const again = await start(world)
+    const again = await startLogManager(world)
     expect(text(world, '.kafka_cleanshutdown')).toBeUndefined()
     expect(again.dirs[0]!.cleanShutdown).toEqual({ brokerEpoch: 17 })
     const found = again.get('orders', 3)!
@@ -59,7 +47,7 @@ describe('log manager', () => {
 
   it('on a case-insensitive disk, refuses a log that collides with one being created or not yet opened', async () => {
     const world = makeWorld()
-    await format(world)
+    await formatLogDirs(world)
     const open = async (): Promise<LogManager> => {
       const mounted = { ...world, disk: mountCaseInsensitive(world.sim) }
       const dirs = [await LogDir.open({ path: '/logs', world: mounted })]
@@ -79,8 +67,8 @@ describe('log manager', () => {
 
   it('an epoch without records does not claim the older records that the replica copies later', async () => {
     const world = makeWorld()
-    await format(world)
-    const log = await world.clock.drive((await start(world)).create('orders', 0, randomUuid(world.random)))
+    await formatLogDirs(world)
+    const log = await world.clock.drive((await startLogManager(world)).create('orders', 0, randomUuid(world.random)))
     log.assignLeaderEpoch(5)
     const copied = batch(['a'])
     setLeaderEpoch(copied, 0, 2)
@@ -90,8 +78,8 @@ describe('log manager', () => {
 
   it('a log without its flushed end is refused at every start', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world)
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
     const log = await world.clock.drive(manager.create('orders', 0, randomUuid(world.random)))
     log.append(batch(['a']), CLIENT)
     log.append(batch(['b']), CLIENT)
@@ -99,7 +87,7 @@ describe('log manager', () => {
     world.sim.deleteAtRest('/logs/.kafka_cleanshutdown')
     world.sim.corrupt('/logs/orders-0/00000000000000000000.log', (bytes) => bytes.subarray(0, bytes.length / 2))
     for (let n = 0; n < 3; n++) {
-      const next = await start(world)
+      const next = await startLogManager(world)
       expect(next.get('orders', 0)!.state).toBe('corrupt')
       await world.clock.drive(next.shutdown(1))
       world.sim.deleteAtRest('/logs/.kafka_cleanshutdown')
@@ -108,30 +96,30 @@ describe('log manager', () => {
 
   it('a new partition and its acknowledged records survive a power cut', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world)
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
     for (let i = 0; i < 20; i++) {
       const log = await world.clock.drive(manager.create('t', i, randomUuid(world.random)))
       log.append(batch([`v${i}`]), CLIENT)
       await world.clock.drive(log.flush())
     }
     world.sim.powerCut({ names: 'none', writes: 'none' })
-    const again = await start(world)
+    const again = await startLogManager(world)
     expect(again.dirs[0]!.cleanShutdown).toBeNull()
     for (let i = 0; i < 20; i++) expect(await readValues(again.get('t', i)!)).toEqual([`v${i}`])
   })
 
   it('an acknowledged DeleteRecords survives a kill', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world)
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
     const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     log.append(batch(['a', 'b', 'c']), CLIENT)
     await world.clock.settle()
     log.updateHighWatermark(3)
     expect(await world.clock.drive(log.deleteRecordsTo(2))).toBe(ErrorCode.NONE)
     world.sim.powerCut({ names: 'none', writes: 'none' })
-    expect((await start(world)).get('t', 0)!.logStartOffset).toBe(2)
+    expect((await startLogManager(world)).get('t', 0)!.logStartOffset).toBe(2)
   })
 
   it('an acknowledged DeleteRecords survives a power cut while old segments are being removed', async () => {
@@ -139,8 +127,8 @@ describe('log manager', () => {
     // starts.
     for (let calls = 0; calls < 30; calls++) {
       const world = makeWorld()
-      await format(world)
-      const manager = await start(world, { segmentBytes: batch(['a']).length })
+      await formatLogDirs(world)
+      const manager = await startLogManager(world, { segmentBytes: batch(['a']).length })
       const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
       const other = await world.clock.drive(manager.create('t', 1, randomUuid(world.random)))
       for (const value of ['a', 'b', 'c', 'd']) log.append(batch([value]), CLIENT)
@@ -154,7 +142,7 @@ describe('log manager', () => {
       await world.clock.runFor(calls)
       expect(await world.clock.drive(other.deleteRecordsTo(1))).toBe(ErrorCode.NONE)
       world.sim.powerCut({ names: 'none', writes: 'none' })
-      const again = (await start(world)).get('t', 0)!
+      const again = (await startLogManager(world)).get('t', 0)!
       expect(again.logStartOffset, `after ${calls} calls`).toBe(2)
     }
   })
@@ -163,8 +151,8 @@ describe('log manager', () => {
     const size = batch(['v0']).length
     for (let seed = 0; seed < 120; seed++) {
       const world = makeWorld(seed)
-      await format(world)
-      const manager = await start(world, { segmentBytes: size, retentionBytes: size })
+      await formatLogDirs(world)
+      const manager = await startLogManager(world, { segmentBytes: size, retentionBytes: size })
       const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
       for (let n = 0; n < 8; n++) log.append(batch([`v${n}`]), CLIENT)
       await world.clock.settle()
@@ -175,7 +163,7 @@ describe('log manager', () => {
       await world.clock.runFor(seed)
       world.sim.powerCut({ names: 'any', writes: 'none' })
       world.sim.capacityBytes = Infinity
-      const again = (await start(world)).get('t', 0)!
+      const again = (await startLogManager(world)).get('t', 0)!
       const left = Array.from({ length: 8 - again.logStartOffset }, (_, n) => `v${again.logStartOffset + n}`)
       expect(await world.clock.drive(readValues(again)), `seed ${seed}`).toEqual(left)
     }
@@ -184,12 +172,12 @@ describe('log manager', () => {
   it('a power cut while a log starts again leaves a part of the old log or the new one, and no damage', async () => {
     for (let seed = 0; seed < 80; seed++) {
       const world = makeWorld(seed)
-      await format(world)
-      const first = await start(world, { segmentBytes: batch(['v0']).length })
+      await formatLogDirs(world)
+      const first = await startLogManager(world, { segmentBytes: batch(['v0']).length })
       const log = await world.clock.drive(first.create('t', 0, randomUuid(world.random)))
       for (let n = 0; n < 2; n++) log.append(batch([`v${n}`]), CLIENT)
       await world.clock.drive(first.shutdown(1))
-      const second = await start(world)
+      const second = await startLogManager(world)
       world.sim.latency = () => 1
       second
         .get('t', 0)!
@@ -197,7 +185,7 @@ describe('log manager', () => {
         .catch(() => {})
       await world.clock.runFor(seed / 2)
       world.sim.powerCut({ names: 'any', writes: 'none' })
-      const found = (await start(world)).get('t', 0)
+      const found = (await startLogManager(world)).get('t', 0)
       if (found === null) {
         // Between the old segments and the new one, the log counts as missing. Nothing is kept aside.
         expect(world.sim.paths().filter((path) => path.includes('/t-0'))).toEqual([])
@@ -210,8 +198,8 @@ describe('log manager', () => {
 
   it('a deleted partition is renamed at once, removed later, and never comes back', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world, { fileDeleteDelayMs: 500 })
+    await formatLogDirs(world)
+    const manager = await startLogManager(world, { fileDeleteDelayMs: 500 })
     const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     log.append(batch(['a', 'b']), CLIENT)
     await world.clock.settle()
@@ -224,7 +212,7 @@ describe('log manager', () => {
     const again = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     expect(again.endOffset).toBe(0)
     world.sim.powerCut({ names: 'none', writes: 'none' })
-    const restarted = await start(world)
+    const restarted = await startLogManager(world)
     expect([...restarted.logs()].map((found) => [found.topic, found.endOffset, found.state])).toEqual([
       ['t', 0, 'online'],
     ])
@@ -234,8 +222,8 @@ describe('log manager', () => {
 
   it('writes checkpoints and applies retention as time passes', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world, { retentionMs: 60_000, segmentMs: 1000 })
+    await formatLogDirs(world)
+    const manager = await startLogManager(world, { retentionMs: 60_000, segmentMs: 1000 })
     manager.start()
     const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     log.append(batch(['a'], {}, world.clock.now()), CLIENT)
@@ -254,8 +242,8 @@ describe('log manager', () => {
 
   it('a second process is refused, and a directory that is not formatted', async () => {
     const world = makeWorld()
-    await format(world)
-    await start(world)
+    await formatLogDirs(world)
+    await startLogManager(world)
     await expect(world.clock.drive(LogDir.open({ path: '/logs', world }))).rejects.toMatchObject({ code: 'ELOCKED' })
     await world.sim.makeDir('/empty')
     await expect(world.clock.drive(LogDir.open({ path: '/empty', world }))).rejects.toThrow('not formatted')
@@ -264,11 +252,11 @@ describe('log manager', () => {
   it('a directory that fails takes only its own logs offline', async () => {
     const world = makeWorld()
     const paths = ['/logs', '/more']
-    await format(world, paths)
+    await formatLogDirs(world, paths)
     const failed: string[] = []
-    const manager = await start(world, {}, { paths, onDirFailure: (dir) => failed.push(dir.path) })
+    const manager = await startLogManager(world, {}, { paths, onDirFailure: (dir) => failed.push(dir.path) })
     for (let i = 0; i < 4; i++) await world.clock.drive(manager.create('t', i, randomUuid(world.random)))
-    world.sim.faults.add({ operation: 'sync', path: /^\/more\/.*\.log$/, code: 'EIO' })
+    world.sim.faults.add({ operation: 'sync', path: /^\/more\/.*\.wal$/, code: 'EIO' })
     const on = (path: string) => [...manager.logs()].filter((log) => log.dir.startsWith(path))
     expect([on('/logs').length, on('/more').length]).toEqual([2, 2])
     for (const log of manager.logs()) log.append(batch(['a']), CLIENT)
@@ -285,8 +273,8 @@ describe('log manager', () => {
 
   it('a full disk takes nothing offline, and DeleteRecords answers an error if it cannot make room', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world)
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
     const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     log.append(batch(['a', 'b']), CLIENT)
     await world.clock.settle()
@@ -315,8 +303,8 @@ describe('log manager', () => {
       const { clock, random } = makeWorld()
       const trace = new Trace({ keepLines: 100_000 })
       const world = worldOn(new SimDisk({ clock, random, trace }), clock, random)
-      await format(world)
-      const manager = await start(world)
+      await formatLogDirs(world)
+      const manager = await startLogManager(world)
       for (let i = 0; i < partitions; i++) await clock.drive(manager.create('t', i, randomUuid(random)))
       const before = trace.lines().length
       await clock.drive(
@@ -334,8 +322,8 @@ describe('log manager', () => {
 
   it('a partition that cannot be renamed does not stop the others from being deleted', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world, { fileDeleteDelayMs: 500 })
+    await formatLogDirs(world)
+    const manager = await startLogManager(world, { fileDeleteDelayMs: 500 })
     for (let i = 0; i < 3; i++) await world.clock.drive(manager.create('t', i, randomUuid(world.random)))
     world.sim.faults.add({ operation: 'rename', path: '/logs/t-1', code: 'EIO' })
     const deleted = manager.delete([0, 1, 2].map((partition) => ({ topic: 't', partition })))
@@ -352,8 +340,8 @@ describe('log manager', () => {
 
   it('deleting makes room on a full disk', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world, { fileDeleteDelayMs: 500 })
+    await formatLogDirs(world)
+    const manager = await startLogManager(world, { fileDeleteDelayMs: 500 })
     const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     log.append(batch(['a', 'b']), CLIENT)
     await world.clock.settle()
@@ -362,13 +350,13 @@ describe('log manager', () => {
     await world.clock.drive(manager.delete([{ topic: 't', partition: 0 }]))
     await world.clock.runFor(501)
     expect(world.sim.usedBytes).toBeLessThan(used)
-    expect((await world.sim.list('/logs')).some((entry) => entry.isDirectory)).toBe(false)
+    expect((await world.sim.list('/logs')).filter((entry) => entry.isDirectory)).toMatchObject([{ name: 'ottla.wal' }])
   })
 
   it('a damaged checkpoint only makes the start longer', async () => {
     const world = makeWorld()
-    await format(world)
-    const manager = await start(world)
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
     const log = await world.clock.drive(manager.create('t', 0, randomUuid(world.random)))
     log.append(batch(['a']), CLIENT)
     await world.clock.drive(manager.shutdown(1))
@@ -376,12 +364,12 @@ describe('log manager', () => {
       world.sim.corrupt(`/logs/${name}`, () => Buffer.from('0\n9\nt 0 1\n'))
     }
     world.sim.deleteAtRest('/logs/.kafka_cleanshutdown')
-    expect(await readValues((await start(world)).get('t', 0)!)).toEqual(['a'])
+    expect(await readValues((await startLogManager(world)).get('t', 0)!)).toEqual(['a'])
   })
 
   it('reads meta.properties as Java writes them', async () => {
     const world = makeWorld()
-    await format(world)
+    await formatLogDirs(world)
     const java =
       '#\n#Sat Nov 21 02:30:34 UTC 2026\nnode.id=1\ndirectory.id=3SR2h-XBQK-0WLdOxc0DQA\nversion=1\ncluster.id = a\\:b\n'
     world.sim.corrupt('/logs/meta.properties', () => Buffer.from(java))
@@ -397,8 +385,8 @@ describe('log manager', () => {
 describe('unexpected files at a start', () => {
   async function stoppedWith(topics: readonly string[], paths = ['/logs']): Promise<TestWorld> {
     const world = makeWorld()
-    await format(world, paths)
-    const manager = await start(world, {}, { paths })
+    await formatLogDirs(world, paths)
+    const manager = await startLogManager(world, {}, { paths })
     for (const topic of topics) {
       const log = await world.clock.drive(manager.create(topic, 0, randomUuid(world.random)))
       log.append(batch([`of ${topic}`]), CLIENT)
@@ -409,14 +397,14 @@ describe('unexpected files at a start', () => {
 
   it('logs that are not in the metadata are set aside with all their files and kept', async () => {
     const world = await stoppedWith(['kept', 'nobodys'])
-    const manager = await start(world)
+    const manager = await startLogManager(world)
     await world.clock.drive(manager.setStraysAside((log) => log.topic === 'kept'))
     expect([...manager.logs()].map(({ topic }) => topic)).toEqual(['kept'])
     expect(text(world, 'recovery-point-offset-checkpoint')).toBe('0\n1\nkept 0 1\n')
     manager.start()
     await world.clock.runFor(600_000)
     await world.clock.drive(manager.shutdown(2))
-    const again = await start(world)
+    const again = await startLogManager(world)
     expect([...again.logs()].map(({ topic }) => topic)).toEqual(['kept'])
     const stray = world.sim.paths().filter((path) => /^\/logs\/nobodys-0\.[0-9a-f]{32}-stray\/.*\.log$/.test(path))
     expect(stray.map((path) => world.sim.peek(path)!.includes('of nobodys'))).toEqual([true])
@@ -435,7 +423,7 @@ describe('unexpected files at a start', () => {
       await file.write([world.sim.peek(path)!], 0)
       await file.close()
     }
-    await expect(start(world, {}, { paths })).rejects.toThrow('b-0 is in /logs and in /more')
+    await expect(startLogManager(world, {}, { paths })).rejects.toThrow('b-0 is in /logs and in /more')
   })
 
   it("the offset of Apache Kafka's cleaner is removed with the partition", async () => {
@@ -443,7 +431,7 @@ describe('unexpected files at a start', () => {
     const file = await world.sim.open('/logs/cleaner-offset-checkpoint', 'replace')
     await file.write([Buffer.from('0\n3\na-b 0 7\nc 0 8\nd 0 9\n')], 0)
     await file.close()
-    const manager = await start(world)
+    const manager = await startLogManager(world)
     const gone = ['a-b', 'd'].map(async (topic) => await manager.delete([{ topic, partition: 0 }]))
     await world.clock.drive(Promise.all(gone))
     expect(text(world, 'cleaner-offset-checkpoint')).toBe('0\n1\nc 0 8\n')

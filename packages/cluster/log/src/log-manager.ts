@@ -2,7 +2,7 @@
  * All logs of a broker. Opens them at the start, creates, finds and deletes them, runs periodic tasks, and closes them
  * at the stop.
  */
-import { DiskError, type Uuid } from '@ottla/base'
+import { DiskError, forEachConcurrently, type Uuid } from '@ottla/base'
 import { CaseCollisionError } from './case-collisions.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from './cleaner/log-cleaner.ts'
 import { dropIfNoSegment, type FoundPartition, scanDir } from './dir-scan.ts'
@@ -23,6 +23,9 @@ import { Scrubber } from './scrub.ts'
 import { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
 import { Tasks } from './tasks.ts'
 import type { LogConfig, LogWorld, OpenLogOptions, SharedLimits } from './types.ts'
+import { DEFAULT_WAL_LIMITS, type WalLimits } from './wal/limits.ts'
+import { recoverWal } from './wal/recovery.ts'
+import { WriteAheadLog } from './wal/write-ahead-log.ts'
 
 export interface LogManagerOptions {
   /** Opened by the caller, who needs their ids first. */
@@ -36,6 +39,8 @@ export interface LogManagerOptions {
   readonly world: LogWorld
   readonly concurrentFlushes?: number
   readonly tailBytes?: number
+  /** Overrides limits of the write-ahead logs, so that tests reach them with little data. */
+  readonly walLimits?: Partial<WalLimits> | undefined
   /** `log.retention.check.interval.ms` and the checkpoint intervals; Kafka's defaults. */
   readonly retentionCheckIntervalMs?: number
   readonly recoveryPointCheckpointIntervalMs?: number
@@ -86,6 +91,7 @@ export class LogManager {
   readonly #cleaner: LogCleaner
   readonly #scrubber: Scrubber
   readonly #rooms: ReadonlyMap<LogDir, DiskRoom>
+  readonly #wals: ReadonlyMap<LogDir, WriteAheadLog>
   #isRetaining = false
   #knowsConfigs = false
 
@@ -105,6 +111,7 @@ export class LogManager {
     this.flushMarkers = new FlushMarkers(options.dirs, onFailure)
     this.#scrubber = new Scrubber(world, () => this.logs(), options.scrubBytesPerSecond ?? 0)
     this.#rooms = new Map(options.dirs.map((dir) => [dir, new DiskRoom(world.disk, dir.path)]))
+    this.#wals = new Map(options.dirs.map((dir) => [dir, this.#createWal(dir)]))
     this.#newLogs = new NewLogs(world.disk)
     const { checkpoints, tasks, logs } = { checkpoints: this.#checkpoints, tasks: this.#tasks, logs: this.#logs }
     this.#goneLogs = new GoneLogs({ world, logs, checkpoints, tasks, onFailure })
@@ -135,6 +142,13 @@ export class LogManager {
     const manager = new LogManager(options)
     const offline = { group: 'kafka.log', type: 'LogManager', name: 'OfflineLogDirectoryCount' }
     options.world.metrics.gauge(offline, () => options.dirs.filter((dir) => !dir.online).length)
+    const wals = [...manager.#wals.values()]
+    const walGauge = (name: string, read: (wal: WriteAheadLog) => number): void =>
+      options.world.metrics.gauge({ group: 'ottla', type: 'Wal', name }, () =>
+        wals.reduce((sum, wal) => sum + read(wal), 0),
+      )
+    walGauge('SizeBytes', (wal) => wal.sizeInBytes)
+    walGauge('DeferredBytes', (wal) => wal.deferredBytes)
     for (const dir of options.dirs.filter(({ online }) => online)) {
       try {
         await manager.#load(dir)
@@ -344,8 +358,17 @@ export class LogManager {
 
   /** Writes the marker only if every log of the directory was closed cleanly. */
   async #close(dir: LogDir, logs: readonly PartitionLog[], brokerEpoch: number): Promise<void> {
-    const closed = await Promise.all(logs.map((log) => log.close()))
+    const wal = this.#wals.get(dir)!
+    await wal.stop()
+    const closing = logs.map((log) => log.close())
+    await Promise.allSettled(closing)
     if (!dir.online) return
+    if (!(await wal.delete())) {
+      const remedy = 'start the node again, or run `ottla storage recover`, once the disk has space'
+      this.#options.world.logger.log('warn', 'some records remain in the write-ahead log', { dir: dir.path, remedy })
+      return
+    }
+    const closed = await Promise.all(closing)
     const isWritten = await this.#checkpoints.writeAll(dir)
     if (!isWritten) this.#warnOfLongStart(dir)
     else if (closed.every((isClean) => isClean)) await dir.writeCleanShutdown(brokerEpoch)
@@ -357,6 +380,7 @@ export class LogManager {
   }
 
   async #load(dir: LogDir): Promise<void> {
+    await recoverWal(this.#options.world, dir)
     const { partitions, deleted, future } = await scanDir(this.#options.world.disk, dir)
     for (const found of future) this.#interrupted.push({ ...found, dir })
     for (const { name } of partitions) {
@@ -367,17 +391,13 @@ export class LogManager {
       )
     }
     for (const path of deleted) this.#goneLogs.removeLater(dir, path, 0)
-    const next = partitions.values()
-    const worker = async (): Promise<void> => {
-      for (const found of next) {
-        this.#logs.names.add(found.name)
-        if (dir.cleanShutdown !== null && this.#options.mayOpenLater?.(found) === true) {
-          this.#logs.unopened.set(found.name, { ...found, dir })
-          this.#logs.count(dir, 1)
-        } else await this.#loadOne(dir, found)
-      }
-    }
-    await Promise.all(Array.from({ length: CONCURRENT_LOADS }, worker))
+    await forEachConcurrently(partitions, CONCURRENT_LOADS, async (found) => {
+      this.#logs.names.add(found.name)
+      if (dir.cleanShutdown !== null && this.#options.mayOpenLater?.(found) === true) {
+        this.#logs.unopened.set(found.name, { ...found, dir })
+        this.#logs.count(dir, 1)
+      } else await this.#loadOne(dir, found)
+    })
     await this.#checkpoints.forgetGone(dir)
   }
 
@@ -440,6 +460,17 @@ export class LogManager {
     }
   }
 
+  #createWal(dir: LogDir): WriteAheadLog {
+    return new WriteAheadLog({
+      world: this.#options.world,
+      logDir: dir.path,
+      limits: { ...DEFAULT_WAL_LIMITS, ...this.#options.walLimits },
+      room: this.#rooms.get(dir)!,
+      tailBudget: this.limits.tailBudget,
+      onFailure: (error) => this.#dirFailed(dir, error),
+    })
+  }
+
   #openOptions(dir: LogDir, { topic, partition }: PartitionName): OpenLogOptions {
     return {
       dir: `${dir.path}/${topic}-${partition}`,
@@ -449,6 +480,7 @@ export class LogManager {
       world: this.#options.world,
       shared: this.limits,
       room: this.#rooms.get(dir)!,
+      wal: this.#wals.get(dir)!,
       onFailure: (error) => this.#dirFailed(dir, error),
       onConditionChanged: () => this.#options.onChanged?.({ topic, partition }),
       persistLogStart: () => this.#checkpoints.write(dir, 'log-start-offset-checkpoint'),
@@ -497,6 +529,7 @@ export class LogManager {
   #dirFailed(dir: LogDir, error: Error): void {
     if (!dir.fail(error)) return
     this.#options.world.logger.log('error', 'log directory is offline', { dir: dir.path, problem: error.message })
+    void this.#wals.get(dir)!.stop()
     for (const { log, dir: home } of this.#logs.values()) if (home === dir) log.fail(error)
     this.#options.onDirFailure?.(dir, error)
   }

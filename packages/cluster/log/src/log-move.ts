@@ -86,6 +86,7 @@ export class LogMove {
 
   async #finish(): Promise<boolean> {
     if (!this.#isWanted) return false
+    await this.#log.journaled?.detach()
     await this.#copySegments(false)
     await this.#copyOtherFiles()
     await this.#switch()
@@ -147,7 +148,7 @@ export class LogMove {
   async #copyBytes(segment: Segment, source: DiskFile, target: DiskFile, isPaced: boolean): Promise<boolean> {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     for (let at = this.#sizes.get(segment) ?? 0; ; ) {
-      const wanted = Math.min(CHUNK_BYTES, segment.writtenSize - at)
+      const wanted = Math.min(CHUNK_BYTES, segment.fileSize - at)
       const read = wanted <= 0 ? 0 : await source.read(buffer.subarray(0, wanted), at)
       if (read > 0) await target.write([buffer.subarray(0, read)], at)
       if (this.#startAgainAfterTruncation()) return false

@@ -16,9 +16,10 @@ import { LOG_SUFFIX } from './format.ts'
 import type { ProducerState } from './producer-state.ts'
 import { type ReadBuffers, ReadHold } from './read-buffers.ts'
 import { applyBatch } from './replay.ts'
-import { scanBatches, scanOf } from './scan.ts'
+import { type ReadableFile, scanBatches, scanOf } from './scan.ts'
 import type { Segment } from './segment.ts'
 import { type Indexes, isBatchOfEntry, type Latest, latestOf, SegmentIndexes } from './segment-indexes.ts'
+import type { Tail } from './tail.ts'
 import type { TimeIndex } from './time-index.ts'
 
 const EMPTY: Buffer = Buffer.alloc(0)
@@ -49,11 +50,30 @@ function isSizeSound(buffer: Buffer, at: number, room: number): boolean {
 }
 
 /** For a batch that a read leaves out because of its last offset, which a flipped bit may have changed. */
-async function verifyBatch(file: DiskFile, position: number, size: number): Promise<void> {
+async function verifyBatch(file: ReadableFile, position: number, size: number): Promise<void> {
   const batch = Buffer.allocUnsafe(size)
   const isWhole = (await file.read(batch, position)) === size
   if (isWhole && (batchMagic(batch, 0) < 2 || isCrcValid(batch, 0, size))) return
   throw new DamagedBatchError(`the checksum of the batch at position ${position} is wrong`)
+}
+
+function withDeferredBytes(file: DiskFile, segment: Segment, tail: Tail): ReadableFile {
+  return {
+    async read(target, position) {
+      const from = Math.max(position, segment.fileSize)
+      const to = Math.min(position + target.length, segment.writtenSize)
+      if (from >= to) return await file.read(target, position)
+      // Copy from the tail first: during the file read, these bytes may be written back and evicted.
+      const fileBytes = from - position
+      let filled = fileBytes
+      for (const view of tail.range(segment, from, to)) {
+        target.set(view, filled)
+        filled += view.length
+      }
+      const read = fileBytes === 0 ? 0 : await file.read(target.subarray(0, fileBytes), position)
+      return read < fileBytes ? read : filled
+    },
+  }
 }
 
 /** Opens finished segments on demand. The writer has already opened the active one. */
@@ -64,13 +84,15 @@ export class LogReader {
   readonly #indexes: SegmentIndexes
   readonly #indexIntervalBytes: () => number
   readonly #buffers: ReadBuffers
+  readonly #tail: Tail
 
-  constructor(disk: Disk, dir: () => string, indexIntervalBytes: () => number, buffers: ReadBuffers) {
+  constructor(disk: Disk, dir: () => string, indexIntervalBytes: () => number, buffers: ReadBuffers, tail: Tail) {
     this.#disk = disk
     this.#dir = dir
     this.#indexIntervalBytes = indexIntervalBytes
     this.#indexes = new SegmentIndexes(disk, dir, indexIntervalBytes)
     this.#buffers = buffers
+    this.#tail = tail
   }
 
   /**
@@ -85,7 +107,7 @@ export class LogReader {
     limitOffset: number,
     minOneBatch: boolean,
   ): Promise<FoundBatches | null> {
-    const file = await this.#fileOf(segment)
+    const file = await this.fileOf(segment)
     const size = segment.writtenSize
     let { offsets } = await this.#indexes.load(segment, file)
     let slot = offsets.slotOf(offset)
@@ -145,7 +167,7 @@ export class LogReader {
   }
 
   /** A position at or before the batch that contains `offset`. */
-  async #startOf(segment: Segment, file: DiskFile, offset: number): Promise<number> {
+  async #startOf(segment: Segment, file: ReadableFile, offset: number): Promise<number> {
     const { offsets } = await this.#indexes.load(segment, file)
     const slot = offsets.slotOf(offset)
     const position = offsets.positionAt(slot)
@@ -170,12 +192,12 @@ export class LogReader {
     const isSound = found !== null && maxTimestampOf(found.bytes, 0) === times.timestampAt(slot)
     found?.hold.drop()
     if (isSound) return times.offsetAt(slot)
-    const repaired = (await this.#indexes.repair(segment, await this.#fileOf(segment))).times
+    const repaired = (await this.#indexes.repair(segment, await this.fileOf(segment))).times
     return repaired.offsetAt(repaired.slotBelow(timestamp))
   }
 
   async #cut(
-    file: DiskFile,
+    file: ReadableFile,
     buffer: Buffer,
     hold: ReadHold,
     at: number,
@@ -222,7 +244,7 @@ export class LogReader {
   /** The largest timestamp of the segment. It is read once and kept. */
   async maxTimestamp(segment: Segment): Promise<number> {
     if (segment.maxTimestamp !== null) return segment.maxTimestamp
-    const file = await this.#fileOf(segment)
+    const file = await this.fileOf(segment)
     let { times } = await this.#indexes.load(segment, file)
     let latest = await this.#latestOf(segment, file, times)
     if (!latest.isSound && times.fromFile) {
@@ -234,7 +256,7 @@ export class LogReader {
     return latest.timestamp
   }
 
-  async #latestOf(segment: Segment, file: DiskFile, times: TimeIndex): Promise<Latest> {
+  async #latestOf(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<Latest> {
     const from = times.entries === 0 ? 0 : await this.#startOf(segment, file, times.lastOffset)
     return await latestOf(file, times, scanOf(segment, from))
   }
@@ -248,7 +270,7 @@ export class LogReader {
   async firstTimestamp(segment: Segment): Promise<number> {
     if (segment.firstTimestamp === null) {
       const header = Buffer.allocUnsafe(BATCH_HEADER_SIZE)
-      const read = await (await this.#fileOf(segment)).read(header, 0)
+      const read = await (await this.fileOf(segment)).read(header, 0)
       segment.firstTimestamp = isHeaderWhole(header, 0, read) ? maxTimestampOf(header, 0) : -1
     }
     return segment.firstTimestamp
@@ -256,7 +278,7 @@ export class LogReader {
 
   /** The position and the first offset of the batch that contains `offset`, or the end of the written data. */
   async cutOf(segment: Segment, offset: number): Promise<{ readonly position: number; readonly offset: number }> {
-    const file = await this.#fileOf(segment)
+    const file = await this.fileOf(segment)
     let found = { position: segment.writtenSize, offset }
     const scan = scanOf(segment, await this.#startOf(segment, file, offset))
     await scanBatches(file, scan, (buffer, at, position) => {
@@ -268,7 +290,7 @@ export class LogReader {
 
   /** Updates the producer state with the written batches from `fromOffset` on. */
   async replay(segment: Segment, fromOffset: number, producers: ProducerState): Promise<void> {
-    const file = await this.#fileOf(segment)
+    const file = await this.fileOf(segment)
     await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
       if (batchBaseOffset(buffer, at) >= fromOffset) applyBatch(producers, buffer, at)
     })
@@ -279,7 +301,7 @@ export class LogReader {
     // A new segment may have no file yet.
     const { offsetIndex, timeIndex } = segment
     if (offsetIndex !== null && timeIndex !== null) return { offsets: offsetIndex, times: timeIndex }
-    return await this.#indexes.load(segment, await this.#fileOf(segment))
+    return await this.#indexes.load(segment, await this.fileOf(segment))
   }
 
   /** Takes over the open file of a segment that the writer has finished. */
@@ -298,8 +320,9 @@ export class LogReader {
     for (const segment of this.#open.keys()) await this.forget(segment)
   }
 
-  async #fileOf(segment: Segment): Promise<DiskFile> {
-    if (segment.file !== null) return segment.file
+  /** The content of the segment up to `writtenSize`, including the bytes that are not in its file yet. */
+  async fileOf(segment: Segment): Promise<ReadableFile> {
+    if (segment.file !== null) return withDeferredBytes(segment.file, segment, this.#tail)
     let file = this.#open.get(segment)
     if (file === undefined) {
       file = this.#disk.open(segment.path(this.#dir(), LOG_SUFFIX), 'read')

@@ -78,7 +78,8 @@ export class LogRetention {
       endOffset: log.endOffset,
       sizeInBytes: log.sizeInBytes,
       maxTimestamp: (segment) => log.reader.maxTimestamp(segment),
-      modifiedMs: (segment) => log.reader.modifiedMs(segment),
+      modifiedMs: async (segment) =>
+        segment.deferredBytes > 0 ? log.world.clock.now() : await log.reader.modifiedMs(segment),
     })
     // If compaction has joined segments meanwhile, the count is wrong. The next run of retention removes them.
     if (deletable === 0 || !log.readable || log.segments !== segments || log.isTiered !== isTiered) return 0
@@ -217,6 +218,7 @@ export class LogRetention {
     for (const path of paths) {
       if ((await disk.stat(path)) !== null) await disk.rename(path, path + DELETED_SUFFIX)
     }
+    await this.#log.discardWalEntries(segment)
     const timer = world.clock.schedule(delayMs, () => {
       removals.delete(timer)
       void this.#writer

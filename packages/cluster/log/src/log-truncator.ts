@@ -23,6 +23,8 @@ export class LogTruncator {
    */
   async truncateTo(from: number): Promise<void> {
     const log = this.#log
+    // Unwritten records are not in the write-ahead log, so a full disk can drop them without writing anything.
+    if (from < log.writtenOffset) await log.journaled?.detach()
     log.truncating = true
     log.fileChanges++
     let at = log.segmentOf(from)
@@ -131,7 +133,7 @@ export class LogTruncator {
     for (const gone of dropped.reverse()) await log.removeFiles(gone)
     if (dropped.length > 0) await disk.syncDir(dir)
     if (segment.file === null) segment.file = await disk.open(segment.path(dir, LOG_SUFFIX), 'create')
-    await segment.file.truncate(position)
+    await segment.file.truncate(position - segment.deferredBytes)
     await segment.file.sync()
     segment.writtenSize = position
     // The transaction index is written again when the segment is sealed or closed.

@@ -1,23 +1,29 @@
 /**
- * Writes the files of a log, one write at a time. Each write contains all new records. It flushes them if the
- * durability policy requires it, and finishes sealed segments. `exclusively` runs other work, such as a truncation,
- * between two writes.
+ * Makes the appended batches of a log durable, by one of two paths. With durability `fsync`, small appends join a group
+ * commit of the directory's write-ahead log. Everything else is written directly to the segment, and flushed if the
+ * durability policy requires it.
+ *
+ * The writer runs one operation on the log's files at a time. Direct writes and `exclusively` also pause the log's
+ * group commits, while `inBackground` does not, so a checkpoint delays no acknowledgement.
  */
-import { type DiskError, type DiskFile, type Histogram, Pump, parentOf } from '@ottla/base'
+import { type DiskError, type Histogram, Pump, parentOf } from '@ottla/base'
 import { DiskRoom } from './disk-room.ts'
-import { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
+import { DEFAULT_CONCURRENT_FLUSHES, FLUSH_TIME_METRIC, FlushGate } from './flush-gate.ts'
 import { type LogCore, UNSET } from './log-core.ts'
 import type { LogTruncator } from './log-truncator.ts'
 import { isNoSpace } from './no-space.ts'
 import type { Segment } from './segment.ts'
 import { finishSegmentFiles } from './segment-files.ts'
+import { JournaledSegment, type SegmentWriter } from './wal/journaled-segment.ts'
 
 /** Pause between flushes with durability `interval`, if neither `flush.ms` nor `flush.messages` is set. */
 const DEFAULT_FLUSH_MS = 1000
 /** How often to check a full disk for free space, in ms. */
 const ROOM_CHECK_MS = 1000
 
-export class LogWriter {
+type Job = () => Promise<void>
+
+export class LogWriter implements SegmentWriter {
   readonly #log: LogCore
   readonly #truncator: LogTruncator
   readonly #gate: FlushGate
@@ -25,7 +31,10 @@ export class LogWriter {
   readonly #pump: Pump
   readonly #onTurn: () => void
   #turnDue = false
-  #jobs: (() => Promise<void>)[] = []
+  readonly #jobs: Job[] = []
+  readonly #backgroundJobs: Job[] = []
+  /** True during a direct write or an exclusive job. */
+  #isJournalingPaused = false
   #flushWaiters: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = []
   /** The number of bytes that did not fit when the disk became full. */
   #roomNeeded = 0
@@ -34,11 +43,7 @@ export class LogWriter {
     this.#log = log
     this.#truncator = truncator
     this.#gate = log.options.shared?.flushGate ?? new FlushGate(DEFAULT_CONCURRENT_FLUSHES)
-    this.#flushTimes = log.world.metrics.histogram({
-      group: 'kafka.log',
-      type: 'LogFlushStats',
-      name: 'LogFlushRateAndTimeMs',
-    })
+    this.#flushTimes = log.world.metrics.histogram(FLUSH_TIME_METRIC)
     this.#pump = new Pump(() => this.#step())
     this.#onTurn = () => {
       this.#turnDue = false
@@ -48,9 +53,20 @@ export class LogWriter {
 
   /** Schedules a write. All appends in the same turn of the event loop are written together. */
   schedule(): void {
-    if (this.#turnDue) return
+    if (this.#turnDue || this.#joinGroupCommit()) return
     this.#turnDue = true
     this.#log.world.clock.defer(this.#onTurn)
+  }
+
+  mayJournal(): boolean {
+    const { journaled, active, epochs } = this.#log
+    const isPrepared = journaled?.segment === active && journaled.isMarked && !epochs.dirty
+    return isPrepared && !this.#isJournalingPaused && this.#prefersWal(active)
+  }
+
+  onDurable(offset: number): void {
+    this.#advanceRecoveryPoint(offset)
+    this.#log.notify()
   }
 
   /** Resolves when all records appended so far are flushed with fdatasync. Rejects with DiskError. */
@@ -67,9 +83,21 @@ export class LogWriter {
   }
 
   /** Runs `work` while no write is running. */
-  exclusively(work: () => Promise<void>): Promise<void> {
+  exclusively(work: Job): Promise<void> {
+    return this.#enqueue(this.#jobs, work)
+  }
+
+  inBackground(work: Job): Promise<void> {
+    return this.#enqueue(this.#backgroundJobs, async () => {
+      const { readable, where, state } = this.#log
+      if (!readable) throw new Error(`${where} is ${state}`)
+      await work()
+    })
+  }
+
+  #enqueue(jobs: Job[], work: Job): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#jobs.push(async () => {
+      jobs.push(async () => {
         try {
           await work()
           resolve()
@@ -82,8 +110,9 @@ export class LogWriter {
     })
   }
 
-  whenIdle(): Promise<void> {
-    return this.#pump.whenIdle()
+  async whenIdle(): Promise<void> {
+    await this.#whenCommitEnds()
+    await this.#pump.whenIdle()
   }
 
   /** The directory is offline, so the log stops writing. */
@@ -121,41 +150,67 @@ export class LogWriter {
   async #step(): Promise<boolean> {
     try {
       // Alternate between writes and other work, so that neither waits for ever.
+      const backgroundJob = this.#backgroundJobs.shift()
+      if (backgroundJob !== undefined) await backgroundJob()
+      if (this.#joinGroupCommit()) return this.#backgroundJobs.length > 0
+      this.#isJournalingPaused = true
+      if (this.#log.journaled?.isCommitting === true) await this.#whenCommitEnds()
       const wrote = this.#log.state === 'online' && (await this.#write())
       const job = this.#jobs.shift()
       if (job !== undefined) await job()
-      return wrote || job !== undefined
+      return wrote || job !== undefined || this.#backgroundJobs.length > 0
     } catch (error) {
       await this.onError(error as Error)
-      return this.#jobs.length > 0
+      return this.#jobs.length + this.#backgroundJobs.length > 0
+    } finally {
+      this.#isJournalingPaused = false
     }
   }
 
+  /** Returns false if the pending batches need a direct write, or files must be prepared first. */
+  #joinGroupCommit(): boolean {
+    if (!this.mayJournal()) return false
+    const { journaled, active } = this.#log
+    if (active.size > active.writtenSize) journaled!.wal.enqueue(journaled!)
+    return true
+  }
+
+  #prefersWal(segment: Segment): boolean {
+    const { state, durability, recoveryPoint, writtenOffset, journaled, options } = this.#log
+    if (state !== 'online' || durability !== 'fsync' || segment.sealed || this.#jobs.length > 0) return false
+    // A group commit cannot vouch for earlier bytes that were written under another durability policy.
+    if (recoveryPoint < writtenOffset && journaled?.isCommitting !== true) return false
+    return options.wal?.accepts(segment.size - segment.writtenSize) === true
+  }
+
+  async #whenCommitEnds(): Promise<void> {
+    const { journaled } = this.#log
+    if (journaled?.isCommitting === true) await journaled.wal.whenCommitEnds()
+  }
+
   /**
-   * Writes the new records of the oldest unfinished segment, and flushes them if the policy requires it. Returns false
-   * if there was nothing to do.
+   * Prepares the oldest unfinished segment for group commits, or writes its new records directly and flushes them if
+   * the policy requires it. Returns false if there was nothing to do.
    */
   async #write(): Promise<boolean> {
     const log = this.#log
     const segment = this.#oldestUnfinished()
+    if (log.journaled !== null && log.journaled.segment !== segment) await log.journaled.detach()
     if (segment.file === null || segment.pendingSnapshot !== null) await log.createFiles(segment)
+    const usesWal = segment.size > segment.writtenSize && this.#prefersWal(segment)
+    if (usesWal) {
+      log.journaled ??= new JournaledSegment(log, this, log.options.wal!)
+      if (!log.journaled.isMarked) await log.journaled.attach()
+    }
     // No batch is on the disk before its epoch. So a start can check the epochs of batches, which have no checksum.
     while (log.epochs.dirty) await log.writeEpochs()
-    const file = segment.file!
-    const sealed = segment.sealed
-    const target = segment.size
-    const offset = segment.nextOffset
+    // An exclusive job relies on the records before it being written.
+    if (usesWal && this.#jobs.length === 0) return true
+    const { sealed, nextOffset } = segment
     const before = log.flushedOffset
-    const wrote = target > segment.writtenSize
-    if (wrote) {
-      await this.#writeBytes(file, log.tail.unwritten(segment, segment.writtenSize), segment)
-      segment.writtenSize = target
-      log.writtenOffset = offset
-      // Call the listeners first: after this, the memory of these records may be freed.
-      for (const listener of log.writtenListeners) listener()
-      log.tail.markWritten(segment, target)
-    }
-    const flushed = await this.#flushIfDue(segment, offset, sealed)
+    const wrote = segment.size > segment.writtenSize
+    if (wrote) await this.#writeDirectly(segment)
+    const flushed = await this.#flushIfDue(segment, nextOffset, sealed)
     if (log.flushedOffset > before) log.notify()
     if (sealed && segment.writtenSize === segment.size) {
       await this.#finish(segment)
@@ -164,18 +219,24 @@ export class LogWriter {
     return wrote || flushed
   }
 
-  /** Writes the part of the segment that is only in memory. */
-  async #writeBytes(file: DiskFile, chunks: readonly Buffer[], { size, writtenSize }: Segment): Promise<void> {
-    const { room } = this.#log.options
-    if (room === undefined) return await file.write(chunks, writtenSize)
-    const bytes = size - writtenSize
-    const taken = room.take(bytes)
-    if (taken !== null) await taken
+  /** Writes the new records to the segment file, together with the deferred bytes before them. */
+  async #writeDirectly(segment: Segment): Promise<void> {
+    const log = this.#log
+    const { room } = log.options
+    const { size, writtenSize, fileSize, deferredBytes, nextOffset } = segment
+    // The write-ahead log has already reserved the space for the deferred bytes.
+    const reserving = room?.take(size - writtenSize)
+    if (reserving != null) await reserving
     try {
-      await file.write(chunks, writtenSize)
+      await segment.file!.write(log.tail.range(segment, fileSize, size), fileSize)
     } finally {
-      room.written(bytes)
+      room?.written(size - writtenSize)
     }
+    segment.writtenSize = size
+    if (deferredBytes > 0) log.journaled!.onWrittenBack(deferredBytes)
+    // Call the listeners first: after this, the memory of these records may be freed.
+    log.advanceWrittenOffset(nextOffset)
+    log.tail.markWritten(segment, fileSize, size)
   }
 
   /** Segments are finished in order, so the unfinished ones are at the end. */
@@ -199,21 +260,32 @@ export class LogWriter {
       this.#flushLater()
       return false
     }
-    await this.#sync(segment)
-    log.recoveryPoint = offset
-    const waiting = this.#flushWaiters
-    this.#flushWaiters = waiting.filter((waiter) => waiter.offset > offset)
-    for (const waiter of waiting) if (waiter.offset <= offset) waiter.resolve()
+    await this.sync(segment)
+    this.#advanceRecoveryPoint(offset)
     return true
   }
 
-  async #sync(segment: Segment): Promise<void> {
-    const { clock } = this.#log.world
+  #advanceRecoveryPoint(offset: number): void {
+    this.#log.recoveryPoint = offset
+    const waiting = this.#flushWaiters
+    if (waiting.length === 0) return
+    this.#flushWaiters = waiting.filter((waiter) => waiter.offset > offset)
+    for (const waiter of waiting) if (waiter.offset <= offset) waiter.resolve()
+  }
+
+  async sync(segment: Segment): Promise<void> {
+    const { journaled, world } = this.#log
+    const { clock } = world
     const turn = this.#gate.enter()
     if (turn !== null) await turn
     const begin = clock.monotonic()
     try {
       await segment.file!.sync()
+      journaled?.onSynced(segment.fileSize)
+    } catch (error) {
+      // Even after ENOSPC, the kernel may have dropped acknowledged bytes. Only a replay at the next start restores them.
+      if (journaled?.needsWal === true) this.#failDirectory(error as Error)
+      throw error
     } finally {
       this.#gate.leave()
       this.#flushTimes.record(clock.monotonic() - begin)
@@ -238,7 +310,8 @@ export class LogWriter {
    * Writes the indexes of a sealed segment whose records are flushed. The next segment gets its files only afterwards.
    */
   async #finish(segment: Segment): Promise<void> {
-    const { disk, dir, reader } = this.#log
+    const { disk, dir, reader, journaled } = this.#log
+    await journaled?.detach()
     await finishSegmentFiles(disk, dir, segment)
     await disk.syncDir(dir)
     segment.finished = true
@@ -255,6 +328,7 @@ export class LogWriter {
   async #becomeFull(error: DiskError): Promise<void> {
     const log = this.#log
     log.state = 'full'
+    await this.#whenCommitEnds()
     this.#roomNeeded = log.unwrittenBytes
     const remedy = 'make room on the disk, delete records or topics, or lower retention.ms or retention.bytes'
     log.world.logger.log('error', 'the disk is full, appends are refused', { log: log.where, dir: log.dir, remedy })

@@ -216,8 +216,9 @@ export class PartitionLog {
     return this.#log.endOffset
   }
   /**
-   * The end of the log for followers and consumers. All records below it are in the file, so it never moves back during
-   * a leader epoch. `read`, `endOffsetForEpoch` and searches by time end here.
+   * The end of the log for followers and consumers. All records below it are in a segment or in the write-ahead log, so
+   * it never moves back during a leader epoch.
+   * `read`, `endOffsetForEpoch` and searches by time end here.
    */
   get writtenOffset(): number {
     return this.#log.writtenOffset
@@ -598,8 +599,14 @@ export class PartitionLog {
   async close(): Promise<boolean> {
     const log = this.#log
     const clean = log.state === 'online' || log.state === 'closed'
-    if (log.state === 'online') {
-      await this.#writer.flush()
+    try {
+      if (log.state === 'online') await this.#writer.flush()
+    } finally {
+      // A full log can do this too, because the space for its deferred bytes is reserved.
+      if (log.readable && log.journaled !== null)
+        await this.#writer.exclusively(async () => await log.journaled?.detach())
+    }
+    if (clean && log.readable) {
       await this.#writer.exclusively(async () => {
         log.active.addLastTimeEntry()
         await finishSegmentFiles(log.disk, log.dir, log.active)
@@ -613,6 +620,16 @@ export class PartitionLog {
     }
     await this.abandon()
     return clean
+  }
+
+  /** Writes the records that are only in the write-ahead log to their segment, if the disk allows. Never rejects. */
+  async writeBack(): Promise<void> {
+    await this.#log.journaled?.writeBack()
+  }
+
+  /** Call this when the directory of an abandoned log has been durably renamed to `dir`. Throws DiskError. */
+  async onRenamed(dir: string): Promise<void> {
+    await this.#log.journaled?.onRenamed(dir)
   }
 
   /** Closes the files without writing anything. The next start treats them like after a crash. */

@@ -25,7 +25,7 @@ const WINDOW_BYTES: number = 1024 * 1024
 /** The number of bytes after a bad batch that are searched for a valid one. */
 const SEARCH_BYTES: number = 64 * 1024 * 1024
 /** Disks write whole sectors. A sector that was never written contains zeros. */
-const SECTOR_BYTES = 512
+export const SECTOR_BYTES = 512
 /**
  * The number of zeros that count as a lost part of a sector, at the beginning and at the end of a batch. At the
  * beginning they cannot be a valid base offset.
@@ -56,6 +56,8 @@ export function scanOf({ baseOffset, writtenSize }: SegmentExtent, from: number)
   return { from, size: writtenSize, ...checks }
 }
 
+export type ReadableFile = Pick<DiskFile, 'read'>
+
 export interface ScanEnd {
   /** The position after the last valid batch. */
   readonly end: number
@@ -67,7 +69,7 @@ export interface ScanEnd {
 
 /** Calls `visit` for each valid batch with its buffer, its position in the buffer, and its position in the file. */
 export async function scanBatches(
-  file: Pick<DiskFile, 'read'>,
+  file: ReadableFile,
   options: ScanOptions,
   visit: (buffer: Buffer, at: number, position: number) => void,
 ): Promise<ScanEnd> {
@@ -235,7 +237,7 @@ function startOfSearch(rest: Buffer): number {
   return Math.max(1, batchSizeInBytes(rest, 0))
 }
 
-function isZero(buffer: Buffer, from: number, to: number): boolean {
+export function isZero(buffer: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; at++) if (buffer[at] !== 0) return false
   return true
 }

@@ -70,7 +70,7 @@ export async function scrub(log: LogCore, pause: Pause): Promise<void> {
       log.fileChanges === fileChanges &&
       !segment.replaced &&
       log.segments.includes(segment)
-    if (log.damage !== null || segment.writtenSize === 0 || !isCurrent()) continue
+    if (log.damage !== null || segment.fileSize === 0 || !isCurrent()) continue
     let goesOn = true
     const mayRead = async (bytes: number): Promise<boolean> => (goesOn = (await pause(bytes)) && isCurrent())
     try {
@@ -90,7 +90,7 @@ async function whenReplaced(log: LogCore): Promise<void> {
 
 /** Opens the file itself, because the log's reader would keep it open and load its indexes. */
 async function problemOf(log: LogCore, segment: Segment, mayRead: Pause): Promise<string | null> {
-  const options = { ...scanOf(segment, 0), verifyCrc: true }
+  const options = { ...scanOf(segment, 0), size: segment.fileSize, verifyCrc: true }
   const file = await log.disk.open(segment.path(log.dir, LOG_SUFFIX), 'read')
   try {
     const read: DiskFile['read'] = async (target, position) =>

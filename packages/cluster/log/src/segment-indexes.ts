@@ -3,7 +3,7 @@
  * position. If they do not match, the index file is damaged. Then both indexes are rebuilt from the batches and kept in
  * memory.
  */
-import { type Disk, type DiskFile, readWhole } from '@ottla/base'
+import { type Disk, readWhole } from '@ottla/base'
 import {
   batchBaseOffset,
   batchMagic,
@@ -15,7 +15,7 @@ import {
 } from '@ottla/protocol'
 import { INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './format.ts'
 import { OffsetIndex } from './offset-index.ts'
-import { type ScanEnd, type ScanOptions, scanBatches, scanOf } from './scan.ts'
+import { type ReadableFile, type ScanEnd, type ScanOptions, scanBatches, scanOf } from './scan.ts'
 import { Segment } from './segment.ts'
 import { TimeIndex } from './time-index.ts'
 
@@ -39,7 +39,7 @@ export class SegmentIndexes {
     this.#intervalBytes = intervalBytes
   }
 
-  async load(segment: Segment, file: DiskFile): Promise<Indexes> {
+  async load(segment: Segment, file: ReadableFile): Promise<Indexes> {
     const { offsetIndex, timeIndex, baseOffset, size, nextOffset } = segment
     if (offsetIndex !== null && timeIndex !== null) return { offsets: offsetIndex, times: timeIndex }
     const known = this.#loaded.get(segment)
@@ -59,7 +59,7 @@ export class SegmentIndexes {
    * Rebuilds both indexes from the written batches. Index entries of appends during this time are lost, so the index
    * has fewer entries there.
    */
-  async repair(segment: Segment, file: DiskFile): Promise<Indexes> {
+  async repair(segment: Segment, file: ReadableFile): Promise<Indexes> {
     const rebuilt = new Segment(segment.baseOffset, 0)
     await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
       const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
@@ -113,7 +113,7 @@ export interface Latest {
  * the entry's batch. `visit` is called for each batch.
  */
 export async function latestOf(
-  file: DiskFile,
+  file: ReadableFile,
   times: TimeIndex,
   scan: ScanOptions,
   visit?: (buffer: Buffer, at: number) => void,

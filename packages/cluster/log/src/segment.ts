@@ -12,8 +12,10 @@ export class Segment {
   readonly baseOffset: number
   /** In bytes, including unwritten records. */
   size = 0
-  /** Bytes that are written to the file. */
+  /** Bytes that are written to the segment file or to the write-ahead log. Readers see only these. */
   writtenSize = 0
+  /** The last bytes of `writtenSize` that are not in the segment file yet. The tail keeps them in memory. */
+  deferredBytes = 0
   /** The offset after the last record. If the segment is empty, the base offset. */
   nextOffset: number
   /**
@@ -51,6 +53,11 @@ export class Segment {
     this.createdMs = createdMs
     this.offsetIndex = new OffsetIndex(baseOffset)
     this.timeIndex = new TimeIndex(baseOffset)
+  }
+
+  /** Bytes that are in the segment file. */
+  get fileSize(): number {
+    return this.writtenSize - this.deferredBytes
   }
 
   path(dir: string, suffix: string): string {

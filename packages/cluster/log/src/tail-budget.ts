@@ -4,6 +4,8 @@
  */
 export class TailBudget {
   readonly limitBytes: number
+  /** The tails that hold at least one chunk. */
+  readonly users: Set<object> = new Set()
   #usedBytes = 0
   /** Written chunks, in the order in which they were written. */
   readonly #evictable = new Set<Evictable>()
@@ -15,6 +17,10 @@ export class TailBudget {
   /** The used memory in bytes. It can exceed the limit only while records wait to be written. */
   get usedBytes(): number {
     return this.#usedBytes
+  }
+
+  get fairShareBytes(): number {
+    return this.limitBytes / Math.max(1, this.users.size)
   }
 
   charge(bytes: number): void {

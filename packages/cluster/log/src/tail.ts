@@ -1,16 +1,17 @@
 /**
- * The newest batches of one log in memory: all unwritten ones, and as many others as the broker's memory limit allows.
- * Chunks are sorted by offset. Small batches are copied into a shared chunk, so that one write or one response can
- * contain many. A large batch stays in its original buffer.
+ * The newest batches of one log in memory: all that are not in a segment file yet, and as many others as the broker's
+ * memory limit allows. Chunks are sorted by offset. Small batches are copied into a shared chunk, so that one write or
+ * one response can contain many. A large batch stays in its original buffer.
  */
 import { batchBaseOffset, batchLastOffset, batchNextOffset, batchSizeInBytes } from '@ottla/protocol'
 import { found } from './results.ts'
 import type { Segment } from './segment.ts'
 import type { Evictable, TailBudget } from './tail-budget.ts'
 import type { ReadResult, Retainer } from './types.ts'
+import { DEFAULT_WAL_LIMITS } from './wal/limits.ts'
 
-/** Batches up to this size are copied. */
-const MAX_COPIED_BATCH_BYTES: number = 32 * 1024
+/** Batches up to this size are copied. Otherwise a deferred batch would pin the whole buffer of its request. */
+const MAX_COPIED_BATCH_BYTES: number = DEFAULT_WAL_LIMITS.directWriteBytes
 /** The first chunk is small, since most partitions get few records. Each next one is twice as large. */
 const FIRST_CHUNK_BYTES = 4 * 1024
 const MAX_CHUNK_BYTES: number = 256 * 1024
@@ -26,6 +27,8 @@ export class TailChunk implements Evictable {
   length = 0
   nextOffset: number
   readonly #tail: Tail
+  /** The position of each batch in the chunk. */
+  readonly #starts: number[] = []
 
   constructor(tail: Tail, segment: Segment, baseOffset: number, bytes: Buffer, retainer: Retainer | null) {
     this.#tail = tail
@@ -45,11 +48,32 @@ export class TailChunk implements Evictable {
     this.#tail.dropFirst(this)
   }
 
+  /** Counts a batch whose bytes are already at the end of the chunk. */
+  addBatch(size: number, nextOffset: number): void {
+    this.#starts.push(this.length)
+    this.length += size
+    this.nextOffset = nextOffset
+  }
+
+  /** Removes the batch that contains `offset`, and all later ones. */
+  truncateTo(offset: number): void {
+    this.length = this.find(offset)
+    this.nextOffset = offset
+    this.#starts.length = this.#starts.lastIndexOf(this.length)
+  }
+
   /** The position in the chunk of the batch that contains `offset`. The chunk must contain it. */
   find(offset: number): number {
-    let at = 0
-    while (batchLastOffset(this.bytes, at) < offset) at += batchSizeInBytes(this.bytes, at)
-    return at
+    const starts = this.#starts
+    let high = starts.length - 1
+    // A reader that has caught up wants the last batch.
+    let low = batchBaseOffset(this.bytes, starts[high]!) <= offset ? high : 0
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (batchLastOffset(this.bytes, starts[middle]!) < offset) low = middle + 1
+      else high = middle
+    }
+    return starts[low]!
   }
 
   /**
@@ -97,8 +121,7 @@ export class Tail {
     if (size > MAX_COPIED_BATCH_BYTES && retainer !== null) {
       retainer.retain()
       const chunk = new TailChunk(this, segment, baseOffset, batch, retainer)
-      chunk.length = size
-      chunk.nextOffset = nextOffset
+      chunk.addBatch(size, nextOffset)
       this.#open = false
       this.#push(chunk)
       return
@@ -106,7 +129,9 @@ export class Tail {
     let chunk = this.#open ? this.chunks[this.chunks.length - 1] : undefined
     if (chunk === undefined || chunk.segment !== segment || chunk.length + size > chunk.bytes.length) {
       if (chunk !== undefined) this.#nextChunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * this.#nextChunkBytes)
-      const bytes = Buffer.allocUnsafeSlow(Math.max(size, this.#nextChunkBytes))
+      // The last chunk of every active log is pinned, so chunks must shrink as more logs share the budget.
+      const chunkBytes = Math.min(this.#nextChunkBytes, Math.floor(this.#budget.fairShareBytes / 4))
+      const bytes = Buffer.allocUnsafeSlow(Math.max(size, chunkBytes))
       chunk = new TailChunk(this, segment, baseOffset, bytes, null)
       this.#open = true
       this.#push(chunk)
@@ -114,8 +139,7 @@ export class Tail {
       this.#budget.withdraw(chunk)
     }
     batch.copy(chunk.bytes, chunk.length, 0, size)
-    chunk.length += size
-    chunk.nextOffset = nextOffset
+    chunk.addBatch(size, nextOffset)
   }
 
   /** The index of the chunk that contains `offset` or the next batch after it. -1 if that batch is not in memory. */
@@ -123,8 +147,8 @@ export class Tail {
     const { chunks } = this
     if (chunks.length === 0 || offset < chunks[0]!.baseOffset || offset >= chunks[chunks.length - 1]!.nextOffset)
       return -1
-    let low = 0
     let high = chunks.length - 1
+    let low = chunks[high]!.baseOffset <= offset ? high : 0
     while (low < high) {
       const middle = (low + high + 1) >> 1
       if (chunks[middle]!.baseOffset <= offset) low = middle
@@ -177,28 +201,34 @@ export class Tail {
     }
   }
 
-  /** The bytes of the segment from file position `from` on, for the next write. */
-  unwritten(segment: Segment, from: number): Buffer[] {
-    let first = this.chunks.length
-    while (first > 0 && this.chunks[first - 1]!.segment.baseOffset >= segment.baseOffset) {
-      const chunk = this.chunks[first - 1]!
-      if (chunk.segment === segment && chunk.position + chunk.length <= from) break
-      first--
-    }
+  /** Views of the bytes of the segment between two file positions. They must not be in the segment file yet. */
+  range(segment: Segment, from: number, to: number): Buffer[] {
     const views: Buffer[] = []
-    for (let i = first; i < this.chunks.length && this.chunks[i]!.segment === segment; i++) {
-      const chunk = this.chunks[i]!
-      views.push(chunk.bytes.subarray(Math.max(0, from - chunk.position), chunk.length))
+    for (let i = this.#indexAt(segment, from); i < this.chunks.length; i++) {
+      const { segment: owner, position, length, bytes } = this.chunks[i]!
+      if (owner !== segment || position >= to) break
+      views.push(bytes.subarray(Math.max(0, from - position), Math.min(length, to - position)))
     }
     return views
   }
 
-  /** All bytes of the segment below position `to` are written, so their chunks may be freed. */
-  markWritten(segment: Segment, to: number): void {
+  /** The segment file has grown from position `from` to `to`, so the chunks that end there may be freed. */
+  markWritten(segment: Segment, from: number, to: number): void {
     // `offer` may free chunks and change the list, so the loop uses a copy.
-    for (const chunk of this.chunks.slice()) {
+    for (const chunk of this.chunks.slice(this.#indexAt(segment, from))) {
       if (chunk.segment === segment && chunk.position + chunk.length <= to) this.#budget.offer(chunk)
     }
+  }
+
+  /** The index of the first chunk that ends after this file position of the segment. */
+  #indexAt(segment: Segment, position: number): number {
+    let index = this.chunks.length
+    while (index > 0 && this.chunks[index - 1]!.segment.baseOffset >= segment.baseOffset) {
+      const chunk = this.chunks[index - 1]!
+      if (chunk.segment === segment && chunk.position + chunk.length <= position) break
+      index--
+    }
+    return index
   }
 
   /** Frees `chunk` and all chunks before it. */
@@ -216,8 +246,7 @@ export class Tail {
       const last = this.chunks.at(-1)!
       if (last.nextOffset <= offset) return
       if (last.baseOffset < offset) {
-        last.length = last.find(offset)
-        last.nextOffset = offset
+        last.truncateTo(offset)
         return
       }
       this.chunks.pop()
@@ -232,12 +261,14 @@ export class Tail {
 
   #push(chunk: TailChunk): void {
     this.chunks.push(chunk)
+    this.#budget.users.add(this)
     this.#budget.charge(chunk.chargedBytes)
   }
 
   #release(chunk: TailChunk): void {
     this.#budget.withdraw(chunk)
     this.#budget.refund(chunk.chargedBytes)
+    if (this.chunks.length === 0) this.#budget.users.delete(this)
     chunk.retainer?.release()
   }
 }

@@ -1,7 +1,10 @@
 /** For tests: a world on a simulated disk, batches, and reading a log back. */
-import { type Disk, MetricRegistry, silentLogger } from '@ottla/base'
+import { type Disk, MetricRegistry, randomUuid, silentLogger } from '@ottla/base'
 import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
 import { BatchBuilder, type BatchOptions, batchSizeInBytes, lastOffsetOf, readRecords } from '@ottla/protocol'
+import { LogDir } from './log-dir.ts'
+import { LogManager, type LogManagerOptions } from './log-manager.ts'
+import { writeMetaProperties } from './meta-properties.ts'
 import { PartitionLog } from './partition-log.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig, type LogWorld, type OpenLogOptions } from './types.ts'
 
@@ -48,6 +51,27 @@ export async function openLog(
   const log = await world.clock.drive(PartitionLog.open(options))
   clocks.set(log, world.clock)
   return log
+}
+
+export async function formatLogDirs(world: TestWorld, paths: readonly string[] = ['/logs']): Promise<void> {
+  for (const path of paths) {
+    await world.sim.makeDir(path)
+    const directoryId = randomUuid(world.random)
+    await writeMetaProperties(world.sim, path, { version: 1, clusterId: 'c', nodeId: 1, directoryId })
+    await world.sim.syncDir('/')
+  }
+}
+
+export async function startLogManager(
+  world: TestWorld,
+  overrides: Partial<LogConfig> = {},
+  more: Partial<LogManagerOptions> & { paths?: string[] } = {},
+): Promise<LogManager> {
+  const dirs: LogDir[] = []
+  const mounted = { ...world, disk: world.sim.mount() }
+  for (const path of more.paths ?? ['/logs']) dirs.push(await world.clock.drive(LogDir.open({ path, world: mounted })))
+  const options = { dirs, configFor: () => config(overrides), world: mounted, ...more }
+  return await world.clock.drive(LogManager.open(options))
 }
 
 /** Waits until the log has written its records, because only written records can be read. */

@@ -5,6 +5,7 @@ import type { DiskRoom } from './disk-room.ts'
 import type { FlushGate } from './flush-gate.ts'
 import type { ReadBuffers } from './read-buffers.ts'
 import type { TailBudget } from './tail-budget.ts'
+import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
 /**
  * When the leader may acknowledge an append. `fsync`: after the flush. `interval`: after the write; a flush follows
@@ -255,6 +256,8 @@ export interface OpenLogOptions {
    * log may use the whole disk.
    */
   readonly room?: DiskRoom
+  /** The write-ahead log of the directory. Without it, the log writes and flushes its own segments for every append. */
+  readonly wal?: WriteAheadLog
   /** From `recovery-point-offset-checkpoint`: all records below it are flushed. Default: 0. */
   readonly recoveryPoint?: number
   /** From `log-start-offset-checkpoint`. Default: the base offset of the first segment. */

@@ -37,6 +37,7 @@ export {
   directoriesOf,
   formatRecords,
   hasOtherControllers,
+  openStorage,
   StorageError,
 } from './storage/storage.ts'
 export { SummaryThreads } from './threads/summary-threads.ts'

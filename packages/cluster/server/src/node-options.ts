@@ -1,6 +1,7 @@
 import type { Clock, Cryptography, Disk, Logger, Metrics, Network, ObjectStore, Random } from '@ottla/base'
 import type { BrokerEvents, RecordRulesSource } from '@ottla/broker'
 import type { ConnectionContext, TokenCheck } from '@ottla/dispatch'
+import type { WalLimits } from '@ottla/log'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { ConnectionHandler } from '@ottla/net'
 import type { RecordSummarizer } from '@ottla/protocol'
@@ -70,6 +71,8 @@ export interface KafkaNodeOptions {
   readonly logsAtStart?: number
   /** The maximum memory for the newest records of all logs, in bytes. */
   readonly tailBytes?: number
+  /** @internal Smaller limits for the write-ahead logs, so that a simulation reaches them with little data. */
+  readonly walLimits?: Partial<WalLimits>
   /** Aborts a start that waits for other nodes. Then `KafkaNode.start` rejects with the reason of the signal. */
   readonly signal?: AbortSignal
   /** Called once, if the node has lost its metadata log or all its log directories. The caller must stop it then. */

@@ -5,6 +5,7 @@ export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
 export { ByAddress } from './by-address.ts'
 export { refuseChangedByJson } from './changed-by-json.ts'
 export { type Clock, scheduleAt, settledWithin, sleep, type Timer } from './clock.ts'
+export { forEachConcurrently } from './concurrency.ts'
 export {
   type ConfigReference,
   configReferencesIn,

@@ -19,6 +19,7 @@ import { type History, keyOf, type Op, type PartitionRef } from '../history.ts'
 import { LogOnDisk } from '../log-on-disk.ts'
 import { LOG_DIR, type NodeProcess } from '../node-process.ts'
 import type { QuorumChecks } from '../quorum/quorum-checks.ts'
+import { WalOnDisk } from '../wal-on-disk.ts'
 import type { World } from '../world.ts'
 import { HarmedReplicas } from './harmed-replicas.ts'
 import { MetadataRules } from './metadata-rules.ts'
@@ -43,6 +44,8 @@ export class ReplicaChecks {
   /** The committed end of each partition, as far as clients know it. */
   readonly #committed = new Map<string, number>()
   readonly #logs = new Map<string, LogOnDisk>()
+  /** By directory id. */
+  readonly #wals = new Map<string, WalOnDisk>()
   /** By partition and base offset: the batch of the replica that was looked at first. */
   readonly #batches = new Map<string, Buffer>()
   readonly #compared = new WeakSet<Buffer>()
@@ -222,7 +225,9 @@ export class ReplicaChecks {
 
   #logOf({ directoryId, disk }: NodeProcess, name: string): LogOnDisk {
     const key = `${directoryId} ${name}`
-    const log = this.#logs.get(key) ?? new LogOnDisk(disk, `${LOG_DIR}/${name}`)
+    const wal = this.#wals.get(directoryId) ?? new WalOnDisk(disk, LOG_DIR)
+    this.#wals.set(directoryId, wal)
+    const log = this.#logs.get(key) ?? new LogOnDisk(disk, `${LOG_DIR}/${name}`, wal)
     this.#logs.set(key, log)
     return log
   }

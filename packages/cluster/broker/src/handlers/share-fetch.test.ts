@@ -112,6 +112,8 @@ describe('ShareFetch', () => {
     await append(node, 'orders', batch(['a']))
     const a = new Member(node, 'a')
     expect((await a.fetch(NO_WAIT))[0]).toBe('')
+    // The group's start offset is chosen in the background.
+    await node.settle()
     expect((await a.fetch(NO_WAIT))[0]).toBe('')
     await append(node, 'orders', batch(['b']))
     await bumpEpoch(node, 'orders')

@@ -15,7 +15,7 @@ describe('partitions', () => {
     await node.clock.runFor(10 * 60_000)
     const { disk } = node
     const dirs = (await disk.list('/logs')).filter(({ isDirectory }) => isDirectory).map(({ name }) => name)
-    expect(dirs).toEqual(['orders-0', expect.stringMatching(/^orders-0\.[0-9a-f]{32}-stray$/)])
+    expect(dirs).toEqual(['orders-0', expect.stringMatching(/^orders-0\.[0-9a-f]{32}-stray$/), 'ottla.wal'])
     expect((await disk.stat(`/logs/${dirs[1]}/00000000000000000000.log`))!.size).toBeGreaterThan(60)
   })
 })

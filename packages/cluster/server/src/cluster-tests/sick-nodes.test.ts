@@ -53,10 +53,18 @@ describe('a disk that hangs', () => {
     expect(IDS.flatMap((id) => probes(cluster, id))).toEqual(Array(6).fill(null))
   })
 
-  it('only for some files: the broker asks to be fenced', async () => {
+  it('only for segments, while the write-ahead log still commits: the broker asks to be fenced', async () => {
     const cluster = await start(COMBINED)
     const kafka = await createOrders(cluster, IDS)
     cluster.disk(1).faults.hang(/orders/)
+    await cluster.clock.drive(kafka.producer().send('orders', { value: 'during' }))
+    await cluster.until(() => cluster.node(2).metadataImage.cluster.broker(1)!.fenced)
+  })
+
+  it('only for some files: the broker asks to be fenced', async () => {
+    const cluster = await start(COMBINED)
+    const kafka = await createOrders(cluster, IDS)
+    cluster.disk(1).faults.hang(/orders|ottla\.wal/)
     await cluster.clock.drive(kafka.producer({ deliveryTimeoutMs: 45_000 }).send('orders', { value: 'during' }))
     expect(cluster.node(2).metadataImage.cluster.broker(1)!.fenced).toBe(true)
   })

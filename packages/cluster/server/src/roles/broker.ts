@@ -215,6 +215,7 @@ async function openLogs(
     isCordoned: (dir) => isCordoned(metadata.configs, dir.path),
     world: logWorldOf(options),
     ...(tailBytes === undefined ? {} : { tailBytes }),
+    walLimits: options.walLimits,
     retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
     recoveryPointCheckpointIntervalMs: config.number('log.flush.offset.checkpoint.interval.ms'),
     logStartCheckpointIntervalMs: config.number('log.flush.start.offset.checkpoint.interval.ms'),

@@ -1,6 +1,7 @@
 /** The files of one table, by their locations. */
 import { isDeepStrictEqual } from 'node:util'
 import type { ObjectStore } from '@ottla/base'
+import { forEachConcurrently } from '@ottla/base'
 import type { ObjectStoreOptions } from '@ottla/object-store'
 import { ConfigError } from '../../errors.ts'
 import { connectorErrorOf } from '../object-store.ts'
@@ -78,8 +79,5 @@ export function locationOf(table: Table, folder: 'data' | 'metadata', file: stri
 
 /** Works on a few items at a time. Nothing runs on after a failure. */
 export async function inParallel<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
-  for (let at = 0; at < items.length; at += PARALLEL_CALLS) {
-    const results = await Promise.allSettled(items.slice(at, at + PARALLEL_CALLS).map(work))
-    for (const result of results) if (result.status === 'rejected') throw result.reason
-  }
+  await forEachConcurrently(items, PARALLEL_CALLS, work)
 }

@@ -1,0 +1,219 @@
+/**
+ * Replays the write-ahead log that a crash left behind, before any log of the directory is opened. Afterwards the
+ * directory is what a crash of Apache Kafka could have left, with every acknowledged batch in its segment.
+ *
+ * A crash may interrupt any step. Segments are flushed before their markers are removed, and the markers before the
+ * WAL, so the next attempt has the same result.
+ */
+import { type Disk, forEachConcurrently, readExisting } from '@ottla/base'
+import { CORRUPT_SUFFIX, LOG_SUFFIX, offsetOfFileName, parsePartitionDir, segmentFileName } from '../format.ts'
+import type { LogDir } from '../log-dir.ts'
+import { isNoSpace } from '../no-space.ts'
+import { scanBatches, scanOf } from '../scan.ts'
+import type { LogWorld } from '../types.ts'
+import { decodeWalFile, parseMarkerFileName, WAL_DIR, WAL_SUFFIX, type WalEntry, type WalFault } from './format.ts'
+
+const CONCURRENCY = 8
+
+export interface WalRecoveryResult {
+  /** The partitions that received batches, as `topic-partition`. */
+  readonly partitions: readonly string[]
+  readonly replayedBytes: number
+  /** Evidence that acknowledged records are, or may be, missing. A torn tail is not a problem. */
+  readonly problems: readonly string[]
+}
+
+interface MarkedSegment {
+  readonly partition: string
+  readonly dir: string
+  readonly markerName: string
+  readonly baseOffset: number
+  /** null if the segment was deleted. Ends with `.corrupt` once it is set aside. */
+  path: string | null
+  /** According to the WAL, this many bytes of the segment must be valid. */
+  expectedSize: number
+}
+
+/**
+ * Resolves to null if there was nothing to recover. A segment that provably lacks batches is renamed `.corrupt`, so the
+ * broker copies its partition from another replica. If a loss is possible, the directory stops vouching for its records
+ * (`LogDir.distrust`). Throws DiskError, and then the WAL stays.
+ */
+export async function recoverWal(
+  world: Pick<LogWorld, 'disk' | 'logger'>,
+  dir: LogDir,
+): Promise<WalRecoveryResult | null> {
+  const { disk, logger } = world
+  const hasWal = (await disk.stat(`${dir.path}/${WAL_DIR}`)) !== null
+  if (!hasWal && dir.cleanShutdown !== null) return null
+  const segments = await findMarkedSegments(disk, dir.path)
+  if (!hasWal && segments.size === 0) return null
+  try {
+    return await new WalRecovery(world, dir, segments).run(hasWal)
+  } catch (error) {
+    if (isNoSpace(error)) {
+      const remedy = `free space and try again. Do not delete ${WAL_DIR}: it contains acknowledged records`
+      logger.log('error', 'the disk is too full to replay the write-ahead log', { dir: dir.path, remedy })
+    }
+    throw error
+  }
+}
+
+/** By marker id. Directories that were renamed `-delete` or `-stray` are not partitions, so their markers are void. */
+async function findMarkedSegments(disk: Disk, logDir: string): Promise<Map<number, MarkedSegment>> {
+  const segments = new Map<number, MarkedSegment>()
+  await forEachConcurrently(await disk.list(logDir), CONCURRENCY, async ({ name: partition, isDirectory }) => {
+    if (!isDirectory || parsePartitionDir(partition) === null) return
+    const dir = `${logDir}/${partition}`
+    const names = (await disk.list(dir)).map(({ name }) => name)
+    for (const markerName of names) {
+      const marker = parseMarkerFileName(markerName)
+      if (marker === null) continue
+      const logName = segmentFileName(marker.baseOffset, LOG_SUFFIX)
+      const name = [logName, logName + CORRUPT_SUFFIX].find((candidate) => names.includes(candidate))
+      const path = name === undefined ? null : `${dir}/${name}`
+      segments.set(marker.id, { partition, dir, markerName, baseOffset: marker.baseOffset, path, expectedSize: 0 })
+    }
+  })
+  return segments
+}
+
+class WalRecovery {
+  readonly #world: Pick<LogWorld, 'disk' | 'logger'>
+  readonly #dir: LogDir
+  readonly #walDir: string
+  readonly #segments: ReadonlyMap<number, MarkedSegment>
+  readonly #damagedFiles: string[] = []
+  readonly #problems: string[] = []
+  readonly #partitions = new Set<string>()
+  #replayedBytes = 0
+
+  constructor(world: Pick<LogWorld, 'disk' | 'logger'>, dir: LogDir, segments: ReadonlyMap<number, MarkedSegment>) {
+    this.#world = world
+    this.#dir = dir
+    this.#walDir = `${dir.path}/${WAL_DIR}`
+    this.#segments = segments
+  }
+
+  async run(hasWal: boolean): Promise<WalRecoveryResult> {
+    const { disk, logger } = this.#world
+    const { path } = this.#dir
+    // After a kill, a partition may have been renamed only in the page cache. It must not return without its records.
+    await disk.syncDir(path)
+    if (this.#segments.size > 0) await this.#replay(hasWal ? await disk.list(this.#walDir) : [])
+    await forEachConcurrently(this.#segments.values(), CONCURRENCY, async ({ dir, markerName }) => {
+      await disk.remove(`${dir}/${markerName}`)
+      await disk.syncDir(dir)
+    })
+    for (const name of this.#damagedFiles) await disk.rename(`${this.#walDir}/${name}`, this.#keptPath(name))
+    await disk.removeDir(this.#walDir)
+    await disk.syncDir(path)
+    const fields = { dir: path, partitions: this.#partitions.size, bytes: this.#replayedBytes }
+    logger.log('info', 'replayed the write-ahead log', fields)
+    return { partitions: [...this.#partitions].sort(), replayedBytes: this.#replayedBytes, problems: this.#problems }
+  }
+
+  async #replay(files: readonly { readonly name: string }[]): Promise<void> {
+    const baseLsns = files.map(({ name }) => offsetOfFileName(name, WAL_SUFFIX)).filter((lsn) => lsn !== null)
+    if (baseLsns.length === 0) await this.#report(`${this.#walDir} is missing or empty, but partitions depend on it`)
+    for (const [i, baseLsn] of baseLsns.entries()) await this.#replayFile(baseLsn, baseLsns[i + 1] ?? null)
+    if (this.#damagedFiles.length === 0) return
+    await forEachConcurrently(this.#segments.values(), CONCURRENCY, (segment) => this.#verify(segment))
+  }
+
+  async #replayFile(baseLsn: number, nextLsn: number | null): Promise<void> {
+    const { disk, logger } = this.#world
+    const name = segmentFileName(baseLsn, WAL_SUFFIX)
+    const path = `${this.#walDir}/${name}`
+    const { entries, faults, lastCommitStart, end } = decodeWalFile(await readExisting(disk, path), baseLsn)
+    const wasFlushed = ({ at }: WalFault): boolean => nextLsn !== null || at < lastCommitStart
+    // The last commit may have been acknowledged too, unless a part of it never reached the disk.
+    const isTorn = faults.some((fault) => !wasFlushed(fault) && fault.isIncomplete)
+    const damage = isTorn ? faults.filter(wasFlushed) : faults
+    if (isTorn) logger.log('warn', 'the last commit before the crash was incomplete and is cut off', { file: path })
+    if (damage.length > 0 || (nextLsn !== null && baseLsn + end !== nextLsn)) {
+      this.#damagedFiles.push(name)
+      await this.#report(
+        `${path} is damaged at position ${damage[0]?.at ?? end}; it is kept as ${this.#keptPath(name)}`,
+      )
+    }
+    for (const entry of [...entries, ...faults.filter(wasFlushed).flatMap((fault) => fault.entry ?? [])]) {
+      const segment = this.#segments.get(entry.markerId)
+      if (segment !== undefined) segment.expectedSize = Math.max(segment.expectedSize, entry.position + entry.length)
+    }
+    const bySegment = Map.groupBy(entries, ({ markerId }) => this.#segments.get(markerId))
+    await forEachConcurrently(bySegment, CONCURRENCY, async ([segment, ownEntries]) => {
+      if (segment?.path != null) await this.#write(segment, coalesce(ownEntries))
+    })
+  }
+
+  /** Also writes bytes that the file seems to have: after a failed flush, they may exist only in the page cache. */
+  async #write(segment: MarkedSegment, ranges: readonly Range[]): Promise<void> {
+    const { disk } = this.#world
+    // A write beyond the end would leave zeros, which the loader would cut off as a torn tail.
+    let size = (await disk.stat(segment.path!))?.size ?? 0
+    for (const { position, end } of ranges) {
+      if (position > size) await this.#setAside(segment, size)
+      size = Math.max(size, end)
+    }
+    const file = await disk.open(segment.path!, 'write')
+    try {
+      for (const { position, end, chunks } of ranges) {
+        await file.write(chunks, position)
+        this.#replayedBytes += end - position
+      }
+      await file.sync()
+    } finally {
+      await file.close()
+    }
+    this.#partitions.add(segment.partition)
+  }
+
+  /** A lost entry is harmless if its batches had already been written back. */
+  async #verify(segment: MarkedSegment): Promise<void> {
+    if (segment.path === null) return
+    const file = await this.#world.disk.open(segment.path, 'read')
+    const scan = scanOf({ baseOffset: segment.baseOffset, writtenSize: segment.expectedSize }, 0)
+    const { end, fault } = await scanBatches(file, { ...scan, verifyCrc: true }, () => {}).finally(() => file.close())
+    if (fault !== null) await this.#setAside(segment, end)
+  }
+
+  async #setAside(segment: MarkedSegment, position: number): Promise<void> {
+    const path = segment.path!
+    if (path.endsWith(CORRUPT_SUFFIX)) return
+    segment.path = path + CORRUPT_SUFFIX
+    await this.#report(`${path} lacks records at position ${position}; it is kept as ${segment.path}`)
+    await this.#world.disk.rename(path, segment.path)
+    await this.#world.disk.syncDir(segment.dir)
+  }
+
+  async #report(problem: string): Promise<void> {
+    this.#problems.push(problem)
+    this.#world.logger.log('error', 'acknowledged records may be missing after the replay of the write-ahead log', {
+      problem,
+    })
+    await this.#dir.distrust()
+  }
+
+  #keptPath(name: string): string {
+    return `${this.#dir.path}/${name}${CORRUPT_SUFFIX}`
+  }
+}
+
+interface Range {
+  readonly position: number
+  end: number
+  readonly chunks: Buffer[]
+}
+
+/** Joins adjacent entries of one segment. Direct writes leave gaps between them. */
+function coalesce(entries: readonly WalEntry[]): Range[] {
+  const ranges: Range[] = []
+  for (const { position, length, chunks } of entries) {
+    if (ranges.at(-1)?.end !== position) ranges.push({ position, end: position, chunks: [] })
+    const range = ranges.at(-1)!
+    range.end += length
+    range.chunks.push(...chunks)
+  }
+  return ranges
+}

@@ -1,0 +1,266 @@
+import { randomUuid } from '@ottla/base'
+import { describe, expect, it } from 'vitest'
+import type { LogManager } from '../log-manager.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
+import type { LogConfig } from '../types.ts'
+import { ENTRY_OVERHEAD_BYTES } from './format.ts'
+import type { WalLimits } from './limits.ts'
+
+const SEGMENT = /\d{20}\.log$/
+const WAL_FILE = /\.wal$/
+const segmentOf = (log: PartitionLog): string => `${log.dir}/00000000000000000000.log`
+
+/** A directory that vouches for broker epoch 7, with the given number of partitions. */
+async function setUp(partitions: number, walLimits: Partial<WalLimits> = {}, config: Partial<LogConfig> = {}) {
+  const world = makeWorld()
+  const { sim, clock, random } = world
+  await formatLogDirs(world)
+  const manager = await startLogManager(world, config, { walLimits })
+  await manager.flushMarkers.promise(7)
+  const topicId = randomUuid(random)
+  const creating = Array.from({ length: partitions }, (_, index) => manager.create('t', index, topicId))
+  const logs = await clock.drive(Promise.all(creating))
+  return {
+    ...world,
+    manager,
+    logs,
+    log: logs[0]!,
+    walFiles: () => sim.paths().filter((path) => WAL_FILE.test(path)),
+    /** One commit per value, each with a batch for every partition. */
+    async produce(...values: string[]): Promise<void> {
+      for (const value of values) {
+        for (const log of logs) log.append(batch([value]), CLIENT)
+        await clock.settle()
+      }
+    },
+    restartAfterPowerLoss(): Promise<LogManager> {
+      sim.powerCut({ writes: 'none' })
+      return startLogManager(world, config)
+    },
+    /** The disk operations from now on. */
+    recordOperations(): string[] {
+      const operations: string[] = []
+      sim.latency = (operation) => {
+        operations.push(operation)
+        return 0
+      }
+      return operations
+    },
+  }
+}
+
+const valuesOf = (manager: LogManager, partition = 0) => readValues(manager.get('t', partition)!)
+
+describe('group commit', () => {
+  for (const partitions of [10, 1000]) {
+    it(`makes ${partitions} partitions durable with one write and one flush`, async () => {
+      const t = await setUp(partitions)
+      await t.produce('a')
+      const operations = t.recordOperations()
+      await t.produce('b')
+      expect(operations).toEqual(['write', 'sync'])
+      expect(t.logs.every(({ flushedOffset }) => flushedOffset === 2)).toBe(true)
+    })
+  }
+
+  it('shows records to followers after the write, and acknowledges them after the flush', async () => {
+    const t = await setUp(1)
+    t.sim.faults.add({ operation: 'sync', path: WAL_FILE, delayMs: 10 })
+    await t.produce('a')
+    expect([t.log.writtenOffset, t.log.flushedOffset]).toEqual([1, 0])
+    await t.clock.runFor(10)
+    expect(t.log.flushedOffset).toBe(1)
+  })
+
+  it('writes a large batch only to its segment', async () => {
+    const t = await setUp(1)
+    const values = ['a', 'x'.repeat(200_000), 'b']
+    await t.produce(...values)
+    expect(t.sim.peek(t.walFiles()[0]!)!.length).toBeLessThan(1000)
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(values)
+  })
+
+  it('continues while a checkpoint flushes the segment', async () => {
+    const t = await setUp(1, { fileBytes: 1 })
+    t.sim.faults.hang(SEGMENT)
+    await t.produce('a', 'b', 'c')
+    expect(t.log.flushedOffset).toBe(3)
+  })
+
+  it.each(['os', 'interval'] as const)('is not used with durability %s', async (durability) => {
+    const t = await setUp(1, {}, { durability })
+    await t.produce('a')
+    expect(t.walFiles()).toEqual([])
+    expect(t.sim.peek(segmentOf(t.log))!.length).toBe(t.log.sizeInBytes)
+  })
+
+  it('flushes earlier records when a topic changes to fsync', async () => {
+    const t = await setUp(1, {}, { durability: 'os' })
+    await t.produce('a')
+    t.log.updateConfig({ ...t.log.config, durability: 'fsync' })
+    await t.produce('b', 'c')
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b', 'c'])
+  })
+})
+
+describe('deferred segment writes', () => {
+  it('happen once the broker is idle, and a checkpoint then empties the WAL', async () => {
+    const t = await setUp(1)
+    await t.produce('a', 'b')
+    expect(t.sim.peek(segmentOf(t.log))!.length).toBe(0)
+    await t.clock.runFor(2000)
+    expect(t.sim.peek(segmentOf(t.log))!.length).toBe(t.log.sizeInBytes)
+    await t.clock.runFor(30_000)
+    expect(t.walFiles().map((path) => t.sim.peek(path)!.length)).toEqual([0])
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b'])
+  })
+
+  it.each([{ deferredBytes: 1000 }, { fileBytes: 200, rolledFiles: 3 }])('are bounded by %o', async (limits) => {
+    const t = await setUp(1, limits)
+    const resume = t.sim.faults.hang(SEGMENT)
+    await t.produce(...Array.from({ length: 50 }, () => 'a'))
+    expect(t.log.flushedOffset).toBeLessThan(16)
+    resume()
+    await t.clock.runFor(1)
+    expect(t.log.flushedOffset).toBe(50)
+  })
+
+  it('are included in a copy of truncated records, and do not look like damage to the scrub', async () => {
+    const t = await setUp(1)
+    await t.produce('a', 'b')
+    const kept = await t.clock.drive(t.log.keepFrom(1))
+    expect(t.sim.peek(`${kept}/00000000000000000001.log`)!.includes('k-b')).toBe(true)
+    await t.log.scrub(async () => true)
+    expect(t.log.damage).toBeNull()
+  })
+
+  it('count as a modification for the retention of records without timestamps', async () => {
+    const t = await setUp(1, {}, { retentionMs: 60_000 })
+    await t.clock.runFor(120_000)
+    t.log.append(batch(['a'], {}, -1), CLIENT)
+    await t.clock.settle()
+    t.log.updateHighWatermark(1)
+    expect(await t.clock.drive(t.log.deleteOldSegments())).toBe(0)
+  })
+
+  it('leave only the files of Apache Kafka after a clean stop', async () => {
+    const t = await setUp(2)
+    await t.produce('a')
+    await t.clock.drive(t.manager.delete([t.logs[1]!]))
+    await t.clock.drive(t.manager.shutdown(7))
+    expect(t.sim.paths().filter((path) => path.includes('wal'))).toEqual([])
+    expect(await t.sim.stat('/logs/ottla.wal')).toBeNull()
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+})
+
+describe('a disk that fills after the acknowledgement', () => {
+  async function filled() {
+    const t = await setUp(2)
+    await t.produce('a', 'b')
+    t.sim.capacityBytes = t.sim.usedBytes
+    await t.clock.runFor(60_000)
+    expect(t.log.state).toBe('full')
+    return t
+  }
+
+  it('still serves the records, and completes the checkpoint once there is space', async () => {
+    const t = await filled()
+    expect(await readValues(t.log)).toEqual(['a', 'b'])
+    t.sim.capacityBytes = Infinity
+    await t.clock.runFor(3000)
+    expect(t.sim.peekDurable(segmentOf(t.log))!.length).toBe(t.log.sizeInBytes)
+    await t.produce('c')
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b', 'c'])
+  })
+
+  it('keeps the WAL through a stop and through a start without space', async () => {
+    const t = await filled()
+    await t.clock.drive(t.manager.shutdown(7))
+    t.sim.faults.add({ operation: 'write', path: SEGMENT, code: 'ENOSPC' })
+    expect((await t.restartAfterPowerLoss()).dirs[0]!.online).toBe(false)
+    t.sim.capacityBytes = Infinity
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b'])
+  })
+})
+
+describe('disk errors', () => {
+  it('never replay a commit that did not fit', async () => {
+    const t = await setUp(2)
+    await t.produce('a')
+    const keepBytes = batch(['x']).length + ENTRY_OVERHEAD_BYTES
+    t.sim.faults.add({ operation: 'write', path: WAL_FILE, code: 'ENOSPC', keepBytes })
+    t.sim.faults.add({ operation: 'write', path: SEGMENT, code: 'ENOSPC', times: 2 })
+    await t.produce('x')
+    expect(t.log.endOffset).toBe(1)
+    t.sim.kill()
+    expect(await valuesOf(await startLogManager(t))).toEqual(['a'])
+  })
+
+  it.each(['EIO', 'ENOSPC'])('keep the WAL if a checkpoint fails to flush with %s', async (code) => {
+    const t = await setUp(1)
+    await t.produce('a')
+    t.sim.faults.add({ operation: 'sync', path: SEGMENT, code })
+    await t.clock.runFor(60_000)
+    expect(t.manager.dirs[0]!.online).toBe(false)
+    await t.clock.drive(t.manager.shutdown(7))
+    // The page cache still has the bytes that the failed flush dropped.
+    await startLogManager(t)
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+})
+
+describe('a damaged WAL', () => {
+  async function flipped(value: string, idleMs = 0) {
+    const t = await setUp(2)
+    await t.produce('a', 'b', 'c')
+    await t.clock.runFor(idleMs)
+    t.sim.kill()
+    const path = t.walFiles()[0]!
+    t.sim.flipBit(path, 8 * t.sim.peek(path)!.indexOf(`k-${value}`))
+    return { ...t, manager: await startLogManager(t) }
+  }
+
+  it('takes only the affected partition offline, and is kept', async () => {
+    const { manager, sim } = await flipped('b')
+    expect(manager.get('t', 0)!.state).toBe('corrupt')
+    expect(await valuesOf(manager, 1)).toEqual(['a', 'b', 'c'])
+    expect(manager.flushMarkers.intactEpoch).toBe(-1)
+    expect(sim.paths().filter((path) => path.endsWith('.wal.corrupt'))).toHaveLength(1)
+  })
+
+  it('loses nothing that was already written back', async () => {
+    expect(await valuesOf((await flipped('b', 2000)).manager)).toEqual(['a', 'b', 'c'])
+  })
+
+  it('is not mistaken for a torn write in its last commit', async () => {
+    const { manager } = await flipped('c')
+    expect(await valuesOf(manager, 1)).toEqual(['a', 'b', 'c'])
+    expect(manager.flushMarkers.intactEpoch).toBe(-1)
+  })
+
+  it.each([[[0]], [[1]], [[0, 1, 2, 3]]])('is noticed if the files %j are deleted', async (deleted) => {
+    const t = await setUp(1, { fileBytes: 1 })
+    t.sim.faults.add({ operation: 'write', path: SEGMENT, delayMs: Infinity })
+    await t.produce('a', 'b', 'c')
+    const files = t.walFiles()
+    for (const index of deleted) t.sim.deleteAtRest(files[index]!)
+    expect((await t.restartAfterPowerLoss()).flushMarkers.intactEpoch).toBe(-1)
+  })
+
+  it('never loses a record unnoticed, whichever byte is changed', { tags: 'long' }, async () => {
+    const t = await setUp(2)
+    await t.produce('a', 'b', 'c')
+    const path = t.walFiles()[0]!
+    for (let at = 0; at < t.sim.peek(path)!.length; at++) {
+      const sim = t.sim.clone()
+      sim.flipBit(path, 8 * at + (at % 8))
+      const manager = await startLogManager({ ...t, sim })
+      const values = [(await valuesOf(manager, 0)).join(''), (await valuesOf(manager, 1)).join('')]
+      for (const found of values) expect(['abc', 'ab', ''], `byte ${at}`).toContain(found)
+      expect(values, `byte ${at}`).toContain('abc')
+      if (manager.flushMarkers.intactEpoch === 7) expect(values, `byte ${at}`).toEqual(['abc', 'abc'])
+    }
+  })
+})
