@@ -21,6 +21,21 @@ describe('placeReplicas', () => {
     }
   })
 
+  it.each([
+    [3, 3],
+    [3, 6],
+    [4, 2],
+    [6, 4],
+  ])('balances %i racks of %i brokers', (rackCount, perRack) => {
+    const all = brokers(...Array.from({ length: rackCount * perRack }, (_, id) => `rack-${id % rackCount}`))
+    const placed = placeReplicas(2 * all.length, 3, all, seededRandom())
+    for (const { id } of all) {
+      expect(placed.filter((replicas) => replicas[0] === id)).toHaveLength(2)
+      expect(placed.filter((replicas) => replicas.includes(id))).toHaveLength(6)
+    }
+    for (const replicas of placed) expect(new Set(replicas.map((id) => all[id]!.rack)).size).toBe(3)
+  })
+
   it('never chooses a fenced broker as leader, and uses fenced brokers only if there are too few others', () => {
     const all = [...brokers('a', 'b', 'b'), { id: 3, rack: 'a', fenced: true }, { id: 4, rack: 'c', fenced: true }]
     for (const replicas of placeReplicas(20, 4, all, seededRandom(3))) {

@@ -44,22 +44,21 @@ function checkReplicationFactor(replicationFactor: number, brokers: readonly Usa
   }
 }
 
-/**
- * Selects brokers in turn. Each partition begins with the next broker after the first one of the previous partition.
- */
+/** Selects brokers in turn, from a random origin. */
 class Stripe {
   readonly #ids: readonly number[]
-  #offset: number
+  readonly #origin: number
+  #offset = 0
   #taken = 0
 
   constructor(ids: readonly number[], random: Random) {
     this.#ids = [...ids].sort((a, b) => a - b)
-    this.#offset = ids.length === 0 ? 0 : random.below(ids.length)
+    this.#origin = ids.length === 0 ? 0 : random.below(ids.length)
   }
 
-  startPartition(): void {
+  startPartition(shift: number): void {
     this.#taken = 0
-    if (this.#ids.length > 0) this.#offset = (this.#offset + 1) % this.#ids.length
+    this.#offset = this.#origin + shift
   }
 
   next(): number | null {
@@ -76,6 +75,7 @@ interface Rack {
 class Racks {
   readonly #racks: readonly Rack[]
   #offset: number
+  #placed = 0
 
   constructor(brokers: readonly UsableBroker[], random: Random) {
     const names = [...new Set(brokers.map((broker) => broker.rack))].sort(byName)
@@ -88,11 +88,15 @@ class Racks {
   }
 
   place(replicationFactor: number): number[] {
-    for (const rack of this.#racks) {
-      rack.unfenced.startPartition()
-      rack.fenced.startPartition()
-    }
     const count = this.#racks.length
+    // A rack leads every `count` partitions, and its brokers must have shifted by exactly one in between. A shift by
+    // one per partition would give all leaders of three racks with three brokers each to the same three brokers.
+    this.#placed++
+    const shift = Math.floor(this.#placed / count) + (this.#placed % count)
+    for (const rack of this.#racks) {
+      rack.unfenced.startPartition(shift)
+      rack.fenced.startPartition(shift)
+    }
     const start = this.#offset
     this.#offset = (this.#offset + 1) % count
     let at = start
