@@ -19,7 +19,7 @@ export async function audit(work: string, pairs: number, drive: Drive, out: stri
     ratios.push({ mbPerSecond: (100 * on.mbPerSecond) / off.mbPerSecond, seconds: (100 * on.seconds) / off.seconds })
   }
   writeSection(out, '## Audit log', [
-    `Written by \`npm run bench\`; do not edit. Ottla with \`ottla.audit.topic\`, in percent of Ottla without it, in ${pairs} pairs. The goal is to lose less than 2 % of the throughput.`,
+    `Written by \`npm run bench:features\`; do not edit. Ottla with \`ottla.audit.topic\`, in percent of Ottla without it, in ${pairs} pairs. The goal is to lose less than 2 % of the throughput.`,
     '',
     `- Throughput of a producer and then a consumer, with records of 1 KiB: ${spread(ratios.map((one) => one.mbPerSecond))}`,
     `- Processor time of the broker for single records at 10,000 a second: ${spread(ratios.map((one) => one.seconds))}`,

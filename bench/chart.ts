@@ -1,62 +1,85 @@
 /**
- * Draws the comparisons with Apache Kafka as bars, in SVG. The scale is logarithmic, so twice as good and half as good
- * have the same length.
+ * Draws the comparison with Apache Kafka as an SVG, with a row per workload and a panel per metric. The scale is
+ * logarithmic, so half and twice Kafka's figure have bars of the same length.
  */
+import { ratioText } from './report.ts'
 
 export interface Bar {
-  readonly label: string
-  /** How many times better Ottla is than Apache Kafka. Below 1, it is worse. */
-  readonly lead: number
-  /** The lead that is the goal. */
-  readonly goal: number
-  readonly isMet: boolean
+  /** Ottla's figure divided by Apache Kafka's. */
+  readonly ratio: number
+  readonly verdict: 'better' | 'worse' | 'unclear'
 }
 
-const LABEL_WIDTH = 470
-const TICKS = [0.25, 0.5, 1, 2, 4, 8, 16]
-const TICK_WIDTH = 56
-const ROW_HEIGHT = 22
-const TOP = 52
-const WIDTH = LABEL_WIDTH + TICKS.length * TICK_WIDTH + 10
+export interface Panel {
+  readonly title: string
+  readonly better: 'higher' | 'lower'
+}
+
+interface ChartRow {
+  readonly label: string
+  /** One per panel; null where the metric does not apply. */
+  readonly bars: readonly (Bar | null)[]
+}
+
+const LABEL_WIDTH = 240
+const PANEL_WIDTH = 160
+const DOUBLING_WIDTH = 24
+const MAX_DOUBLINGS = 3
+const ROW_HEIGHT = 26
+const TOP = 78
+const LEGEND = { better: 'Ottla is better', worse: 'Kafka is better', unclear: 'rounds overlap' }
 
 const STYLE = `
-  text { font: 12px system-ui, sans-serif; fill: #1f2328; font-variant-numeric: tabular-nums }
-  .page { fill: #fff } .grid { stroke: #d8dee4 } .equal, .goal { stroke: #1f2328 } .met { fill: #2da486 } .missed { fill: #e3a008 }
+  text { font: 12px system-ui, sans-serif; fill: #1f2328; font-variant-numeric: tabular-nums } .title { font-weight: 600 }
+  .page { fill: #fff } .stripe { fill: #f6f8fa } .axis { stroke: #59636e }
+  .better { fill: #1a8f74 } .worse { fill: #e8830c } .unclear { fill: #9aa4af }
   @media (prefers-color-scheme: dark) {
-    text { fill: #e6edf3 } .page { fill: #0d1117 } .grid { stroke: #30363d } .equal, .goal { stroke: #e6edf3 }
+    text { fill: #e6edf3 } .page { fill: #0d1117 } .stripe { fill: #161b22 } .axis { stroke: #9198a1 }
   }`
 
-export function chartOf(bars: readonly Bar[]): string {
-  const bottom = TOP + bars.length * ROW_HEIGHT
-  const ticks = TICKS.flatMap((tick) => [
-    `<line class="${tick === 1 ? 'equal' : 'grid'}" x1="${x(tick)}" x2="${x(tick)}" y1="${TOP - 4}" y2="${bottom}"/>`,
-    `<text x="${x(tick)}" y="${TOP - 10}" text-anchor="middle">${tick === 1 ? 'equal' : `${tick}×`}</text>`,
-  ])
+export function chartOf(panels: readonly Panel[], rows: readonly ChartRow[], footnote: string): string {
+  const bottom = TOP + rows.length * ROW_HEIGHT
+  const title = "Ottla's result divided by Apache Kafka's (logarithmic scale; the line is parity)"
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 10}" role="img">`,
-    '<title>How many times better Ottla is than Apache Kafka</title>',
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${LABEL_WIDTH + panels.length * PANEL_WIDTH} ${bottom + 56}" role="img">`,
+    `<title>${title}</title>`,
     `<style>${STYLE}</style>`,
     '<rect class="page" width="100%" height="100%"/>',
-    `<text x="${WIDTH - 10}" y="18" text-anchor="end">How many times better Ottla is than Apache Kafka. A mark shows the goal. Yellow bars miss it.</text>`,
-    ...ticks,
-    ...bars.map((bar, at) => rowOf(bar, TOP + at * ROW_HEIGHT)),
+    `<text class="title" x="10" y="22">${title}</text>`,
+    ...rows.map(rowOf),
+    ...panels.flatMap((panel, index) => [
+      `<text class="title" x="${axisOf(index)}" y="${TOP - 26}" text-anchor="middle">${panel.title}</text>`,
+      `<text x="${axisOf(index)}" y="${TOP - 10}" text-anchor="middle">${panel.better} is better</text>`,
+      `<line class="axis" x1="${axisOf(index)}" x2="${axisOf(index)}" y1="${TOP}" y2="${bottom}"/>`,
+    ]),
+    ...Object.entries(LEGEND).flatMap(([verdict, text], index) => [
+      `<rect class="${verdict}" x="${10 + index * 130}" y="${bottom + 13}" width="12" height="12"/>`,
+      `<text x="${28 + index * 130}" y="${bottom + 23}">${text}</text>`,
+    ]),
+    `<text x="10" y="${bottom + 45}">${footnote}</text>`,
     '</svg>\n',
   ].join('\n')
 }
 
-function rowOf({ label, lead, goal, isMet }: Bar, y: number): string {
-  const [left, right] = [Math.min(x(1), x(lead)), Math.max(x(1), x(lead))]
-  const escaped = label.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
+function rowOf({ label, bars }: ChartRow, index: number): string {
+  const y = TOP + index * ROW_HEIGHT
   return [
-    `<text x="${LABEL_WIDTH - 12}" y="${y + 15}" text-anchor="end">${escaped}</text>`,
-    `<rect class="${isMet ? 'met' : 'missed'}" x="${left}" y="${y + 4}" width="${right - left}" height="14"/>`,
-    `<line class="goal" x1="${x(goal)}" x2="${x(goal)}" y1="${y + 2}" y2="${y + 20}" stroke-width="2"/>`,
-    `<text x="${Math.max(right, x(goal)) + 6}" y="${y + 15}">${lead.toFixed(lead < 2 ? 2 : 1)}×</text>`,
+    index % 2 === 0 ? `<rect class="stripe" y="${y}" width="100%" height="${ROW_HEIGHT}"/>` : '',
+    `<text x="10" y="${y + 17}">${label.replaceAll('&', '&amp;').replaceAll('<', '&lt;')}</text>`,
+    ...bars.map((bar, panel) => (bar === null ? '' : barOf(bar, axisOf(panel), y))),
   ].join('')
 }
 
-/** Bars end at the edge of the scale. Their number stays exact. */
-function x(lead: number): number {
-  const shown = Math.min(TICKS.at(-1)!, Math.max(TICKS[0]!, lead))
-  return Math.round(LABEL_WIDTH + Math.log2(shown / TICKS[0]!) * TICK_WIDTH)
+/** A bar is clipped at the edge of its panel. Its number stays exact, on the free side of the axis. */
+function barOf({ ratio, verdict }: Bar, axis: number, y: number): string {
+  const width = Math.max(2, Math.round(Math.min(MAX_DOUBLINGS, Math.abs(Math.log2(ratio))) * DOUBLING_WIDTH))
+  const [left, textX, anchor] = ratio < 1 ? [axis - width, axis + 6, 'start'] : [axis, axis - 6, 'end']
+  return (
+    `<rect class="${verdict}" x="${left}" y="${y + 6}" width="${width}" height="14"/>` +
+    `<text x="${textX}" y="${y + 17}" text-anchor="${anchor}">${ratioText(ratio)}×</text>`
+  )
+}
+
+function axisOf(panel: number): number {
+  return LABEL_WIDTH + (panel + 0.5) * PANEL_WIDTH
 }

@@ -56,7 +56,7 @@ export async function connect(work: string, pairs: number, out: string): Promise
         rates.ottla.map((one) => one[at]!),
       )
     writeSection(out, '## Connect and schema registry', [
-      `Written by \`npm run bench -- --only connect\`; do not edit. The worker of Apache Kafka 4.4.0 and that of Ottla in alternation (pairs: ${pairs}), with the same broker of Ottla.`,
+      `Written by \`npm run bench:features -- --only connect\`; do not edit. The worker of Apache Kafka 4.4.0 and that of Ottla in alternation (pairs: ${pairs}), with the same broker of Ottla.`,
       `Each copies ${LINES.toLocaleString('en')} lines of ${LINE_BYTES} bytes with \`StringConverter\`, after a first copy that does not count.`,
       '',
       '| thousand records a second | Apache Kafka | Ottla | ratio |',

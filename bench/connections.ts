@@ -64,8 +64,8 @@ export async function manyConnections(work: string, pairs: number): Promise<Row[
   ]
 }
 
-async function withConnections<T>(
-  { bootstrap }: RunningServer,
+export async function withConnections<T>(
+  { bootstrap }: Pick<RunningServer, 'bootstrap'>,
   count: number,
   work: (connections: readonly PeerConnection[]) => Promise<T>,
 ): Promise<T> {

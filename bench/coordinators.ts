@@ -5,11 +5,10 @@
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { interopDir } from '../interop/harness/cache.ts'
 import { until } from '../interop/harness/process.ts'
 import { isServing } from '../interop/harness/wire.ts'
 import { type Row, writeRows } from './report.ts'
-import { manage, type RunningServer, type ServerKind, startServer } from './servers.ts'
+import { buildGoProgram, manage, type RunningServer, type ServerKind, startServer } from './servers.ts'
 
 const POLICY = 'os on both sides'
 const TOPIC = 'measured'
@@ -78,9 +77,7 @@ export function largeGroups(work: string, pairs: number, page: string): Promise<
 }
 
 async function compare(work: string, pairs: number, page: string, plan: Plan): Promise<void> {
-  const program = join(work, 'coordinators')
-  const source = join(import.meta.dirname, 'coordinators.go')
-  execFileSync('go', ['build', '-o', program, source], { cwd: join(interopDir, 'harness', 'pinned', 'go') })
+  const program = buildGoProgram(join(import.meta.dirname, 'coordinators.go'), work)
   const servers: { kind: ServerKind; server: RunningServer; drive: Drive }[] = []
   const results: Record<ServerKind, number[][]> = { kafka: [], ottla: [] }
   try {

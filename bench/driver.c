@@ -7,8 +7,6 @@
  *   driver consume BROKERS TOPIC COUNT          partition 0 from the start, until COUNT records were seen
  *   driver first-ack BROKERS TOPIC TIMEOUT_MS   makes the topic, then one record; tries to connect every 5 ms
  *   driver latency BROKERS TOPIC COUNT RATE     producer and consumer in one process, end-to-end in microseconds
- *
- * With `--ca FILE` before the command, it uses TLS and trusts this authority. With `--partitions N`, `produce` writes to so many partitions in turn.
  */
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -34,14 +32,8 @@ static void set(rd_kafka_conf_t *conf, const char *key, const char *value) {
   if (rd_kafka_conf_set(conf, key, value, why, sizeof why) != RD_KAFKA_CONF_OK) die(key, why);
 }
 
-static const char *ca_file;
-
 static rd_kafka_t *client(rd_kafka_type_t type, rd_kafka_conf_t *conf) {
   char why[256];
-  if (ca_file) {
-    set(conf, "security.protocol", "SSL");
-    set(conf, "ssl.ca.location", ca_file);
-  }
   rd_kafka_t *rk = rd_kafka_new(type, conf, why, sizeof why);
   if (!rk) die("rd_kafka_new", why);
   return rk;
@@ -102,8 +94,6 @@ static void fill(char *value, size_t size) {
   }
 }
 
-static long partitions = 1;
-
 static int produce(const char *brokers, const char *topic, long count, size_t size, long keys) {
   rd_kafka_t *rk = producer(brokers, "5");
   char *value = malloc(size);
@@ -113,7 +103,7 @@ static int produce(const char *brokers, const char *topic, long count, size_t si
   for (long i = 0; i < count;) {
     size_t length = keys ? (size_t)snprintf(key, sizeof key, "user-%ld", i % keys) : 0;
     rd_kafka_resp_err_t err =
-        rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_PARTITION(i % partitions), RD_KAFKA_V_KEY(keys ? key : NULL, length),
+        rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_KEY(keys ? key : NULL, length),
                           RD_KAFKA_V_VALUE(value, size), RD_KAFKA_V_END);
     if (err == RD_KAFKA_RESP_ERR__QUEUE_FULL) {
       rd_kafka_poll(rk, 10);
@@ -258,16 +248,6 @@ static int latency(const char *brokers, const char *topic, long count, long rate
 }
 
 int main(int argc, char **argv) {
-  if (argc > 3 && !strcmp(argv[1], "--ca")) {
-    ca_file = argv[2];
-    argc -= 2;
-    argv += 2;
-  }
-  if (argc > 3 && !strcmp(argv[1], "--partitions")) {
-    partitions = atol(argv[2]);
-    argc -= 2;
-    argv += 2;
-  }
   if ((argc == 6 || argc == 7) && !strcmp(argv[1], "produce"))
     return produce(argv[2], argv[3], atol(argv[4]), atol(argv[5]), argc == 7 ? atol(argv[6]) : 0);
   if (argc == 5 && !strcmp(argv[1], "consume")) return consume(argv[2], argv[3], atol(argv[4]));

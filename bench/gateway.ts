@@ -41,7 +41,7 @@ export async function gateway(work: string, pairs: number, out: string): Promise
     rmSync(dir, { recursive: true, force: true })
   }
   writeSection(out, '## Gateway', [
-    `Written by \`npm run bench\`; do not edit. \`ottla gateway\` without a login, in ${pairs} runs. The broker and the load are on the same machine.`,
+    `Written by \`npm run bench:features\`; do not edit. \`ottla gateway\` without a login, in ${pairs} runs. The broker and the load are on the same machine.`,
     '',
     `- Memory in MB with 10,000 listeners that have each got ${EVENTS} events (goal: at most 300): ${spread(runs.map((one) => one.megabytes))}`,
     `- Produce requests a second, with one record each, on ${SENDERS} connections: ${spread(runs.map((one) => one.own))}`,

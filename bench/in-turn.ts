@@ -1,5 +1,5 @@
 /** Measures both servers in alternation, so that a change in the speed of the machine hits both. */
-import type { Row } from './report.ts'
+import { type Row, rounded } from './report.ts'
 import type { ServerKind } from './servers.ts'
 
 /** Takes numbers from the figures of each run, and returns them as the two columns of a row. */
@@ -23,8 +23,4 @@ export async function inTurn<T>(
     }
   }
   return (pick) => ({ kafka: results.kafka.flatMap(pick), ottla: results.ottla.flatMap(pick) })
-}
-
-function rounded(_key: string, value: unknown): unknown {
-  return typeof value === 'number' ? Number(value.toPrecision(4)) : value
 }

@@ -8,19 +8,9 @@ export interface Row {
   readonly better: 'more' | 'less'
   /** The target for the ratio of Ottla to Kafka: a minimum if more is better, else a maximum. null: no target. */
   readonly goal: number | null
-  /**
-   * For latencies: if Apache Kafka needs this time or more, it did not keep up with the load. Then the row does not
-   * count.
-   */
-  readonly overloadedFrom?: number
   readonly kafka: readonly number[]
   readonly ottla: readonly number[]
-  /** The same measurement with a broker that stores nothing. */
-  readonly limit?: readonly number[]
 }
-
-/** A p99 of this many µs shows a queue. The ratio then says nothing about the time for a request. */
-export const OVERLOADED_US = 250_000
 
 /**
  * Writes the section about the broker. With `keepOthers`, rows of earlier runs stay if `rows` does not replace them.
@@ -30,10 +20,10 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
   const table = new Map(keepOthers ? rowsOf(before) : [])
   for (const row of rows) table.set(keyOf(rowText(row)), rowText(row))
   writeSection(file, BROKER, [
-    'Written by `npm run bench`; do not edit. Apache Kafka 4.4.0 (1 GiB heap, its own defaults) and Ottla in alternation on one',
+    'Written by `npm run bench:features`; do not edit. Apache Kafka 4.4.0 (1 GiB heap, its own defaults) and Ottla in alternation on one',
     `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), both used by the same client. Median of the runs, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
-    'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench -- --only NAME` measures a part of them again.',
+    'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench:features -- --only NAME` measures a part of them again.',
     '',
     ...TABLE_HEAD,
     ...table.values(),
@@ -47,7 +37,7 @@ const TABLE_HEAD = [
 
 /** Writes a section with the same columns as the one about the broker, for rows that need an explanation. */
 export function writeRows(file: string, heading: string, text: readonly string[], rows: readonly Row[]): void {
-  const origin = `Written by \`npm run bench\`; do not edit. The servers and the columns are as under "Broker".`
+  const origin = `Written by \`npm run bench:features\`; do not edit. The servers and the columns are as under "Broker".`
   writeSection(file, heading, [origin, ...text, '', ...TABLE_HEAD, ...rows.map(rowText)])
 }
 
@@ -78,22 +68,17 @@ function keyOf(row: string): string {
 }
 
 /** Ottla to Kafka: the median of the pairs. */
-export function ratioOf({ ottla, kafka }: Row): number {
+function ratioOf({ ottla, kafka }: Row): number {
   return median(ottla.map((value, index) => value / kafka[index]!))
-}
-
-export function isOverloaded({ kafka, overloadedFrom = Infinity }: Row): boolean {
-  return median(kafka) >= overloadedFrom
 }
 
 export function rowText(row: Row): string {
   const ratio = ratioOf(row)
-  return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${ratio < 0.1 ? ratio.toPrecision(2) : digits(ratio)} | ${goalText(row, ratio)} | ${row.ottla.length} |`
+  return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${ratioText(ratio)} | ${goalText(row, ratio)} | ${row.ottla.length} |`
 }
 
 function goalText(row: Row, ratio: number): string {
   const { goal, better } = row
-  if (isOverloaded(row)) return 'not counted: Kafka was overloaded'
   if (goal === null) return '-'
   const met = better === 'more' ? ratio >= goal : ratio <= goal
   return `${better === 'more' ? 'at least' : 'at most'} ${digits(goal)}: ${met ? 'met' : 'missed'}`
@@ -111,4 +96,22 @@ export function median(values: readonly number[]): number {
 
 export function digits(value: number): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2)
+}
+
+export function ratioText(ratio: number): string {
+  return ratio < 0.1 ? ratio.toPrecision(2) : digits(ratio)
+}
+
+/** A whole number with thousands separators. */
+export function grouped(value: number): string {
+  return Math.round(value).toLocaleString('en')
+}
+
+/** A replacer for `JSON.stringify` that keeps four significant digits of fractional numbers. */
+export function rounded(_key: string, value: unknown): unknown {
+  return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(4)) : value
+}
+
+export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }

@@ -5,12 +5,13 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { join } from 'node:path'
-import { jars } from '../interop/harness/cache.ts'
+import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { interopDir, jars, nodeBinary } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
 import type { Program } from '../interop/harness/targets/local-nodes.ts'
 import { freePort } from '../tools/free-port.mjs'
-import { memoryMegabytes } from './usage.ts'
+import { cpuSecondsOf, memoryMegabytes } from './usage.ts'
 
 export type ServerKind = 'kafka' | 'ottla'
 
@@ -40,6 +41,7 @@ export const JVM: readonly string[] = [
   '-XX:MaxGCPauseMillis=20',
   '-XX:InitiatingHeapOccupancyPercent=35',
   '-XX:+ExplicitGCInvokesConcurrent',
+  '-XX:MaxInlineLevel=15',
   '-Djava.awt.headless=true',
 ]
 
@@ -51,9 +53,25 @@ export function programOf(kind: ServerKind | 'kafka-4.3.1'): Program {
     const format = ['-cp', classPath, 'kafka.tools.StorageTool', 'format']
     return { name: 'Apache Kafka', command: 'java', format, start: [...JVM, '-cp', classPath, 'kafka.Kafka'] }
   }
-  const command = ottlaCommand()
-  const node = join(root, 'node_modules', '.bin', 'node')
-  return { name: 'Ottla', command: node, format: [...command, 'storage', 'format'], start: [...command, 'start', '-c'] }
+  return ottlaProgram(ottlaCommand())
+}
+
+/** Ottla as `npm start` runs it in that checkout: the published bundle, built from the current sources. */
+export async function programOfCheckout(checkout: string): Promise<Program> {
+  const url = pathToFileURL(join(checkout, 'tools', 'command.mjs'))
+  const tools = (await import(url.href)) as { currentBundle(): Promise<string> }
+  return ottlaProgram([join(await tools.currentBundle(), 'command.js')])
+}
+
+function ottlaProgram(args: readonly string[]): Program {
+  return { name: 'Ottla', command: nodeBinary, format: [...args, 'storage', 'format'], start: [...args, 'start', '-c'] }
+}
+
+/** Compiles a Go file into `dir` against the pinned franz-go, and returns the path of the binary. */
+export function buildGoProgram(source: string, dir: string): string {
+  const binary = join(dir, basename(source, '.go'))
+  execFileSync('go', ['build', '-o', binary, source], { cwd: join(interopDir, 'harness', 'pinned', 'go') })
+  return binary
 }
 
 const FLUSH_EACH_BATCH: Readonly<Record<ServerKind, readonly [no: string, yes: string]>> = {
@@ -118,12 +136,7 @@ async function writeProperties(dir: string, more: readonly string[]): Promise<{ 
 
 export function running(child: ChildProcess, dir: string, port: number, formatMs: number): RunningServer {
   const ended = new Promise<void>((resolve) => child.on('exit', () => resolve()))
-  const seconds = (file: string): number => {
-    const stat = readFileSync(`/proc/${child.pid}/${file}`, 'utf8')
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    // utime and stime, in clock ticks of 10 ms.
-    return (Number(fields[11]) + Number(fields[12])) / 100
-  }
+  const seconds = (file: string): number => cpuSecondsOf(readFileSync(`/proc/${child.pid}/${file}`, 'utf8'))
   return {
     bootstrap: `127.0.0.1:${port}`,
     logDir: join(dir, 'kafka'),

@@ -1,38 +1,107 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
-import type { Row } from './report.ts'
-import { writeSummary } from './summary.ts'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { writePages } from './summary.ts'
+import { COMPARISONS, SIZING } from './workloads/catalog.ts'
+import { readResults, type Sample, updateResults, type WorkloadResult } from './workloads/results.ts'
+import { isWarm, warmUp } from './workloads/warm-up.ts'
 
-function latency(what: string, kafka: number, ottla: number): Row {
-  return { what, policy: '-', better: 'less', goal: 0.5, overloadedFrom: 1000, kafka: [kafka], ottla: [ottla] }
+const STEADY: Sample = {
+  recordsPerSecond: 5000,
+  batchesPerSecond: 1000,
+  requestsPerSecond: 500,
+  missing: 0,
+  failures: 0,
+  p50Ms: 5,
+  p99Ms: 10,
+  p999Ms: 20,
+  seconds: 4,
+  cores: 0.5,
+  compilerCores: 0,
+  cpuMicrosPerRecord: 100,
+  rssMegabytes: 300,
+  machineUtilization: 0.5,
 }
 
-function report(...rows: Row[]): { page: string; chart: string } {
-  const dir = mkdtempSync(join(tmpdir(), 'ottla-report-'))
-  onTestFinished(() => rmSync(dir, { recursive: true }))
-  const file = join(dir, 'page.md')
-  writeSummary(file, rows, { day: '2026-01-01', minutes: 9 })
-  return { page: readFileSync(file, 'utf8'), chart: readFileSync(join(dir, 'page.svg'), 'utf8') }
+function row(name: string, ottla: Partial<Sample>[], kafka: Partial<Sample>[] = [{}], capped = false): WorkloadResult {
+  const measurement = (rounds: Partial<Sample>[]) => ({
+    warmUp: { seconds: 8, capped },
+    rounds: rounds.map((round) => ({ ...STEADY, ...round })),
+    deletedSegments: 0,
+  })
+  return {
+    day: '2026-01-01',
+    commit: 'abc',
+    machine: '2 cores',
+    workload: [...COMPARISONS, ...SIZING].find((workload) => workload.name === name)!,
+    flushFloor: { p50Ms: 1, p99Ms: 2, megabytesPerSecond: 300 },
+    ottla: measurement(ottla),
+    kafka: measurement(kafka),
+  }
 }
 
-it('shows a very small ratio as a finite lead', () => {
-  const { page, chart } = report(latency('fast', 500, 2), latency('slow', 10, 20))
-  expect(page).toMatch(/^\| fast \|.*\| 250× \|/m)
-  expect(page).toMatch(/^\| slow \|.*\| 0\.50× \|/m)
-  expect(chart).toContain('>250.0×<')
+/** Publishes each row as a run of its own, and returns a reader for the pages. */
+function publish(...rows: WorkloadResult[]): (path: string) => string {
+  const root = mkdtempSync(join(tmpdir(), 'ottla-report-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  for (const dir of ['docs', 'bench']) mkdirSync(join(root, dir))
+  writeFileSync(join(root, 'README.md'), '# Title\n\n## Performance\n\nstale\n\n## Next\n\nkept\n')
+  const file = join(root, 'results.json')
+  for (const result of rows) {
+    updateResults(file, { workloads: { [result.workload.name]: result } })
+    writePages(root, readResults(file))
+  }
+  return (path) => readFileSync(join(root, path), 'utf8')
+}
+
+describe('the generated pages', () => {
+  it('show the rows that Ottla loses', () => {
+    const read = publish(row('tls', [{ p99Ms: 200 }]))
+    expect(read('README.md')).toContain('| TLS | 200 / **10.0** |')
+    expect(read('docs/performance.svg')).toMatch(/class="worse".*>20\.0×</)
+    expect(read('docs/performance.md')).toContain('| at most 1.25 | TLS (20.0) |')
+  })
+
+  it('name no winner if the rounds overlap', () => {
+    expect(publish(row('tls', [{ p99Ms: 2 }, { p99Ms: 3 }, { p99Ms: 11 }]))('README.md')).toContain('| 3.00 / 10.0 |')
+  })
+
+  it('label saturation, an unfinished warm-up, and a record missing in any round', () => {
+    const read = publish(row('tls', [{}, {}, { missing: 1 }], [{ machineUtilization: 0.95 }], true))
+    expect(read('README.md')).toContain(
+      'machine saturated (Kafka), warm-up limit reached (both), fell behind or failed (Ottla)',
+    )
+    expect(read('docs/performance.svg')).toContain('TLS † ‡ §')
+  })
+
+  it('change only the rows that were measured again', () => {
+    const readme = publish(
+      row('tls', [{}]),
+      row('partitions-1', [{ p99Ms: 30 }]),
+      row('tls', [{ p99Ms: 40 }]),
+    )('README.md')
+    expect(readme).toMatch(/\| 1 partition \| 30\.0 .*\n\| TLS \| 40\.0 [^]*## Next\n\nkept/)
+    expect(readme).not.toContain('stale')
+  })
+
+  it('extrapolate clusters from the measured CPU per MB', () => {
+    const read = publish(row('tls', [{}]), row('cluster-small-batches', [{ recordsPerSecond: 10_000, cores: 1 }]))
+    expect(read('docs/sizing.md')).toContain('| 100 | 10 | 1.00 cores at 10.2 MB/s | 10 | 18 | 2 |')
+  })
 })
 
-it('marks a row in which Apache Kafka was overloaded, and leaves it out of the chart and the sentences', () => {
-  const { page, chart } = report(latency('queue', 1000, 1), latency('usual', 40, 10))
-  expect(page).toMatch(/^\| queue \|.*\| not counted: Kafka was overloaded \|/m)
-  expect(page).toContain('in 1 of these 2 measurements')
-  expect(chart).not.toContain('queue')
-})
+describe('the warm-up', () => {
+  it.each([{ cpuMicrosPerRecord: 90 }, { p50Ms: 4 }, { p99Ms: 7 }, { compilerCores: 0.3 }, { recordsPerSecond: 4000 }])(
+    'continues after %o',
+    (change) => {
+      const recent = { ...STEADY, ...change }
+      expect(isWarm([STEADY, STEADY, recent, recent], 5000)).toBe(false)
+    },
+  )
 
-it('claims no lead in a row in which each server wins a pair', () => {
-  const { page, chart } = report({ ...latency('noisy', 0, 0), kafka: [500, 50, 50], ottla: [90, 10, 90] })
-  expect(page).toMatch(/^\| noisy \|.*\| unclear \|/m)
-  expect(chart).not.toContain('noisy')
+  it('reports whether it ended at its limit', async () => {
+    expect(await warmUp(() => Promise.resolve(STEADY), 5000, 60)).toMatchObject({ capped: false })
+    expect(await warmUp(() => Promise.resolve(STEADY), 5000, 0)).toMatchObject({ capped: true })
+  })
 })

@@ -1,69 +1,300 @@
-/** Writes docs/performance.md and its chart from the rows of one run. */
+/** Generates everything that is published about the workloads from their raw results. */
 import { writeFileSync } from 'node:fs'
-import { cpus, totalmem } from 'node:os'
-import { basename } from 'node:path'
-import { type Bar, chartOf } from './chart.ts'
-import { digits, isOverloaded, median, type Row, ratioOf, spread } from './report.ts'
+import { join } from 'node:path'
+import { type Bar, chartOf, type Panel } from './chart.ts'
+import { digits, grouped, median, ratioText, spread, table, writeSection } from './report.ts'
+import { COMPARISONS, SIZING } from './workloads/catalog.ts'
+import { CLEANUP_SETTINGS } from './workloads/cluster.ts'
+import {
+  GENERATED,
+  keptUp,
+  type Measurement,
+  medianOf,
+  type Results,
+  type Sample,
+  totalOf,
+  valuesOf,
+  type WarmUp,
+  type WorkloadResult,
+} from './workloads/results.ts'
+import { writeSizing } from './workloads/sizing.ts'
 
-export function writeSummary(
-  page: string,
-  rows: readonly Row[],
-  run: { readonly day: string; readonly minutes: number },
-): void {
-  const picture = page.replace(/(\.md)?$/, '.svg')
-  const bars = rows.filter((row) => !isOverloaded(row) && !isUnclear(row)).map(barOf)
-  writeFileSync(picture, chartOf(bars))
-  const machine = `${cpus().length} processors and ${Math.round(totalmem() / 2 ** 30)} GiB`
-  writeFileSync(
-    page,
-    `# Performance: throughput, latency and memory
+interface Metric extends Panel {
+  readonly key: keyof Sample
+  readonly unit: string
+  /** For the ratio of Ottla to Apache Kafka. */
+  readonly target: number
+}
 
-![How many times better Ottla is than Apache Kafka. The table below has the same numbers.](${basename(picture)})
+const METRICS: readonly Metric[] = [
+  { key: 'p99Ms', title: 'p99 latency', unit: 'ms', better: 'lower', target: 1.25 },
+  { key: 'megabytesPerSecond', title: 'throughput', unit: 'MB/s', better: 'higher', target: 1.2 },
+  { key: 'cpuMicrosPerRecord', title: 'CPU per record', unit: 'µs', better: 'lower', target: 0.8 },
+  { key: 'rssMegabytes', title: 'memory', unit: 'MiB', better: 'lower', target: 0.5 },
+]
+const SATURATED_PERCENT = 90
+const CHART_ALT =
+  "Ottla's latency, throughput, CPU and memory relative to Apache Kafka. The table below has the same numbers."
 
-**These measurements use a single partition, and most of them disable Ottla's default flush.** With keyed records, many partitions and default settings, Ottla is currently slower than Apache Kafka.
+interface Caveat {
+  readonly mark: string
+  readonly text: string
+  applies(measurement: Measurement, rate: number): boolean
+}
 
-Ottla is ahead of Apache Kafka 4.4.0 in ${bars.filter(({ lead }) => lead > 1).length} of these ${rows.length} measurements, and behind in ${bars.filter(({ lead }) => lead < 1).length}. All are from one run on ${run.day}, on one machine with ${machine}, which the servers share with the client.
-Compare only the numbers in one row. We have not measured a larger machine, on which Apache Kafka can use more processors than [one broker of Ottla](design.md#4-speed).
+const CAVEATS: readonly Caveat[] = [
+  {
+    mark: '†',
+    text: 'machine saturated',
+    applies: ({ rounds }) => medianOf(rounds, 'machineUtilization') * 100 >= SATURATED_PERCENT,
+  },
+  { mark: '‡', text: 'warm-up limit reached', applies: ({ warmUp }) => warmUp.capped },
+  { mark: '§', text: 'fell behind or failed', applies: ({ rounds }, rate) => !keptUp(rounds, rate) },
+]
 
-| | Apache Kafka | Ottla | limit of the machine | Ottla is better by | runs |
-| --- | --- | --- | --- | --- | --- |
-${rows.map(lineOf).join('\n')}
+/** Writes the chart, docs/performance.md, and sections of README.md, bench/results.md and docs/sizing.md. */
+export function writePages(root: string, results: Results): void {
+  const rows = COMPARISONS.flatMap(({ name }) => results.workloads[name] ?? [])
+  if (rows.length === 0) throw new Error('the results contain no comparison with Apache Kafka')
+  const allRows = [...rows, ...SIZING.flatMap(({ name }) => results.workloads[name] ?? [])]
+  writeFileSync(join(root, 'docs', 'performance.svg'), chart(rows))
+  writeFileSync(join(root, 'docs', 'performance.md'), performancePage(rows))
+  writeSection(join(root, 'README.md'), '## Performance', [
+    overview(rows, 'docs/performance.svg'),
+    '',
+    '[Performance](docs/performance.md) describes the method and its limits, and [sizing](docs/sizing.md) helps to plan a cluster.',
+  ])
+  writeSection(join(root, 'bench', 'results.md'), '## Workloads', [
+    GENERATED,
+    '',
+    'Medians of the rounds, with the range in brackets. [Performance](../docs/performance.md#method) describes the method.',
+    '',
+    detailTable(allRows),
+    '',
+    parameterTable(allRows),
+  ])
+  writeSizing(join(root, 'docs', 'sizing.md'), results)
+}
 
-- Each cell has the median, and the minimum and maximum in brackets. The factor is the median of the pairs. Below 1, Apache Kafka is better. If each server wins a pair, the row is unclear, and not in the chart.
-- **The limit** is the same client with a broker that checks and stores nothing. If a server is near it or above it, the row mostly measures the client.
-- The client is librdkafka with \`acks=all\` and one partition. The servers run in turn, each after a warm-up. Apache Kafka has its defaults and a heap of 1 GiB.
-- Both leave flushes to the operating system, except in one row. That is the default of Apache Kafka. **By default, Ottla flushes before each response**, which costs latency.
+function compare(row: WorkloadResult, { key, better }: Metric): (Bar & { kafka: number; ottla: number }) | null {
+  const [kafka, ottla] = [valuesOf(row.kafka?.rounds ?? [], key), valuesOf(row.ottla?.rounds ?? [], key)]
+  if (kafka.length === 0 || ottla.length === 0) return null
+  const ratio = median(ottla) / median(kafka)
+  const overlaps = Math.min(...ottla) <= Math.max(...kafka) && Math.min(...kafka) <= Math.max(...ottla)
+  const isBetter = better === 'higher' ? ratio > 1 : ratio < 1
+  return {
+    kafka: median(kafka),
+    ottla: median(ottla),
+    ratio,
+    verdict: overlaps ? 'unclear' : isBetter ? 'better' : 'worse',
+  }
+}
 
-## Repeat it
-
-You need Linux, Java 17, Maven, a C compiler and \`librdkafka-dev\`. In a clone of the repository, this took ${run.minutes.toFixed(1)} minutes, and wrote this page:
-
-\`\`\`
-npm run bench -- --quick
-\`\`\`
-
-[More results](../bench/results.md) are about clients, Streams, TLS, transactions, tiered storage and many partitions, also those where Apache Kafka is better. [The notes](../bench/README.md) say what the profiles show.
-`,
+function measurementsOf({ kafka, ottla }: WorkloadResult): (Measurement & { system: string })[] {
+  return Object.entries({ Kafka: kafka, Ottla: ottla }).flatMap(([system, measurement]) =>
+    measurement === undefined ? [] : [{ system, ...measurement }],
   )
 }
 
-function leadOf(row: Row): number {
-  return row.better === 'more' ? ratioOf(row) : 1 / ratioOf(row)
+function caveatsOf(row: WorkloadResult): { mark: string; note: string }[] {
+  return CAVEATS.flatMap((caveat) => {
+    const [first, second] = measurementsOf(row).filter((one) => caveat.applies(one, row.workload.rate))
+    if (first === undefined) return []
+    return [{ mark: caveat.mark, note: `${caveat.text} (${second === undefined ? first.system : 'both'})` }]
+  })
 }
 
-/** Each server has won a pair, so the noise is as large as the difference. */
-function isUnclear({ kafka, ottla }: Row): boolean {
-  return new Set(ottla.map((value, at) => value > kafka[at]!)).size > 1
+function chart(rows: readonly WorkloadResult[]): string {
+  const chartRows = rows.map((row) => ({
+    label: [row.workload.title, ...caveatsOf(row).map(({ mark }) => mark)].join(' '),
+    bars: METRICS.map((metric) => compare(row, metric)),
+  }))
+  const used = CAVEATS.filter(({ mark }) => chartRows.some(({ label }) => label.includes(mark)))
+  return chartOf(METRICS, chartRows, used.map(({ mark, text }) => `${mark} ${text}`).join(' · '))
 }
 
-function lineOf(row: Row): string {
-  const factor = isUnclear(row) ? 'unclear' : `${digits(leadOf(row))}×`
-  const lead = isOverloaded(row) ? 'not counted: Kafka was overloaded' : factor
-  const limit = row.limit === undefined ? '-' : digits(median(row.limit))
-  return `| ${row.what} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${limit} | ${lead} | ${row.ottla.length} |`
+function overview(rows: readonly WorkloadResult[], chartPath: string): string {
+  const cell = (row: WorkloadResult, metric: Metric): string => {
+    const comparison = compare(row, metric)
+    if (comparison === null) return '-'
+    const { ottla, kafka, verdict } = comparison
+    const figure = (value: number, wins: boolean): string => (wins ? `**${digits(value)}**` : digits(value))
+    return `${figure(ottla, verdict === 'better')} / ${figure(kafka, verdict === 'worse')}`
+  }
+  const header = ['Ottla / Kafka', ...METRICS.map(({ title, unit }) => `${title}, ${unit}`), 'notes']
+  const lines = rows.map((row) => [
+    row.workload.title,
+    ...METRICS.map((metric) => cell(row, metric)),
+    caveatsOf(row)
+      .map(({ note }) => note)
+      .join(', '),
+  ])
+  return `${GENERATED}
+
+![${CHART_ALT}](${chartPath})
+
+The franz-go client sends keyed records to Ottla and to Apache Kafka 4.4.0. Both keep their default durability: **Ottla flushes before it acknowledges, and Kafka does not.**
+Brokers and clients share one machine with ${[...new Set(rows.map(({ machine }) => machine))].join('; ')}. With more cores, a Kafka broker scales further than an Ottla broker, which has one event loop.
+The better figure is bold, unless the rounds of the two systems overlap.
+
+${table(header, lines)}`
 }
 
-function barOf(row: Row): Bar {
-  const [lead, goal] = [leadOf(row), (row.goal ?? 1) ** (row.better === 'more' ? 1 : -1)]
-  return { label: row.what, lead, goal, isMet: lead >= goal }
+/** Every figure, with a line per workload and system. */
+export function detailTable(rows: readonly WorkloadResult[]): string {
+  const header = [
+    'row',
+    'system',
+    'records/s',
+    'MB/s',
+    'p50, ms',
+    'p99, ms',
+    'p99.9, ms',
+    'cores',
+    'RSS, MiB',
+    'machine CPU',
+    'failed / missing',
+    'rounds',
+    'warm-up, s',
+  ]
+  const warmUpText = ({ seconds, capped }: WarmUp): string => `${Math.round(seconds)}${capped ? ' (limit)' : ''}`
+  const lines = rows.flatMap((row) =>
+    measurementsOf(row).map(({ system, rounds, initialWarmUp, warmUp }) => {
+      const cell = (key: keyof Sample, format = (values: number[]) => digits(median(values))): string =>
+        rounds[0]?.[key] === undefined ? '-' : format(valuesOf(rounds, key))
+      return [
+        row.workload.name,
+        system,
+        cell('recordsPerSecond'),
+        cell('megabytesPerSecond', spread),
+        cell('p50Ms'),
+        cell('p99Ms', spread),
+        cell('p999Ms', spread),
+        cell('cores') + (medianOf(rounds, 'compilerCores') >= 0.01 ? ` (JIT ${cell('compilerCores')})` : ''),
+        cell('rssMegabytes'),
+        `${Math.round(medianOf(rounds, 'machineUtilization') * 100)} %`,
+        `${totalOf(rounds, 'failures')} / ${totalOf(rounds, 'missing')}`,
+        `${rounds.length} × ${medianOf(rounds, 'seconds').toFixed(1)} s`,
+        [initialWarmUp, warmUp]
+          .filter((one) => one !== undefined)
+          .map(warmUpText)
+          .join(' + '),
+      ]
+    }),
+  )
+  return table(header, lines)
+}
+
+function parameterTable(rows: readonly WorkloadResult[]): string {
+  const lines = rows.map((row) => {
+    const {
+      name,
+      partitions,
+      replicationFactor,
+      producers,
+      groups,
+      rate,
+      recordBytes,
+      batchBytes,
+      lingerMs,
+      backlogRecords,
+      topicConfig = {},
+    } = row.workload
+    const details = [
+      ...Object.entries(topicConfig).map(settingText),
+      ...(backlogRecords > 0 ? [`${grouped(backlogRecords)} records written first`] : []),
+      ...measurementsOf(row)
+        .filter(({ deletedSegments }) => deletedSegments > 0)
+        .map(({ system, deletedSegments }) => `${system} deleted ${deletedSegments} segments`),
+    ]
+    return [
+      name,
+      rate === 0 ? 'unlimited' : grouped(rate),
+      ...[partitions, replicationFactor, producers, groups, recordBytes, batchBytes, lingerMs].map(grouped),
+      `${digits(row.flushFloor.p50Ms)} / ${digits(row.flushFloor.p99Ms)}`,
+      `${row.day}, ${row.commit}`,
+      details.join(', '),
+    ]
+  })
+  return table(
+    [
+      'row',
+      'offered records/s',
+      'partitions',
+      'replicas',
+      'producers',
+      'groups',
+      'record, bytes',
+      'batch limit, bytes',
+      'linger, ms',
+      'flush floor p50 / p99, ms',
+      'measured',
+      'details',
+    ],
+    lines,
+  )
+}
+
+function settingText([key, value]: [string, string]): string {
+  return `\`${key}=${value}\``
+}
+
+function targetTable(rows: readonly WorkloadResult[]): string {
+  const lines = METRICS.map((metric) => {
+    const { title, better, target } = metric
+    const misses = rows.flatMap((row) => {
+      const ratio = compare(row, metric)?.ratio
+      if (ratio === undefined || (better === 'higher' ? ratio >= target : ratio <= target)) return []
+      return [`${row.workload.title} (${ratioText(ratio)})`]
+    })
+    return [title, `${better === 'higher' ? 'at least' : 'at most'} ${target}`, misses.join('; ') || 'none']
+  })
+  return table(['metric', 'target ratio to Kafka', 'workloads that miss it'], lines)
+}
+
+function performancePage(rows: readonly WorkloadResult[]): string {
+  const floor = (key: keyof WorkloadResult['flushFloor']): string =>
+    digits(median(rows.map(({ flushFloor }) => flushFloor[key])))
+  const rounds = rows.flatMap(measurementsOf).map((measurement) => measurement.rounds)
+  return `# Performance: throughput, latency and memory
+
+${overview(rows, 'performance.svg')}
+
+[The full results](../bench/results.md#workloads) add p50, p99.9, achieved rates, failures, warm-up times and the parameters of each row. To plan a cluster, see [sizing](sizing.md).
+
+## Targets
+
+${targetTable(rows)}
+
+## Method
+
+- **Load.** Unless a row's parameters differ, four producers send 5,000 records of 1 KiB per second to 100 partitions, and one group consumes them.
+  The producers follow Java's defaults: \`acks=all\`, idempotence, batches of 16 KiB, a linger time of 5 ms and no compression. The peak rows have no rate limit and no consumer.
+- **Latency** is end to end, from the time at which a record was due, so a stall cannot hide by slowing the producer. A record that has not arrived 5 s after its round
+  is reported as missing, and enters the percentiles with its age at that time.
+- **Rounds.** A figure is the median of consecutive rounds, typically ${median(rounds.map(({ length }) => length))} of ${Math.round(medianOf(rounds.flat(), 'seconds'))} s. Short rounds can miss rare pauses, including the kernel's delayed writeback of Kafka's data.
+- **Warm-up.** Each workload runs until CPU per record, p50 and p99 stop improving and the JVM's compiler is nearly idle. Where a time limit ended the warm-up first,
+  the row says so, and that system may do better after a longer one.
+- **Saturation.** A row is labelled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
+- **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
+  One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
+- **CPU and memory** are those of the broker processes. They exclude the page cache and the kernel's writeback threads, which do most of Kafka's disk writes.
+  One process per system serves all single-broker rows of a run, so its resident memory includes what earlier rows allocated.
+- **Isolation.** After each measurement, the topic's files are deleted and all dirty pages are written before the other system gets any load.
+- **Backlog.** In each round, the backlog is evicted from the page cache and an additional consumer reads it. Throughput and CPU per record refer to the drained records, latency to the live ones.
+- **Retention.** Small segments make the limit reachable in seconds. The row fails unless segment files disappear during its rounds.
+- **Settings.** Kafka has the heap (1 GiB) and garbage collector flags of its start script. Apart from listeners and replication factors, both systems depart from their defaults only in
+  ${Object.entries(CLEANUP_SETTINGS).map(settingText).join(', ')} (so that deletion happens within a run),
+  \`group.initial.rebalance.delay.ms=0\` and three partitions per internal topic (so that groups start quickly), and \`min.insync.replicas=2\` with three nodes.
+
+## Repeat it
+
+You need Linux, Java 17, Maven, Go, about 40 GB of free disk space and an otherwise idle machine. This command measures all rows and rewrites this page:
+
+\`\`\`
+npm run bench
+\`\`\`
+
+[The benchmark's README](../bench/README.md) lists its options. [More results](../bench/results.md) cover start-up, failover, clients, Streams, transactions and tiered storage.
+`
 }

@@ -1,0 +1,130 @@
+/** The nodes of one system. They stay up, and warm, from one workload to the next. */
+import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { rootDir } from '../../interop/harness/cache.ts'
+import { until } from '../../interop/harness/process.ts'
+import { type LocalNode, localNodes, type Program } from '../../interop/harness/targets/local-nodes.ts'
+import { freePort } from '../../tools/free-port.mjs'
+import type { Workload } from './catalog.ts'
+import { flushDirtyPages } from './disk.ts'
+
+export const TIMEOUT_MS = 120_000
+export const RETENTION_CHECK_MS = 5000
+
+/** With the defaults, retention runs every five minutes, and a deleted topic occupies the disk for another minute. */
+export const CLEANUP_SETTINGS: Readonly<Record<string, string>> = {
+  'log.retention.check.interval.ms': String(RETENTION_CHECK_MS),
+  'log.initial.task.delay.ms': '1000',
+  'log.segment.delete.delay.ms': '500',
+}
+
+const CERTIFICATES = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
+export const CA_FILE: string = join(CERTIFICATES, 'ca.pem')
+
+export class Cluster {
+  readonly dir: string
+  readonly nodes: LocalNode[] = []
+  readonly tlsAddresses: string[] = []
+  #profileDir: string | undefined
+
+  constructor(parentDir: string) {
+    this.dir = mkdtempSync(join(parentDir, 'cluster-'))
+  }
+
+  /** Each node is a broker and a controller. `profileDir` enables `startProfile`, for Ottla only. */
+  async start(program: Program, size: number, profileDir?: string): Promise<void> {
+    this.#profileDir = profileDir
+    const places = Array.from({ length: size }, () => ({ host: '127.0.0.1', namespace: null }))
+    const settings = {
+      ...CLEANUP_SETTINGS,
+      'default.replication.factor': String(size),
+      'offsets.topic.replication.factor': String(size),
+      'min.insync.replicas': String(Math.min(size, 2)),
+      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.location': join(CERTIFICATES, 'node.pem'),
+    }
+    this.nodes.push(...(await localNodes(this.dir, { program, places, settings })))
+    for (const { properties } of this.nodes) {
+      const address = `127.0.0.1:${await freePort()}`
+      writeFileSync(properties, readFileSync(properties, 'utf8').replace(/^listeners=.*/m, `$&,SSL://${address}`))
+      this.tlsAddresses.push(address)
+    }
+    const flags = profileDir === undefined ? [] : ['--import', import.meta.resolve('./profiler.mjs')]
+    await Promise.all(this.nodes.map((node) => node.start({ ...program, start: [...flags, ...program.start] })))
+  }
+
+  /** Profiles every node until disposal. Returns null if profiling is disabled. */
+  startProfile(name: string): AsyncDisposable | null {
+    const dir = this.#profileDir
+    if (dir === undefined) return null
+    const toggle = (): void => this.nodes.forEach(({ pid }) => process.kill(pid, 'SIGUSR2'))
+    toggle()
+    return {
+      [Symbol.asyncDispose]: async () => {
+        toggle()
+        for (const { id, properties } of this.nodes) {
+          const file = `${properties}.cpuprofile`
+          await until('the profile is written', TIMEOUT_MS, () => existsSync(file) || undefined)
+          copyFileSync(file, join(dir, `${name}.${id}.cpuprofile`))
+          rmSync(file)
+        }
+      },
+    }
+  }
+
+  get addresses(): string[] {
+    return this.nodes.map(({ address }) => address)
+  }
+
+  sum(measure: (node: LocalNode) => number): number {
+    return this.nodes.reduce((sum, node) => sum + measure(node), 0)
+  }
+
+  /** Resolves when all partitions respond. Disposal leaves neither files nor dirty pages to the next measurement. */
+  async createTopic({ name, partitions, topicConfig = {} }: Workload): Promise<AsyncDisposable> {
+    await using kafka = this.client()
+    await kafka.admin().topics.create({ name, partitions, configs: topicConfig })
+    await kafka.admin().offsets.list(name, 'end')
+    return { [Symbol.asyncDispose]: () => this.#deleteTopic(name) }
+  }
+
+  /** The paths of a topic's segments, including those that were renamed for deletion but still exist. */
+  segmentFiles(topic: string): string[] {
+    return this.#partitionDirs(topic).flatMap((dir) =>
+      readdirSync(dir)
+        .map((name) => join(dir, name.replace(/\.deleted$/, '')))
+        .filter((file) => file.endsWith('.log')),
+    )
+  }
+
+  client(): Kafka {
+    const timeouts = { callTimeoutMs: TIMEOUT_MS, missingTopicTimeoutMs: TIMEOUT_MS }
+    return new Kafka({ brokers: this.addresses, logger: 'error', ...timeouts })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.kill()))
+    rmSync(this.dir, { recursive: true, force: true })
+  }
+
+  async #deleteTopic(topic: string): Promise<void> {
+    await using kafka = this.client()
+    await kafka.admin().topics.delete(topic)
+    await until(
+      `the files of ${topic} are deleted`,
+      TIMEOUT_MS,
+      () => this.#partitionDirs(topic).length === 0 || undefined,
+    )
+    flushDirtyPages(this.dir)
+  }
+
+  #partitionDirs(topic: string): string[] {
+    return this.nodes.flatMap(({ logDir }) =>
+      readdirSync(logDir)
+        .filter((name) => name.startsWith(`${topic}-`))
+        .map((name) => join(logDir, name)),
+    )
+  }
+}

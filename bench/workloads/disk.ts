@@ -1,0 +1,53 @@
+/** Measures the disk, and controls what the page cache holds. */
+import { execFileSync } from 'node:child_process'
+import { closeSync, fdatasyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
+import { median } from '../report.ts'
+import type { FlushFloor } from './results.ts'
+
+const PROBE_MS = 500
+const MIN_FREE_GB = 10
+const BULK_BYTES = 8 * 2 ** 20
+
+export function measureFlushFloor(dir: string): FlushFloor {
+  const [small, bulk] = [timeFlushedAppends(dir, 4096), timeFlushedAppends(dir, BULK_BYTES)]
+  return {
+    p50Ms: median(small),
+    p99Ms: small[Math.floor(small.length * 0.99)]!,
+    megabytesPerSecond: (BULK_BYTES * bulk.length) / bulk.reduce((sum, ms) => sum + ms) / 1000,
+  }
+}
+
+/** The sorted latencies, in ms, of appends that are each followed by `fdatasync`. */
+function timeFlushedAppends(dir: string, bytes: number): number[] {
+  const file = join(dir, 'flush-probe')
+  const descriptor = openSync(file, 'w')
+  const block = Buffer.alloc(bytes, 1)
+  const latencies: number[] = []
+  for (const end = performance.now() + PROBE_MS; performance.now() < end; ) {
+    const began = performance.now()
+    writeSync(descriptor, block)
+    fdatasyncSync(descriptor)
+    latencies.push(performance.now() - began)
+  }
+  closeSync(descriptor)
+  rmSync(file)
+  return latencies.sort((a, b) => a - b)
+}
+
+export function flushDirtyPages(dir: string): void {
+  execFileSync('sync', ['--file-system', dir])
+}
+
+/** Drops the clean pages of these files. Unlike `drop_caches`, it needs no privileges and affects nothing else. */
+export function evictFromPageCache(files: readonly string[]): void {
+  const script = 'for file; do dd if="$file" iflag=nocache count=0 status=none; done'
+  execFileSync('sh', ['-ec', script, 'sh', ...files])
+}
+
+export function checkFreeSpace(dir: string): void {
+  const { bavail, bsize } = statfsSync(dir)
+  if (bavail * bsize < MIN_FREE_GB * 1e9) {
+    throw new Error(`${dir} has less than ${MIN_FREE_GB} GB free: shorten the run, or set TMPDIR to a larger disk`)
+  }
+}
