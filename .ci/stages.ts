@@ -111,6 +111,7 @@ export const stages: readonly Stage[] = [
   interop('cluster/mixed-quorum', 70, { relatedTo: BROKER }),
   interop('cluster/network-faults', 70, { relatedTo: CLUSTER }),
   interop('cluster/placement', 100, { relatedTo: BROKER }),
+  interop('cluster/racks', 40, { relatedTo: BROKER }),
   interop('cluster/reassignment', 40, { relatedTo: BROKER }),
   interop('cluster/rebalance', 80, { relatedTo: [...CLIENT, ...APP] }),
   interop('cluster/rolling-migration', 130, { relatedTo: BROKER }),

@@ -28,6 +28,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/mixed-quorum': ['kafka', 'kafka-4.3.1'],
   'cluster/network-faults': [...LOAD, 'network-tools'],
   'cluster/placement': ['kafka'],
+  'cluster/racks': [],
   'cluster/reassignment': LOAD,
   'cluster/rebalance': ['kafka'],
   'cluster/rolling-migration': ['kafka', 'kafka-4.3.1', ...LOAD],

@@ -101,6 +101,7 @@ export default {
         '/docs/troubleshooting': 'Troubleshooting',
         '/docs/compatibility': 'Compatibility',
         '/docs/performance': 'Performance',
+        '/docs/sizing': 'Sizing',
       }),
       section(
         'API reference',
