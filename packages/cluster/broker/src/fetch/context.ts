@@ -36,64 +36,92 @@ export interface FetchContext {
    * changes. Then `onIdleEnd` gets the monotonic time of the session's latest request.
    */
   caughtUp(index: number, outcome: PartitionOutcome, onIdleEnd?: (lastFetchMs: number) => void): void
+  /** Call this at most once, and cancel the result when the request ends, with or without a response. */
   park(delayMs: number, waiter: Waiter): Parked
   /** Selects the partitions of the response. Fails if another request has used the session in the meantime. */
   complete(outcomes: readonly PartitionOutcome[], now: number): FetchResult
   /** Replaces `complete` for a client above its quota. Its next request finds the same news. */
   throttle(): FetchResult
-  /** Call this when the request ends, with or without a response. */
-  close(): void
 }
 
 interface RequestedPartition {
   readonly target: FetchTarget
   /** Null until the partition is idle, or the response is built. */
   outcome: PartitionOutcome | null
+  key: FetchKey | null
+  /** Null until the request parks. */
+  entry: WatchlistEntry<FetchKey, RequestedPartition> | null
 }
 
 /** Returns the id of the new session, or 0 for none. */
 type CreateSession = (partitions: readonly FetchedPartition[], now: number) => number
 
-/** A request that lists all its partitions, and gets all of them in the response. */
+/**
+ * A request that lists all its partitions, and gets all of them in the response. On a busy topic the first read usually
+ * completes it, so it fills its watchlist only when it has to wait.
+ */
 export class FullFetchContext implements FetchContext {
   readonly #partitions: readonly RequestedPartition[]
-  readonly #watchlist: Watchlist<FetchKey, RequestedPartition>
+  readonly #waiters: Waiters<FetchKey>
+  readonly #wakeCountAtStart: number
   readonly #createSession: CreateSession
-  #reading: readonly WatchlistEntry<FetchKey, RequestedPartition>[] = []
+  #watchlist: Watchlist<FetchKey, RequestedPartition> | null = null
+  #reading: readonly RequestedPartition[]
 
   constructor(targets: readonly FetchTarget[], waiters: Waiters<FetchKey>, createSession: CreateSession = () => 0) {
-    this.#partitions = targets.map((target) => ({ target, outcome: null }))
-    this.#watchlist = new Watchlist(waiters)
+    this.#partitions = targets.map((target) => ({ target, outcome: null, key: null, entry: null }))
+    this.#reading = this.#partitions
+    this.#waiters = waiters
+    this.#wakeCountAtStart = waiters.wakeCount
     this.#createSession = createSession
-    for (const partition of this.#partitions) this.#watchlist.add(partition)
   }
 
   get size(): number {
-    return this.#watchlist.size
+    return this.#partitions.length
   }
 
   beginRead(): readonly FetchTarget[] {
-    this.#reading = this.#watchlist.beginRead()
-    return this.#reading.map(({ value }) => value.target)
+    if (this.#watchlist !== null) this.#reading = this.#watchlist.beginRead().map(({ value }) => value)
+    return this.#reading.map(({ target }) => target)
   }
 
   watch(index: number, key: FetchKey): void {
-    // A read from files continues after the client has disconnected.
-    if (this.size > 0) this.#watchlist.watch(this.#reading[index]!, key)
+    const partition = this.#reading[index]!
+    partition.key = key
+    this.#watchlist?.watch(partition.entry!, key)
   }
 
   caughtUp(index: number, outcome: PartitionOutcome): void {
-    const entry = this.#reading[index]!
-    entry.value.outcome = outcome
-    this.#watchlist.markIdle(entry)
+    const partition = this.#reading[index]!
+    partition.outcome = outcome
+    this.#watchlist?.markIdle(partition.entry!)
   }
 
   park(delayMs: number, waiter: Waiter): Parked {
-    return this.#watchlist.park(delayMs, waiter)
+    const watchlist = new Watchlist<FetchKey, RequestedPartition>(this.#waiters)
+    this.#watchlist = watchlist
+    // Nothing was subscribed during the first read. If that waited for files, any partition may have changed.
+    const mustReadAgain = this.#waiters.wakeCount !== this.#wakeCountAtStart
+    for (const partition of this.#partitions) {
+      const entry = watchlist.add(partition)
+      partition.entry = entry
+      if (partition.key !== null) watchlist.watch(entry, partition.key)
+      if (mustReadAgain) watchlist.markPending(entry)
+      else if (partition.outcome !== null) watchlist.markIdle(entry)
+    }
+    const parked = watchlist.park(delayMs, waiter)
+    return {
+      cancel: () => {
+        parked.cancel()
+        watchlist.clear()
+        // A read from files may still be running, and must not subscribe again.
+        this.#watchlist = null
+      },
+    }
   }
 
   complete(outcomes: readonly PartitionOutcome[], now: number): FetchResult {
-    for (let index = 0; index < outcomes.length; index++) this.#reading[index]!.value.outcome = outcomes[index]!
+    for (let index = 0; index < outcomes.length; index++) this.#reading[index]!.outcome = outcomes[index]!
     // Every partition was either idle or part of this read, so each has an outcome.
     const partitions = this.#partitions as readonly FetchedPartition[]
     return { errorCode: ErrorCode.NONE, sessionId: this.#createSession(partitions, now), partitions }
@@ -101,9 +129,5 @@ export class FullFetchContext implements FetchContext {
 
   throttle(): FetchResult {
     return { errorCode: ErrorCode.NONE, sessionId: 0, partitions: [] }
-  }
-
-  close(): void {
-    this.#watchlist.clear()
   }
 }

@@ -132,7 +132,7 @@ describe("an idle partition in a consumer's session", () => {
     expect(consumer.offsets).toEqual([2, 1, 1])
   })
 
-  it('does not miss a record that arrives while another partition is read from a file', async () => {
+  it.each([true, false])('does not miss a record that arrives during a file read (session: %s)', async (hasSession) => {
     const { node, consumer } = await idleConsumer(2)
     await append(node, 'orders', batch(['b']), 1)
     const log = partitionOf(node, 'orders', 1).log!
@@ -142,8 +142,9 @@ describe("an idle partition in a consumer's session", () => {
       return new Promise((resolve) => node.clock.schedule(100, () => resolve(read(...args))))
     })
     consumer.seek(0, 1)
-    await consumer.drain()
-    expect(consumer.offsets).toEqual([2, 1])
+    const both = { minBytes: 2 * batch(['b']).length }
+    const response = await (hasSession ? consumer.poll(both) : consumer.peek(both))
+    expect(response).toMatchObject([{ highWatermark: 2 }, { highWatermark: 1 }])
   })
 
   it('is unsubscribed when it is forgotten, and when its session is evicted or closed', async () => {
@@ -203,6 +204,15 @@ describe('an idle partition in a share session', () => {
     await change(node)
     const [, { responses }] = await member.fetch({ topics: [] })
     expect(responses).toMatchObject([{ partitions: [{ errorCode }] }])
+  })
+
+  it('returns a transaction when it commits', async () => {
+    const node = await startShareGroup({ 'share.isolation.level': 'read_committed' })
+    const member = new Member(node, 'a')
+    await append(node, 'orders', transactional(7))
+    await member.subscribe()
+    node.clock.schedule(100, () => commit(node, 7))
+    expect((await member.fetch({ topics: [] }))[0]).toMatch(/^0-/)
   })
 
   it('gets its turn under maxRecords while others have a backlog', async () => {

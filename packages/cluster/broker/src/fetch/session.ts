@@ -18,6 +18,7 @@ import {
   FullFetchContext,
 } from './context.ts'
 import type { FetchTarget, PartitionOutcome } from './read.ts'
+import { TopicPartitionMap } from './topic-partition-map.ts'
 import type { Parked, Waiter, Waiters } from './waiters.ts'
 import { Watchlist, type WatchlistEntry } from './watchlist.ts'
 
@@ -43,7 +44,7 @@ class FetchSession {
   /** True for sessions of followers. They are kept longer than those of consumers. */
   readonly privileged: boolean
   readonly principal: string
-  readonly partitions = new Map<string, WatchlistEntry<FetchKey, CachedPartition>>()
+  readonly partitions = new TopicPartitionMap<WatchlistEntry<FetchKey, CachedPartition>>()
   readonly watchlist: Watchlist<FetchKey, CachedPartition>
   epoch = 1
   lastUsedMs: number
@@ -61,11 +62,11 @@ class FetchSession {
 
   /** Adds or updates a partition. The next read includes it. */
   set(target: FetchTarget): CachedPartition {
-    const key = keyOf(this.usesTopicIds, target)
-    let entry = this.partitions.get(key)
+    const topic = this.#topicKey(target)
+    let entry = this.partitions.get(topic, target.partition)
     if (entry === undefined) {
       entry = this.watchlist.add({ target, highWatermark: -1, logStartOffset: -1 })
-      this.partitions.set(key, entry)
+      this.partitions.set(topic, target.partition, entry)
     } else {
       entry.value.target = target.topic === null ? { ...target, topic: entry.value.target.topic } : target
       this.watchlist.markPending(entry)
@@ -75,13 +76,15 @@ class FetchSession {
 
   update({ targets, forgotten, assumptions }: SessionRequest): void {
     for (const target of targets) this.set(target)
-    for (const partition of forgotten) {
-      const key = keyOf(this.usesTopicIds, partition)
-      const entry = this.partitions.get(key)
+    for (const gone of forgotten) {
+      const entry = this.partitions.delete(this.#topicKey(gone), gone.partition)
       if (entry !== undefined) this.watchlist.delete(entry)
-      this.partitions.delete(key)
     }
     this.watchlist.assume(assumptions)
+  }
+
+  #topicKey({ topicId, topic }: Pick<FetchTarget, 'topicId' | 'topic'>): string {
+    return this.usesTopicIds ? topicId : topic!
   }
 }
 
@@ -158,9 +161,6 @@ class IncrementalFetchContext implements FetchContext {
   throttle(): FetchResult {
     return this.complete([])
   }
-
-  /** The subscriptions belong to the session, which outlives the request. */
-  close(): void {}
 
   /** False once a newer request has arrived, or the session was evicted or closed. */
   #ownsSession(): boolean {
@@ -323,10 +323,6 @@ function remember(cached: CachedPartition, outcome: PartitionOutcome): void {
   const isIgnored = outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice
   cached.highWatermark = isIgnored ? -1 : outcome.highWatermark
   cached.logStartOffset = outcome.logStartOffset
-}
-
-function keyOf(byId: boolean, target: { topicId: Uuid; topic: string | null; partition: number }): string {
-  return `${byId ? target.topicId : target.topic}/${target.partition}`
 }
 
 /** The epoch after 2^31-1 is 1, because 0 and -1 have special meanings. */

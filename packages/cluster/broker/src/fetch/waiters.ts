@@ -33,6 +33,7 @@ export class Waiters<K> {
   #woken: Entry<K>[] = []
   #scheduled = false
   #size = 0
+  #wakeCount = 0
 
   constructor(clock: Clock, metrics: Metrics, operation: string) {
     this.#clock = clock
@@ -45,6 +46,11 @@ export class Waiters<K> {
 
   get size(): number {
     return this.#size
+  }
+
+  /** While this number stays the same, no key has changed. */
+  get wakeCount(): number {
+    return this.#wakeCount
   }
 
   get subscriptionCount(): number {
@@ -84,6 +90,7 @@ export class Waiters<K> {
    * all changes of one turn share a response.
    */
   wake(key: WaitKey<K>): void {
+    this.#wakeCount++
     const subscribers = this.#subscribers.get(key)
     if (subscribers !== undefined) {
       this.#subscribers.delete(key)

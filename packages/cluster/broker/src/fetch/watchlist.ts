@@ -37,7 +37,7 @@ export class Watchlist<K, V> {
   readonly #pending = new Set<WatchlistEntry<K, V>>()
   #assumptions: readonly unknown[] = []
   #nextPosition = 0
-  #changedSinceRead = true
+  #changedSinceRead = false
 
   constructor(waiters: Waiters<K>) {
     this.#waiters = waiters
@@ -105,7 +105,7 @@ export class Watchlist<K, V> {
 
   markPending(entry: WatchlistEntry<K, V>): void {
     if (!this.#entries.has(entry)) return
-    this.#unwatch(entry)
+    this.#endIdle(entry)
     this.#pending.add(entry)
     this.#wake()
   }
@@ -129,10 +129,13 @@ export class Watchlist<K, V> {
   }
 
   #unwatch(entry: WatchlistEntry<K, V>): void {
-    const { subscribedTo, onIdleEnd } = entry
+    if (entry.subscribedTo !== null) this.#waiters.unsubscribe(entry.subscribedTo, entry)
     entry.subscribedTo = null
+    this.#endIdle(entry)
+  }
+
+  #endIdle(entry: WatchlistEntry<K, V>): void {
+    entry.onIdleEnd?.()
     entry.onIdleEnd = null
-    if (subscribedTo !== null) this.#waiters.unsubscribe(subscribedTo, entry)
-    onIdleEnd?.()
   }
 }

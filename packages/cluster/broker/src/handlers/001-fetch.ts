@@ -48,6 +48,7 @@ import {
   readPartitions,
 } from '../fetch/read.ts'
 import { ReadableTopics } from '../fetch/readable-topics.ts'
+import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import { FetchWait, type FetchWork } from '../fetch/wait.ts'
 import type { Parked, Waiter } from '../fetch/waiters.ts'
 import { type Answered, type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
@@ -96,23 +97,13 @@ function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {
     if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return failedWhole(request, call.apiVersion, errorCode)
     return createFetchResponse({ errorCode })
   }
-  let response: Answered<FetchResponse> | undefined
-  try {
-    response = serve(request, call, context)
-    return response instanceof Promise ? response.finally(() => context.close()) : response
-  } finally {
-    if (!(response instanceof Promise)) context.close()
-  }
-}
-
-function serve(request: FetchRequest, call: Call, context: FetchContext): Answered<FetchResponse> {
   const operation = new FetchOperation(request, call, context)
   if (!isIsolationLevel(request.isolationLevel) && operation.hasExistingPartition()) {
     return failedWhole(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
   }
   const wait = new FetchWait(operation)
   const response = wait.run()
-  return response instanceof Promise ? whileConnected(call.connection, response, () => wait.cancel()) : response
+  return response instanceof Promise ? whileConnected(connection, response, () => wait.cancel()) : response
 }
 
 /** Everything that can change the outcome for an idle partition, although the partition itself has not changed. */
@@ -194,16 +185,14 @@ function followedBy(replicaId: number, { topic, topicId, partition }: FetchTarge
 function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTarget[] {
   const { topics } = broker.metadata.image
   const targets: FetchTarget[] = []
-  const placesOf = new Map<string, Map<number, number>>()
+  const places = new TopicPartitionMap<number>()
   for (const { topic, topicId, partitions } of request.topics) {
     const byId = apiVersion >= BY_ID
     const name = byId ? (topics.topicById(topicId)?.name ?? null) : topic
     const key = byId ? topicId : topic
-    let places = placesOf.get(key)
-    if (places === undefined) placesOf.set(key, (places = new Map<number, number>()))
     for (const partition of partitions) {
-      const place = places.get(partition.partition) ?? targets.length
-      places.set(partition.partition, place)
+      const place = places.get(key, partition.partition) ?? targets.length
+      places.set(key, partition.partition, place)
       targets[place] = {
         topicId: byId ? topicId : ZERO_UUID,
         topic: name,

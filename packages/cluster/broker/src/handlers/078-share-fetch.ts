@@ -29,6 +29,7 @@ import {
   type ShareFetchResponsePartitionData,
   ShareFetchResponseType,
 } from '@ottla/protocol'
+import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import { FetchWait } from '../fetch/wait.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { type Acknowledged, acknowledgeAll } from '../share/acknowledging.ts'
@@ -114,12 +115,10 @@ function responseOf(
   const { lockDurationMs } = call.broker.shares.partitions.settingsOf(groupId)
   const response = createShareFetchResponse({ acquisitionLockTimeoutMs: lockDurationMs })
   const leaders = new CurrentLeaders(call)
-  const topics = new Map<string, Map<number, ShareFetchResponsePartitionData>>()
+  const results = new TopicPartitionMap<ShareFetchResponsePartitionData>()
   const dataOf = (topicId: string, partitionIndex: number): ShareFetchResponsePartitionData => {
-    let partitions = topics.get(topicId)
-    if (partitions === undefined) topics.set(topicId, (partitions = new Map<number, ShareFetchResponsePartitionData>()))
-    const data = partitions.get(partitionIndex) ?? createShareFetchResponsePartitionData({ partitionIndex })
-    partitions.set(partitionIndex, data)
+    const data = results.get(topicId, partitionIndex) ?? createShareFetchResponsePartitionData({ partitionIndex })
+    results.set(topicId, partitionIndex, data)
     return data
   }
   for (const { topicId, partition, errorCode, records: bytes, acquired } of records) {
@@ -143,9 +142,9 @@ function responseOf(
     data.acknowledgeErrorCode = errorCode
     data.acknowledgeErrorMessage = messageOf(errorCode)
   }
-  response.responses = Array.from(topics, ([topicId, partitions]) =>
-    createShareFetchResponseShareFetchableTopicResponse({ topicId, partitions: [...partitions.values()] }),
-  )
+  response.responses = results
+    .byTopic()
+    .map(([topicId, partitions]) => createShareFetchResponseShareFetchableTopicResponse({ topicId, partitions }))
   // The records belong to this member already, so it gets them even above its quota. But it has to wait before it gets
   // more.
   const chunks = records.flatMap((one) => one.records)

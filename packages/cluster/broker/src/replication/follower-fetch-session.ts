@@ -10,6 +10,7 @@ import {
   type FetchRequest,
 } from '@ottla/protocol'
 import { INITIAL_EPOCH, nextEpoch } from '../fetch/session.ts'
+import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 
 /** The fields of a partition in a fetch request. */
 export interface WantedPartition {
@@ -26,10 +27,10 @@ type SessionPart = Pick<FetchRequest, 'sessionId' | 'sessionEpoch' | 'topics' | 
 export class FollowerFetchSession<P extends WantedPartition> {
   #id = 0
   #epoch = INITIAL_EPOCH
-  readonly #partitions = new Map<string, P>()
+  readonly #partitions = new TopicPartitionMap<P>()
   /** The differences from the previous request. No partition is in both. */
-  readonly #changed = new Map<string, P>()
-  readonly #forgotten = new Map<string, P>()
+  readonly #changed = new TopicPartitionMap<P>()
+  readonly #forgotten = new TopicPartitionMap<P>()
   readonly #partitionMaxBytes: number
 
   constructor(partitionMaxBytes: number) {
@@ -41,34 +42,34 @@ export class FollowerFetchSession<P extends WantedPartition> {
   }
 
   get(topicId: Uuid, partition: number): P | undefined {
-    return this.#partitions.get(keyOf(topicId, partition))
+    return this.#partitions.get(topicId, partition)
   }
 
   set(wanted: P): void {
-    const key = keyOf(wanted.topicId, wanted.partition)
-    if (!isSame(this.#partitions.get(key), wanted)) this.#changed.set(key, wanted)
-    this.#partitions.set(key, wanted)
-    this.#forgotten.delete(key)
+    const { topicId, partition } = wanted
+    if (!isSame(this.#partitions.get(topicId, partition), wanted)) this.#changed.set(topicId, partition, wanted)
+    this.#partitions.set(topicId, partition, wanted)
+    this.#forgotten.delete(topicId, partition)
   }
 
   delete(wanted: P): void {
-    const key = keyOf(wanted.topicId, wanted.partition)
-    this.#partitions.delete(key)
-    this.#changed.delete(key)
-    this.#forgotten.set(key, wanted)
+    const { topicId, partition } = wanted
+    this.#partitions.delete(topicId, partition)
+    this.#changed.delete(topicId, partition)
+    this.#forgotten.set(topicId, partition, wanted)
   }
 
   /** Builds the next request. */
   request(): SessionPart {
     const isFull = this.#epoch === INITIAL_EPOCH
-    const changed = [...(isFull ? this.#partitions : this.#changed).values()]
-    const gone = isFull ? [] : [...this.#forgotten.values()]
+    const changed = (isFull ? this.#partitions : this.#changed).byTopic()
+    const gone = isFull ? [] : this.#forgotten.byTopic()
     this.#changed.clear()
     this.#forgotten.clear()
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
-      topics: [...Map.groupBy(changed, ({ topicId }) => topicId)].map(([topicId, partitions]) =>
+      topics: changed.map(([topicId, partitions]) =>
         createFetchRequestFetchTopic({
           topicId,
           partitions: partitions.map((partition) =>
@@ -83,7 +84,7 @@ export class FollowerFetchSession<P extends WantedPartition> {
           ),
         }),
       ),
-      forgottenTopicsData: [...Map.groupBy(gone, ({ topicId }) => topicId)].map(([topicId, partitions]) =>
+      forgottenTopicsData: gone.map(([topicId, partitions]) =>
         createFetchRequestForgottenTopic({ topicId, partitions: partitions.map(({ partition }) => partition) }),
       ),
     }
@@ -104,10 +105,6 @@ export class FollowerFetchSession<P extends WantedPartition> {
   reset(): void {
     this.#epoch = INITIAL_EPOCH
   }
-}
-
-function keyOf(topicId: Uuid, partition: number): string {
-  return `${topicId}/${partition}`
 }
 
 function isSame(known: WantedPartition | undefined, wanted: WantedPartition): boolean {

@@ -26,6 +26,7 @@ import {
   createListOffsetsRequest,
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
+  EMPTY_BYTES,
   ErrorCode,
   errorInfo,
   type FetchRequest,
@@ -273,7 +274,7 @@ export class ReplicaFetcher {
       this.#tellOf(await role.truncate(diverging), asked.followed)
       return ErrorCode.NONE
     }
-    const bytes = records === null ? Buffer.alloc(0) : inOnePiece(records)
+    const bytes = records === null ? EMPTY_BYTES : inOnePiece(records)
     this.#options.quota.copied(asked.followed.partition, this.#options.brokerId, bytes.length)
     if (role.mustStartAgainFor(bytes, logStartOffset)) await role.startAt(batchBaseOffset(bytes, 0))
     const appended = role.append(bytes, currentLeaderEpoch, highWatermark)

@@ -103,7 +103,9 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
       }
       this.#watchlist.watch(entry, shared)
       const fetchOffset = shared.nextFetchOffset()
-      if (fetchOffset === null) this.#watchlist.markIdle(entry)
+      const { lastStableOffset, highWatermark } = shared.partition.log!
+      const endOffset = this.#limits.readCommitted ? lastStableOffset : highWatermark
+      if (fetchOffset === null || fetchOffset >= endOffset) this.#watchlist.markIdle(entry)
       else ready.push({ entry, shared, fetchOffset })
     }
     const maxBytes = Math.max(1, Math.floor(this.#limits.maxBytes / Math.max(1, ready.length)))

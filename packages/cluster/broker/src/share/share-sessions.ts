@@ -4,6 +4,7 @@
  */
 import type { Metrics, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
+import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import type { Waiters } from '../fetch/waiters.ts'
 import { Watchlist, type WatchlistEntry } from '../fetch/watchlist.ts'
 import type { SharePartition } from './share-partition.ts'
@@ -24,7 +25,7 @@ export interface ShareSession {
   readonly memberId: string
   /** The epoch of the next request. */
   epoch: number
-  readonly partitions: Map<string, ShareSessionEntry>
+  readonly partitions: TopicPartitionMap<ShareSessionEntry>
   readonly watchlist: Watchlist<SharePartition, SessionPartition>
 }
 
@@ -51,7 +52,7 @@ export class ShareSessions {
       groupId,
       memberId,
       epoch: INITIAL_EPOCH + 1,
-      partitions: new Map(),
+      partitions: new TopicPartitionMap(),
       watchlist: new Watchlist(this.#waiters),
     }
     let members = this.#byGroup.get(groupId)
@@ -104,17 +105,12 @@ export function changePartitions(
   added: readonly SessionPartition[],
   removed: readonly SessionPartition[],
 ): void {
-  for (const partition of added) {
-    const key = keyOf(partition)
-    if (!partitions.has(key)) partitions.set(key, watchlist.add(partition))
+  for (const { topicId, partition } of added) {
+    if (partitions.get(topicId, partition) !== undefined) continue
+    partitions.set(topicId, partition, watchlist.add({ topicId, partition }))
   }
-  for (const key of removed.map(keyOf)) {
-    const entry = partitions.get(key)
+  for (const { topicId, partition } of removed) {
+    const entry = partitions.delete(topicId, partition)
     if (entry !== undefined) watchlist.delete(entry)
-    partitions.delete(key)
   }
-}
-
-function keyOf({ topicId, partition }: SessionPartition): string {
-  return `${topicId}/${partition}`
 }
