@@ -52,11 +52,22 @@ function maven(set: string, ...programs: string[]): void {
   })
 }
 
-function npm(folder: string): void {
+function npm(folder: string, build?: (into: string) => void): void {
   const pins = ['package.json', 'package-lock.json'].map((name) => pinned(folder, name))
   once(folder, pins, join(cacheDir, folder), (into) => {
     for (const pin of pins) cpSync(pin, join(into, basename(pin)))
     run('npm', ['ci', '--no-audit', '--no-fund', '--ignore-scripts', '--prefix', into], into)
+    build?.(into)
+  })
+}
+
+/** Confluent's JavaScript client. Compiling its librdkafka needs a C++ compiler and the headers of OpenSSL and zlib. */
+function confluentClient(): void {
+  npm('npm-confluent', (into) => {
+    // The addon must match the headers of the Node that loads it.
+    const nodeDir = join(process.execPath, '..', '..')
+    const variables = ['CKJS_LINKING=dynamic', 'npm_config_build_from_source=true', `npm_config_nodedir=${nodeDir}`]
+    run('env', [...variables, 'npm', 'rebuild', '--prefix', into, '@confluentinc/kafka-javascript'], into)
   })
 }
 
@@ -157,6 +168,7 @@ const INSTALLERS = {
   apicurio: (): void => maven('apicurio', 'Apicurio'),
   npm: (): void => npm('npm'),
   'npm-asyncapi': (): void => npm('npm-asyncapi'),
+  'npm-confluent': (): void => confluentClient(),
   'npm-frameworks': (): void => npm('npm-frameworks'),
   'npm-ksqldb': (): void => npm('npm-ksqldb'),
   'npm-mcp': (): void => npm('npm-mcp'),
