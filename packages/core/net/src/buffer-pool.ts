@@ -7,16 +7,18 @@ import { assert } from '@ottla/base'
 export class BufferPool {
   readonly #free = new Map<number, Buffer[]>()
   readonly #maxFreeBytes: number
+  readonly #minBufferBytes: number
   #freeBytes = 0
   #lentBytes = 0
 
-  constructor(options: { readonly maxFreeBytes?: number } = {}) {
+  constructor(options: { readonly maxFreeBytes?: number; readonly minBufferBytes?: number } = {}) {
+    this.#minBufferBytes = options.minBufferBytes ?? DEFAULT_MIN_BUFFER_BYTES
     this.#maxFreeBytes = options.maxFreeBytes ?? DEFAULT_MAX_FREE_BYTES
   }
 
   /** Returns a buffer of at least `bytes` bytes with one holder. It still has its old content. */
   take(bytes: number): FrameBuffer {
-    const size = bucketOf(bytes)
+    const size = bucketOf(bytes, this.#minBufferBytes)
     const kept = this.#free.get(size)?.pop()
     if (kept !== undefined) this.#freeBytes -= size
     this.#lentBytes += size
@@ -67,10 +69,10 @@ export class BufferPool {
 }
 
 const DEFAULT_MAX_FREE_BYTES = 32 * 1024 * 1024
-const MIN_BUFFER_BYTES = 16 * 1024
+const DEFAULT_MIN_BUFFER_BYTES = 16 * 1024
 
-function bucketOf(bytes: number): number {
-  let size = MIN_BUFFER_BYTES
+function bucketOf(bytes: number, minBytes: number): number {
+  let size = minBytes
   while (size < bytes) size *= 2
   return size
 }

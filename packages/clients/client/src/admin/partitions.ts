@@ -1,6 +1,7 @@
 /** Selects the partitions for a call. */
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
+import { groupBy } from '../group-by.ts'
 import { type AdminCallOptions, many, type OneOrMany } from './partial.ts'
 
 /** A topic name selects all partitions of the topic. */
@@ -29,11 +30,5 @@ export function partitionName({ topic, partition }: TopicPartition): string {
 
 /** Groups items by topic. The topics keep the order in which they first appear. */
 export function byTopic<P extends { readonly topic: string }>(items: readonly P[]): Map<string, P[]> {
-  const topics = new Map<string, P[]>()
-  for (const item of items) {
-    const list = topics.get(item.topic)
-    if (list === undefined) topics.set(item.topic, [item])
-    else list.push(item)
-  }
-  return topics
+  return groupBy(items, ({ topic }) => topic)
 }

@@ -30,6 +30,16 @@ export class AssignedPartition {
   #bufferedBytes = 0
   /** The place of the last damaged records, and how often they were fetched. */
   #damage = { offset: -1, times: 0 }
+  #paused = false
+  #postponed = false
+  #held = false
+  #withheld = false
+
+  /**
+   * Called on changes to the position, the buffered records or the flags that suspend delivery. The fetcher relies
+   * on it, because it does not visit unchanged partitions.
+   */
+  onChange: ((partition: AssignedPartition) => void) | null = null
 
   /** The start, as long as its offset is unknown. null when the offset is known. */
   start: StartOffset | 'reset' | null
@@ -43,8 +53,10 @@ export class AssignedPartition {
    * (KIP-320).
    */
   fetchedEpoch = -1
-  /** The unanswered Fetch request with this partition. */
-  request: object | null = null
+  /** Increases whenever responses to earlier Fetch requests become obsolete for this partition. */
+  fetchGeneration = 0
+  /** The broker that was last chosen to fetch from. */
+  sourceId = -1
   /** The partition is not fetched before this time. It is a time of the monotonic clock. */
   notBefore = 0
   /** The number of errors since the last successful request. */
@@ -55,20 +67,10 @@ export class AssignedPartition {
   preferredReplica = -1
   preferredUntil = 0
 
-  paused = false
-  /** True while the next record of a retry topic must wait. */
-  postponed = false
-  /** True while a batch of this partition is being processed. To keep the order, no other batch is delivered. */
-  held = false
   /** The number of records that are being processed. */
   busy = 0
   /** Changes when the user's code gets records, has processed some, or says that it is still working. */
   activity = 0
-  /**
-   * True while no records are delivered: the partition moves to another member, the consumer stops, or the partition is
-   * new and the user's code may still call `seek`.
-   */
-  withheld = false
   /**
    * Changes after a seek, and when the partition is removed. Records that were delivered before then no longer count.
    */
@@ -104,6 +106,48 @@ export class AssignedPartition {
     this.seek(start)
   }
 
+  get paused(): boolean {
+    return this.#paused
+  }
+
+  set paused(paused: boolean) {
+    this.#paused = paused
+    this.onChange?.(this)
+  }
+
+  /** True while the next record of a retry topic must wait. */
+  get postponed(): boolean {
+    return this.#postponed
+  }
+
+  set postponed(postponed: boolean) {
+    this.#postponed = postponed
+    this.onChange?.(this)
+  }
+
+  /** True while a batch of this partition is being processed. To keep the order, no other batch is delivered. */
+  get held(): boolean {
+    return this.#held
+  }
+
+  set held(held: boolean) {
+    this.#held = held
+    this.onChange?.(this)
+  }
+
+  /**
+   * True while no records are delivered: the partition moves to another member, the consumer stops, or the partition is
+   * new and the user's code may still call `seek`.
+   */
+  get withheld(): boolean {
+    return this.#withheld
+  }
+
+  set withheld(withheld: boolean) {
+    this.#withheld = withheld
+    this.onChange?.(this)
+  }
+
   /** The offset of the next record for the user's code. -1 while it is unknown. */
   get position(): number {
     if (this.start !== null) return -1
@@ -124,21 +168,26 @@ export class AssignedPartition {
     return this.#chunks.length > 0 || this.#returned.length > 0
   }
 
+  get isDeliverable(): boolean {
+    return this.hasRecords && !this.#paused && !this.#postponed && !this.#held && !this.#withheld
+  }
+
   /** Continues at another place. Forgets all fetched records, and records that are being processed no longer count. */
   seek(start: StartOffset | 'reset', leaderEpoch = -1): void {
     this.version++
     this.outOfRange = -1
-    this.postponed = false
+    this.#postponed = false
     this.#returned = []
     this.start = typeof start === 'number' ? null : start
     this.processed = typeof start === 'number' ? start : -1
     this.processedEpoch = leaderEpoch
     this.#fetchFrom(typeof start === 'number' ? start : null, leaderEpoch)
+    this.onChange?.(this)
   }
 
   /** Forgets all fetched records and fetches from `offset` on, if it is known. */
   #fetchFrom(offset: number | null, leaderEpoch: number): void {
-    this.request = null
+    this.fetchGeneration++
     this.caughtUp = false
     this.#chunks = []
     this.#reading = false
@@ -166,6 +215,8 @@ export class AssignedPartition {
     this.fetchedEpoch = old ? -1 : batchLeaderEpoch(bytes, last)
     this.#chunks.push(chunk)
     this.#bufferedBytes += bytes.length
+    this.fetchGeneration++
+    this.onChange?.(this)
   }
 
   /**
@@ -173,6 +224,14 @@ export class AssignedPartition {
    * CORRUPT_MESSAGE.
    */
   read(limit: number): ConsumerRecord[] {
+    try {
+      return this.#read(limit)
+    } finally {
+      this.onChange?.(this)
+    }
+  }
+
+  #read(limit: number): ConsumerRecord[] {
     if (this.#returned.length > 0) {
       const returned = this.#returned
       this.#returned = []
@@ -200,6 +259,7 @@ export class AssignedPartition {
   /** Takes back records that were not processed, to deliver them again. */
   giveBack(records: readonly ConsumerRecord[]): void {
     this.#returned = [...records, ...this.#returned]
+    this.onChange?.(this)
   }
 
   /** Call it when all records below `offset` are processed. */

@@ -79,6 +79,21 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return Array.from(this.#fetcher.partitions.values(), ({ topic, partition }) => ({ topic, partition }))
   }
 
+  /** @internal The assigned partitions whose position is still unknown. */
+  get unpositioned(): ReadonlySet<AssignedPartition> {
+    return this.#fetcher.unpositioned
+  }
+
+  /** @internal True if fetched records wait in a partition that is not being processed. */
+  get hasDeliverable(): boolean {
+    return this.#fetcher.hasDeliverable
+  }
+
+  /** @internal */
+  isAssigned({ topic, partition }: TopicPartition): boolean {
+    return this.#fetcher.partitions.has(keyOf(topic, partition))
+  }
+
   /**
    * The identity of this consumer in its group. `sendOffsets` of a transaction needs it. Throws a KafkaError
    * INVALID_ARGUMENT without a `groupId`.
@@ -296,7 +311,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     await this.#engine.topics(names, { create: this.#create })
     if (this.#feed.stopped) return
     addMissing('reset')
-    this.#unfollow = this.#engine.metadata.onChange(() => addMissing('earliest'))
+    this.#unfollow = this.#engine.metadata.onChange((change) => {
+      if (change === 'refresh') addMissing('earliest')
+    })
   }
 
   #needGroup(): GroupSession {

@@ -12,6 +12,7 @@ import type { RetryPolicy } from './retry.ts'
 
 /** The maximum number of records in a batch for single records. */
 export const RECORDS_AT_A_TIME = 500
+const YIELD_INTERVAL_MS = 1
 
 /**
  * Delivers fetched records, one batch of each partition at a time. `run`, loops and streams get their records from
@@ -28,6 +29,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   #waiting: (() => void)[] = []
   readonly #timers = new Set<Timer>()
   #stopped = false
+  #recordsSinceYield = 0
+  #yieldAt = 0
   onSkipped: ((partition: AssignedPartition) => void) | undefined
 
   constructor(
@@ -67,9 +70,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
    * repair.
    */
   async take(limit: number, isOver: () => boolean = never): Promise<Batch<R> | null> {
-    // Let the event loop run once. Otherwise an application that never waits would stop this process from reading its
-    // connections.
-    await new Promise<void>((resolve) => this.#clock.defer(resolve))
+    // An application that never waits would keep this process from reading its connections. But many partitions mean
+    // many small batches, and a turn of the event loop for each would cost more than its records.
+    if (this.#recordsSinceYield >= RECORDS_AT_A_TIME || this.#clock.monotonic() >= this.#yieldAt) {
+      await new Promise<void>((resolve) => this.#clock.defer(resolve))
+      this.#recordsSinceYield = 0
+      this.#yieldAt = this.#clock.monotonic() + YIELD_INTERVAL_MS
+    }
     for (;;) {
       if (this.#stopped || isOver()) return null
       this.#fetcher.throwError()
@@ -112,7 +119,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
    */
   async settle(partitions: readonly AssignedPartition[], limitMs: number): Promise<boolean> {
     for (const partition of partitions) partition.withheld = true
-    const isBusy = (): boolean => partitions.some(({ isInUse }) => isInUse)
+    const inUse = partitions.filter(({ isInUse }) => isInUse)
+    const isBusy = (): boolean => inUse.some(({ isInUse }) => isInUse)
     let late = false
     const quiet = async (): Promise<void> => {
       while (!late && isBusy()) await new Promise<void>((resolve) => this.#waiting.push(resolve))
@@ -135,6 +143,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       if (partition.position > before) this.onSkipped?.(partition)
       return null
     }
+    this.#recordsSinceYield += raw.length
     partition.held = true
     partition.activity++
     const shown = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))

@@ -8,7 +8,7 @@ import {
   type FetchRequest,
   type FetchResponse,
 } from '@ottla/protocol'
-import type { AssignedPartition } from './assigned-partition.ts'
+import { type AssignedPartition, keyOf } from './assigned-partition.ts'
 import type { FetchSettings } from './options.ts'
 
 /** A partition in a fetch request. */
@@ -16,11 +16,10 @@ export interface FetchTarget {
   readonly partition: AssignedPartition
   readonly topicId: Uuid
   readonly leaderEpoch: number
-}
-
-interface Sent extends FetchTarget {
   readonly offset: number
   readonly epoch: number
+  /** The `fetchGeneration` of the partition. */
+  readonly generation: number
 }
 
 /** The first version with topic ids instead of names. */
@@ -31,49 +30,110 @@ const LARGEST_EPOCH = 2 ** 31 - 1
 
 /**
  * A fetch session with one broker (KIP-227). The broker stores the list of partitions. So a request contains only
- * changes, and a response only partitions with news.
+ * changes, and a response only partitions with news. Building a request visits only the partitions that were passed to
+ * `set` or `delete` since the previous one.
  */
 export class FetchSession {
   readonly #settings: FetchSettings
   #id = 0
   #epoch = 0
-  #known = new Map<string, Sent>()
+  /** The partitions of the next request. Those that advanced last come last, so that a size limit starves none. */
+  readonly #wanted = new Map<string, FetchTarget>()
+  /** The partitions of the latest request, including those that the broker remembers from earlier ones. */
+  readonly #sent = new Map<string, FetchTarget>()
+  /** The keys at which `#wanted` and `#sent` may differ. */
+  readonly #changed = new Set<string>()
+  readonly #topicNames = new Map<Uuid, string>()
 
   constructor(settings: FetchSettings) {
     this.#settings = settings
   }
 
-  /** Builds the next request. With `alone`, the request does not use the session, and the broker answers it at once. */
-  request(targets: readonly FetchTarget[], maxBytes: number, alone: boolean): (version: number) => FetchRequest {
-    const wanted = new Map<string, Sent>()
-    for (const target of targets) {
-      const { partition } = target
-      wanted.set(partition.key, { ...target, offset: partition.fetchOffset, epoch: partition.fetchedEpoch })
-    }
+  get isEmpty(): boolean {
+    return this.#wanted.size === 0
+  }
+
+  /** The partitions of the latest request. */
+  get requested(): AssignedPartition[] {
+    return Array.from(this.#sent.values(), ({ partition }) => partition)
+  }
+
+  /** Limits the version of the latest request if the cluster is too old for topic ids. */
+  get versionLimit(): { readonly maxVersion?: number } {
+    return this.#topicNames.has(ZERO_UUID) ? { maxVersion: FIRST_VERSION_WITH_TOPIC_IDS - 1 } : {}
+  }
+
+  /** Adds or updates a partition, from the next request on. */
+  set(target: FetchTarget): void {
+    const { key } = target.partition
+    if (isSame(this.#wanted.get(key), target)) return
+    this.#wanted.delete(key)
+    this.#wanted.set(key, target)
+    this.#changed.add(key)
+  }
+
+  delete({ key }: AssignedPartition): void {
+    if (this.#wanted.delete(key)) this.#changed.add(key)
+  }
+
+  /** True if the latest request asks for the records that the partition needs next. */
+  covers(partition: AssignedPartition): boolean {
+    const sent = this.#sent.get(partition.key)
+    return sent?.partition === partition && sent.generation === partition.fetchGeneration
+  }
+
+  /** Finds a partition of the response. Returns null if its data is obsolete, for example after a seek. */
+  find({ topic, topicId }: FetchResponse['responses'][number], index: number): AssignedPartition | null {
+    const name = topic === '' ? this.#topicNames.get(topicId) : topic
+    const sent = name === undefined ? undefined : this.#sent.get(keyOf(name, index))
+    return sent !== undefined && sent.generation === sent.partition.fetchGeneration ? sent.partition : null
+  }
+
+  /** Builds the next request. An `immediate` one creates no session on the broker, and does not wait for records. */
+  request(maxBytes: number, immediate: boolean): (version: number) => FetchRequest {
+    const { updated, forgotten } = this.#takeChanges()
     const { fetchMaxWaitMs, fetchMinBytes, isolationLevel, clientRack } = this.#settings
-    const init = {
-      maxWaitMs: alone ? 0 : fetchMaxWaitMs,
-      minBytes: fetchMinBytes,
-      maxBytes,
-      isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
-      rackId: clientRack,
-    }
-    if (alone) {
-      return (version) =>
-        createFetchRequest({ ...init, sessionEpoch: FINAL_EPOCH, topics: this.#topics(wanted, version) })
-    }
-    const known = this.#epoch === 0 ? new Map<string, Sent>() : this.#known
-    const changed = new Map([...wanted].filter(([key, sent]) => !isSame(known.get(key), sent)))
-    const forgotten = [...known.values()].filter((sent) => wanted.get(sent.partition.key)?.topicId !== sent.topicId)
-    this.#known = wanted
-    const session = { sessionId: this.#id, sessionEpoch: this.#epoch }
+    const sessionId = this.#id
+    const sessionEpoch = immediate ? FINAL_EPOCH : this.#epoch
     return (version) =>
       createFetchRequest({
-        ...init,
-        ...session,
-        topics: this.#topics(changed, version),
+        maxWaitMs: immediate ? 0 : fetchMaxWaitMs,
+        minBytes: fetchMinBytes,
+        maxBytes,
+        isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
+        rackId: clientRack,
+        sessionId,
+        sessionEpoch,
+        topics: this.#topics(updated, version),
         forgottenTopicsData: forget(forgotten, version),
       })
+  }
+
+  /** Brings `#sent` up to date, and returns what the broker must be told. */
+  #takeChanges(): { updated: FetchTarget[]; forgotten: FetchTarget[] } {
+    let updated: FetchTarget[] = []
+    let forgotten: FetchTarget[] = []
+    for (const key of this.#changed) {
+      const wanted = this.#wanted.get(key)
+      const sent = this.#sent.get(key)
+      if (wanted === undefined) {
+        if (sent !== undefined) forgotten.push(sent)
+        this.#sent.delete(key)
+      } else if (!isSame(sent, wanted)) {
+        // The topic was recreated, or an upgrade has given it an id.
+        if (sent !== undefined && sent.topicId !== wanted.topicId) this.reset()
+        updated.push(wanted)
+        this.#sent.set(key, wanted)
+      }
+    }
+    this.#changed.clear()
+    if (this.#epoch === 0) {
+      updated = [...this.#wanted.values()]
+      forgotten = []
+      this.#topicNames.clear()
+    }
+    for (const { topicId, partition } of updated) this.#topicNames.set(topicId, partition.topic)
+    return { updated, forgotten }
   }
 
   /**
@@ -99,9 +159,9 @@ export class FetchSession {
     this.#epoch = 0
   }
 
-  #topics(sent: ReadonlyMap<string, Sent>, version: number): FetchRequest['topics'] {
+  #topics(targets: readonly FetchTarget[], version: number): FetchRequest['topics'] {
     const topics = new Map<string, FetchRequest['topics'][number]>()
-    for (const { partition, topicId, leaderEpoch, offset, epoch } of sent.values()) {
+    for (const { partition, topicId, leaderEpoch, offset, epoch } of targets) {
       let topic = topics.get(partition.topic)
       if (topic === undefined) {
         topic = createFetchRequestFetchTopic({ topic: partition.topic, topicId })
@@ -121,18 +181,16 @@ export class FetchSession {
   }
 }
 
-/** Limits the version if a topic has no id, because the cluster is too old for topic ids. */
-export function highestVersion(targets: readonly FetchTarget[]): { readonly maxVersion?: number } {
-  const allHaveIds = targets.every(({ topicId }) => topicId !== ZERO_UUID)
-  return allHaveIds ? {} : { maxVersion: FIRST_VERSION_WITH_TOPIC_IDS - 1 }
+function isSame(a: FetchTarget | undefined, b: FetchTarget): boolean {
+  return (
+    a?.partition === b.partition &&
+    a.generation === b.generation &&
+    a.topicId === b.topicId &&
+    a.leaderEpoch === b.leaderEpoch
+  )
 }
 
-function isSame(known: Sent | undefined, sent: Sent): boolean {
-  if (known === undefined || known.topicId !== sent.topicId) return false
-  return known.offset === sent.offset && known.epoch === sent.epoch && known.leaderEpoch === sent.leaderEpoch
-}
-
-function forget(sent: readonly Sent[], version: number): FetchRequest['forgottenTopicsData'] {
+function forget(sent: readonly FetchTarget[], version: number): FetchRequest['forgottenTopicsData'] {
   const topics = new Map<string, FetchRequest['forgottenTopicsData'][number]>()
   for (const { partition, topicId } of sent) {
     // If a topic was deleted and created again, there may be two topics with the same name. So use the id.

@@ -10,8 +10,8 @@ import {
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
-import { type AssignedPartition, keyOf } from './assigned-partition.ts'
-import { FetchSession, type FetchTarget, highestVersion } from './fetch-session.ts'
+import type { AssignedPartition } from './assigned-partition.ts'
+import { FetchSession, type FetchTarget } from './fetch-session.ts'
 import type { FetchSettings } from './options.ts'
 import { resolveOffsets } from './start-offsets.ts'
 
@@ -19,8 +19,10 @@ import { resolveOffsets } from './start-offsets.ts'
 interface Source {
   readonly session: FetchSession
   waiting: boolean
-  /** True while there is a second request besides the one that the broker holds. */
-  hurrying: boolean
+  /** Partitions that probably have records on the broker, but are missing from the request that it holds. */
+  readonly urgent: Map<AssignedPartition, FetchTarget>
+  /** The second request, for the urgent partitions, while it is in flight. */
+  immediate: FetchSession | null
 }
 
 /**
@@ -30,17 +32,36 @@ interface Source {
  * request for `fetchMaxWaitMs`. Meanwhile another partition may need records: after a seek, after `resume`, or because
  * its buffer has room again. This partition does not wait. A second request fetches it on another connection, and the
  * broker responds at once.
+ *
+ * A request costs in proportion to the partitions that changed. All partitions are visited only after a change of
+ * metadata, and when a backoff or the preference for a replica expires.
  */
 export class Fetcher {
   readonly #engine: Engine
   readonly #settings: FetchSettings
   readonly #partitions = new Map<string, AssignedPartition>()
   readonly #sources = new Map<number, Source>()
+  /** Partitions whose place in the next requests must be decided again. */
+  readonly #dirty = new Set<AssignedPartition>()
+  #allDirty = false
+  /** The deliverable partitions, in the order of their turns. */
+  readonly #ready = new Set<AssignedPartition>()
+  /** The head of `#ready`. A new iterator would have to skip all deleted entries again. */
+  readonly #nextReady = this.#ready.values()
+  readonly #unpositioned = new Set<AssignedPartition>()
+  /** The unpositioned partitions for the next ListOffsets request. */
+  readonly #toResolve = new Set<AssignedPartition>()
+  /** The share of each partition in `#bufferedBytes`, unless it is 0. */
+  readonly #buffered = new Map<AssignedPartition, number>()
+  #bufferedBytes = 0
+  /** A partition is fetched while it has fewer buffered bytes than this. */
+  #prefetchBytes = 0
   readonly #onChange: () => void
   #unfollow: (() => void) | null = null
   #resolving = false
   #scheduled = false
   #timer: Timer | null = null
+  #timerAt = Infinity
   #closed = false
   #error: Error | null = null
 
@@ -55,16 +76,61 @@ export class Fetcher {
     return this.#partitions
   }
 
+  /** The partitions whose position is still unknown. */
+  get unpositioned(): ReadonlySet<AssignedPartition> {
+    return this.#unpositioned
+  }
+
+  get hasDeliverable(): boolean {
+    return this.#ready.size > 0
+  }
+
   add(partition: AssignedPartition): void {
+    this.#untrack(partition.key)
     this.#partitions.set(partition.key, partition)
-    if (!this.#closed) this.#unfollow ??= this.#engine.metadata.onChange(() => this.#checkTopicIds())
+    partition.onChange = this.#track
+    this.#track(partition)
+    if (this.#closed) return
+    this.#unfollow ??= this.#engine.metadata.onChange((change) => {
+      if (change === 'refresh') this.#checkTopicIds()
+      this.#reviewAll()
+    })
     this.wake()
   }
 
   remove(partition: AssignedPartition): void {
     partition.removedAtVersion = partition.version++
-    partition.request = null
-    this.#partitions.delete(partition.key)
+    this.#untrack(partition.key)
+    // The freed memory may let other partitions continue.
+    this.wake()
+  }
+
+  readonly #track = (partition: AssignedPartition): void => {
+    this.#dirty.add(partition)
+    if (partition.isDeliverable) this.#ready.add(partition)
+    else this.#ready.delete(partition)
+    if (partition.start === null) this.#unpositioned.delete(partition)
+    else this.#unpositioned.add(partition)
+    this.#account(partition, partition.bufferedBytes)
+  }
+
+  #untrack(key: string): void {
+    const partition = this.#partitions.get(key)
+    if (partition === undefined) return
+    this.#partitions.delete(key)
+    partition.onChange = null
+    partition.fetchGeneration++
+    for (const set of [this.#ready, this.#unpositioned, this.#toResolve]) set.delete(partition)
+    this.#account(partition, 0)
+    this.#withdraw(partition)
+  }
+
+  #account(partition: AssignedPartition, bytes: number): void {
+    const before = this.#buffered.get(partition) ?? 0
+    if (bytes === before) return
+    this.#bufferedBytes += bytes - before
+    if (bytes === 0) this.#buffered.delete(partition)
+    else this.#buffered.set(partition, bytes)
   }
 
   /**
@@ -80,17 +146,15 @@ export class Fetcher {
 
   /** Returns the next partition with records that can be processed now. The partitions take turns. */
   take(): AssignedPartition | null {
-    for (const partition of this.#partitions.values()) {
-      if (partition.paused || partition.postponed || partition.held || partition.withheld || !partition.hasRecords)
-        continue
-      this.#partitions.delete(partition.key)
-      this.#partitions.set(partition.key, partition)
-      return partition
-    }
-    return null
+    // An iterator that has reported its end ignores later entries, so it must never reach the end.
+    if (this.#ready.size === 0) return null
+    const partition = this.#nextReady.next().value!
+    this.#ready.delete(partition)
+    this.#ready.add(partition)
+    return partition
   }
 
-  /** Checks all partitions at the end of this turn of the event loop, and sends the necessary requests. */
+  /** Checks the changed partitions at the end of this turn of the event loop, and sends the necessary requests. */
   wake(): void {
     if (this.#scheduled || this.#closed) return
     this.#scheduled = true
@@ -131,134 +195,153 @@ export class Fetcher {
   #run(): void {
     const now = this.#engine.world.clock.monotonic()
     const { bufferBytes, maxPartitionFetchBytes, fetchMaxBytes } = this.#settings
-    let buffered = 0
-    for (const partition of this.#partitions.values()) buffered += partition.bufferedBytes
-    const room = bufferBytes - buffered
-    const byBroker = new Map<number, FetchTarget[]>()
-    const unknown: AssignedPartition[] = []
-    let wakeAt = Infinity
-    for (const partition of this.#partitions.values()) {
-      if (partition.paused || partition.withheld || partition.request !== null) continue
-      if (partition.notBefore > now) {
-        wakeAt = Math.min(wakeAt, partition.notBefore)
-        continue
-      }
-      if (partition.start !== null) {
-        // A partition without a leader must not delay the start offsets of the others.
-        const isOffline = this.#engine.metadata.topic(partition.topic)?.partitions[partition.partition]?.leader === -1
-        if (!isOffline) unknown.push(partition)
-        else {
-          this.#retryLater(partition)
-          wakeAt = Math.min(wakeAt, partition.notBefore)
-        }
-        continue
-      }
-      // The second half of the memory is only for partitions without records. Otherwise partitions that are processed
-      // slowly could fill it.
-      const limit = room > bufferBytes / 2 ? maxPartitionFetchBytes : 1
-      if (room <= 0 || partition.bufferedBytes >= limit) continue
-      const from = this.#sourceOf(partition, now)
-      if (from === null) {
-        wakeAt = Math.min(wakeAt, partition.notBefore)
-        continue
-      }
-      const targets = byBroker.get(from.id)
-      if (targets === undefined) byBroker.set(from.id, [from.target])
-      else targets.push(from.target)
+    const room = bufferBytes - this.#bufferedBytes
+    // The second half of the memory is only for partitions without records. Otherwise partitions that are processed
+    // slowly could fill it.
+    const prefetchBytes = room > bufferBytes / 2 ? maxPartitionFetchBytes : 1
+    if (prefetchBytes !== this.#prefetchBytes) this.#markDirty(this.#buffered.keys())
+    this.#prefetchBytes = prefetchBytes
+    if (this.#allDirty) this.#markDirty(this.#partitions.values())
+    this.#allDirty = false
+    for (const partition of this.#dirty) {
+      if (this.#partitions.get(partition.key) === partition) this.#review(partition, now)
     }
-    for (const [id, targets] of byBroker) this.#fetch(id, targets, Math.min(room, fetchMaxBytes))
-    if (unknown.length > 0 && !this.#resolving) void this.#resolve(unknown)
-    this.#wakeAt(wakeAt, now)
+    this.#dirty.clear()
+    if (room > 0) for (const [id, source] of this.#sources) this.#fetch(id, source, Math.min(room, fetchMaxBytes))
+    if (this.#toResolve.size > 0 && !this.#resolving) void this.#resolve([...this.#toResolve])
   }
 
-  #wakeAt(at: number, now: number): void {
+  #markDirty(partitions: Iterable<AssignedPartition>): void {
+    for (const partition of partitions) this.#dirty.add(partition)
+  }
+
+  #reviewAll(): void {
+    this.#allDirty = true
+    this.wake()
+  }
+
+  #reviewAllAt(at: number): void {
+    if (at >= this.#timerAt || this.#closed) return
+    const { clock } = this.#engine.world
     this.#timer?.cancel()
-    this.#timer = at === Infinity ? null : this.#engine.world.clock.schedule(Math.max(0, at - now), () => this.wake())
+    this.#timerAt = at
+    this.#timer = clock.schedule(Math.max(0, at - clock.monotonic()), () => {
+      this.#timerAt = Infinity
+      this.#reviewAll()
+    })
   }
 
-  /**
-   * Returns the broker to fetch from. null if the partition has no leader. Then the metadata is refreshed, and the
-   * partition waits.
-   */
-  #sourceOf(partition: AssignedPartition, now: number): { id: number; target: FetchTarget } | null {
+  /** Decides which request the partition needs next, if any. */
+  #review(partition: AssignedPartition, now: number): void {
+    this.#toResolve.delete(partition)
+    if (partition.notBefore > now) this.#reviewAllAt(partition.notBefore)
+    const isSuspended = partition.paused || partition.withheld || partition.notBefore > now
+    if (isSuspended || partition.bufferedBytes >= this.#prefetchBytes) this.#withdraw(partition)
+    else if (partition.start === null) this.#enlist(partition, now)
+    else {
+      this.#withdraw(partition)
+      // A partition without a leader must not delay the start offsets of the others.
+      const isOffline = this.#engine.metadata.topic(partition.topic)?.partitions[partition.partition]?.leader === -1
+      if (isOffline) this.#retryLater(partition)
+      else this.#toResolve.add(partition)
+    }
+  }
+
+  /** Leaves the partition out of future requests. The response to a request in flight still counts. */
+  #withdraw(partition: AssignedPartition): void {
+    const source = this.#sources.get(partition.sourceId)
+    source?.session.delete(partition)
+    source?.urgent.delete(partition)
+  }
+
+  /** Includes the partition in the next request to its leader or preferred replica. */
+  #enlist(partition: AssignedPartition, now: number): void {
     const { metadata } = this.#engine
     const leader = metadata.leader(partition.topic, partition.partition)
     if (leader === null || !metadata.brokers.has(leader.leader)) {
       this.#retryLater(partition)
-      return null
-    }
-    const topicId = metadata.topic(partition.topic)!.id
-    const target = { partition, topicId, leaderEpoch: leader.leaderEpoch }
-    const near = partition.preferredReplica
-    if (near >= 0 && now < partition.preferredUntil && metadata.brokers.has(near)) return { id: near, target }
-    partition.preferredReplica = -1
-    return { id: leader.leader, target }
-  }
-
-  #fetch(id: number, targets: readonly FetchTarget[], maxBytes: number): void {
-    let source = this.#sources.get(id)
-    if (source === undefined) {
-      source = { session: new FetchSession(this.#settings), waiting: false, hurrying: false }
-      this.#sources.set(id, source)
-    }
-    if (!source.waiting) {
-      source.waiting = true
-      void this.#send(id, source, targets, maxBytes, false).finally(() => {
-        source.waiting = false
-        this.wake()
-      })
       return
     }
-    const hungry = targets.filter(({ partition }) => !partition.caughtUp)
-    if (hungry.length === 0 || source.hurrying) return
-    source.hurrying = true
-    void this.#send(id, source, hungry, maxBytes, true).finally(() => {
-      source.hurrying = false
-      this.wake()
-    })
+    if (now < partition.preferredUntil && metadata.brokers.has(partition.preferredReplica))
+      this.#reviewAllAt(partition.preferredUntil)
+    else partition.preferredReplica = -1
+    const source = this.#moveTo(partition, partition.preferredReplica >= 0 ? partition.preferredReplica : leader.leader)
+    if (source.immediate?.covers(partition) === true) return
+    const target = {
+      partition,
+      topicId: metadata.topic(partition.topic)!.id,
+      leaderEpoch: leader.leaderEpoch,
+      offset: partition.fetchOffset,
+      epoch: partition.fetchedEpoch,
+      generation: partition.fetchGeneration,
+    }
+    source.session.set(target)
+    if (source.waiting && !partition.caughtUp && !source.session.covers(partition)) source.urgent.set(partition, target)
   }
 
-  async #send(
-    id: number,
-    source: Source,
-    targets: readonly FetchTarget[],
-    maxBytes: number,
-    alone: boolean,
-  ): Promise<void> {
-    const request = {}
-    for (const { partition } of targets) partition.request = request
-    const names = new Map(targets.map(({ topicId, partition }) => [topicId, partition.topic]))
-    const body = source.session.request(targets, maxBytes, alone)
+  #moveTo(partition: AssignedPartition, id: number): Source {
+    if (partition.sourceId !== id) {
+      this.#withdraw(partition)
+      partition.sourceId = id
+      partition.fetchGeneration++
+    }
+    let source = this.#sources.get(id)
+    if (source === undefined) {
+      source = { session: new FetchSession(this.#settings), waiting: false, urgent: new Map(), immediate: null }
+      this.#sources.set(id, source)
+    }
+    return source
+  }
+
+  #fetch(id: number, source: Source, maxBytes: number): void {
+    if (!source.waiting && !source.session.isEmpty) {
+      source.waiting = true
+      source.urgent.clear()
+      void this.#send(id, source, source.session, maxBytes)
+    } else if (source.immediate === null && source.urgent.size > 0) {
+      source.immediate = new FetchSession(this.#settings)
+      for (const [partition, target] of source.urgent) {
+        source.immediate.set(target)
+        this.#withdraw(partition)
+      }
+      void this.#send(id, source, source.immediate, maxBytes)
+    }
+  }
+
+  async #send(id: number, source: Source, session: FetchSession, maxBytes: number): Promise<void> {
+    const immediate = session === source.immediate
+    const body = session.request(maxBytes, immediate)
     const { lane, fetchMaxWaitMs } = this.#settings
     const { requestTimeoutMs = 30_000 } = this.#engine.options
     try {
       const response = await this.#engine.attempt(FetchRequestType, body, broker(id), {
-        ...highestVersion(targets),
-        lane: alone ? this.#hurryLane : lane,
+        ...session.versionLimit,
+        lane: immediate ? this.#hurryLane : lane,
         timeoutMs: requestTimeoutMs + fetchMaxWaitMs,
         errorOf: () => ErrorCode.NONE,
       })
-      if (alone || source.session.accept(response)) this.#accept(response, names, request)
+      if (session.accept(response)) this.#accept(response, session)
     } catch (error) {
       if (this.#closed) return
-      source.session.reset()
-      this.#failed(error, targets, request)
-    } finally {
-      for (const { partition } of targets) {
-        if (partition.request !== request) continue
-        partition.request = null
-      }
+      session.reset()
+      this.#failed(error, session)
     }
+    if (immediate) {
+      source.immediate = null
+      this.#markDirty(session.requested)
+    } else source.waiting = false
+    this.wake()
   }
 
-  #failed(error: unknown, targets: readonly FetchTarget[], request: object): void {
+  #failed(error: unknown, session: FetchSession): void {
     if (!(error instanceof KafkaError) || !error.retriable) {
       this.fail(error as Error)
       return
     }
-    for (const { partition } of targets) {
-      if (partition.request === request) this.#retryLater(partition)
+    for (const partition of session.requested) {
+      if (session.covers(partition)) this.#retryLater(partition)
       partition.preferredReplica = -1
+      this.#dirty.add(partition)
     }
   }
 
@@ -272,10 +355,12 @@ export class Fetcher {
   #retryLater(partition: AssignedPartition): void {
     const delayMs = backoffMs(partition.failures++, RETRY_MS, MAX_RETRY_MS)
     partition.notBefore = this.#engine.world.clock.monotonic() + delayMs
+    this.#withdraw(partition)
+    this.#reviewAllAt(partition.notBefore)
     this.#engine.refresh([partition.topic]).catch(() => {})
   }
 
-  #accept(response: FetchResponse, names: ReadonlyMap<string, string>, request: object): void {
+  #accept(response: FetchResponse, session: FetchSession): void {
     let total = 0
     for (const topic of response.responses) {
       for (const { records } of topic.partitions) total += records?.length ?? 0
@@ -283,12 +368,11 @@ export class Fetcher {
     let news = false
     let isBound = false
     for (const topic of response.responses) {
-      const name = topic.topic === '' ? names.get(topic.topicId) : topic.topic
       for (const data of topic.partitions) {
-        const partition = name === undefined ? undefined : this.#partitions.get(keyOf(name, data.partitionIndex))
-        // Ignore the response if there was a seek, or if the partition was removed.
-        if (partition === undefined || partition.request !== request) continue
-        if (data.errorCode === ErrorCode.NONE && partition.topicId === ZERO_UUID) {
+        const partition = session.find(topic, data.partitionIndex)
+        if (partition === null) continue
+        this.#dirty.add(partition)
+        if (data.errorCode === ErrorCode.NONE && partition.topicId === ZERO_UUID && topic.topicId !== ZERO_UUID) {
           partition.topicId = topic.topicId
           isBound = true
         }
@@ -362,6 +446,7 @@ export class Fetcher {
       if (!this.#closed) this.fail(error as Error)
     } finally {
       this.#resolving = false
+      this.#markDirty(partitions)
       this.wake()
     }
   }

@@ -26,8 +26,9 @@ export async function resolveOffsets(
     atEnd.map((one) => ({ ...one, timestamp: LATEST })),
     settings.isolationLevel,
   )
+  const endOf = new Map(atEnd.map((one, i) => [one, ends[i]!]))
   for (const [i, one] of asked.entries()) {
-    const result = atEnd.includes(one) ? ends[atEnd.indexOf(one)]! : found[i]!
+    const result = endOf.get(one) ?? found[i]!
     if (one.assigned.version !== one.version) continue
     if (isFound(result)) begin(engine, one.assigned, result.offset)
     else if (!result.retriable) throw result

@@ -1,6 +1,7 @@
 import type { RequestType } from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
 import { brokerError, KafkaError } from '../errors.ts'
+import { addToGroup, groupBy } from '../group-by.ts'
 import type { Deadline } from './deadline.ts'
 import { broker } from './destination.ts'
 import type { CallOptions, Engine } from './engine.ts'
@@ -76,9 +77,7 @@ async function byLeader<P extends TopicPartition, A>(
     const { topic, partition: index } = partition
     const leader = engine.metadata.leader(topic, index)
     if (leader !== null) {
-      const group = groups.get(leader.leader)
-      if (group === undefined) groups.set(leader.leader, [partition])
-      else group.push(partition)
+      addToGroup(groups, leader.leader, partition)
       continue
     }
     const exists = index < (engine.metadata.topic(topic)?.partitions.length ?? 0)
@@ -97,8 +96,7 @@ async function ask<Q, R, P extends TopicPartition, A extends { readonly errorCod
   { deadline, ...options }: CallOptions<R> & { readonly deadline: Deadline },
   results: Map<P, A | KafkaError>,
 ): Promise<void> {
-  const topics = new Map<string, P[]>()
-  for (const partition of partitions) topics.set(partition.topic, [...(topics.get(partition.topic) ?? []), partition])
+  const topics = groupBy(partitions, ({ topic }) => topic)
   const details = { request: type.name.replace(/Request$/, '') }
   try {
     const attempt = engine.attempt(type, (version) => request.body(topics, version), broker(brokerId), {

@@ -34,6 +34,9 @@ export interface NamedLeader {
   readonly leaderEpoch: number
 }
 
+/** `leader`: only the leader of one partition has changed. A failover reports this once per partition. */
+type MetadataChange = 'refresh' | 'leader'
+
 /**
  * The client's copy of the cluster metadata: the brokers, and the topics in use. `TopicInfo` objects never change. So
  * if `topic` returns the same object again, the topic has not changed. The engine requests the metadata from the
@@ -47,8 +50,14 @@ export class Metadata {
   readonly #brokers = new Map<number, BrokerInfo>()
   readonly #topics = new Map<string, KnownTopic>()
   readonly #namesById = new Map<Uuid, string>()
-  readonly #listeners = new Set<() => void>()
+  readonly #listeners = new Set<(change: MetadataChange) => void>()
+  #revision = 0
   #round = 0
+
+  /** Increases with each change. */
+  get revision(): number {
+    return this.#revision
+  }
 
   get brokers(): ReadonlyMap<number, BrokerInfo> {
     return this.#brokers
@@ -78,7 +87,7 @@ export class Metadata {
   }
 
   /** Calls `listener` after each change. Returns a function that removes the listener. */
-  onChange(listener: () => void): () => void {
+  onChange(listener: (change: MetadataChange) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
@@ -106,7 +115,7 @@ export class Metadata {
     for (const { nodeId, host, port, rack } of response.brokers)
       this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
     const stale = response.topics.filter((topic) => !this.#learnTopic(topic))
-    this.#changed()
+    this.#changed('refresh')
     return stale.length > 0 ? 'stale' : 'current'
   }
 
@@ -130,7 +139,7 @@ export class Metadata {
     const changed = { ...old, leader: named.leaderId, leaderEpoch: named.leaderEpoch }
     known.info = { ...info, partitions: info.partitions.with(partition, changed) }
     known.last = known.info
-    this.#changed()
+    this.#changed('leader')
     return true
   }
 
@@ -138,6 +147,7 @@ export class Metadata {
   forgetBrokers(): void {
     this.#brokers.clear()
     this.controllerId = -1
+    this.#revision++
   }
 
   /** Returns false if the response is stale. */
@@ -165,8 +175,9 @@ export class Metadata {
     return topic.partitions.every((one) => one.leaderEpoch >= (info.partitions[one.partitionIndex]?.leaderEpoch ?? -1))
   }
 
-  #changed(): void {
-    for (const listener of this.#listeners) listener()
+  #changed(change: MetadataChange): void {
+    this.#revision++
+    for (const listener of this.#listeners) listener(change)
   }
 }
 

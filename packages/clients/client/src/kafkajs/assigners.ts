@@ -18,7 +18,8 @@ const roundRobin: PartitionAssigner = ({ cluster }) => ({
       const memberId = memberIds[index % memberIds.length]!
       const assignment = assignments.get(memberId) ?? {}
       assignments.set(memberId, assignment)
-      assignment[topic] = [...(assignment[topic] ?? []), partitionId]
+      assignment[topic] ??= []
+      assignment[topic].push(partitionId)
     }
     return Array.from(assignments, ([memberId, assignment]) => ({
       memberId,

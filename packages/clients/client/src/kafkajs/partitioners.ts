@@ -24,25 +24,22 @@ function partitionerOf(hash: (key: Buffer) => number): ICustomPartitioner {
       const { key, partition } = message
       if (partition !== undefined && partition !== null) return partition
       if (key !== undefined && key !== null) return positive(hash(bytesOf(key))) % partitionMetadata.length
-      const candidates = ledOf(partitionMetadata)
       // Begin with a random partition. Otherwise many producers that start at the same time would all use the same one.
-      const turn = (turns.get(topic) ?? new NodeRandom().bytes(4).readUInt32BE()) + 1
+      const previous = turns.get(topic) ?? new NodeRandom().bytes(4).readUInt32BE()
+      const turn = nextTurn(partitionMetadata, previous)
       turns.set(topic, turn)
-      return candidates[positive(turn) % candidates.length]!.partitionId
+      return partitionMetadata[turn]!.partitionId
     }
   }
 }
 
-/** Returns the partitions with a leader, or all if none has one. */
-function ledOf(partitions: PartitionMetadata[]): PartitionMetadata[] {
-  // Usually all have one. Then this needs no new list for each message.
-  if (partitions.every(hasLeader)) return partitions
-  const led = partitions.filter(hasLeader)
-  return led.length > 0 ? led : partitions
-}
-
-function hasLeader({ leader }: PartitionMetadata): boolean {
-  return leader >= 0
+/** Returns the index of the next partition with a leader, or simply the next index if none has one. */
+function nextTurn(partitions: readonly PartitionMetadata[], previous: number): number {
+  for (let step = 1; step <= partitions.length; step++) {
+    const index = (previous + step) % partitions.length
+    if (partitions[index]!.leader >= 0) return index
+  }
+  return (previous + 1) % partitions.length
 }
 
 function bytesOf(key: NonNullable<Message['key']>): Buffer {

@@ -6,12 +6,17 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { Sender } from './sender.ts'
 import type { Ticket } from './ticket.ts'
 
+/** With many partitions, most batches hold a few records. Large buffers would exhaust `bufferBytes` while empty. */
+const MIN_BATCH_BUFFER_BYTES = 512
+/** A batch starts with room for as many bytes as its predecessor had, up to this limit, and grows on demand. */
+const MAX_INITIAL_BUFFER_BYTES = 16 * 1024
+
 /** Collects records in batches, and limits their memory. */
 export class Accumulator {
   readonly #clock: Clock
   readonly #settings: ProducerSettings
   readonly #sender: Sender
-  readonly #pool = new BufferPool()
+  readonly #pool = new BufferPool({ minBufferBytes: MIN_BATCH_BUFFER_BYTES })
   readonly #open = new Set<Batch>()
   #whenRoom: (() => void)[] = []
 
@@ -42,7 +47,8 @@ export class Accumulator {
       // The sender already knows the other batches.
       if (open.size >= batchBytes) this.#sender.wake(queue)
     } else {
-      const batch = new Batch(this.#pool, ticket.calledAt, ticket.codec)
+      const initialBytes = Math.min(open?.size ?? queue.lastSentBytes, MAX_INITIAL_BUFFER_BYTES)
+      const batch = new Batch(this.#pool, ticket.calledAt, ticket.codec, initialBytes)
       batch.append(record, batchBytes, ticket, index)
       queue.batches.push(batch)
       this.#open.add(batch)

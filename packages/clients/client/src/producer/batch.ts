@@ -56,9 +56,9 @@ export class Batch {
   lastError: Error | null = null
   onSettled: (() => void)[] = []
 
-  constructor(pool: BufferPool, createdAt: number, codec: CompressionCodec) {
+  constructor(pool: BufferPool, createdAt: number, codec: CompressionCodec, initialBytes: number = BATCH_HEADER_SIZE) {
     this.#pool = pool
-    this.#memory = pool.take(1)
+    this.#memory = pool.take(initialBytes)
     this.#buffer = this.#memory.bytes
     this.createdAt = createdAt
     this.codec = codec

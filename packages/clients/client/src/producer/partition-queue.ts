@@ -31,6 +31,12 @@ export class PartitionQueue {
   readonly batches: Batch[] = []
   /** No batch is sent before this time of the monotonic clock. */
   notBefore = 0
+  /** The time at which the sender looks at this queue again, after a linger time or a backoff. */
+  reviewAt: number = Infinity
+  /** The broker in whose line the sender has put this queue, or -1. */
+  readyFor = -1
+  /** The size of the last sent batch, before compression. */
+  lastSentBytes = 0
   #inFlight = 0
   #window = 1
   #sentTo = -1
@@ -105,6 +111,7 @@ export class PartitionQueue {
     this.#inFlight++
     batch.inFlight = true
     batch.attempts++
+    this.lastSentBytes = batch.size
     if (identified && batch.identity.baseSequence < 0) {
       batch.identity = this.#identity()
       this.#nextSequence = incrementSequence(this.#nextSequence, batch.count)

@@ -14,6 +14,7 @@ export class Partitioner {
   readonly #switchAfterBytes: number
   #current = -1
   #bytes = 0
+  #candidates: { readonly topic: TopicInfo; readonly partitions: TopicInfo['partitions'] } | null = null
 
   constructor(random: Random, switchAfterBytes: number) {
     this.#random = random
@@ -32,17 +33,18 @@ export class Partitioner {
     return this.#current
   }
 
+  /** Takes the shorter queue of two random partitions, which avoids slow brokers without visiting every queue. */
   #next(topic: TopicInfo, queues: readonly PartitionQueue[]): number {
-    const led = topic.partitions.filter((partition) => partition.leader >= 0)
-    const candidates = led.length > 0 ? led : topic.partitions
-    const lengths = candidates.map(({ index }) => queues[index]?.batches.length ?? 0)
-    const longest = Math.max(...lengths)
-    const weights = lengths.map((length) => longest + 1 - length)
-    let left = this.#random.float() * weights.reduce((sum, weight) => sum + weight, 0)
-    for (const [i, weight] of weights.entries()) {
-      left -= weight
-      if (left < 0) return candidates[i]!.index
+    if (this.#candidates?.topic !== topic) {
+      const led = topic.partitions.filter((partition) => partition.leader >= 0)
+      this.#candidates = { topic, partitions: led.length > 0 ? led : topic.partitions }
     }
-    return candidates.at(-1)!.index
+    const { partitions } = this.#candidates
+    const pick = (): number => partitions[Math.floor(this.#random.float() * partitions.length)]!.index
+    const queueLength = (index: number): number => queues[index]?.batches.length ?? 0
+    const first = pick()
+    if (queueLength(first) === 0) return first
+    const second = pick()
+    return queueLength(second) < queueLength(first) ? second : first
   }
 }

@@ -123,10 +123,10 @@ export class Producer {
    */
   async flush(): Promise<void> {
     this.#sender.flushing++
+    this.#sender.wakeAll()
     try {
       const last = [...this.#topics.values()].flatMap((topic) => topic.last?.promise ?? [])
       await Promise.allSettled(last)
-      this.#sender.schedule()
       await this.#accumulator.drained()
     } finally {
       this.#sender.flushing--
@@ -165,7 +165,7 @@ export class Producer {
     const { busy } = this.#accumulator
     this.#sender.discarding = error
     for (const topic of this.#topics.values()) topic.fail(error)
-    this.#sender.schedule()
+    this.#sender.wakeAll()
     await this.#accumulator.drained()
     this.#sender.discarding = null
     return busy

@@ -1,4 +1,4 @@
-import { type Address, backoffMs, formatAddress, type Timer, ZERO_UUID } from '@ottla/base'
+import { type Address, backoffMs, formatAddress, Heap, type Timer, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -25,12 +25,25 @@ interface Sent {
 
 /**
  * Sends the batches in the queues of partitions. Each request goes to one leader, and has one batch of each partition.
+ *
+ * A queue is reviewed only when it changes or its waiting time ends. If it can send, it joins the line for its leader,
+ * so a request costs in proportion to its own batches, however many other partitions are waiting.
  */
 export class Sender {
   readonly #engine: Engine
   readonly #settings: ProducerSettings
   /** The queues with batches. */
   readonly #active = new Set<PartitionQueue>()
+  /** The queues to review in the next run. */
+  readonly #dirty = new Set<PartitionQueue>()
+  #allDirty = false
+  /** By leader: the queues that wait only for a place in a request, in order of arrival. */
+  readonly #ready = new Map<number, Set<PartitionQueue>>()
+  /** The queues that linger or back off. An entry is obsolete if `at` differs from the queue's `reviewAt`. */
+  readonly #delayed = new Heap<{ readonly at: number; readonly queue: PartitionQueue }>((a, b) => a.at < b.at)
+  /** No batch reaches its delivery timeout before this time. */
+  #expiresAt = Infinity
+  #metadataRevision = -1
   readonly #inFlight = new Map<number, number>()
   #scheduled = false
   #timer: Timer | null = null
@@ -52,7 +65,7 @@ export class Sender {
     this.transactions =
       transactionalId === null
         ? null
-        : new Transactions(engine, transactionalId, transactionTimeoutMs, () => this.schedule())
+        : new Transactions(engine, transactionalId, transactionTimeoutMs, () => this.wakeAll())
     this.#engine = engine
     this.#settings = settings
   }
@@ -60,11 +73,17 @@ export class Sender {
   /** Call it when the queue has batches to send. */
   wake(queue: PartitionQueue): void {
     this.#active.add(queue)
-    this.schedule()
+    this.#dirty.add(queue)
+    this.#schedule()
   }
 
   /** Checks all queues at the end of this turn of the event loop. */
-  schedule(): void {
+  wakeAll(): void {
+    this.#allDirty = true
+    this.#schedule()
+  }
+
+  #schedule(): void {
     if (this.#scheduled) return
     this.#scheduled = true
     this.#engine.world.clock.defer(() => {
@@ -80,37 +99,77 @@ export class Sender {
 
   #run(): void {
     const now = this.#engine.world.clock.monotonic()
-    let wakeAt = Infinity
-    const requests = new Map<number, Sent[]>()
-    let hasMore = false
     const discarding = this.discarding ?? this.transactions?.error ?? null
-    for (const queue of this.#active) {
+    if (discarding !== null) this.#allDirty = true
+    this.#markDue(now)
+    for (const queue of this.#dirty) {
       if (discarding !== null) queue.discard(discarding)
-      wakeAt = Math.min(wakeAt, this.#expire(queue, now))
-      if (queue.batches.length === 0) {
-        this.#active.delete(queue)
-        continue
-      }
-      const batch = queue.next
-      if (batch === null) continue
-      const readyAt = this.#readyAt(queue, batch)
-      if (readyAt > now) {
-        wakeAt = Math.min(wakeAt, readyAt)
-        continue
-      }
-      const leader = this.#leaderFor(queue, now)
-      if (leader === null) wakeAt = Math.min(wakeAt, queue.notBefore)
-      if (leader === null || !queue.maySendTo(leader) || !this.#hasIdentity(queue) || this.#isBusy(leader)) continue
-      const sent = { queue, batch: queue.send(leader, this.#settings.idempotent) }
-      const others = requests.get(leader)
-      if (others === undefined) requests.set(leader, [sent])
-      else others.push(sent)
-      // A request has only one batch of each partition.
-      hasMore ||= queue.next !== null
+      this.#expiresAt = Math.min(this.#expiresAt, this.#expire(queue, now))
+      if (queue.batches.length === 0) this.#active.delete(queue)
+      this.#lineUp(queue, this.#destinationOf(queue, now))
     }
-    for (const [leader, batches] of requests) void this.#send(leader, batches)
-    if (hasMore) this.schedule()
-    this.#wakeAt(wakeAt)
+    this.#dirty.clear()
+    for (const [leader, line] of this.#ready) {
+      if (line.size > 0 && !this.#isBusy(leader)) void this.#send(leader, this.#drain(leader, line))
+    }
+    if (this.#active.size > 0) this.#wakeAt(Math.min(this.#expiresAt, this.#delayed.peek()?.at ?? Infinity))
+  }
+
+  /** Marks the queues that are affected by the passage of time or by new metadata. */
+  #markDue(now: number): void {
+    const { revision } = this.#engine.metadata
+    if (this.#allDirty || now >= this.#expiresAt || revision !== this.#metadataRevision) {
+      for (const queue of this.#active) this.#dirty.add(queue)
+      this.#allDirty = false
+      this.#expiresAt = Infinity
+      this.#metadataRevision = revision
+    }
+    while ((this.#delayed.peek()?.at ?? Infinity) <= now) {
+      const { at, queue } = this.#delayed.pop()!
+      if (at !== queue.reviewAt) continue
+      queue.reviewAt = Infinity
+      this.#dirty.add(queue)
+    }
+  }
+
+  /** Returns the broker to which the next batch can be sent now, or -1. */
+  #destinationOf(queue: PartitionQueue, now: number): number {
+    const batch = queue.next
+    if (batch === null) return -1
+    const readyAt = this.#readyAt(queue, batch)
+    const leader = readyAt > now ? null : this.#leaderFor(queue, now)
+    if (leader !== null) return queue.maySendTo(leader) && this.#hasIdentity(queue) ? leader : -1
+    const at = Math.max(readyAt, queue.notBefore)
+    if (at < queue.reviewAt) {
+      queue.reviewAt = at
+      this.#delayed.push({ at, queue })
+    }
+    return -1
+  }
+
+  /** Moves the queue to the line for `leader`, or to no line with -1. It keeps its place if it is already there. */
+  #lineUp(queue: PartitionQueue, leader: number): void {
+    if (queue.readyFor === leader) return
+    this.#ready.get(queue.readyFor)?.delete(queue)
+    queue.readyFor = leader
+    if (leader >= 0) this.#ready.set(leader, (this.#ready.get(leader) ?? new Set()).add(queue))
+  }
+
+  /** Takes the batches for one request from the front of a line. */
+  #drain(leader: number, line: ReadonlySet<PartitionQueue>): Sent[] {
+    const batches: Sent[] = []
+    let bytes = 0
+    for (const queue of line) {
+      bytes += queue.next!.size
+      if (bytes > MAX_REQUEST_BYTES && batches.length > 0) {
+        this.#schedule()
+        break
+      }
+      this.#lineUp(queue, -1)
+      batches.push({ queue, batch: queue.send(leader, this.#settings.idempotent) })
+      if (queue.next !== null) this.wake(queue)
+    }
+    return batches
   }
 
   #readyAt(queue: PartitionQueue, batch: Batch): number {
@@ -154,7 +213,7 @@ export class Sender {
 
   #refresh(topic: string): void {
     this.#engine.refresh([topic]).then(
-      () => this.schedule(),
+      () => this.wakeAll(),
       () => {},
     )
   }
@@ -190,7 +249,7 @@ export class Sender {
       this.#idFailed(error as Error)
     }
     this.#requestingId = false
-    this.schedule()
+    this.wakeAll()
   }
 
   #idFailed(error: Error): void {
@@ -220,7 +279,8 @@ export class Sender {
       this.#failed(batches, leader, error)
     }
     this.#inFlight.set(leader, this.#inFlight.get(leader)! - 1)
-    this.schedule()
+    for (const { queue } of batches) this.#dirty.add(queue)
+    this.#schedule()
   }
 
   /**
@@ -247,26 +307,35 @@ export class Sender {
   }
 
   #answered(batches: readonly Sent[], response: ProduceResponse, from: Address): void {
-    const left = [...batches]
+    // Apache Kafka does not keep the order of the request.
+    const pending = new Map<string | null, Map<number, Sent>>()
+    for (const sent of batches) {
+      const { topic, index } = sent.queue
+      pending.set(topic, (pending.get(topic) ?? new Map<number, Sent>()).set(index, sent))
+    }
     for (const { name, topicId, partitionResponses } of response.responses) {
       const topic = name === '' ? (this.#engine.metadata.topicById(topicId)?.name ?? null) : name
+      const ofTopic = pending.get(topic)
+      if (ofTopic === undefined) continue
       for (const result of partitionResponses) {
-        // The results usually have the order of the batches, so this finds the first one.
-        const at = left.findIndex(({ queue }) => queue.index === result.index && queue.topic === topic)
-        if (at < 0) continue
+        const sent = ofTopic.get(result.index)
+        if (sent === undefined) continue
+        ofTopic.delete(result.index)
         if (MAY_BE_CUT_OFF.has(result.errorCode)) {
           // A leader that is cut off from the others does not learn that it was replaced. Another broker knows the new
           // leader.
           this.#engine.avoid(from)
           this.#refresh(topic!)
         }
-        this.#settle(left.splice(at, 1)[0]!, result, response)
+        this.#settle(sent, result, response)
       }
     }
     // If a topic was created again in the meantime, its old id in the response is unknown. So there is no result for
     // its batches.
-    for (const { queue, batch } of left)
-      queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))
+    for (const ofTopic of pending.values()) {
+      for (const { queue, batch } of ofTopic.values())
+        queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))
+    }
   }
 
   #settle({ queue, batch }: Sent, result: ProduceResponsePartitionProduceResponse, response: ProduceResponse): void {
@@ -321,6 +390,8 @@ export class Sender {
  * producer.
  */
 export const MAX_REQUESTS_IN_FLIGHT = 5
+/** Full batches of a thousand partitions would exceed the `socket.request.max.bytes` of a broker. */
+const MAX_REQUEST_BYTES = 8 * 1024 * 1024
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000

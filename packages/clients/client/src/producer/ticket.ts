@@ -22,7 +22,7 @@ export class Ticket {
   /** The time of the call on the monotonic clock. `deliveryTimeoutMs` counts from here. */
   readonly calledAt: number
   readonly promise: Promise<RecordMetadata[]>
-  #results: RecordMetadata[] = []
+  readonly #results: RecordMetadata[] = []
   #left: number
   #error: Error | null = null
   #resolve!: (results: RecordMetadata[]) => void
@@ -33,6 +33,8 @@ export class Ticket {
     this.size = records
     this.codec = codec
     this.#left = records
+    // Results arrive partition by partition. Writes far beyond its end would turn an array into a hash table.
+    if (records > 1) this.#results.length = records
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject

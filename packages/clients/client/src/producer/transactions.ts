@@ -11,6 +11,7 @@ import {
 } from '@ottla/protocol'
 import { groupCoordinator, transactionCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
+import { groupBy } from '../group-by.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
 /**
@@ -114,18 +115,16 @@ export class Transactions {
         maxVersion: 3,
       })
     }
-    const topics = [...new Set(offsets.map(({ topic }) => topic))].map((name) => ({
+    const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([name, ofTopic]) => ({
       name,
       topicId: ZERO_UUID,
-      partitions: offsets
-        .filter(({ topic }) => topic === name)
-        .map(({ partition, offset, metadata = '' }) => ({
-          partitionIndex: partition,
-          committedOffset: BigInt(offset),
-          committedLeaderEpoch: -1,
-          committedMetadata: metadata,
-          unknownTags: null,
-        })),
+      partitions: ofTopic.map(({ partition, offset, metadata = '' }) => ({
+        partitionIndex: partition,
+        committedOffset: BigInt(offset),
+        committedLeaderEpoch: -1,
+        committedMetadata: metadata,
+        unknownTags: null,
+      })),
       unknownTags: null,
     }))
     const member = { memberId, generationIdOrMemberEpoch: generationId, groupInstanceId }
@@ -198,9 +197,9 @@ export class Transactions {
     this.#joining = true
     const queues = [...this.#wanted]
     this.#wanted.clear()
-    const topics = [...new Set(queues.map(({ topic }) => topic))].map((name) => ({
+    const topics = [...groupBy(queues, ({ topic }) => topic)].map(([name, ofTopic]) => ({
       name,
-      partitions: queues.filter(({ topic }) => topic === name).map(({ index }) => index),
+      partitions: ofTopic.map(({ index }) => index),
       unknownTags: null,
     }))
     const { transactionalId } = this

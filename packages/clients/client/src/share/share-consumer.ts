@@ -7,6 +7,7 @@ import { isNonRetriable } from '../consumer/retry.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { addToGroup } from '../group-by.ts'
 import { SHARE_RUN_OPTIONS } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
@@ -191,7 +192,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       const leader = metadata.leader(topic, partition)?.leader
       if (leader === undefined) continue
       const one = { topic, topicId: metadata.topic(topic)!.id, partition }
-      byLeader.set(leader, [...(byLeader.get(leader) ?? []), one])
+      addToGroup(byLeader, leader, one)
     }
     for (const [id, partitions] of byLeader) {
       const known = this.#sessions.get(id)

@@ -1,3 +1,4 @@
+import { addToGroup } from '../group-by.ts'
 import type { SharePartition } from './share-session.ts'
 
 interface Lock {
@@ -45,7 +46,7 @@ export class ShareLocks {
       if (lock.renewAt > now) continue
       lock.renewAt = now + this.#durationMs / 2
       if (lock.until <= now) this.#locks.delete(lock)
-      else due.set(lock.partition, [...(due.get(lock.partition) ?? []), lock.offset])
+      else addToGroup(due, lock.partition, lock.offset)
     }
     return due
   }

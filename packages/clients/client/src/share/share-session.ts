@@ -11,6 +11,7 @@ import type { ConsumerRecord } from '../consumer/record.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
+import { addToGroup } from '../group-by.ts'
 import { Acknowledge, acquiredIn } from './acquired.ts'
 import { ShareLocks } from './share-locks.ts'
 
@@ -112,8 +113,8 @@ export class ShareSession {
     const opens = this.#epoch === 0
     const known = opens ? new Map<string, SharePartition>() : this.#known
     const wanted = this.#wanted
-    const added = [...wanted].filter(([key]) => !known.has(key)).map(([, one]) => one)
-    const gone = [...known].filter(([key]) => !wanted.has(key)).map(([, one]) => one)
+    const added = difference(wanted, known)
+    const gone = difference(known, wanted)
     const acknowledged = opens ? new Map<SharePartition, Acknowledged[]>() : this.#takeAcknowledged()
     const request = ShareFetchRequestType.create({
       groupId,
@@ -141,16 +142,17 @@ export class ShareSession {
     this.#locks.durationMs = canRenew ? response.acquisitionLockTimeoutMs : 0
     this.#known = wanted
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
+    const staleTopics = new Set<string>()
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const partition = wanted.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
         if (data.errorCode === ErrorCode.NONE) this.#take(partition, data)
-        // Another broker is the leader now. Refresh the metadata, so that the partition moves to the session with that
-        // broker.
-        else await this.#engine.refresh([partition.topic])
+        else staleTopics.add(partition.topic)
       }
     }
+    // The leader may have changed. With fresh metadata, the partitions move to the session with the new one.
+    if (staleTopics.size > 0) await this.#engine.refresh([...staleTopics])
   }
 
   #take(partition: SharePartition, data: ShareFetchResponsePartitionData): void {
@@ -173,9 +175,7 @@ export class ShareSession {
   }
 
   #note(partition: SharePartition, one: Acknowledged): void {
-    const list = this.#acknowledged.get(partition)
-    if (list === undefined) this.#acknowledged.set(partition, [one])
-    else list.push(one)
+    addToGroup(this.#acknowledged, partition, one)
   }
 
   #takeAcknowledged(): Map<SharePartition, Acknowledged[]> {
@@ -224,6 +224,11 @@ export class ShareSession {
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
     return response
   }
+}
+
+/** The partitions that only `a` has. Between two changes of the assignment, both are the same map. */
+function difference(a: ReadonlyMap<string, SharePartition>, b: ReadonlyMap<string, SharePartition>): SharePartition[] {
+  return a === b ? [] : [...a].filter(([key]) => !b.has(key)).map(([, partition]) => partition)
 }
 
 type Topics = ShareAcknowledgeRequest['topics']

@@ -10,6 +10,7 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
+import { groupBy } from '../../group-by.ts'
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata } from './membership.ts'
 
@@ -99,8 +100,7 @@ export async function commitOffsets(
 ): Promise<void> {
   if (offsets.length === 0) return
   const { groupId, memberId, generationId, groupInstanceId } = identity
-  const topics = new Map<string, OffsetAndMetadata[]>()
-  for (const one of offsets) topics.set(one.topic, [...(topics.get(one.topic) ?? []), one])
+  const topics = groupBy(offsets, ({ topic }) => topic)
   const body = OffsetCommitRequestType.create({
     groupId,
     memberId,
@@ -128,11 +128,11 @@ export async function commitOffsets(
     },
   })
   for (const { name, topicId, partitions } of response.topics) {
-    const topic = name || (body.topics.find((one) => one.topicId === topicId)?.name ?? topicId)
     for (const { partitionIndex: partition, errorCode } of partitions) {
+      if (errorCode === ErrorCode.NONE) continue
+      const topic = name || (body.topics.find((one) => one.topicId === topicId)?.name ?? topicId)
       if (errorCode === ErrorCode.UNKNOWN_TOPIC_ID) engine.refresh([topic]).catch(() => {})
-      if (errorCode !== ErrorCode.NONE)
-        throw brokerError(errorCode, null, { request: 'OffsetCommit', topic, partition })
+      throw brokerError(errorCode, null, { request: 'OffsetCommit', topic, partition })
     }
   }
 }

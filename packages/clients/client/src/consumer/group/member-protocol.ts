@@ -2,6 +2,7 @@
  * The messages between members of a group, inside JoinGroup and SyncGroup. The broker passes these bytes on without
  * changes.
  */
+
 import {
   ConsumerProtocolAssignmentType,
   ConsumerProtocolSubscriptionType,
@@ -11,6 +12,7 @@ import {
   encodeConsumerMessage,
 } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { addToGroup } from '../../group-by.ts'
 import type { GroupMemberInfo, MemberAssignment } from './assignor.ts'
 
 const NEWEST_VERSION = 3
@@ -57,11 +59,7 @@ export function decodeAssignment(bytes: Buffer): MemberAssignment {
 
 export function byTopic(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
   const topics = new Map<string, number[]>()
-  for (const { topic, partition } of partitions) {
-    const list = topics.get(topic)
-    if (list === undefined) topics.set(topic, [partition])
-    else list.push(partition)
-  }
+  for (const { topic, partition } of partitions) addToGroup(topics, topic, partition)
   return Array.from(topics, ([topic, list]) => ({ topic, partitions: list }))
 }
 

@@ -28,12 +28,10 @@ export class FetchEvents {
   }
 
   ended(address: Address | undefined, durationMs: number): void {
-    const consumer = this.#consumer
-    const unknown = consumer.assignment.filter((partition) => consumer.position(partition) === null)
     const { metadata } = this.#client.engine
-    const paused = new Set(unknown.length === 0 ? [] : consumer.paused.map((one) => JSON.stringify(one)))
-    if (unknown.some((one) => !paused.has(JSON.stringify(one)) && metadata.leader(one.topic, one.partition) !== null))
-      return
+    for (const { topic, partition, paused } of this.#consumer.unpositioned) {
+      if (!paused && metadata.leader(topic, partition) !== null) return
+    }
     const { events } = this.#client
     // KafkaJS does not count the batches either.
     events.emit(events.names.FETCH, {

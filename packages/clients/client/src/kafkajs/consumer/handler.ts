@@ -7,7 +7,7 @@ import type { Spans } from '../../tracing/spans.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import { batchOf, messageOf } from './batch.ts'
-import { offsetsOf, type Progress, type Track } from './progress.ts'
+import { isUncommitted, offsetsOf, type Progress, type Track } from './progress.ts'
 
 type Batch = EngineBatch<ConsumerRecord>
 
@@ -18,6 +18,8 @@ export interface Host {
   readonly clock: Clock
   readonly logger: Logger
   isRunning(): boolean
+  /** True if a batch of another partition is ready to be processed. */
+  hasWaitingBatch(): boolean
   emit(event: keyof ConsumerEvents, payload: object): void
   /** Pauses a partition. Returns the function that resumes it. */
   pause(topic: string, partition: number): () => void
@@ -27,10 +29,16 @@ export interface Host {
 /**
  * Passes records of this client's consumer to `eachMessage` or `eachBatch`, and commits according to the options of
  * `run`.
+ *
+ * As in KafkaJS, a batch is committed before the next batch of its partition begins. Other partitions do not wait for
+ * that commit, and share the next one. Otherwise each fetch would cost one round trip per partition.
  */
 export class Handler {
   readonly #host: Host
   readonly #config: ConsumerRunConfig
+  /** Settles after the last background commit. It never rejects. */
+  #backgroundCommits: Promise<void> = Promise.resolve()
+  #isCommitQueued = false
 
   constructor(config: ConsumerRunConfig, host: Host) {
     this.#host = host
@@ -41,6 +49,10 @@ export class Handler {
     const batch = given as Batch
     const { topic, partition, records } = batch
     const track = this.#host.progress.track(topic, partition)
+    if (this.#config.autoCommit !== false && isUncommitted(track)) {
+      await this.#commit()
+      if (batch.isStale) return
+    }
     const shown = batchOf(batch)
     const event = {
       topic,
@@ -75,7 +87,9 @@ export class Handler {
     const last = records.at(-1)!.offset
     if (!batch.isVoid && batch.resolvedOffset === last && batch.from.position > last + 1)
       reportSkipped(batch.from, (name, payload) => this.#host.emit(name, payload))
-    if (this.#config.autoCommit !== false) await this.#commit()
+    if (this.#config.autoCommit === false) return
+    if (this.#host.hasWaitingBatch()) this.#commitInBackground()
+    else await this.#commit()
   }
 
   async #eachMessage(batch: Batch, track: Track): Promise<void> {
@@ -127,7 +141,23 @@ export class Handler {
     if (autoCommit && this.#host.progress.isDue(autoCommitThreshold, autoCommitInterval)) await this.#commit()
   }
 
+  #commitInBackground(): void {
+    if (this.#isCommitQueued) return
+    this.#isCommitQueued = true
+    this.#backgroundCommits = this.#backgroundCommits.then(async () => {
+      this.#isCommitQueued = false
+      // A consumer that stops commits by itself. After a failure, the offsets stay uncommitted, so the next awaited
+      // commit repeats them and reports the error.
+      if (this.#host.isRunning()) await this.#sendCommit().catch(() => {})
+    })
+  }
+
   async #commit(): Promise<void> {
+    await this.#backgroundCommits
+    await this.#sendCommit()
+  }
+
+  async #sendCommit(): Promise<void> {
     const tracks = this.#host.progress.uncommitted()
     if (tracks.length === 0) return
     const places = tracks.map(placeOf)

@@ -1,4 +1,5 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { addToGroup } from '../../group-by.ts'
 import type { TopicPartitions } from '../types/offsets.ts'
 
 type Selection = readonly { readonly topic: string; readonly partitions?: readonly number[] }[]
@@ -38,7 +39,7 @@ export class Pauses {
   among(assignment: readonly TopicPartition[]): TopicPartitions[] {
     const topics = new Map<string, number[]>()
     for (const one of assignment) {
-      if (this.has(one)) topics.set(one.topic, [...(topics.get(one.topic) ?? []), one.partition])
+      if (this.has(one)) addToGroup(topics, one.topic, one.partition)
     }
     return Array.from(topics, ([topic, partitions]) => ({ topic, partitions: partitions.sort((a, b) => a - b) }))
   }

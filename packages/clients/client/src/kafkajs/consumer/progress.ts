@@ -1,4 +1,5 @@
 import type { Clock } from '@ottla/base'
+import { groupBy } from '../../group-by.ts'
 import type { Offsets } from '../types/offsets.ts'
 
 /** The position of the application in one partition, since it got the partition or called `seek`. */
@@ -8,12 +9,19 @@ export interface Track {
   /** The offset of the next message. -1 before the first message. */
   next: number
   committed: number
+  isForgotten: boolean
+}
+
+export function isUncommitted({ next, committed }: Track): boolean {
+  return next >= 0 && next !== committed
 }
 
 /** Remembers the processed and the committed messages. */
 export class Progress {
   readonly #clock: Clock
   readonly #tracks = new Map<string, Track>()
+  /** The tracks that may have something to commit. A commit follows every batch, so it must not visit the others. */
+  readonly #changed = new Set<Track>()
   #messages = 0
   #committedAt: number
 
@@ -24,18 +32,22 @@ export class Progress {
 
   track(topic: string, partition: number): Track {
     const name = `${topic}/${partition}`
-    const track = this.#tracks.get(name) ?? { topic, partition, next: -1, committed: -1 }
+    const track = this.#tracks.get(name) ?? { topic, partition, next: -1, committed: -1, isForgotten: false }
     this.#tracks.set(name, track)
     return track
   }
 
   /** Call it when a partition is removed, and after `seek`. Messages that are still being processed no longer count. */
   forget({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
+    const track = this.track(topic, partition)
+    track.isForgotten = true
+    this.#changed.delete(track)
     this.#tracks.delete(`${topic}/${partition}`)
   }
 
   resolve(track: Track, offset: number): void {
     track.next = offset + 1
+    if (!track.isForgotten) this.#changed.add(track)
     this.#messages++
   }
 
@@ -49,11 +61,16 @@ export class Progress {
   }
 
   uncommitted(): Track[] {
-    return Array.from(this.#tracks.values()).filter(({ next, committed }) => next >= 0 && next !== committed)
+    for (const track of this.#changed) if (!isUncommitted(track)) this.#changed.delete(track)
+    return [...this.#changed]
   }
 
   committed(offsets: readonly { readonly track: Track; readonly offset: number }[]): void {
-    for (const { track, offset } of offsets) track.committed = offset
+    for (const { track, offset } of offsets) {
+      track.committed = offset
+      // Concurrent commits can complete out of order.
+      if (offset !== track.next && !track.isForgotten) this.#changed.add(track)
+    }
     this.#messages = 0
     this.#committedAt = this.#clock.monotonic()
   }
@@ -63,16 +80,13 @@ export class Progress {
 export function offsetsOf(
   places: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[],
 ): Offsets {
-  const names = [...new Set(places.map(({ topic }) => topic))]
   return {
-    topics: names.map((topic) => ({
+    topics: [...groupBy(places, ({ topic }) => topic)].map(([topic, ofTopic]) => ({
       topic,
-      partitions: places
-        .filter((place) => place.topic === topic)
-        .map(({ partition, offset }) => ({
-          partition: String(partition) as unknown as number,
-          offset: String(offset),
-        })),
+      partitions: ofTopic.map(({ partition, offset }) => ({
+        partition: String(partition) as unknown as number,
+        offset: String(offset),
+      })),
     })),
   }
 }

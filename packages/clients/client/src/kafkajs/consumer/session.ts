@@ -103,17 +103,22 @@ export class Session {
   seek(place: TopicPartitionOffset): void {
     const consumer = this.#need()
     this.#progress.forget(place)
-    const isHere = consumer.assignment.some(({ topic, partition }) => {
-      return topic === place.topic && partition === place.partition
-    })
-    if (isHere) consumer.seek(place, startOf(place))
+    if (consumer.isAssigned(place)) consumer.seek(place, startOf(place))
     else this.#seeks.set(`${place.topic}/${place.partition}`, place)
   }
 
   pause(selection: Selection, paused: boolean): void {
     const consumer = this.#need()
     this.#pauses.change(selection, paused)
-    this.#applyPauses(consumer)
+    const selected = selection.flatMap(
+      ({ topic, partitions }) =>
+        partitions?.map((partition) => ({ topic, partition })) ??
+        consumer.assignment.filter((place) => place.topic === topic),
+    )
+    this.#applyPauses(
+      consumer,
+      selected.filter((place) => consumer.isAssigned(place)),
+    )
   }
 
   async commit(offsets: readonly OffsetAndMetadata[]): Promise<void> {
@@ -179,7 +184,7 @@ export class Session {
       this.#seeks.delete(name)
       if (sought !== undefined) consumer.seek(place, startOf(sought))
     }
-    this.#applyPauses(consumer)
+    this.#applyPauses(consumer, consumer.assignment)
     const { groupId, memberId, leaderId = '', assignor = '' } = consumer.groupMetadata
     const memberAssignment: Record<string, number[]> = {}
     for (const { topic, partition } of consumer.assignment) (memberAssignment[topic] ??= []).push(partition)
@@ -227,10 +232,10 @@ export class Session {
     this.#emit('REBALANCING', { groupId, memberId })
   }
 
-  #applyPauses(consumer: EngineConsumer): void {
+  #applyPauses(consumer: EngineConsumer, partitions: readonly TopicPartition[]): void {
     const isPaused = (place: TopicPartition): boolean => !this.#reads || this.#pauses.has(place)
-    consumer.pause(consumer.assignment.filter(isPaused))
-    consumer.resume(consumer.assignment.filter((place) => !isPaused(place)))
+    consumer.pause(partitions.filter(isPaused))
+    consumer.resume(partitions.filter((place) => !isPaused(place)))
   }
 
   /** Runs the consumer until `stop`, or until the application's handler has failed as often as `retry` allows. */
@@ -239,6 +244,7 @@ export class Session {
     const isRunning = (): boolean => this.#consumer === consumer
     const handler = new Handler(config, {
       isRunning,
+      hasWaitingBatch: () => consumer.hasDeliverable,
       progress: this.#progress,
       spans: new Spans(this.#client.engine, this.#options.groupId),
       clock: world.clock,
