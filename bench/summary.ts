@@ -134,7 +134,7 @@ function overview(rows: readonly WorkloadResult[], chartPath: string): string {
 ![${CHART_ALT}](${chartPath})
 
 The franz-go client sends keyed records to Ottla and to Apache Kafka 4.4.0. Both keep their default durability: **Ottla flushes before it acknowledges, and Kafka does not.**
-Brokers and clients share one machine with ${[...new Set(rows.map(({ machine }) => machine))].join('; ')}. With more cores, a Kafka broker scales further than an Ottla broker, which has one event loop.
+Brokers and clients share one machine with ${[...new Set(rows.map(({ machine }) => machine))].join('; ')}. We have not measured larger machines, where a Kafka broker can use more cores than the single event loop of an Ottla broker.
 The better figure is bold, unless the rounds of the two systems overlap.
 
 ${table(header, lines)}`

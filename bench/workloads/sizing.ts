@@ -34,6 +34,7 @@ export function writeSizing(page: string, results: Results): void {
     '',
     '**These are estimates: we have not run clusters of this size.** They extrapolate linearly from three brokers on one machine, with replication factor 3, records of 1 KiB,',
     `one consumer group, and neither TLS nor compression. Each broker is budgeted ${CORES_PER_BROKER} cores, which leaves room for a failover, and the count is rounded up to a multiple of ${MACHINES}.`,
+    'Busier brokers share each request and flush among more records, so the counts are probably high. Check disk and network separately.',
     '',
     table(
       [
