@@ -5,9 +5,10 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { BufferPool } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
-import { BufferPool, PeerConnection, ReadBuffer } from '@ottla/net'
+import { PeerConnection, ReadBuffer } from '@ottla/net'
 import {
   BatchBuilder,
   createFetchRequest,

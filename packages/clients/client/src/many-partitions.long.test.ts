@@ -1,6 +1,5 @@
 /** Counts the client's work with 10 and with 1,000 partitions. */
-import { silentLogger } from '@ottla/base'
-import { BufferPool } from '@ottla/net'
+import { BufferPool, silentLogger } from '@ottla/base'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AssignedPartition } from './consumer/assigned-partition.ts'

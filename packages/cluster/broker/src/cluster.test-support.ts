@@ -2,7 +2,7 @@
  * A cluster for tests. It has several brokers with their own disks, and one controller that never fails. Network and
  * time are simulated. Clients send their requests through the network.
  */
-import { MetricRegistry, NetworkError, silentLogger, sleep } from '@ottla/base'
+import { BufferPool, MetricRegistry, NetworkError, silentLogger, sleep } from '@ottla/base'
 import {
   type ActiveController,
   bootstrapRecords,
@@ -15,7 +15,7 @@ import { allowEverything, type ConnectionContext, Dispatcher } from '@ottla/disp
 import { ProcessClock, SimClock, SimDisk, type SimHost, SimNetwork, SimRandom } from '@ottla/io-sim'
 import { LogDir, LogManager, type PartitionLog, writeMetaProperties } from '@ottla/log'
 import { BrokerConfig, MetadataLoader, type PartitionRegistration } from '@ottla/metadata'
-import { BufferPool, Channel, DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
+import { Channel, DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
 import {
   CreateTopicsRequestType,
   createCreateTopicsRequest,

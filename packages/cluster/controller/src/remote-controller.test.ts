@@ -1,9 +1,9 @@
 /** Sends requests to the active controller on another node, over a simulated network. */
-import { MetricRegistry, silentLogger } from '@ottla/base'
+import { BufferPool, MetricRegistry, silentLogger } from '@ottla/base'
 import { allowEverything, Dispatcher, type Requester } from '@ottla/dispatch'
 import { SimClock, SimNetwork, SimRandom } from '@ottla/io-sim'
 import { MetadataImage } from '@ottla/metadata'
-import { BufferPool, DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
+import { DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
 import {
   BrokerRegistrationRequestType,
   CreateTopicsRequestType,

@@ -72,9 +72,9 @@ export class FileReads {
       )
     }
     if (fault === null || (isSettled && !this.#hasOtherReplica())) {
-      return found([bytes], bytes.length, baseOffset, nextOffset, cut, hold)
+      return found([bytes], bytes.length, baseOffset, nextOffset, cut, [hold])
     }
-    if (end > 0) return found([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, hold)
+    if (end > 0) return found([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, [hold])
     hold.drop()
     return nothingAt(offset, ErrorCode.KAFKA_STORAGE_ERROR)
   }

@@ -101,7 +101,7 @@ export class LogManager {
     this.dirs = options.dirs
     this.limits = {
       flushGate: new FlushGate(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
-      tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES),
+      tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
       readBuffers: new ReadBuffers(DEFAULT_IDLE_READ_BYTES),
     }
     const onFailure = (dir: LogDir, error: Error): void => this.#dirFailed(dir, error)

@@ -283,7 +283,7 @@ export class LogWriter implements SegmentWriter {
       await segment.file!.sync()
       journaled?.onSynced(segment.fileSize)
     } catch (error) {
-      // Even after ENOSPC, the kernel may have dropped acknowledged bytes. Only a replay at the next start restores them.
+      // Even after ENOSPC, the kernel may have dropped acknowledged bytes. Only a replay restores them.
       if (journaled?.needsWal === true) this.#failDirectory(error as Error)
       throw error
     } finally {

@@ -347,7 +347,11 @@ export class PartitionLog {
   async #readRemote(offset: number, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
     try {
       const result = await this.#needRemote().read(offset, maxBytes)
-      return result.sizeInBytes > 0 ? result : await this.read(result.nextOffset, maxBytes, options)
+      if (result.sizeInBytes > 0) return result
+      const next = this.read(result.nextOffset, maxBytes, options)
+      if (next instanceof Promise) return await next
+      // Views of the tail could be reused before the caller gets to retain them.
+      return { ...next, chunks: next.chunks.map((chunk) => Buffer.from(chunk)), retain: noop, release: noop }
     } catch (error) {
       if (!(error instanceof RemoteLogError)) throw error
       return nothingAt(offset, error.errorCode)

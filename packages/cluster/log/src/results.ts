@@ -1,7 +1,6 @@
 /** Outcomes of appends and reads. */
 import { ErrorCode } from '@ottla/protocol'
-import type { ReadHold } from './read-buffers.ts'
-import type { AppendResult, ReadResult, RecordError } from './types.ts'
+import type { AppendResult, ReadResult, RecordError, Retainer } from './types.ts'
 
 const NO_RECORD_ERRORS: readonly RecordError[] = []
 const NO_CHUNKS: readonly Buffer[] = []
@@ -44,6 +43,8 @@ export function refused(
   }
 }
 
+type Holder = Pick<Retainer, 'retain' | 'release'>
+
 /** The result of a read that found nothing at `offset`. */
 export function nothingAt(offset: number, errorCode: number): ReadResult {
   return {
@@ -58,16 +59,20 @@ export function nothingAt(offset: number, errorCode: number): ReadResult {
   }
 }
 
-/** `hold` keeps the memory of the chunks. Without it the memory is never reused, so there is nothing to retain. */
+/** `holders` keep the memory of the chunks. Memory that is never reused needs none. */
 export function found(
   chunks: readonly Buffer[],
   sizeInBytes: number,
   baseOffset: number,
   nextOffset: number,
   cut: boolean,
-  hold: ReadHold | null = null,
+  holders: readonly Holder[] = [],
 ): ReadResult {
-  const retain = hold === null ? noop : () => hold.retain()
-  const release = hold === null ? noop : () => hold.release()
+  const retain = (): void => {
+    for (const holder of holders) holder.retain()
+  }
+  const release = (): void => {
+    for (const holder of holders) holder.release()
+  }
   return { errorCode: ErrorCode.NONE, chunks, sizeInBytes, baseOffset, nextOffset, cut, retain, release }
 }

@@ -1,16 +1,21 @@
+import { BufferPool } from '@ottla/base'
+
 /**
  * Limits the memory for the newest records of all logs of a broker. The oldest chunks are freed first, independent of
  * their log. Unwritten chunks are kept.
  */
 export class TailBudget {
   readonly limitBytes: number
+  readonly pool: BufferPool
   /** The tails that hold at least one chunk. */
   readonly users: Set<object> = new Set()
   #usedBytes = 0
   /** Written chunks, in the order in which they were written. */
   readonly #evictable = new Set<Evictable>()
 
-  constructor(limitBytes: number) {
+  /** With `reusesChunks`, every reader must honour `ReadResult.retain`. The readers of the metadata log do not. */
+  constructor(limitBytes: number, { reusesChunks = false }: { readonly reusesChunks?: boolean } = {}) {
+    this.pool = new BufferPool({ minBufferBytes: 512, maxFreeBytes: reusesChunks ? limitBytes / 4 : 0 })
     this.limitBytes = limitBytes
   }
 

@@ -22,7 +22,8 @@ export class TailChunk implements Evictable {
   readonly position: number
   readonly baseOffset: number
   readonly bytes: Buffer
-  readonly retainer: Retainer | null
+  /** Holds `bytes`: the buffer of a request, or one from the budget's pool. */
+  readonly retainer: Retainer
   /** The number of used bytes. */
   length = 0
   nextOffset: number
@@ -30,7 +31,7 @@ export class TailChunk implements Evictable {
   /** The position of each batch in the chunk. */
   readonly #starts: number[] = []
 
-  constructor(tail: Tail, segment: Segment, baseOffset: number, bytes: Buffer, retainer: Retainer | null) {
+  constructor(tail: Tail, segment: Segment, baseOffset: number, bytes: Buffer, retainer: Retainer) {
     this.#tail = tail
     this.segment = segment
     this.position = segment.size
@@ -41,7 +42,7 @@ export class TailChunk implements Evictable {
   }
 
   get chargedBytes(): number {
-    return this.retainer === null ? this.bytes.length : this.retainer.retainedBytes
+    return this.retainer.retainedBytes
   }
 
   evict(): void {
@@ -130,15 +131,15 @@ export class Tail {
     if (chunk === undefined || chunk.segment !== segment || chunk.length + size > chunk.bytes.length) {
       if (chunk !== undefined) this.#nextChunkBytes = Math.min(MAX_CHUNK_BYTES, 2 * this.#nextChunkBytes)
       // The last chunk of every active log is pinned, so chunks must shrink as more logs share the budget.
-      const chunkBytes = Math.min(this.#nextChunkBytes, Math.floor(this.#budget.fairShareBytes / 4))
-      const bytes = Buffer.allocUnsafeSlow(Math.max(size, chunkBytes))
-      chunk = new TailChunk(this, segment, baseOffset, bytes, null)
+      const chunkBytes = Math.min(this.#nextChunkBytes, this.#budget.fairShareBytes / 8)
+      const buffer = this.#budget.pool.take(Math.max(size, chunkBytes))
+      chunk = new TailChunk(this, segment, baseOffset, buffer.bytes, buffer)
       this.#open = true
       this.#push(chunk)
     } else {
       this.#budget.withdraw(chunk)
     }
-    batch.copy(chunk.bytes, chunk.length, 0, size)
+    chunk.bytes.set(size === batch.length ? batch : batch.subarray(0, size), chunk.length)
     chunk.addBatch(size, nextOffset)
   }
 
@@ -179,7 +180,7 @@ export class Tail {
       if (end > start) {
         if (size === 0) baseOffset = batchBaseOffset(chunk.bytes, start)
         chunks.push(chunk.bytes.subarray(start, end))
-        if (chunk.retainer !== null) retainers.push(chunk.retainer)
+        retainers.push(chunk.retainer)
         size += end - start
         nextOffset = end === chunk.length ? chunk.nextOffset : batchBaseOffset(chunk.bytes, end)
       }
@@ -188,17 +189,7 @@ export class Tail {
         break
       }
     }
-    const result = found(chunks, size, baseOffset, nextOffset, cut)
-    if (retainers.length === 0) return result
-    return {
-      ...result,
-      retain: () => {
-        for (const retainer of retainers) retainer.retain()
-      },
-      release: () => {
-        for (const retainer of retainers) retainer.release()
-      },
-    }
+    return found(chunks, size, baseOffset, nextOffset, cut, retainers)
   }
 
   /** Views of the bytes of the segment between two file positions. They must not be in the segment file yet. */
@@ -269,6 +260,6 @@ export class Tail {
     this.#budget.withdraw(chunk)
     this.#budget.refund(chunk.chargedBytes)
     if (this.chunks.length === 0) this.#budget.users.delete(this)
-    chunk.retainer?.release()
+    chunk.retainer.release()
   }
 }

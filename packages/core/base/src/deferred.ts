@@ -1,28 +1,28 @@
-/** Work that waits until an offset is reached: replies at commit, acknowledgements at the high watermark. */
+/**
+ * Work that waits until an offset is reached: replies at commit, acknowledgements at the high watermark. It is a linked
+ * list because a completed item must become garbage at once: its callback holds a whole request.
+ */
 export class DeferredQueue {
-  #items: Deferred[] = []
-  #head = 0
+  #first: Deferred | null = null
+  #last: Deferred | null = null
+  #size = 0
 
   get size(): number {
-    return this.#items.length - this.#head
+    return this.#size
   }
 
   /** `offset` must not be lower than the offset of an item added before. `done(error)` is called exactly once. */
   add(offset: number, done: (error: Error | null) => void): void {
-    this.#items.push({ offset, done })
+    const item = { offset, done, next: null }
+    if (this.#last === null) this.#first = item
+    else this.#last.next = item
+    this.#last = item
+    this.#size++
   }
 
   /** Completes everything that waits for an offset up to and including `offset`, in order of arrival. */
   completeTo(offset: number): void {
-    while (this.#head < this.#items.length && this.#items[this.#head]!.offset <= offset) {
-      const item = this.#items[this.#head]!
-      this.#head++
-      item.done(null)
-    }
-    if (this.#head > 64 && this.#head * 2 > this.#items.length) {
-      this.#items = this.#items.slice(this.#head)
-      this.#head = 0
-    }
+    while (this.#first !== null && this.#first.offset <= offset) this.#shift().done(null)
   }
 
   /**
@@ -30,19 +30,24 @@ export class DeferredQueue {
    * everything.
    */
   failFrom(offset: number, error: Error): void {
-    const failed: Deferred[] = []
-    const kept: Deferred[] = []
-    for (let i = this.#head; i < this.#items.length; i++) {
-      const item = this.#items[i]!
-      ;(item.offset >= offset ? failed : kept).push(item)
-    }
-    this.#items = kept
-    this.#head = 0
-    for (const item of failed) item.done(error)
+    const items = Array.from({ length: this.#size }, () => this.#shift())
+    for (const item of items) if (item.offset < offset) this.add(item.offset, item.done)
+    for (const item of items) if (item.offset >= offset) item.done(error)
+  }
+
+  #shift(): Deferred {
+    const item = this.#first!
+    this.#first = item.next
+    if (item.next === null) this.#last = null
+    // A dead item in V8's old generation would keep all later ones alive.
+    item.next = null
+    this.#size--
+    return item
   }
 }
 
 interface Deferred {
   readonly offset: number
   readonly done: (error: Error | null) => void
+  next: Deferred | null
 }

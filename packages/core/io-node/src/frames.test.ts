@@ -1,7 +1,6 @@
-import { MetricRegistry, type Network, silentLogger } from '@ottla/base'
+import { BufferPool, MetricRegistry, type Network, silentLogger } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
 import {
-  BufferPool,
   type ConnectionHandler,
   DEFAULT_CONNECTION_LIMITS,
   ReadBuffer,

@@ -1,5 +1,6 @@
 import {
   type Address,
+  type BufferPool,
   backoffMs,
   type Clock,
   formatAddress,
@@ -7,11 +8,11 @@ import {
   type LogLevel,
   type Network,
   NetworkError,
+  type PooledBuffer,
   type Random,
   type Timer,
 } from '@ottla/base'
 import { type AnyMessageType, errorInfo, type RequestType } from '@ottla/protocol'
-import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
 import type { ReadBuffer } from './frame-reader.ts'
 import { type Exchange, PeerConnection } from './peer-connection.ts'
 import { WrongNodeWatch } from './wrong-node.ts'
@@ -75,7 +76,7 @@ export interface ChannelRequestOptions {
    * Lets a large response stay in a pooled buffer. The channel calls this function with the buffer before the promise
    * resolves, even if the call was aborted. Release the buffer when the bytes of the response are no longer needed.
    */
-  readonly borrow?: (buffer: FrameBuffer) => void
+  readonly borrow?: (buffer: PooledBuffer) => void
   /** The highest version to use, for callers that do not support later ones. */
   readonly maxVersion?: number
 }

@@ -1,7 +1,6 @@
-import { MetricRegistry, type Transport, type TransportOwner } from '@ottla/base'
+import { BufferPool, MetricRegistry, type Transport, type TransportOwner } from '@ottla/base'
 import { SimClock, type SimHost, SimNetwork } from '@ottla/io-sim'
 import {
-  BufferPool,
   type CloseReason,
   type ConnectionHandler,
   type ConnectionLimits,

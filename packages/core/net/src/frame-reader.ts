@@ -1,4 +1,4 @@
-import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
+import { type BufferPool, type PooledBuffer } from '@ottla/base'
 
 /**
  * Reads frames from a byte stream. A frame consists of a 32-bit length and this number of bytes.
@@ -15,11 +15,11 @@ export class FrameReader {
   readonly #pool: BufferPool
   readonly #sink: FrameSink
   /** The buffer of an incomplete frame. It has `#filled` of `#total` bytes, including the length. */
-  #own: FrameBuffer | null = null
+  #own: PooledBuffer | null = null
   #filled = 0
   #total = 0
   /** Bytes that the sink does not accept yet, from `#heldStart` to `#heldEnd`. */
-  #held: FrameBuffer | null = null
+  #held: PooledBuffer | null = null
   #heldStart = 0
   #heldEnd = 0
   /**
@@ -116,7 +116,7 @@ export class FrameReader {
   }
 
   /** Returns `end`, or the start of the first frame that the sink does not accept yet. */
-  #parse(bytes: Buffer, from: number, end: number, buffer: FrameBuffer | null): number {
+  #parse(bytes: Buffer, from: number, end: number, buffer: PooledBuffer | null): number {
     let start = from
     while (start < end && !this.#stopped) {
       const length = end - start
@@ -226,7 +226,7 @@ export interface FrameSink {
    * If `buffer` is null, the frame is in the shared buffer and only valid during this call. Otherwise retain `buffer`
    * to keep the frame.
    */
-  onFrame(frame: Buffer, buffer: FrameBuffer | null): void
+  onFrame(frame: Buffer, buffer: PooledBuffer | null): void
 }
 
 /** The buffer that all connections of a process read into. */

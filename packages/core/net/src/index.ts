@@ -1,4 +1,3 @@
-export { BufferPool, FrameBuffer } from './buffer-pool.ts'
 export {
   type Authenticate,
   Channel,

@@ -1,4 +1,4 @@
-import { type NetworkError, ZERO_UUID } from '@ottla/base'
+import { BufferPool, type NetworkError, type PooledBuffer, ZERO_UUID } from '@ottla/base'
 import {
   ApiKey,
   ApiVersionsRequestType,
@@ -14,7 +14,7 @@ import {
 } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { type Context, TestServer } from './connection.test-support.ts'
-import { BufferPool, type FrameBuffer, PeerConnection, type RequestFrame } from './index.ts'
+import { PeerConnection, type RequestFrame } from './index.ts'
 
 async function connected(): Promise<{ server: TestServer; peer: PeerConnection }> {
   const server = await TestServer.start()
@@ -149,8 +149,8 @@ describe('peer connection', () => {
       writeResponseFrame(writer, MetadataResponseType, body, request.apiVersion, request.correlationId)
       request.respond(writer.chunks())
     }
-    const buffers: FrameBuffer[] = []
-    const ask = (borrow?: (buffer: FrameBuffer) => void): Promise<unknown> =>
+    const buffers: PooledBuffer[] = []
+    const ask = (borrow?: (buffer: PooledBuffer) => void): Promise<unknown> =>
       server.clock.drive(peer.request(MetadataRequestType, MetadataResponseType, 9, METADATA, 1000, borrow))
     await ask()
     expect([pool.lentBytes, pool.freeBytes > 200_000]).toEqual([0, false])

@@ -1,8 +1,10 @@
 import {
   type Address,
+  BufferPool,
   type Clock,
   type Network,
   NetworkError,
+  type PooledBuffer,
   type Timer,
   type Transport,
   type TransportOwner,
@@ -20,7 +22,6 @@ import {
   Writer,
   writeRequestFrame,
 } from '@ottla/protocol'
-import { BufferPool, type FrameBuffer } from './buffer-pool.ts'
 import { FrameReader, type FrameSink, ReadBuffer } from './frame-reader.ts'
 
 export interface PeerConnectionOptions {
@@ -131,7 +132,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     version: number,
     body: Q,
     timeoutMs: number = this.#options.requestTimeoutMs ?? DEFAULT_REQUEST_TIMEOUT_MS,
-    borrow: ((buffer: FrameBuffer) => void) | null = null,
+    borrow: ((buffer: PooledBuffer) => void) | null = null,
   ): Promise<R> {
     const decode = (response: Buffer): R => {
       const reader = new Reader(response)
@@ -224,7 +225,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return true
   }
 
-  onFrame(frame: Buffer, buffer: FrameBuffer | null): void {
+  onFrame(frame: Buffer, buffer: PooledBuffer | null): void {
     const correlationId = frame.readInt32BE(0)
     const request = this.#waiting.shift()
     if (request === undefined || request.correlationId !== correlationId) {
@@ -271,7 +272,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     body: Q,
     timeoutMs: number,
     decode: (response: Buffer) => R,
-    borrow: ((buffer: FrameBuffer) => void) | null = null,
+    borrow: ((buffer: PooledBuffer) => void) | null = null,
   ): Promise<R> {
     return new Promise((resolve, reject) => {
       if (this.#broken !== null) throw this.#broken
@@ -370,7 +371,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
 interface WaitingRequest {
   readonly correlationId: number
   readonly deadline: number
-  readonly borrow: ((buffer: FrameBuffer) => void) | null
+  readonly borrow: ((buffer: PooledBuffer) => void) | null
   answer(bytes: Buffer): void
   fail(error: Error): void
 }

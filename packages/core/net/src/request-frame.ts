@@ -1,5 +1,4 @@
-import { assert } from '@ottla/base'
-import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
+import { assert, type BufferPool, type PooledBuffer } from '@ottla/base'
 import type { ServerConnection } from './server-connection.ts'
 
 /**
@@ -16,14 +15,14 @@ export class RequestFrame<C> {
   /** The memory in bytes that the request uses until it is answered. */
   readonly size: number
   #bytes: Buffer
-  #buffer: FrameBuffer | null
+  #buffer: PooledBuffer | null
   #borrowed: boolean
   readonly #pool: BufferPool
   /** The response from `respond`. null if there is none. */
   answer: OutgoingResponse | null = null
   nextAllowed = false
 
-  constructor(connection: ServerConnection<C>, frame: Buffer, buffer: FrameBuffer | null, host: RequestHost) {
+  constructor(connection: ServerConnection<C>, frame: Buffer, buffer: PooledBuffer | null, host: RequestHost) {
     this.connection = connection
     this.apiKey = frame.readInt16BE(0)
     this.apiVersion = frame.readInt16BE(2)
@@ -55,7 +54,7 @@ export class RequestFrame<C> {
   }
 
   /** Retain this buffer to keep a slice of `bytes` after the response. If it is null, see `own`. */
-  get buffer(): FrameBuffer | null {
+  get buffer(): PooledBuffer | null {
     return this.#buffer
   }
 

@@ -1,4 +1,4 @@
-import type { BufferPool } from './buffer-pool.ts'
+import { type BufferPool } from '@ottla/base'
 import type { ConnectionLimits } from './limits.ts'
 import type { CloseReason } from './server-connection.ts'
 

@@ -1,5 +1,13 @@
-import { assert, type Clock, type NetworkError, type Timer, type Transport, type TransportOwner } from '@ottla/base'
-import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
+import {
+  assert,
+  type BufferPool,
+  type Clock,
+  type NetworkError,
+  type PooledBuffer,
+  type Timer,
+  type Transport,
+  type TransportOwner,
+} from '@ottla/base'
 import { FrameReader, type FrameSink, type ReadBuffer } from './frame-reader.ts'
 import { type ConnectionLimits, MAX_UNAUTHENTICATED_REQUEST_BYTES } from './limits.ts'
 import { RequestFrame } from './request-frame.ts'
@@ -315,7 +323,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     return this.#policyOf(bytes, start)?.pipelined === true
   }
 
-  onFrame(bytes: Buffer, buffer: FrameBuffer | null): void {
+  onFrame(bytes: Buffer, buffer: PooledBuffer | null): void {
     const policy = this.#policyOf(bytes, -4)
     if (policy === null) {
       // The policy has changed after the first bytes of this frame arrived.

@@ -1,5 +1,6 @@
 import {
   type Address,
+  type BufferPool,
   type Clock,
   formatAddress,
   type Listener,
@@ -10,7 +11,6 @@ import {
   type Timer,
   type Transport,
 } from '@ottla/base'
-import type { BufferPool } from './buffer-pool.ts'
 import type { ReadBuffer } from './frame-reader.ts'
 import type { ConnectionLimits } from './limits.ts'
 import { largestClient, RequestMemory } from './request-memory.ts'

@@ -1,5 +1,5 @@
-import { type Address, formatAddress } from '@ottla/base'
-import { BufferPool, Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
+import { type Address, BufferPool, formatAddress } from '@ottla/base'
+import { Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'

@@ -1,5 +1,12 @@
-import { AssertionError, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from '@ottla/base'
-import type { BufferPool, FrameBuffer } from '@ottla/net'
+import {
+  AssertionError,
+  type BufferPool,
+  type PooledBuffer,
+  sizeOfVarint,
+  sizeOfVarlong,
+  writeVarint,
+  writeVarlong,
+} from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
   CompressionCodec,
@@ -38,7 +45,7 @@ export class Batch {
   readonly createdAt: number
   readonly codec: CompressionCodec
   readonly #pool: BufferPool
-  #memory: FrameBuffer
+  #memory: PooledBuffer
   #buffer: Buffer
   #position = BATCH_HEADER_SIZE
   #count = 0

@@ -1,4 +1,4 @@
-import { BufferPool } from '@ottla/net'
+import { BufferPool } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { Batch } from './batch.ts'

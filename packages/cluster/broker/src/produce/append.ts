@@ -1,7 +1,7 @@
 /** The end of a Produce request: appends its batches, waits for the acknowledgements, and builds the response. */
 
 import { isAllowedOnCluster } from '@ottla/dispatch'
-import type { AppendResult, RecordError, Retainer } from '@ottla/log'
+import type { AppendResult, RecordError } from '@ottla/log'
 import type { TopicImage } from '@ottla/metadata'
 import {
   createProduceResponse,
@@ -21,7 +21,7 @@ import {
 } from '@ottla/protocol'
 import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
-import type { Answered, Call } from '../handler.ts'
+import type { Answered } from '../handler.ts'
 import type { Refusal } from '../record-rules/batch-check.ts'
 import { ACKS_ALL, ACKS_NONE } from '../replication/partition.ts'
 import { Acknowledgements } from './acknowledgements.ts'
@@ -139,7 +139,7 @@ class Appends {
     }
     const partition = broker.replicas.get(topic.id, index)
     if (partition === undefined) return this.#movedAway(failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER), topic.id)
-    const result = partition.append(records!, this.#work.request.acks, retainerOf(frame.buffer), summary)
+    const result = partition.append(records!, this.#work.request.acks, frame.buffer, summary)
     const errorCode = typeof result === 'number' ? result : result.errorCode
     if (errorCode !== ErrorCode.NONE) {
       topicMetrics.mark(topic.name, 'FailedProduceRequestsPerSec', 1)
@@ -234,10 +234,4 @@ function failed(
   errorMessage: string | null = null,
 ): ProduceResponsePartitionProduceResponse {
   return createProduceResponsePartitionProduceResponse({ index, errorCode, errorMessage, baseOffset: -1 })
-}
-
-/** The log may keep a batch in the memory of the frame instead of copying it. */
-function retainerOf(buffer: Call['frame']['buffer']): Retainer | null {
-  if (buffer === null) return null
-  return { retain: () => buffer.retain(), release: () => buffer.release(), retainedBytes: buffer.bytes.length }
 }

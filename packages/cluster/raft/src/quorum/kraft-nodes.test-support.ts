@@ -1,7 +1,7 @@
 /** Controllers with real logs, real connections and `KRaftQuorum`, on simulated machines. */
-import { assert, type Disk, MetricRegistry, silentLogger } from '@ottla/base'
+import { assert, BufferPool, type Disk, MetricRegistry, silentLogger } from '@ottla/base'
 import { ProcessClock, SimClock, SimDisk, SimNetwork, SimRandom } from '@ottla/io-sim'
-import { BufferPool, DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
+import { DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
 import { METADATA_LOG_DIR } from '../metadata-dir.ts'
 import type { MetadataLogConfig } from '../options.ts'
 import { SnapshotStore } from '../snapshot-store.ts'

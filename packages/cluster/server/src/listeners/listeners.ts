@@ -2,7 +2,7 @@
  * The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node
  * is ready.
  */
-import { type Address, type Clock, type Metrics, silentLogger, type Uuid } from '@ottla/base'
+import { type Address, BufferPool, type Clock, type Metrics, silentLogger, type Uuid } from '@ottla/base'
 import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
 import { type ControllerServices, controllerHandlers } from '@ottla/controller'
 import {
@@ -18,7 +18,6 @@ import {
 } from '@ottla/dispatch'
 import { type BrokerConfig, type ListenerConfig, MetadataImage } from '@ottla/metadata'
 import {
-  BufferPool,
   type ConnectionHandler,
   type ConnectionLimits,
   DEFAULT_CONNECTION_LIMITS,

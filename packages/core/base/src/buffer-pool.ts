@@ -1,8 +1,8 @@
-import { assert } from '@ottla/base'
+import { assert } from './assert.ts'
 
 /**
- * Reuses buffers for frames, because writing to new memory takes ten times as long. The sizes of buffers are powers of
- * two. A process has one pool.
+ * Reuses buffers, because writing to new memory takes ten times as long, and V8 runs a full garbage collection for
+ * every 64 MB of new buffers. The sizes of buffers are powers of two.
  */
 export class BufferPool {
   readonly #free = new Map<number, Buffer[]>()
@@ -17,13 +17,14 @@ export class BufferPool {
   }
 
   /** Returns a buffer of at least `bytes` bytes with one holder. It still has its old content. */
-  take(bytes: number): FrameBuffer {
-    const size = bucketOf(bytes, this.#minBufferBytes)
+  take(bytes: number): PooledBuffer {
+    let size = this.#minBufferBytes
+    while (size < bytes) size *= 2
     const kept = this.#free.get(size)?.pop()
     if (kept !== undefined) this.#freeBytes -= size
     this.#lentBytes += size
     // `allocUnsafeSlow`, because Node puts other small buffers into shared memory, which one of them would keep alive.
-    return new FrameBuffer(kept ?? Buffer.allocUnsafeSlow(size), this)
+    return new PooledBuffer(kept ?? Buffer.allocUnsafeSlow(size), this)
   }
 
   /** The size of all unused buffers in the pool. */
@@ -36,7 +37,7 @@ export class BufferPool {
     return this.#lentBytes
   }
 
-  /** For FrameBuffer alone. */
+  /** For PooledBuffer alone. */
   takeBack(bytes: Buffer): void {
     const size = bytes.length
     this.#lentBytes -= size
@@ -47,7 +48,7 @@ export class BufferPool {
     else bucket.push(bytes)
   }
 
-  /** For FrameBuffer alone. */
+  /** For PooledBuffer alone. */
   forget(bytes: Buffer): void {
     this.#lentBytes -= bytes.length
   }
@@ -71,17 +72,11 @@ export class BufferPool {
 const DEFAULT_MAX_FREE_BYTES = 32 * 1024 * 1024
 const DEFAULT_MIN_BUFFER_BYTES = 16 * 1024
 
-function bucketOf(bytes: number, minBytes: number): number {
-  let size = minBytes
-  while (size < bytes) size *= 2
-  return size
-}
-
 /**
  * A pooled buffer and the number of its holders. To keep a slice, retain the buffer and count all of `bytes.length`: a
  * small batch from a large frame keeps the whole frame in memory.
  */
-export class FrameBuffer {
+export class PooledBuffer {
   readonly bytes: Buffer
   readonly #pool: BufferPool
   #holders = 1
@@ -91,12 +86,16 @@ export class FrameBuffer {
     this.#pool = pool
   }
 
+  get retainedBytes(): number {
+    return this.bytes.length
+  }
+
   retain(): void {
     assert(this.#holders > 0, 'a buffer that was given back cannot be retained')
     this.#holders++
   }
 
-  /** When the last holder has released the buffer, other frames use its bytes. */
+  /** When the last holder has released the buffer, the pool reuses its bytes. */
   release(): void {
     assert(this.#holders > 0, 'a buffer is released as often as it was retained')
     this.#holders--
