@@ -205,7 +205,7 @@ export class LogCore {
     for (const listener of this.writtenListeners) listener()
   }
 
-  /** Calls the listeners after `flushedOffset` moved or the state changed. */
+  /** Calls the listeners after `flushedOffset` or the log start moved, or the state changed. */
   notify(): void {
     this.assertOffsets()
     for (const listener of this.listeners) listener()

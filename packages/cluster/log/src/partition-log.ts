@@ -300,7 +300,8 @@ export class PartitionLog {
   }
 
   /**
-   * Calls `listener` after `flushedOffset` moved or the state changed. Returns a function that removes the listener.
+   * Calls `listener` after `flushedOffset` or the log start moved, or the state changed. Returns a function that
+   * removes the listener.
    */
   onFlushed(listener: () => void): () => void {
     const log = this.#log

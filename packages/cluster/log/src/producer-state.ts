@@ -6,20 +6,8 @@
 import { assert } from '@ottla/base'
 import { ErrorCode, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '@ottla/protocol'
 import type { ProducerSnapshotEntry } from './producer-snapshot.ts'
+import { MAX_SEQUENCE, type ProducerBatch, RecentBatches } from './recent-batches.ts'
 import type { ActiveProducer, AppendOrigin } from './types.ts'
-
-/** The number of batches that are kept for each producer. Kafka's clients have at most this many unanswered batches. */
-const BATCHES_TO_RETAIN = 5
-
-const MAX_SEQUENCE = 0x7fffffff
-
-/** One batch of a producer. */
-export interface ProducerBatch {
-  readonly lastSequence: number
-  readonly lastOffset: number
-  readonly offsetDelta: number
-  readonly timestamp: number
-}
 
 /** A transaction whose marker was appended. */
 export interface CompletedTransaction {
@@ -46,15 +34,15 @@ class Producer {
   coordinatorEpoch = -1
   lastTimestamp = -1
   currentTxnFirstOffset = -1
-  readonly batches: ProducerBatch[] = []
+  readonly batches = new RecentBatches()
 
   get lastSequence(): number {
-    return this.batches.at(-1)?.lastSequence ?? NO_SEQUENCE
+    return this.batches.lastSequence
   }
 
   raiseEpoch(epoch: number): void {
     if (this.epoch === epoch) return
-    this.batches.length = 0
+    this.batches.clear()
     this.epoch = epoch
   }
 }
@@ -80,11 +68,7 @@ export class ProducerState {
    * there is none.
    */
   get firstUnstableOffset(): number {
-    let first = -1
-    for (const offset of this.#open.keys()) {
-      first = offset
-      break
-    }
+    let first = this.#open.size === 0 ? -1 : this.#open.keys().next().value!
     for (const { firstOffset } of this.#unreplicated) {
       if (first < 0 || firstOffset < first) first = firstOffset
     }
@@ -105,18 +89,14 @@ export class ProducerState {
   findDuplicate(batch: BatchSummary): ProducerBatch | null {
     const producer = this.#producers.get(batch.producerId)
     if (producer === undefined || producer.epoch !== batch.producerEpoch) return null
-    for (const known of producer.batches) {
-      if (known.lastSequence !== batch.lastSequence) continue
-      if (firstSequenceOf(known) === batch.firstSequence) return known
-    }
-    return null
+    return producer.batches.find(batch.firstSequence, batch.lastSequence)
   }
 
   /** The reason why the batch must not be appended. null if it may be appended. Changes nothing. */
   check(batch: BatchSummary, origin: AppendOrigin, where: string): ProducerProblem | null {
     const producer = this.#producers.get(batch.producerId)
     if (producer === undefined || origin === 'raft') return null
-    const { producerId, producerEpoch, firstSequence, firstOffset } = batch
+    const { producerId, producerEpoch, firstOffset } = batch
     if (producerEpoch < producer.epoch) {
       return {
         errorCode: ErrorCode.INVALID_PRODUCER_EPOCH,
@@ -134,30 +114,13 @@ export class ProducerState {
       }
     }
     return null
-
-    function checkSequence(known: Producer, next: BatchSummary, partition: string): ProducerProblem | null {
-      if (next.producerEpoch !== known.epoch) {
-        if (firstSequence === 0 || known.epoch === NO_PRODUCER_EPOCH) return null
-        return {
-          errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-          message: `Invalid sequence number for new epoch of producer ${producerId} at offset ${firstOffset} in partition ${partition}: ${next.producerEpoch} (request epoch), ${firstSequence} (seq. number), ${known.epoch} (current producer epoch)`,
-        }
-      }
-      const last = known.lastSequence
-      if (firstSequence === last + 1 || (firstSequence === 0 && last === MAX_SEQUENCE)) return null
-      return {
-        errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-        message: `Out of order sequence number for producer ${producerId} at offset ${firstOffset} in partition ${partition}: ${firstSequence} (incoming seq. number), ${last} (current end sequence number)`,
-      }
-    }
   }
 
   /** Records a batch that was checked or is already in the log. */
   update(batch: BatchSummary): void {
     const producer = this.#producer(batch.producerId)
     producer.raiseEpoch(batch.producerEpoch)
-    if (producer.batches.length === BATCHES_TO_RETAIN) producer.batches.shift()
-    producer.batches.push({
+    producer.batches.add({
       lastSequence: batch.lastSequence,
       lastOffset: batch.lastOffset,
       offsetDelta: batch.lastOffset - batch.firstOffset,
@@ -238,10 +201,10 @@ export class ProducerState {
   forgetBelow(producerId: number, offset: number): void {
     const producer = this.#producers.get(producerId)
     if (producer === undefined) return
-    while (producer.batches.length > 0 && producer.batches[0]!.lastOffset < offset) producer.batches.shift()
+    producer.batches.removeBelow(offset)
     // A snapshot does not tell at which offset this epoch was seen.
     producer.coordinatorEpoch = -1
-    if (producer.batches.length === 0 && producer.currentTxnFirstOffset < 0) this.#producers.delete(producerId)
+    if (producer.batches.last === null && producer.currentTxnFirstOffset < 0) this.#producers.delete(producerId)
   }
 
   /** Removes producers that wrote nothing for `expirationMs` and have no open transaction. */
@@ -281,7 +244,7 @@ export class ProducerState {
       producer.coordinatorEpoch = entry.coordinatorEpoch
       producer.lastTimestamp = entry.timestamp
       producer.currentTxnFirstOffset = entry.currentTxnFirstOffset
-      if (entry.lastOffset >= 0) producer.batches.push({ ...entry })
+      if (entry.lastOffset >= 0) producer.batches.add(entry)
       if (entry.currentTxnFirstOffset >= 0) open.push([entry.currentTxnFirstOffset, entry.producerId])
     }
     this.#open = new Map(open.sort((a, b) => a[0] - b[0]))
@@ -290,7 +253,7 @@ export class ProducerState {
   /** The last batch of each producer. Kafka's snapshot contains no more than that. */
   snapshot(): ProducerSnapshotEntry[] {
     return [...this.#producers].map(([producerId, producer]) => {
-      const last = producer.batches.at(-1)
+      const { last } = producer.batches
       return {
         producerId,
         epoch: producer.epoch,
@@ -315,8 +278,19 @@ export class ProducerState {
   }
 }
 
-/** If the sequence numbers wrapped inside the batch, the first one is larger than the last one. */
-function firstSequenceOf(batch: ProducerBatch): number {
-  const first = batch.lastSequence - batch.offsetDelta
-  return first >= 0 ? first : first + MAX_SEQUENCE + 1
+function checkSequence(known: Producer, next: BatchSummary, partition: string): ProducerProblem | null {
+  const { producerId, firstSequence, firstOffset } = next
+  if (next.producerEpoch !== known.epoch) {
+    if (firstSequence === 0 || known.epoch === NO_PRODUCER_EPOCH) return null
+    return {
+      errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+      message: `Invalid sequence number for new epoch of producer ${producerId} at offset ${firstOffset} in partition ${partition}: ${next.producerEpoch} (request epoch), ${firstSequence} (seq. number), ${known.epoch} (current producer epoch)`,
+    }
+  }
+  const last = known.lastSequence
+  if (firstSequence === last + 1 || (firstSequence === 0 && last === MAX_SEQUENCE)) return null
+  return {
+    errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+    message: `Out of order sequence number for producer ${producerId} at offset ${firstOffset} in partition ${partition}: ${firstSequence} (incoming seq. number), ${last} (current end sequence number)`,
+  }
 }

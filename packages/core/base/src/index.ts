@@ -42,6 +42,7 @@ export {
   parseJsonNumbers,
   stringifyJson,
 } from './json-numbers.ts'
+export { LinkedList, type ListNode } from './linked-list.ts'
 export { LogLevels } from './log-levels.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
 export { LoopBudget } from './loop-budget.ts'

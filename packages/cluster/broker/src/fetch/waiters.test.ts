@@ -3,9 +3,13 @@ import { SimClock } from '@ottla/io-sim'
 import { describe, expect, it } from 'vitest'
 import { type Parked, Waiters } from './waiters.ts'
 
-function make(): { clock: SimClock; waiters: Waiters<string> } {
+const A = { partition: 0 }
+const B = { partition: 1 }
+const C = { partition: 2 }
+
+function make(): { clock: SimClock; waiters: Waiters<object> } {
   const clock = new SimClock()
-  return { clock, waiters: new Waiters<string>(clock, new MetricRegistry(), 'Fetch') }
+  return { clock, waiters: new Waiters<object>(clock, new MetricRegistry(), 'Fetch') }
 }
 
 /** Adds a waiter that records each attempt. It answers when `ready` returns true or its time is over. */
@@ -29,12 +33,12 @@ describe('waiters', () => {
   it('answer as soon as there is enough data, and otherwise at the deadline', async () => {
     const world = make()
     let ready = false
-    const { attempts } = park(world, ['a'], 500, () => ready)
+    const { attempts } = park(world, [A], 500, () => ready)
     world.clock.schedule(100, () => {
       ready = true
-      world.waiters.wake('a')
+      world.waiters.wake(A)
     })
-    const late = park(world, ['b'], 500)
+    const late = park(world, [B], 500)
     await world.clock.runFor(1000)
     expect(attempts).toEqual([[100, false]])
     expect(late.attempts).toEqual([[500, true]])
@@ -44,18 +48,18 @@ describe('waiters', () => {
 
   it('check once for all changes in the same turn', async () => {
     const world = make()
-    const { attempts } = park(world, ['a', 'b', 'a'], 500)
+    const { attempts } = park(world, [A, B, A], 500)
     for (let n = 0; n < 10; n++) {
-      world.waiters.wake('a')
-      world.waiters.wake('b')
+      world.waiters.wake(A)
+      world.waiters.wake(B)
     }
     expect(attempts).toEqual([])
     await world.clock.settle()
     expect(attempts).toEqual([[0, false]])
-    world.waiters.wake('b')
+    world.waiters.wake(B)
     await world.clock.settle()
     expect(attempts).toHaveLength(2)
-    world.waiters.wake('c')
+    world.waiters.wake(C)
     await world.clock.settle()
     expect(attempts).toHaveLength(2)
   })
@@ -64,29 +68,29 @@ describe('waiters', () => {
     const world = make()
     let moves = 3
     const attempts: number[] = []
-    world.waiters.park(['a'], 500, {
+    world.waiters.park([A], 500, {
       attempt: () => {
         attempts.push(moves)
-        if (moves-- > 0) world.waiters.wake('a')
+        if (moves-- > 0) world.waiters.wake(A)
         return false
       },
     })
-    world.waiters.wake('a')
+    world.waiters.wake(A)
     await world.clock.settle()
     expect(attempts).toEqual([3, 2, 1, 0])
   })
 
   it('are never called after they answered or were cancelled', async () => {
     const world = make()
-    const answered = park(world, ['a', 'b'], 500, () => true)
-    const cancelled = park(world, ['a'], 500)
-    world.waiters.wake('a')
+    const answered = park(world, [A, B], 500, () => true)
+    const cancelled = park(world, [A], 500)
+    world.waiters.wake(A)
     cancelled.parked.cancel()
     cancelled.parked.cancel()
     await world.clock.settle()
     expect([answered.attempts.length, cancelled.attempts.length, world.waiters.size]).toEqual([1, 0, 0])
-    world.waiters.wake('a')
-    world.waiters.wake('b')
+    world.waiters.wake(A)
+    world.waiters.wake(B)
     await world.clock.runFor(1000)
     expect([answered.attempts.length, cancelled.attempts.length]).toEqual([1, 0])
   })
@@ -95,7 +99,7 @@ describe('waiters', () => {
     const world = make()
     let done = false
     const attempts: boolean[] = []
-    const parked = world.waiters.park(['a'], 100, {
+    const parked = world.waiters.park([A], 100, {
       attempt: (expired) => {
         attempts.push(expired)
         return done
@@ -104,7 +108,7 @@ describe('waiters', () => {
     await world.clock.runFor(200)
     expect([attempts, world.waiters.size]).toEqual([[true], 1])
     done = true
-    world.waiters.wake('a')
+    world.waiters.wake(A)
     await world.clock.settle()
     expect([attempts, world.waiters.size]).toEqual([[true, false], 0])
     parked.cancel()

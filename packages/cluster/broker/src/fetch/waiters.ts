@@ -2,7 +2,7 @@
  * Requests that wait for partitions, for example a fetch until there are enough bytes. A waiter checks again when one
  * of its partitions changes or when its time is over.
  */
-import type { Clock, Metrics, Timer } from '@ottla/base'
+import { type Clock, LinkedList, type ListNode, type Metrics, type Timer } from '@ottla/base'
 
 export interface Waiter {
   /**
@@ -22,14 +22,20 @@ export interface Subscriber {
   changed(): void
 }
 
+export interface Subscription<K> {
+  readonly key: K
+  readonly node: ListNode<Subscriber>
+}
+
 /** A request waits either for partitions, or for a `Watchlist` that subscribes to them. */
 type WaitKey<K> = K | { park(delayMs: number, waiter: Waiter): Parked }
 
 /** The keys are partitions. A waiter may have several keys. */
-export class Waiters<K> {
+export class Waiters<K extends object> {
   readonly #clock: Clock
   readonly #byKey = new Map<WaitKey<K>, Set<Entry<K>>>()
-  readonly #subscribers = new Map<WaitKey<K>, Set<Subscriber>>()
+  readonly #subscribers = new WeakMap<WaitKey<K>, LinkedList<Subscriber>>()
+  #subscriptionCount = 0
   #woken: Entry<K>[] = []
   #scheduled = false
   #size = 0
@@ -54,34 +60,32 @@ export class Waiters<K> {
   }
 
   get subscriptionCount(): number {
-    let count = 0
-    for (const { size } of this.#subscribers.values()) count += size
-    return count
+    return this.#subscriptionCount
   }
 
   /** The subscription ends with the next `wake` of the key. */
-  subscribe(key: K, subscriber: Subscriber): void {
+  subscribe(key: K, subscriber: Subscriber): Subscription<K> {
     let subscribers = this.#subscribers.get(key)
-    if (subscribers === undefined) this.#subscribers.set(key, (subscribers = new Set()))
-    subscribers.add(subscriber)
+    if (subscribers === undefined) this.#subscribers.set(key, (subscribers = new LinkedList()))
+    this.#subscriptionCount++
+    return { key, node: subscribers.push(subscriber) }
   }
 
-  /** Keeps an empty set for the next request. `wake` removes it, at the latest when the partition closes. */
-  unsubscribe(key: K, subscriber: Subscriber): void {
-    this.#subscribers.get(key)?.delete(subscriber)
+  /** The subscription must not have ended. */
+  unsubscribe({ key, node }: Subscription<K>): void {
+    this.#subscriptionCount--
+    this.#subscribers.get(key)!.remove(node)
   }
 
   park(keys: Iterable<WaitKey<K>>, delayMs: number, waiter: Waiter): Parked {
-    const entry: Entry<K> = { waiter, keys: [...keys], timer: null, done: false, woken: false }
+    const entry: Entry<K> = { waiter, keys: [...keys], timer: null, woken: false }
     for (const key of entry.keys) {
       let set = this.#byKey.get(key)
       if (set === undefined) this.#byKey.set(key, (set = new Set()))
       set.add(entry)
     }
     this.#size++
-    entry.timer = this.#clock.schedule(delayMs, () => {
-      if (!entry.done) this.#finish(entry, entry.waiter.attempt(true))
-    })
+    entry.timer = this.#clock.schedule(delayMs, () => this.#attempt(entry, true))
     return { cancel: () => this.#forget(entry) }
   }
 
@@ -92,9 +96,9 @@ export class Waiters<K> {
   wake(key: WaitKey<K>): void {
     this.#wakeCount++
     const subscribers = this.#subscribers.get(key)
-    if (subscribers !== undefined) {
-      this.#subscribers.delete(key)
-      for (const subscriber of subscribers) subscriber.changed()
+    while (subscribers !== undefined && subscribers.size > 0) {
+      this.#subscriptionCount--
+      subscribers.shift()!.changed()
     }
     const set = this.#byKey.get(key)
     if (set === undefined) return
@@ -111,7 +115,7 @@ export class Waiters<K> {
   /** Call this when the broker stops. Every waiter answers now. */
   expireAll(): void {
     for (const set of this.#byKey.values()) {
-      for (const entry of set) if (!entry.done) this.#finish(entry, entry.waiter.attempt(true))
+      for (const entry of set) this.#attempt(entry, true)
     }
   }
 
@@ -121,17 +125,17 @@ export class Waiters<K> {
     this.#woken = []
     for (const entry of woken) {
       entry.woken = false
-      if (!entry.done) this.#finish(entry, entry.waiter.attempt(false))
+      this.#attempt(entry, false)
     }
   }
 
-  #finish(entry: Entry<K>, answered: boolean): void {
-    if (answered) this.#forget(entry)
+  #attempt(entry: Entry<K>, expired: boolean): void {
+    if (entry.waiter?.attempt(expired) === true) this.#forget(entry)
   }
 
   #forget(entry: Entry<K>): void {
-    if (entry.done) return
-    entry.done = true
+    if (entry.waiter === null) return
+    entry.waiter = null
     this.#size--
     entry.timer?.cancel()
     for (const key of entry.keys) {
@@ -143,9 +147,9 @@ export class Waiters<K> {
 }
 
 interface Entry<K> {
-  readonly waiter: Waiter
+  /** null when done. The entry may linger in V8's hash tables (see `LinkedList`), but its request must not. */
+  waiter: Waiter | null
   readonly keys: readonly WaitKey<K>[]
   timer: Timer | null
-  done: boolean
   woken: boolean
 }

@@ -8,14 +8,18 @@
  * A subscription fires once, and only an entry that is still subscribed can become idle. Therefore a change during an
  * asynchronous read is never lost, and an abandoned session costs each partition at most one notification.
  */
-import type { Parked, Subscriber, Waiter, Waiters } from './waiters.ts'
+
+import { LinkedList, type ListNode } from '@ottla/base'
+import type { Parked, Subscriber, Subscription, Waiter, Waiters } from './waiters.ts'
 
 /** One partition of a `Watchlist`. All fields but `value` belong to the list. */
-export class WatchlistEntry<K, V> implements Subscriber {
+export class WatchlistEntry<K extends object, V> implements Subscriber {
   readonly value: V
   /** Entries are read in ascending order of position. */
   position: number
-  subscribedTo: K | null = null
+  subscription: Subscription<K> | null = null
+  /** null while the entry is idle. */
+  pendingNode: ListNode<WatchlistEntry<K, V>> | null = null
   onIdleEnd: (() => void) | null = null
   readonly #list: Watchlist<K, V>
 
@@ -26,15 +30,15 @@ export class WatchlistEntry<K, V> implements Subscriber {
   }
 
   changed(): void {
-    this.subscribedTo = null
+    this.subscription = null
     this.#list.markPending(this)
   }
 }
 
-export class Watchlist<K, V> {
+export class Watchlist<K extends object, V> {
   readonly #waiters: Waiters<K>
   readonly #entries = new Set<WatchlistEntry<K, V>>()
-  readonly #pending = new Set<WatchlistEntry<K, V>>()
+  readonly #pending = new LinkedList<WatchlistEntry<K, V>>()
   #assumptions: readonly unknown[] = []
   #nextPosition = 0
   #changedSinceRead = false
@@ -51,21 +55,19 @@ export class Watchlist<K, V> {
   add(value: V): WatchlistEntry<K, V> {
     const entry = new WatchlistEntry(this, value, this.#nextPosition++)
     this.#entries.add(entry)
-    this.#pending.add(entry)
+    entry.pendingNode ??= this.#pending.push(entry)
     return entry
   }
 
   delete(entry: WatchlistEntry<K, V>): void {
     this.#unwatch(entry)
     this.#entries.delete(entry)
-    this.#pending.delete(entry)
+    this.#removePending(entry)
   }
 
   /** Releases all subscriptions. A parked request wakes up and finds the list empty. */
   clear(): void {
-    for (const entry of this.#entries) this.#unwatch(entry)
-    this.#entries.clear()
-    this.#pending.clear()
+    for (const entry of this.#entries) this.delete(entry)
     this.#wake()
   }
 
@@ -82,15 +84,14 @@ export class Watchlist<K, V> {
   /** Returns the pending entries in read order. They stay pending until `markIdle`. */
   beginRead(): WatchlistEntry<K, V>[] {
     this.#changedSinceRead = false
-    return [...this.#pending].sort((a, b) => a.position - b.position)
+    return this.#pending.toArray().sort((a, b) => a.position - b.position)
   }
 
   /** Subscribes a pending entry to the next change of `key`. */
   watch(entry: WatchlistEntry<K, V>, key: K): void {
-    if (entry.subscribedTo === key) return
+    if (entry.subscription?.key === key) return
     this.#unwatch(entry)
-    entry.subscribedTo = key
-    this.#waiters.subscribe(key, entry)
+    entry.subscription = this.#waiters.subscribe(key, entry)
   }
 
   /**
@@ -98,15 +99,15 @@ export class Watchlist<K, V> {
    * pending again or is removed.
    */
   markIdle(entry: WatchlistEntry<K, V>, onIdleEnd: (() => void) | null = null): void {
-    if (entry.subscribedTo === null) return
+    if (entry.subscription === null) return
     entry.onIdleEnd = onIdleEnd
-    this.#pending.delete(entry)
+    this.#removePending(entry)
   }
 
   markPending(entry: WatchlistEntry<K, V>): void {
     if (!this.#entries.has(entry)) return
     this.#endIdle(entry)
-    this.#pending.add(entry)
+    entry.pendingNode ??= this.#pending.push(entry)
     this.#wake()
   }
 
@@ -128,9 +129,14 @@ export class Watchlist<K, V> {
     this.#waiters.wake(this)
   }
 
+  #removePending(entry: WatchlistEntry<K, V>): void {
+    if (entry.pendingNode !== null) this.#pending.remove(entry.pendingNode)
+    entry.pendingNode = null
+  }
+
   #unwatch(entry: WatchlistEntry<K, V>): void {
-    if (entry.subscribedTo !== null) this.#waiters.unsubscribe(entry.subscribedTo, entry)
-    entry.subscribedTo = null
+    if (entry.subscription !== null) this.#waiters.unsubscribe(entry.subscription)
+    entry.subscription = null
     this.#endIdle(entry)
   }
 

@@ -405,19 +405,19 @@ function preferenceOf(
   return (partition, fetchOffset) => preferredReplica(partition, fetchOffset, reader, broker.metadata.image.cluster)
 }
 
+/** Assigns the fields one by one, because copying them from an initializer is slow on this path. */
 function partitionData(target: FetchTarget, outcome: PartitionOutcome): FetchResponsePartitionData {
-  const data = createFetchResponsePartitionData({
-    partitionIndex: target.partition,
-    errorCode: outcome.errorCode,
-    highWatermark: outcome.highWatermark,
-    lastStableOffset: outcome.lastStableOffset,
-    logStartOffset: outcome.logStartOffset,
-    abortedTransactions:
-      outcome.abortedTransactions?.map(({ producerId, firstOffset }) =>
-        createFetchResponseAbortedTransaction({ producerId, firstOffset }),
-      ) ?? null,
-    records: outcome.records?.chunks ?? EMPTY_BYTES,
-  })
+  const data = createFetchResponsePartitionData()
+  data.partitionIndex = target.partition
+  data.errorCode = outcome.errorCode
+  data.highWatermark = outcome.highWatermark
+  data.lastStableOffset = outcome.lastStableOffset
+  data.logStartOffset = outcome.logStartOffset
+  data.abortedTransactions =
+    outcome.abortedTransactions?.map(({ producerId, firstOffset }) =>
+      createFetchResponseAbortedTransaction({ producerId, firstOffset }),
+    ) ?? null
+  data.records = outcome.records?.chunks ?? EMPTY_BYTES
   if (outcome.preferredReplica !== null) data.preferredReadReplica = outcome.preferredReplica
   if (outcome.diverging !== null) data.divergingEpoch = createFetchResponseEpochEndOffset(outcome.diverging)
   return data

@@ -6,18 +6,20 @@ import { ACKS_NONE, type Partition } from '../replication/partition.ts'
 interface Appended {
   readonly partition: Partition
   readonly lastOffset: number
+  readonly response: ProduceResponsePartitionProduceResponse
+  isSettled: boolean
 }
 
 export class Acknowledgements {
-  readonly #waiting = new Map<ProduceResponsePartitionProduceResponse, Appended>()
+  readonly #waiting: Appended[] = []
 
   get isEmpty(): boolean {
-    return this.#waiting.size === 0
+    return this.#waiting.length === 0
   }
 
-  /** Adds a partition. If it fails while waiting, `answer` gets the error. */
+  /** Adds a partition. If it fails while waiting, `response` gets the error. */
   add(response: ProduceResponsePartitionProduceResponse, partition: Partition, lastOffset: number): void {
-    this.#waiting.set(response, { partition, lastOffset })
+    this.#waiting.push({ partition, lastOffset, response, isSettled: false })
   }
 
   /**
@@ -25,8 +27,8 @@ export class Acknowledgements {
    */
   whenStored(): Promise<void> {
     return new Promise((resolve) => {
-      let open = this.#waiting.size
-      for (const { partition, lastOffset } of this.#waiting.values()) {
+      let open = this.#waiting.length
+      for (const { partition, lastOffset } of this.#waiting) {
         partition.whenAcknowledged(lastOffset, ACKS_NONE, () => {
           if (--open === 0) resolve()
         })
@@ -38,20 +40,22 @@ export class Acknowledgements {
   whenComplete(acks: number, timeoutMs: number, clock: Clock): Promise<void> {
     return new Promise((resolve) => {
       let timer: Timer | null = null
-      const settle = (response: ProduceResponsePartitionProduceResponse, errorCode: number): void => {
-        // This partition already got a timeout.
-        if (!this.#waiting.delete(response)) return
-        response.errorCode = errorCode
-        if (this.#waiting.size > 0) return
+      let open = this.#waiting.length
+      const settle = (appended: Appended, errorCode: number): void => {
+        // This partition already got its result or a timeout.
+        if (appended.isSettled) return
+        appended.isSettled = true
+        appended.response.errorCode = errorCode
+        if (--open > 0) return
         timer?.cancel()
         resolve()
       }
-      for (const [response, { partition, lastOffset }] of this.#waiting) {
-        partition.whenAcknowledged(lastOffset, acks, (errorCode) => settle(response, errorCode))
+      for (const appended of this.#waiting) {
+        appended.partition.whenAcknowledged(appended.lastOffset, acks, (errorCode) => settle(appended, errorCode))
       }
-      if (this.isEmpty) return
+      if (open === 0) return
       timer = clock.schedule(Math.max(timeoutMs, 0), () => {
-        for (const response of this.#waiting.keys()) settle(response, ErrorCode.REQUEST_TIMED_OUT)
+        for (const appended of this.#waiting) settle(appended, ErrorCode.REQUEST_TIMED_OUT)
       })
     })
   }

@@ -158,12 +158,12 @@ class Appends {
       writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
       topicMetrics.mark(topic.name, 'BytesInPerSec', records!.length)
       topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
-      const offsets = { from: result.baseOffset, to: result.lastOffset + 1 }
       this.#work.call.transferred({
         api: 'Produce',
         topic: topic.name,
         partition: index,
-        ...offsets,
+        from: result.baseOffset,
+        to: result.lastOffset + 1,
         bytes: records!.length,
       })
     }
@@ -205,7 +205,8 @@ class Appends {
 
 function appended(index: number, result: AppendResult): ProduceResponsePartitionProduceResponse {
   const { errorCode, errorMessage, recordErrors } = result
-  return createProduceResponsePartitionProduceResponse({
+  // A literal, because copying from an initializer is slow on this path.
+  return {
     index,
     errorCode,
     // Like Kafka, send the text only if single records are invalid.
@@ -214,7 +215,9 @@ function appended(index: number, result: AppendResult): ProduceResponsePartition
     logAppendTimeMs: result.logAppendTimeMs,
     logStartOffset: WITHOUT_LOG_START.has(errorCode) ? -1 : result.logStartOffset,
     recordErrors: recordErrorsOf(recordErrors),
-  })
+    currentLeader: createProduceResponseLeaderIdAndEpoch(),
+    unknownTags: null,
+  }
 }
 
 function refused(index: number, refusal: Refusal): ProduceResponsePartitionProduceResponse {

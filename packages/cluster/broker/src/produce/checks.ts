@@ -37,7 +37,10 @@ export function requestProblem(
   apiVersion: number,
   mayWrite: (transactionalId: string) => boolean,
 ): ProduceProblem | null {
-  const all = request.topicData.flatMap(({ partitionData }) => partitionData.flatMap(({ records }) => records ?? []))
+  const all: Buffer[] = []
+  for (const { partitionData } of request.topicData) {
+    for (const { records } of partitionData) if (records !== null) all.push(records)
+  }
   for (const records of all) {
     const size = nextBatch(records, 0)
     if (size === CORRUPT_BATCH) return { errorCode: ErrorCode.CORRUPT_MESSAGE, errorMessage: damage(records) }

@@ -38,7 +38,8 @@ export function partitionsOnce(
   partitions: readonly ProduceRequestPartitionProduceData[],
   apiVersion: number,
 ): readonly PartitionOnce[] {
-  if (partitions.length === 1) return [{ answered: partitions[0]!, silent: null }]
+  const isUnique = partitions.length === 1 || new Set(partitions.map(({ index }) => index)).size === partitions.length
+  if (isUnique) return partitions.map((answered) => ({ answered, silent: null }))
   const byIndex = Map.groupBy(partitions, ({ index }) => index)
   return [...byIndex.values()].map((all) => {
     if (all.length === 1) return { answered: all[0]!, silent: null }

@@ -1,5 +1,6 @@
 /** Notices a disk that hangs: its calls neither return nor fail. */
 import type { Clock, Disk, DiskEntry, DiskFile, DiskLock, DiskStat, OpenMode, Timer } from '@ottla/base'
+import { LinkedList } from '@ottla/base'
 
 /** The limit is divided into this many ticks. */
 const TICKS = 20
@@ -24,7 +25,7 @@ export class WatchedDisk implements Disk {
   readonly #disk: Disk
   readonly #clock: Clock
   /** The oldest call comes first. */
-  readonly #calls = new Set<OpenCall>()
+  readonly #calls = new LinkedList<OpenCall>()
   readonly #listeners = new Set<() => void>()
   #tick = 0
   #timer: Timer | null = null
@@ -107,9 +108,8 @@ export class WatchedDisk implements Disk {
   }
 
   #watch<T>(operation: string, path: string, result: Promise<T>): Promise<T> {
-    const call = { operation, path, tick: this.#tick }
-    const done = (): boolean => this.#calls.delete(call)
-    this.#calls.add(call)
+    const call = this.#calls.push({ operation, path, tick: this.#tick })
+    const done = (): void => this.#calls.remove(call)
     result.then(done, done)
     this.#schedule()
     return result
@@ -121,7 +121,7 @@ export class WatchedDisk implements Disk {
       this.#timer = null
       this.#tick++
       const before = this.#overdue
-      this.#overdue = [...this.#calls].filter(({ tick }) => this.#tick - tick > TICKS)
+      this.#overdue = this.#calls.toArray().filter(({ tick }) => this.#tick - tick > TICKS)
       if (this.#calls.size > 0) this.#schedule()
       if (before.length + this.#overdue.length > 0) for (const listener of this.#listeners) listener()
     })
