@@ -34,8 +34,8 @@ export class FlushGate {
   }
 }
 
-/** Node's thread pool has four threads by default. Half of them stay free for reads. */
-export const DEFAULT_CONCURRENT_FLUSHES = 2
+/** The `ottla` command has 16 threads for files. Half of them stay free for reads and group commits. */
+export const DEFAULT_CONCURRENT_FLUSHES = 8
 
 /** The duration of every flush of records, whether of a segment or of the write-ahead log. */
 export const FLUSH_TIME_METRIC = { group: 'kafka.log', type: 'LogFlushStats', name: 'LogFlushRateAndTimeMs' } as const

@@ -35,6 +35,7 @@ export class LogWriter implements SegmentWriter {
   readonly #backgroundJobs: Job[] = []
   /** True during a direct write or an exclusive job. */
   #isJournalingPaused = false
+  #holdsGate = false
   #flushWaiters: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = []
   /** The number of bytes that did not fit when the disk became full. */
   #roomNeeded = 0
@@ -155,7 +156,7 @@ export class LogWriter implements SegmentWriter {
       if (this.#joinGroupCommit()) return this.#backgroundJobs.length > 0
       this.#isJournalingPaused = true
       if (this.#log.journaled?.isCommitting === true) await this.#whenCommitEnds()
-      const wrote = this.#log.state === 'online' && (await this.#write())
+      const wrote = this.#log.state === 'online' && (await this.#write().finally(() => this.#leaveGate()))
       const job = this.#jobs.shift()
       if (job !== undefined) await job()
       return wrote || job !== undefined || this.#backgroundJobs.length > 0
@@ -202,6 +203,8 @@ export class LogWriter implements SegmentWriter {
       log.journaled ??= new JournaledSegment(log, this, log.options.wal!)
       if (!log.journaled.isMarked) await log.journaled.attach()
     }
+    // Waiting for the flush gate before the write, and not after it, lets the flush cover what arrives meanwhile.
+    if (!usesWal && log.durability === 'fsync' && segment.size > segment.writtenSize) await this.#enterGate()
     // No batch is on the disk before its epoch. So a start can check the epochs of batches, which have no checksum.
     while (log.epochs.dirty) await log.writeEpochs()
     // An exclusive job relies on the records before it being written.
@@ -276,8 +279,7 @@ export class LogWriter implements SegmentWriter {
   async sync(segment: Segment): Promise<void> {
     const { journaled, world } = this.#log
     const { clock } = world
-    const turn = this.#gate.enter()
-    if (turn !== null) await turn
+    if (!this.#holdsGate) await this.#enterGate()
     const begin = clock.monotonic()
     try {
       await segment.file!.sync()
@@ -287,9 +289,19 @@ export class LogWriter implements SegmentWriter {
       if (journaled?.needsWal === true) this.#failDirectory(error as Error)
       throw error
     } finally {
-      this.#gate.leave()
+      this.#leaveGate()
       this.#flushTimes.record(clock.monotonic() - begin)
     }
+  }
+
+  async #enterGate(): Promise<void> {
+    await this.#gate.enter()
+    this.#holdsGate = true
+  }
+
+  #leaveGate(): void {
+    if (this.#holdsGate) this.#gate.leave()
+    this.#holdsGate = false
   }
 
   #flushLater(): void {
