@@ -44,10 +44,13 @@ export function clientOf(connection: ConnectionContext, clientId: string): Clien
 /** Calls `cancel` if the connection closes before the response is there. */
 export function whileConnected<T>(connection: ConnectionContext, response: Promise<T>, cancel: () => void): Promise<T> {
   const before = connection.onClosed
-  connection.onClosed = () => {
+  // V8 allocates a function literal in its old generation if it is assigned directly to a property. It would keep the
+  // whole request alive until the next full garbage collection.
+  const onClosed = (): void => {
     cancel()
     before?.()
   }
+  connection.onClosed = onClosed
   return response.finally(() => {
     connection.onClosed = before
   })

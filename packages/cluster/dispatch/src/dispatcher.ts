@@ -78,6 +78,7 @@ type Connection = ServerConnection<ConnectionContext>
 /** Answers the requests to one listener with the handlers in a table. */
 export class Dispatcher<Services extends object> implements ConnectionHandler<ConnectionContext> {
   readonly #options: DispatcherOptions<Services>
+  readonly #idleWriters: Writer[] = []
   readonly #rows = new Map<number, Row<Services>>()
   readonly #surroundings: CallSurroundings
 
@@ -226,9 +227,20 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       frame.respond(headerlessResponse(response as SaslAuthenticateResponse), sent)
       return
     }
-    const writer = new Writer()
+    const writer = call?.holdsMemory === true ? this.#borrowWriter(call) : new Writer()
     writeResponseFrame(writer, row.handler.response, response, version, frame.correlationId)
     frame.respond(writer.chunks(), sent)
+  }
+
+  /** A response with records copies its small batches, and growing a new buffer for each response is expensive. */
+  #borrowWriter(call: ActiveCall): Writer {
+    const writer = this.#idleWriters.pop() ?? new Writer()
+    call.onSent(() => {
+      if (writer.capacity > MAX_IDLE_WRITER_BYTES || this.#idleWriters.length === MAX_IDLE_WRITERS) return
+      writer.reset()
+      this.#idleWriters.push(writer)
+    })
+    return writer
   }
 
   #close(frame: Frame, connection: Connection, kind: 'protocol' | 'refused' | 'shutdown', detail: string): void {
@@ -301,6 +313,8 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
 
 /** The field for it has 32 bits. */
 const MAX_THROTTLE_MS = 2 ** 31 - 1
+const MAX_IDLE_WRITERS = 16
+const MAX_IDLE_WRITER_BYTES = 512 * 1024
 /** The maximum number of times that a request may repeat names, see `Handler.asked`. */
 const MAX_REPEATS = 64
 /** Their requests can name all partitions of a broker or of a consumer. */

@@ -218,7 +218,7 @@ export class Writer {
       return
     }
     this.#reserve(value.length)
-    value.copy(this.#buffer, this.#position)
+    this.#buffer.set(value, this.#position)
     this.#position += value.length
   }
 
