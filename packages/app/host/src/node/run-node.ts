@@ -152,6 +152,7 @@ export class RunningNode {
       throw withRemedy(error, options)
     }
     keepRequestsYoung()
+    avoidNeedlessFullCollections()
     if (config.properties.has('ottla.remote.storage') || config.text(PLUGIN) !== null) collectBuffersLate()
     if (http !== null && config.isBroker) webConsole.recordMetrics()
     const port = options.http?.port ?? 0
@@ -203,6 +204,15 @@ export class RunningNode {
  */
 function keepRequestsYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
+}
+
+/**
+ * V8 starts a full collection when the old generation has less room than the young one could fill. A busy broker has a
+ * large young generation and a small old one, so it can collect twice a second without freeing anything. With the flag,
+ * V8 waits until the old generation has really used most of its room.
+ */
+function avoidNeedlessFullCollections(): void {
+  if (process.versions.v8.startsWith('13.')) setFlagsFromString('--incremental-marking-hard-trigger=75')
 }
 
 /**

@@ -15,7 +15,7 @@ function make(): { clock: SimClock; waiters: Waiters<object> } {
 /** Adds a waiter that records each attempt. It answers when `ready` returns true or its time is over. */
 function park(
   { clock, waiters }: ReturnType<typeof make>,
-  keys: readonly string[],
+  keys: readonly object[],
   delayMs: number,
   ready: () => boolean = () => false,
 ): { attempts: [number, boolean][]; parked: Parked } {
@@ -120,7 +120,7 @@ describe('waiters', () => {
     const all = Array.from({ length: 10_000 }, (_, n) => park(world, [`key ${n}`], 60_000))
     await world.clock.runFor(59_999)
     expect(world.clock.eventsRun).toBe(0)
-    world.waiters.wake('key 17')
+    world.waiters.wake(C)
     await world.clock.settle()
     expect(all.map(({ attempts }) => attempts.length).reduce((sum, count) => sum + count)).toBe(1)
     await world.clock.runFor(1)
