@@ -63,6 +63,7 @@ export interface LogManagerOptions {
 const DEFAULT_RETENTION_CHECK_MS = 300_000
 /** While a disk is full, retention runs at this interval in ms. Removing expired segments frees space for appends. */
 const FULL_DISK_CHECK_MS = 5_000
+const READ_BUFFER_EXPIRY_MS = 60_000
 const DEFAULT_CHECKPOINT_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
 /** The number of logs that are opened at the same time. */
@@ -310,6 +311,7 @@ export class LogManager {
     this.#cleaner.start(tasks)
     this.#scrubber.start(tasks)
     tasks.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#retention())
+    tasks.every(READ_BUFFER_EXPIRY_MS, async () => this.limits.readBuffers?.clear())
     tasks.every(FULL_DISK_CHECK_MS, async () => {
       for (const { state } of this.logs()) if (state === 'full') return await this.#retention()
     })

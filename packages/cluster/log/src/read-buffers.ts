@@ -4,8 +4,8 @@
  * it.
  */
 const SMALLEST = 64 * 1024
-/** The maximum number of idle bytes, for all logs of a broker. */
-export const DEFAULT_IDLE_READ_BYTES: number = 32 * 1024 * 1024
+/** The limit for idle buffers of all logs of a broker. It covers one response of the default `fetch.max.bytes`. */
+export const DEFAULT_IDLE_READ_BYTES: number = 80 * 1024 * 1024
 
 export class ReadBuffers {
   readonly #maxIdleBytes: number
@@ -28,6 +28,12 @@ export class ReadBuffers {
     if (buffer === undefined) return Buffer.allocUnsafeSlow(size)
     this.#idleBytes -= size
     return buffer
+  }
+
+  /** Frees the idle buffers. Call it periodically, or sizes that are no longer needed could fill the pool for ever. */
+  clear(): void {
+    this.#idle.clear()
+    this.#idleBytes = 0
   }
 
   /** Returns a buffer that came from `take`. Nobody may use it any more. */
