@@ -117,10 +117,11 @@ describe('waiters', () => {
 
   it('ten thousand idle waiters do nothing until their deadline', async () => {
     const world = make()
-    const all = Array.from({ length: 10_000 }, (_, n) => park(world, [`key ${n}`], 60_000))
+    const keys = Array.from({ length: 10_000 }, (_, partition) => ({ partition }))
+    const all = keys.map((key) => park(world, [key], 60_000))
     await world.clock.runFor(59_999)
     expect(world.clock.eventsRun).toBe(0)
-    world.waiters.wake(C)
+    world.waiters.wake(keys[17]!)
     await world.clock.settle()
     expect(all.map(({ attempts }) => attempts.length).reduce((sum, count) => sum + count)).toBe(1)
     await world.clock.runFor(1)
