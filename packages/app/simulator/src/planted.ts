@@ -3,7 +3,7 @@
  * Checkers and clients do not know about the bug. `testdata/planted.json` has a seed for each.
  */
 import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
-import { JournaledSegment } from '@ottla/log/simulation'
+import { JournaledSegment, WriteAheadLog } from '@ottla/log/simulation'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
 import { acceptsFormerOwners, ignoresOwners, ignoresSubscriptions, sendsConsumersAway } from './planted-consumers.ts'
@@ -111,9 +111,9 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The node answers before the flush, like Apache Kafka, and then the power fails. */
   'acknowledged-before-flush': { swarm: POWER_CUTS, nodeConfig: { 'ottla.durability': 'os' } },
   /** The segment files are never flushed. */
-  'records-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/topic-.*\.log$/) },
+  'records-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/topic-.*\.log$/) },
   /** The node acknowledges committed offsets before they are flushed. */
-  'commits-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/__consumer_offsets.*\.log$/) },
+  'commits-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
   /** The node acknowledges metadata before it is flushed. */
   'metadata-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/__cluster_metadata.*\.log$/) },
   /** The names of new files are never flushed. */
@@ -127,7 +127,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The generation in heartbeats is not checked. */
   'old-generations-heard': { swarm: RESETS, misbehave: answersOldGenerations },
   /** A group's state is acknowledged before it is flushed. */
-  'groups-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/__consumer_offsets.*\.log$/) },
+  'groups-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
   /** Members sometimes get UNKNOWN_MEMBER_ID without a reason. */
   'members-sent-away': { swarm: RESETS, misbehave: sendsMembersAway },
   /** After a while, groups accept no new members. */
@@ -209,7 +209,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The coordinator answers before its decision is flushed. */
   'decisions-not-flushed': {
     swarm: { ...TRANSACTIONS, ...POWER_CUTS, extraLoad: 'transactions' },
-    wrapDisk: withoutFlushOf(/__transaction_state.*\.log$/),
+    ...withoutFlushOfSegments(/__transaction_state.*\.log$/),
   },
   /** A member that the group has removed can still commit offsets in a transaction. */
   'former-members-accepted': { swarm: MOVES, misbehave: acceptsFormerMembers },
@@ -218,7 +218,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** A share group reports a record as finished before this is flushed. */
   'finished-work-not-flushed': {
     swarm: { ...POWER_CUTS, extraLoad: 'share-group', thinkMs: 20 },
-    wrapDisk: withoutFlushOf(/__share_group_state.*\.log$/),
+    ...withoutFlushOfSegments(/__share_group_state.*\.log$/),
   },
   /** Timeouts use the wall clock. */
   'wall-clock-timeouts': {
@@ -283,6 +283,11 @@ function withoutFlushOf(path: RegExp): (disk: Disk) => Disk {
         return path.test(name) ? override<DiskFile>(file, { sync: async () => {} }) : file
       },
     })
+}
+
+/** Also bypasses the write-ahead log, whose flush would make the records of these segments durable anyway. */
+function withoutFlushOfSegments(path: RegExp): Plant {
+  return { wrapDisk: withoutFlushOf(path), patch: () => replaceMethod(WriteAheadLog.prototype, 'accepts', () => false) }
 }
 
 function withoutFlushOfNames(disk: Disk): Disk {
