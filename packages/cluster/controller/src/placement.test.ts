@@ -36,6 +36,11 @@ describe('placeReplicas', () => {
     for (const replicas of placed) expect(new Set(replicas.map((id) => all[id]!.rack)).size).toBe(3)
   })
 
+  it.each([3, 4, 6, 10])('uses every broker for a small topic on three racks of %i brokers', (perRack) => {
+    const all = brokers(...Array.from({ length: 3 * perRack }, (_, id) => `rack-${id % 3}`))
+    expect(new Set(placeReplicas(perRack, 3, all, seededRandom()).flat()).size).toBe(all.length)
+  })
+
   it('never chooses a fenced broker as leader, and uses fenced brokers only if there are too few others', () => {
     const all = [...brokers('a', 'b', 'b'), { id: 3, rack: 'a', fenced: true }, { id: 4, rack: 'c', fenced: true }]
     for (const replicas of placeReplicas(20, 4, all, seededRandom(3))) {

@@ -56,9 +56,18 @@ class Stripe {
     this.#origin = ids.length === 0 ? 0 : random.below(ids.length)
   }
 
-  startPartition(shift: number): void {
+  /**
+   * Advances by one broker per partition, which spreads the replicas of small topics too. The rack leads only every
+   * `rackCount` partitions, so if that number shares a divisor with the number of brokers, some brokers would never
+   * lead. An extra step whenever the pattern would repeat gives them their turn.
+   */
+  startPartition(index: number, rackCount: number): void {
+    if (this.#ids.length === 0) return
+    const divisor = greatestCommonDivisor(this.#ids.length, rackCount)
+    const period = (this.#ids.length * rackCount) / divisor
+    const extraSteps = Math.floor(index / period) % divisor
     this.#taken = 0
-    this.#offset = this.#origin + shift
+    this.#offset = this.#origin + index + 1 + extraSteps
   }
 
   next(): number | null {
@@ -89,13 +98,10 @@ class Racks {
 
   place(replicationFactor: number): number[] {
     const count = this.#racks.length
-    // A rack leads every `count` partitions, and its brokers must have shifted by exactly one in between. A shift by
-    // one per partition would give all leaders of three racks with three brokers each to the same three brokers.
-    this.#placed++
-    const shift = Math.floor(this.#placed / count) + (this.#placed % count)
+    const index = this.#placed++
     for (const rack of this.#racks) {
-      rack.unfenced.startPartition(shift)
-      rack.fenced.startPartition(shift)
+      rack.unfenced.startPartition(index, count)
+      rack.fenced.startPartition(index, count)
     }
     const start = this.#offset
     this.#offset = (this.#offset + 1) % count
@@ -115,6 +121,10 @@ class Racks {
     }
     return replicas
   }
+}
+
+function greatestCommonDivisor(a: number, b: number): number {
+  return b === 0 ? a : greatestCommonDivisor(b, a % b)
 }
 
 /** Brokers without a rack come first. */
