@@ -67,7 +67,7 @@ export class AssignedPartition {
   preferredReplica = -1
   preferredUntil = 0
 
-  /** The number of records that are being processed. */
+  /** The number of records that are being processed, plus the holders from `Feed.retain`. */
   busy = 0
   /** Changes when the user's code gets records, has processed some, or says that it is still working. */
   activity = 0

@@ -89,6 +89,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return this.#fetcher.hasDeliverable
   }
 
+  /** @internal Delays the final commit and the handover of a partition until the returned function is called. */
+  retain(partition: AssignedPartition): () => void {
+    return this.#feed.retain(partition)
+  }
+
   /** @internal */
   isAssigned({ topic, partition }: TopicPartition): boolean {
     return this.#fetcher.partitions.has(keyOf(topic, partition))

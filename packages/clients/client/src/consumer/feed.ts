@@ -100,6 +100,15 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.wake()
   }
 
+  /** Makes `settle` wait for work that outlasts a batch, until the returned function is called. */
+  retain(partition: AssignedPartition): () => void {
+    partition.busy++
+    return () => {
+      partition.busy--
+      this.wake()
+    }
+  }
+
   /** Calls the user's function with one record of a batch. Returns a promise unless the record is processed. */
   process(batch: Batch<R>, raw: ConsumerRecord, record: R, call: (record: R) => unknown): unknown {
     if (this.retry !== null) return this.retry.process(raw, record, call, this.spans, () => batch.isStale)

@@ -1,5 +1,4 @@
-import type { Clock } from '@ottla/base'
-import { BufferPool } from '@ottla/base'
+import { BufferPool, type Clock } from '@ottla/base'
 import { Batch, type EncodedRecord } from './batch.ts'
 import type { ProducerSettings } from './options.ts'
 import type { PartitionQueue } from './partition-queue.ts'

@@ -20,6 +20,8 @@ export interface Host {
   isRunning(): boolean
   /** True if a batch of another partition is ready to be processed. */
   hasWaitingBatch(): boolean
+  /** Makes a rebalance or `stop` wait for the partition until the returned function is called. */
+  retain(partition: AssignedPartition): () => void
   emit(event: keyof ConsumerEvents, payload: object): void
   /** Pauses a partition. Returns the function that resumes it. */
   pause(topic: string, partition: number): () => void
@@ -38,7 +40,8 @@ export class Handler {
   readonly #config: ConsumerRunConfig
   /** Settles after the last background commit. It never rejects. */
   #backgroundCommits: Promise<void> = Promise.resolve()
-  #isCommitQueued = false
+  /** The tracks of the finished batches for the next background commit. */
+  readonly #queued: { readonly track: Track; readonly release: () => void }[] = []
 
   constructor(config: ConsumerRunConfig, host: Host) {
     this.#host = host
@@ -48,7 +51,7 @@ export class Handler {
   async handle(given: RecordBatch): Promise<void> {
     const batch = given as Batch
     const { topic, partition, records } = batch
-    const track = this.#host.progress.track(topic, partition)
+    const track = this.#host.progress.track(batch.from)
     if (this.#config.autoCommit !== false && isUncommitted(track)) {
       await this.#commit()
       if (batch.isStale) return
@@ -77,18 +80,16 @@ export class Handler {
       const fields = { topic, partition, offset, stack: (error as Error | null)?.stack, error }
       const name = this.#config.eachMessage ? 'eachMessage' : 'eachBatch'
       this.#host.logger.namespace('Runner').error(`Error when calling ${name}`, fields)
-      forgetIfVoid(batch, track)
       // The messages before the failed one are done. The next owner of the partition must not get them again.
       if (this.#config.autoCommit !== false) await this.#commit()
       throw error
     }
-    forgetIfVoid(batch, track)
     this.#host.emit('END_BATCH_PROCESS', { ...event, duration: this.#host.clock.now() - begin })
     const last = records.at(-1)!.offset
     if (!batch.isVoid && batch.resolvedOffset === last && batch.from.position > last + 1)
       reportSkipped(batch.from, (name, payload) => this.#host.emit(name, payload))
     if (this.#config.autoCommit === false) return
-    if (this.#host.hasWaitingBatch()) this.#commitInBackground()
+    if (this.#host.hasWaitingBatch()) this.#commitInBackground(track)
     else await this.#commit()
   }
 
@@ -133,7 +134,6 @@ export class Handler {
   #resolve(batch: Batch, track: Track, record: ConsumerRecord): void {
     batch.resolve(record)
     this.#host.progress.resolve(track, record.offset)
-    forgetIfVoid(batch, track)
   }
 
   async #commitIfNecessary(): Promise<void> {
@@ -141,25 +141,34 @@ export class Handler {
     if (autoCommit && this.#host.progress.isDue(autoCommitThreshold, autoCommitInterval)) await this.#commit()
   }
 
-  #commitInBackground(): void {
-    if (this.#isCommitQueued) return
-    this.#isCommitQueued = true
-    this.#backgroundCommits = this.#backgroundCommits.then(async () => {
-      this.#isCommitQueued = false
-      // A consumer that stops commits by itself. After a failure, the offsets stay uncommitted, so the next awaited
-      // commit repeats them and reports the error.
-      if (this.#host.isRunning()) await this.#sendCommit().catch(() => {})
-    })
+  /**
+   * Commits finished batches only: a running `eachBatch` may resolve offsets before it has stored its results. The
+   * partition is retained meanwhile, because a late commit would overwrite the final one of a rebalance or `stop`.
+   */
+  #commitInBackground(track: Track): void {
+    if (!isUncommitted(track)) return
+    this.#queued.push({ track, release: this.#host.retain(track.assigned) })
+    if (this.#queued.length === 1) this.#backgroundCommits = this.#backgroundCommits.then(() => this.#commitQueued())
+  }
+
+  async #commitQueued(): Promise<void> {
+    const queued = this.#queued.splice(0)
+    const tracks = new Set(queued.map(({ track }) => track).filter(isUncommitted))
+    // A consumer that stops commits by itself. After a failure, the offsets stay uncommitted, so the next awaited
+    // commit repeats them and reports the error.
+    if (this.#host.isRunning()) await this.#sendCommit([...tracks]).catch(() => {})
+    for (const { release } of queued) release()
   }
 
   async #commit(): Promise<void> {
     await this.#backgroundCommits
-    await this.#sendCommit()
+    const { progress } = this.#host
+    if (await this.#sendCommit(progress.uncommitted())) progress.resetDue()
   }
 
-  async #sendCommit(): Promise<void> {
-    const tracks = this.#host.progress.uncommitted()
-    if (tracks.length === 0) return
+  /** Returns true if offsets were committed. */
+  async #sendCommit(tracks: readonly Track[]): Promise<boolean> {
+    if (tracks.length === 0) return false
     const places = tracks.map(placeOf)
     try {
       await this.#host.commit(places)
@@ -167,9 +176,10 @@ export class Handler {
       // Ignore this error: the next owner of the partitions begins at the last commit.
       if (!isNotMember(error)) throw error
       this.#host.logger.warn('Offsets are not committed, because the group is rebalancing')
-      return
+      return false
     }
     this.#host.progress.committed(tracks.map((track, index) => ({ track, offset: places[index]!.offset })))
+    return true
   }
 }
 
@@ -192,17 +202,16 @@ export function reportSkipped(
   emit('END_BATCH_PROCESS', { ...event, duration: 0 })
 }
 
-/** The consumer has moved to another offset, for example in a topic that was created again. */
-function forgetIfVoid(batch: Batch, track: Track): void {
-  if (batch.isVoid) track.next = -1
-}
-
 /** This client sends heartbeats by itself. So this function only tells it that the application is still working. */
 function heartbeatOf(batch: Batch): () => Promise<void> {
   return async () => batch.touch()
 }
 
-function placeOf({ topic, partition, next }: Track): { topic: string; partition: number; offset: number } {
+function placeOf({ assigned: { topic, partition }, next }: Track): {
+  topic: string
+  partition: number
+  offset: number
+} {
   return { topic, partition, offset: next }
 }
 

@@ -1,19 +1,25 @@
 import type { Clock } from '@ottla/base'
+import { type AssignedPartition, keyOf } from '../../consumer/assigned-partition.ts'
 import { groupBy } from '../../group-by.ts'
 import type { Offsets } from '../types/offsets.ts'
 
 /** The position of the application in one partition, since it got the partition or called `seek`. */
 export interface Track {
-  readonly topic: string
-  readonly partition: number
+  readonly assigned: AssignedPartition
+  /** The `version` of the partition to which the offsets belong. */
+  readonly version: number
   /** The offset of the next message. -1 before the first message. */
   next: number
   committed: number
-  isForgotten: boolean
 }
 
-export function isUncommitted({ next, committed }: Track): boolean {
-  return next >= 0 && next !== committed
+/** False once the partition is removed or repositioned: by `seek`, truncation or the recreation of its topic. */
+function isCurrent({ assigned, version }: Track): boolean {
+  return assigned.version === version
+}
+
+export function isUncommitted(track: Track): boolean {
+  return isCurrent(track) && track.next >= 0 && track.next !== track.committed
 }
 
 /** Remembers the processed and the committed messages. */
@@ -30,24 +36,26 @@ export class Progress {
     this.#committedAt = clock.monotonic()
   }
 
-  track(topic: string, partition: number): Track {
-    const name = `${topic}/${partition}`
-    const track = this.#tracks.get(name) ?? { topic, partition, next: -1, committed: -1, isForgotten: false }
-    this.#tracks.set(name, track)
+  track(assigned: AssignedPartition): Track {
+    const known = this.#tracks.get(assigned.key)
+    if (known?.assigned === assigned && isCurrent(known)) return known
+    this.forget(assigned)
+    const track = { assigned, version: assigned.version, next: -1, committed: -1 }
+    this.#tracks.set(assigned.key, track)
     return track
   }
 
-  /** Call it when a partition is removed, and after `seek`. Messages that are still being processed no longer count. */
+  /** Call it when a partition is removed, so that its track does not keep the fetched records in memory. */
   forget({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
-    const track = this.track(topic, partition)
-    track.isForgotten = true
-    this.#changed.delete(track)
-    this.#tracks.delete(`${topic}/${partition}`)
+    const key = keyOf(topic, partition)
+    const track = this.#tracks.get(key)
+    if (track !== undefined) this.#changed.delete(track)
+    this.#tracks.delete(key)
   }
 
   resolve(track: Track, offset: number): void {
     track.next = offset + 1
-    if (!track.isForgotten) this.#changed.add(track)
+    if (isCurrent(track)) this.#changed.add(track)
     this.#messages++
   }
 
@@ -69,8 +77,12 @@ export class Progress {
     for (const { track, offset } of offsets) {
       track.committed = offset
       // Concurrent commits can complete out of order.
-      if (offset !== track.next && !track.isForgotten) this.#changed.add(track)
+      if (isUncommitted(track)) this.#changed.add(track)
     }
+  }
+
+  /** Restarts the count and the interval of `isDue`. Call it after a commit that included all partitions. */
+  resetDue(): void {
     this.#messages = 0
     this.#committedAt = this.#clock.monotonic()
   }

@@ -102,7 +102,6 @@ export class Session {
 
   seek(place: TopicPartitionOffset): void {
     const consumer = this.#need()
-    this.#progress.forget(place)
     if (consumer.isAssigned(place)) consumer.seek(place, startOf(place))
     else this.#seeks.set(`${place.topic}/${place.partition}`, place)
   }
@@ -245,6 +244,7 @@ export class Session {
     const handler = new Handler(config, {
       isRunning,
       hasWaitingBatch: () => consumer.hasDeliverable,
+      retain: (partition) => consumer.retain(partition),
       progress: this.#progress,
       spans: new Spans(this.#client.engine, this.#options.groupId),
       clock: world.clock,
