@@ -70,9 +70,14 @@ export class GoneLogs {
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
         failure ??= error
+        if (!(await log.onRenameFailed())) this.#options.onFailure(dir, error)
       }
     }
-    await disk.syncDir(dir.path)
+    await disk.syncDir(dir.path).catch((error: Error) => {
+      // The renames may not be durable, so the write-ahead log can neither drop nor checkpoint these logs' entries.
+      this.#options.onFailure(dir, error)
+      throw error
+    })
     for (const [path, log] of renamed) onRenamed(dir, path, log)
     await this.#options.checkpoints.forgetGone(dir)
     for (const [path, log] of renamed) await log.onRenamed(path)

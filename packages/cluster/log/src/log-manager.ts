@@ -264,6 +264,8 @@ export class LogManager {
    * others are still processed before DiskError is thrown.
    */
   async delete(partitions: readonly PartitionName[]): Promise<void> {
+    const moving = this.#movingLogs.cancel(partitions)
+    if (moving !== null) await moving
     await this.#goneLogs.letGo(partitions, DELETE_DIR_SUFFIX, (dir, path, { config }) =>
       this.#goneLogs.removeLater(dir, path, config.fileDeleteDelayMs),
     )
@@ -284,6 +286,8 @@ export class LogManager {
 
   /** Renames the directory of a damaged log to `-stray`, and resolves to the new path. Throws DiskError. */
   async setAside(log: PartitionLog): Promise<string> {
+    const moving = this.#movingLogs.cancel([log])
+    if (moving !== null) await moving
     let kept = log.dir
     await this.#goneLogs.letGo([log], STRAY_DIR_SUFFIX, (_dir, path) => (kept = path))
     return kept

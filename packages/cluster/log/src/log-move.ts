@@ -45,6 +45,7 @@ export class LogMove {
   readonly #complete = new Set<string>()
   #changes: number
   #isCancelled = false
+  #finishing: Promise<void> | null = null
 
   constructor(log: LogCore, writer: LogWriter, options: LogMoveOptions) {
     this.#log = log
@@ -67,6 +68,11 @@ export class LogMove {
     return behind?.baseOffset ?? endOffset
   }
 
+  /** The last step, which may complete the move despite `cancel`. null until it begins. Never rejects. */
+  get finishing(): Promise<void> | null {
+    return this.#finishing
+  }
+
   cancel(): void {
     this.#isCancelled = true
   }
@@ -80,7 +86,7 @@ export class LogMove {
     return await new Promise((resolve, reject) => {
       // If the copy fails, the log still works. So the writer must not see the error. Otherwise it would take the old
       // directory offline.
-      void this.#writer.exclusively(() => this.#finish().then(resolve, reject))
+      void this.#writer.exclusively(() => (this.#finishing = this.#finish().then(resolve, reject)))
     })
   }
 
@@ -88,6 +94,8 @@ export class LogMove {
     if (!this.#isWanted) return false
     await this.#log.journaled?.detach()
     await this.#copySegments(false)
+    // A cancellation ends the copy early, so it may lack records.
+    if (!this.#isWanted) return false
     await this.#copyOtherFiles()
     await this.#switch()
     return true

@@ -1,6 +1,6 @@
 /**
- * Truncates a log. The order is: memory, so that no reader sees removed records; then the files, newest first; then the
- * producer state.
+ * Truncates a log. The order is: the checkpoints; then memory, so that no reader sees removed records; then the files,
+ * newest first; then the producer state.
  */
 import { batchBaseOffset } from '@ottla/protocol'
 import { LOG_SUFFIX, TXN_INDEX_SUFFIX } from './format.ts'
@@ -34,8 +34,8 @@ export class LogTruncator {
     const { position, offset } = await this.#cutOf(segment, from)
     // The batch began below the start of the log, so no record is left. A tiered log must get its history again.
     if (offset < log.localStartOffset) return await this.startAt(log.logStartOffset)
+    await this.#lowerCheckpoints(offset)
     const dropped = log.segments.splice(at + 1)
-    const lowersRecoveryPoint = offset < log.recoveryPoint
     if (segment.offsetIndex === null) {
       const indexes = await log.reader.indexes(segment)
       segment.offsetIndex = indexes.offsets
@@ -48,10 +48,6 @@ export class LogTruncator {
     log.highWatermark = Math.min(log.highWatermark, offset)
     log.setEnd(offset)
     log.epochs.truncateFromEnd(offset)
-    // There may be no space for the checkpoint on a full disk. It is not needed there, because only unflushed records
-    // are removed.
-    if (lowersRecoveryPoint) await log.options.persistRecoveryPoint?.()
-    await this.#lowerCleanedOffset(offset)
     await this.#cutFiles(segment, position, dropped)
     await this.#reloadProducers()
     await log.reader.firstTimestamp(segment)
@@ -116,6 +112,22 @@ export class LogTruncator {
     await log.options.persistRecoveryPoint?.()
     log.lastSnapshotOffset = await removeSnapshotsAbove(log.disk, log.dir, -1)
     await log.disk.syncDir(log.dir)
+  }
+
+  /** Checkpoints need disk space, so they come first: if there is none, the truncation fails with the log unchanged. */
+  async #lowerCheckpoints(offset: number): Promise<void> {
+    const log = this.#log
+    const { recoveryPoint, cleanedOffset } = log
+    try {
+      log.recoveryPoint = Math.min(recoveryPoint, offset)
+      if (offset < recoveryPoint) await log.options.persistRecoveryPoint?.()
+      await this.#lowerCleanedOffset(offset)
+    } catch (error) {
+      log.recoveryPoint = recoveryPoint
+      log.cleanedOffset = cleanedOffset
+      log.truncating = false
+      throw error
+    }
   }
 
   /** New records will get the offsets of the removed ones. They must count as not compacted. */

@@ -10,6 +10,7 @@ import type { LogDir } from './log-dir.ts'
 import type { LogMove } from './log-move.ts'
 import { isNoSpace } from './no-space.ts'
 import type { OffsetCheckpoints } from './offset-checkpoints.ts'
+import type { PartitionLog } from './partition-log.ts'
 import type { LogWorld, OpenLogOptions } from './types.ts'
 
 export interface MovingLogsOptions {
@@ -43,6 +44,7 @@ export class MovingLogs {
   readonly #options: MovingLogsOptions
   readonly #moving = new Map<string, Moving>()
   #last: Promise<void> = Promise.resolve()
+  #running: Moving | null = null
   #isStopped = false
 
   constructor(options: MovingLogsOptions) {
@@ -79,14 +81,26 @@ export class MovingLogs {
         const pauseMs = Math.floor((bytes * 1000) / bytesPerSecond())
         if (pauseMs > 0) await sleep(world.clock, pauseMs)
       },
-      arrived: (oldDir) => this.#arrived(held, dir, oldDir),
+      arrived: (oldDir) => this.#arrived(log, dir, oldDir),
     })
     const moving = { held, dir, move }
     this.#moving.set(name, moving)
     this.#last = this.#last.then(async () => {
-      await this.#run(moving, futureDir)
+      this.#running = moving
+      // An earlier move may have brought the log here, because it was cancelled too late.
+      if (this.#options.logs.get(name)?.dir !== dir) await this.#run(moving, futureDir)
+      this.#running = null
       if (this.#moving.get(name) === moving) this.#moving.delete(name)
     })
+  }
+
+  /** Cancels the moves of these partitions. Returns a promise if one of them may still change its directory. */
+  cancel(partitions: readonly PartitionName[]): Promise<void> | null {
+    const names = partitions.map(({ topic, partition }) => `${topic}-${partition}`)
+    for (const name of names) this.#moving.get(name)?.move.cancel()
+    if (this.#running === null) return null
+    const { held, move } = this.#running
+    return names.includes(`${held.log.topic}-${held.log.partition}`) ? move.finishing : null
   }
 
   /** Resolves when nothing is copied any more. */
@@ -126,9 +140,9 @@ export class MovingLogs {
   }
 
   /** The log is in `dir` now. The copy in the old directory is removed later. */
-  async #arrived(held: HeldLog, dir: LogDir, oldDir: string): Promise<void> {
+  async #arrived(log: PartitionLog, dir: LogDir, oldDir: string): Promise<void> {
     const { world, logs, checkpoints, goneLogs, onFailure } = this.#options
-    const { log, dir: from } = held
+    const from = logs.get(`${log.topic}-${log.partition}`)!.dir
     logs.place(log, dir)
     // `writeAll` has already reported the error. It takes `dir` offline, and this log with it.
     await checkpoints.writeAll(dir).catch(() => false)

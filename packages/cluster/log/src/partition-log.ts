@@ -637,6 +637,14 @@ export class PartitionLog {
     await this.#log.journaled?.onRenamed(dir)
   }
 
+  /**
+   * Call this when the directory of an abandoned log keeps its name. Resolves to false if it still depends on the
+   * write-ahead log, and must therefore not be opened again before a restart. Never rejects.
+   */
+  async onRenameFailed(): Promise<boolean> {
+    return (await this.#log.journaled?.detachAbandoned().catch(() => false)) ?? true
+  }
+
   /** Closes the files without writing anything. The next start treats them like after a crash. */
   async abandon(): Promise<void> {
     const log = this.#log

@@ -1,4 +1,5 @@
 import { assert } from '@ottla/base'
+import { LOG_SUFFIX } from '../format.ts'
 import type { LogCore } from '../log-core.ts'
 import type { Segment } from '../segment.ts'
 import { MARKER_ID_BYTES, markerFileName, type WalEntry } from './format.ts'
@@ -144,6 +145,16 @@ export class JournaledSegment {
   async onRenamed(dir: string): Promise<void> {
     this.#unregister()
     await this.#removeMarker(dir)
+  }
+
+  /** Like `detach`, for an abandoned log. Resolves to false if only a replay can complete it. Throws DiskError. */
+  async detachAbandoned(): Promise<boolean> {
+    const { disk, dir, problem } = this.#log
+    if (problem !== null || this.segment.deferredBytes > 0) return false
+    const file = await disk.open(this.segment.path(dir, LOG_SUFFIX), 'write')
+    await file.sync().finally(() => file.close())
+    await this.discard()
+    return true
   }
 
   async #inBackground(work: () => Promise<void>): Promise<boolean> {

@@ -5,6 +5,7 @@
 import { randomUuid } from '@ottla/base'
 import type { PowerCutOptions, SimDisk } from '@ottla/io-sim'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { LogDir } from '../log-dir.ts'
 import type { LogManager } from '../log-manager.ts'
 import {
   batch,
@@ -15,6 +16,7 @@ import {
   type TestWorld,
 } from '../testkit.test-support.ts'
 import { JournaledSegment } from './journaled-segment.ts'
+import { recoverWal } from './recovery.ts'
 import { WalFile } from './wal-file.ts'
 
 const BROKER_EPOCH = 7
@@ -194,6 +196,19 @@ describe('a power loss at every disk operation', () => {
       return 1
     }
     await startLogManager({ ...world, sim }, CONFIG)
+    await expectRecovery(world, snapshots)
+  })
+})
+
+describe('a kill at every disk operation, followed by the replay and a power loss', () => {
+  it.each(['truncations', 'deleted records and a recreated topic', 'a clean stop'] as const)('of %s', async (name) => {
+    const world = makeWorld()
+    const snapshots = await record(world, SCENARIOS[name])
+    for (const { sim } of snapshots) {
+      sim.latency = () => 0
+      const mounted = { ...world, disk: sim.mount() }
+      await recoverWal(mounted, await LogDir.open({ path: '/logs', world: mounted }))
+    }
     await expectRecovery(world, snapshots)
   })
 })

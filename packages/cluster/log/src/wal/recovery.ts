@@ -46,7 +46,7 @@ export async function recoverWal(
   const { disk, logger } = world
   const hasWal = (await disk.stat(`${dir.path}/${WAL_DIR}`)) !== null
   if (!hasWal && dir.cleanShutdown !== null) return null
-  const segments = await findMarkedSegments(disk, dir.path)
+  const segments = await findMarkedSegments(disk, dir.path, hasWal)
   if (!hasWal && segments.size === 0) return null
   try {
     return await new WalRecovery(world, dir, segments).run(hasWal)
@@ -60,11 +60,13 @@ export async function recoverWal(
 }
 
 /** By marker id. Directories that were renamed `-delete` or `-stray` are not partitions, so their markers are void. */
-async function findMarkedSegments(disk: Disk, logDir: string): Promise<Map<number, MarkedSegment>> {
+async function findMarkedSegments(disk: Disk, logDir: string, hasWal: boolean): Promise<Map<number, MarkedSegment>> {
   const segments = new Map<number, MarkedSegment>()
   await forEachConcurrently(await disk.list(logDir), CONCURRENCY, async ({ name: partition, isDirectory }) => {
     if (!isDirectory || parsePartitionDir(partition) === null) return
     const dir = `${logDir}/${partition}`
+    // After a kill, a marker may have been removed only in the page cache. It must not return once the WAL is gone.
+    if (hasWal) await disk.syncDir(dir)
     const names = (await disk.list(dir)).map(({ name }) => name)
     for (const markerName of names) {
       const marker = parseMarkerFileName(markerName)
@@ -116,6 +118,11 @@ class WalRecovery {
   async #replay(files: readonly { readonly name: string }[]): Promise<void> {
     const baseLsns = files.map(({ name }) => offsetOfFileName(name, WAL_SUFFIX)).filter((lsn) => lsn !== null)
     if (baseLsns.length === 0) await this.#report(`${this.#walDir} is missing or empty, but partitions depend on it`)
+    // A version without a WAL has run since the crash, and may have put other records at the same positions.
+    if (this.#dir.cleanShutdown !== null) {
+      this.#damagedFiles.push(...baseLsns.map((lsn) => segmentFileName(lsn, WAL_SUFFIX)))
+      return await this.#report(`${this.#walDir} predates the last clean stop, so it is set aside without a replay`)
+    }
     for (const [i, baseLsn] of baseLsns.entries()) await this.#replayFile(baseLsn, baseLsns[i + 1] ?? null)
     if (this.#damagedFiles.length === 0) return
     await forEachConcurrently(this.#segments.values(), CONCURRENCY, (segment) => this.#verify(segment))

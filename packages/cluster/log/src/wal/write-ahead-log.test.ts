@@ -1,8 +1,17 @@
 import { randomUuid } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
 import type { LogManager } from '../log-manager.ts'
+import { CLEAN_SHUTDOWN_FILE, writeMarker } from '../meta-properties.ts'
 import type { PartitionLog } from '../partition-log.ts'
-import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
+import {
+  batch,
+  CLIENT,
+  formatLogDirs,
+  makeWorld,
+  openLog,
+  readValues,
+  startLogManager,
+} from '../testkit.test-support.ts'
 import type { LogConfig } from '../types.ts'
 import { ENTRY_OVERHEAD_BYTES } from './format.ts'
 import type { WalLimits } from './limits.ts'
@@ -175,6 +184,19 @@ describe('a disk that fills after the acknowledgement', () => {
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b', 'c'])
   })
 
+  it('refuses a truncation that it cannot record, and leaves the log unchanged', async () => {
+    const t = await setUp(1)
+    await t.produce('a', 'b')
+    await t.clock.runFor(60_000)
+    t.sim.capacityBytes = t.sim.usedBytes
+    await t.produce('x')
+    await expect(t.clock.drive(t.log.truncateTo(1))).rejects.toThrow('ENOSPC')
+    t.sim.capacityBytes = Infinity
+    await t.clock.runFor(3000)
+    await t.produce('c')
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a', 'b', 'c'])
+  })
+
   it('keeps the WAL through a stop and through a start without space', async () => {
     const t = await filled()
     await t.clock.drive(t.manager.shutdown(7))
@@ -186,6 +208,34 @@ describe('a disk that fills after the acknowledgement', () => {
 })
 
 describe('disk errors', () => {
+  it.each(['EIO', 'ENOSPC'])('do not block checkpoints if a deletion fails with %s', async (code) => {
+    const t = await setUp(2)
+    await t.produce('a')
+    t.sim.faults.add({ operation: 'rename', path: t.log.dir, code })
+    await expect(t.clock.drive(t.manager.delete([t.log]))).rejects.toThrow(code)
+    await t.clock.runFor(60_000)
+    expect(t.walFiles().map((path) => t.sim.peek(path)!.length)).toEqual([0])
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+
+  it('take the directory offline if a deletion cannot be flushed', async () => {
+    const t = await setUp(1)
+    await t.produce('a')
+    t.sim.faults.add({ operation: 'syncDir', path: '/logs', code: 'EIO' })
+    await expect(t.clock.drive(t.manager.delete([t.log]))).rejects.toThrow('EIO')
+    expect(t.manager.dirs[0]!.online).toBe(false)
+  })
+
+  it('do not bring truncated records back to a partition that is reopened after a failed deletion', async () => {
+    const t = await setUp(1)
+    await t.produce('a', 'b')
+    t.sim.faults.add({ operation: 'rename', path: t.log.dir, code: 'ENOSPC' })
+    await expect(t.clock.drive(t.manager.delete([t.log]))).rejects.toThrow('ENOSPC')
+    const reopened = await t.clock.drive(t.manager.create('t', 0, t.log.topicId!))
+    await t.clock.drive(reopened.truncateTo(1))
+    expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+
   it('never replay a commit that did not fit', async () => {
     const t = await setUp(2)
     await t.produce('a')
@@ -208,6 +258,58 @@ describe('disk errors', () => {
     // The page cache still has the bytes that the failed flush dropped.
     await startLogManager(t)
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
+  })
+})
+
+describe('a WAL that an earlier version of Ottla has ignored', () => {
+  it('does not overwrite the records that this version has appended', async () => {
+    const t = await setUp(1)
+    await t.produce('a', 'b')
+    t.sim.kill()
+    const earlier = await openLog({ ...t, disk: t.sim.mount() })
+    for (const value of ['x', 'y', 'z']) earlier.append(batch([value]), CLIENT)
+    await t.clock.drive(earlier.close())
+    await writeMarker(t.sim, `/logs/${CLEAN_SHUTDOWN_FILE}`, 8)
+    const manager = await t.restartAfterPowerLoss()
+    expect(await valuesOf(manager)).toEqual(['x', 'y', 'z'])
+    expect(manager.flushMarkers.intactEpoch).toBe(-1)
+    expect(t.sim.paths().filter((path) => path.endsWith('.wal.corrupt'))).toHaveLength(1)
+  })
+})
+
+describe('a move to another directory, at each of its disk operations', () => {
+  const paths = ['/a', '/b']
+  const interruptions = {
+    'a stop': (manager) => manager.shutdown(7),
+    'a deletion': (manager, log) => manager.delete([log]),
+    async 'a cancellation and a new move'(manager, log) {
+      for (const dir of manager.dirs) manager.place(log, dir)
+    },
+  } satisfies Record<string, (manager: LogManager, log: PartitionLog) => Promise<void>>
+
+  it.each(Object.entries(interruptions))('can be interrupted by %s', { tags: 'long' }, async (name, interrupt) => {
+    for (let operations = 0, isMoving = true; isMoving; operations++) {
+      const world = makeWorld()
+      const { sim, clock, random } = world
+      await formatLogDirs(world, paths)
+      const manager = await startLogManager(world, {}, { paths })
+      const log = await clock.drive(manager.create('t', 0, randomUuid(random)))
+      log.append(batch(['a']), CLIENT)
+      await clock.settle()
+      sim.latency = () => 1
+      manager.place(log, manager.dirs[1]!)
+      await clock.runFor(operations)
+      isMoving = [...manager.moving()].length > 0
+      sim.latency = () => 0
+      await clock.drive(interrupt(manager, log))
+      await clock.runFor(10)
+      expect(manager.dirs.map(({ failure }) => failure)).toEqual([null, null])
+      sim.kill()
+      const found = (await startLogManager(world, {}, { paths })).get('t', 0)
+      expect(found && (await readValues(found)), `operation ${operations}`).toEqual(
+        name === 'a deletion' ? null : ['a'],
+      )
+    }
   })
 })
 
