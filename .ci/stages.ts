@@ -34,6 +34,7 @@ const BROKER = [
   'packages/app/cli/src/node/',
   'packages/app/cli/src/commands/start.ts',
   'packages/app/cli/src/commands/storage-format.ts',
+  'packages/app/cli/src/commands/storage-recover.ts',
   'packages/app/cli/src/commands/storage-repair.ts',
 ]
 const CLIENT = [...CORE, 'packages/clients/client/']
@@ -193,7 +194,7 @@ export const stages: readonly Stage[] = [
   interop('storage/directories', 490, { relatedTo: BROKER }),
   interop('storage/disk-faults', 240, { requiredBy: BROKER }),
   interop('storage/file-descriptors', 20, { relatedTo: BROKER }),
-  interop('storage/kill', 110, { requiredBy: BROKER }),
+  interop('storage/kill', 140, { requiredBy: BROKER }),
   interop('storage/object-store', 20, { covers: ['packages/core/object-store/'], relatedTo: CORE }),
   interop('storage/tiered', 120, {
     requiredBy: ['packages/cluster/tiering/', 'packages/core/object-store/'],

@@ -3,16 +3,19 @@
 // the end Apache Kafka's dump tool reads the directory. The page cache survives the death of a process, so the
 // durability `os` must pass too.
 
-import { existsSync, mkdtempSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { seed, sized } from '../harness/options.ts'
-import { type Child, killChild, sleep } from '../harness/process.ts'
+import { type Child, killChild, sleep, until } from '../harness/process.ts'
+import { startKafka } from '../harness/targets/kafka.ts'
+import { runOttla } from '../harness/targets/ottla.ts'
 import { dump } from './directories/handover.ts'
+import { madePlace } from './directories/place.ts'
 import { LiveNode } from './faults/live-node.ts'
-import { commit, producersOf, Truth } from './faults/load.ts'
+import { commit, producersOf, TOPIC, Truth } from './faults/load.ts'
 import { type Cycle, scheduleOf } from './faults/schedule.ts'
 
 /** A limit for a program that hangs. Normal stops are many times faster. */
@@ -32,6 +35,7 @@ async function terminate(child: Child): Promise<number> {
   const code = await Promise.race([child.exited, sleep(STOP_LIMIT_MS).then(() => 'still running')])
   if (code !== 0) truth.wrong.push(`SIGTERM: ${code}, ${child.output().slice(-500)}`)
   if (!existsSync(marker)) truth.wrong.push('SIGTERM: no .kafka_cleanshutdown')
+  if (existsSync(join(node.logs, 'ottla.wal'))) truth.wrong.push('SIGTERM: the write-ahead log remains')
   await killChild(child)
   return Math.round(performance.now() - begin)
 }
@@ -91,4 +95,40 @@ async function last(): Promise<void> {
 test(`no acknowledged record is lost in ${schedule.length} cycles with SEED=${seed}`, async () => {
   for (const cycle of schedule) await live(cycle)
   await last()
+})
+
+function segmentBytes(logs: string): number {
+  return readdirSync(logs, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.startsWith(TOPIC) && path.endsWith('.log'))
+    .reduce((sum, path) => sum + statSync(join(logs, path)).size, 0)
+}
+
+test('Apache Kafka refuses a crashed directory, and serves all records after `ottla storage recover`', async () => {
+  const place = await madePlace('ottla')
+  const crashed = new LiveNode(place.dir, Number(place.bootstrap.split(':')[1]), place.properties)
+  const expected = new Truth()
+  const child = crashed.spawn('fsync')
+  onTestFinished(() => killChild(child))
+  await crashed.ready(child)
+  await crashed.createTopics()
+  const runs = producersOf(expected, seed).map((one) => crashed.withPeer((peer) => one.run(peer, () => child.ended())))
+  runs.push(crashed.withPeer((peer) => commit(peer, expected, () => child.ended())))
+  const isLoaded = (): boolean =>
+    expected.acknowledgedRecords > 5000 && expected.committed.every(({ acknowledged }) => acknowledged > 0)
+  await until('records and commits are acknowledged', 60_000, () => isLoaded() || undefined)
+  await killChild(child)
+  await Promise.all(runs)
+
+  const startApacheKafka = async (): Promise<void> => {
+    const kafka = await startKafka('4.4.0', place.dir, place.properties, place.bootstrap)
+    onTestFinished(() => kafka.kill())
+  }
+  const bytesAfterCrash = segmentBytes(place.logs)
+  await expect(startApacheKafka()).rejects.toThrow(/ended:.*ottla\.wal/s)
+  await runOttla(['storage', 'recover', '-c', place.properties])
+  expect(segmentBytes(place.logs), 'some records were only in the write-ahead log').toBeGreaterThan(bytesAfterCrash)
+  await startApacheKafka()
+  // Fetches fail until the partitions have a leader. Missing records are collected in `wrong`, and are not retried.
+  await expect.poll(() => crashed.check(expected).then(() => true), { timeout: 60_000 }).toBe(true)
+  expect(expected.wrong).toEqual([])
 })

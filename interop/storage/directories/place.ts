@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { freePort } from '../../../tools/free-port.mjs'
 import { Estate } from '../../harness/drivers/estate.ts'
 import { formatKafka, type KafkaVersion, startKafka } from '../../harness/targets/kafka.ts'
-import { formatOttla, startOttla } from '../../harness/targets/ottla.ts'
+import { formatOttla, runOttla, startOttla } from '../../harness/targets/ottla.ts'
 import { combinedProperties } from '../../harness/targets/properties.ts'
 import type { Target } from '../../harness/targets/target.ts'
 
@@ -57,7 +57,10 @@ function versionOf(server: ServerName): KafkaVersion {
   return server === 'kafka-4.4.0' ? '4.4.0' : '4.3.1'
 }
 
-/** Starts a server, runs `work`, and ends the server with a clean stop or with `kill -9`. */
+/**
+ * Starts a server, runs `work`, and ends the server with a clean stop or with `kill -9`. Afterwards, either server can
+ * start on the directory.
+ */
 export async function turn<T>(
   server: ServerName,
   { dir, properties, bootstrap }: Place,
@@ -75,6 +78,7 @@ export async function turn<T>(
     // End the server before the client, so that for example a transaction stays open.
     await (end === 'kill' ? target.kill() : target.stop())
     over = true
+    if (server === 'ottla' && end === 'kill') await runOttla(['storage', 'recover', '-c', properties])
     return result
   } finally {
     await estate.kill()
