@@ -234,8 +234,12 @@ function addDebug(root: Command): void {
     .option('--index-sanity-check', 'only check indexes, as a starting broker does')
     .option('--verify-index-only', 'compare indexes with their segments, without printing them')
     .action(async (files: string[], options: DebugLogOptions) => {
-      const { debugLog } = await import('./debug/debug-log.ts')
-      for (const file of files) await debugLog(file, printLine, options)
+      const { debugLog, walWarning } = await import('./debug/debug-log.ts')
+      for (const file of files) {
+        await debugLog(file, printLine, options)
+        const warning = await walWarning(file)
+        if (warning !== null) process.stderr.write(`${warning}\n`)
+      }
     })
 }
 

@@ -92,14 +92,13 @@ export async function dropIfNoSegment(
   return true
 }
 
-/** The paths of the damaged segments that keep their partitions offline. Throws DiskError. */
-export async function findCorruptSegments(disk: Disk, logDir: string): Promise<string[]> {
+/** The paths of the damaged segments and write-ahead log files that recovery has set aside. Throws DiskError. */
+export async function findCorruptFiles(disk: Disk, logDir: string): Promise<string[]> {
   const paths: string[] = []
-  for (const { name: partition, isDirectory } of await disk.list(logDir)) {
-    if (!isDirectory || parsePartitionDir(partition) === null) continue
-    for (const { name } of await disk.list(`${logDir}/${partition}`)) {
-      if (name.endsWith(CORRUPT_SUFFIX)) paths.push(`${logDir}/${partition}/${name}`)
-    }
+  for (const { name, isDirectory } of await disk.list(logDir)) {
+    const path = `${logDir}/${name}`
+    if (!isDirectory && name.endsWith(CORRUPT_SUFFIX)) paths.push(path)
+    if (isDirectory && parsePartitionDir(name) !== null) paths.push(...(await findCorruptFiles(disk, path)))
   }
   return paths
 }

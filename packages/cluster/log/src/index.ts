@@ -6,7 +6,7 @@ export {
   parseOffsetCheckpoint,
 } from './checkpoint-file.ts'
 export type { CleanerSettings } from './cleaner/log-cleaner.ts'
-export { findCorruptSegments } from './dir-scan.ts'
+export { findCorruptFiles } from './dir-scan.ts'
 export { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
 export { offsetOfFileName, parsePartitionDir, segmentFileName } from './format.ts'
 export type { LocalSegment, SegmentFiles } from './local-segments.ts'
@@ -64,6 +64,6 @@ export {
   type SharedLimits,
   type TimestampOffset,
 } from './types.ts'
-export { WAL_DIR } from './wal/format.ts'
+export { parseMarkerFileName, WAL_DIR } from './wal/format.ts'
 export type { WalLimits } from './wal/limits.ts'
 export { recoverWal } from './wal/recovery.ts'

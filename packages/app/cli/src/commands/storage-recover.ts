@@ -1,7 +1,7 @@
 /** `ottla storage recover`: replays the write-ahead logs of a crashed node, so that Apache Kafka can start on them. */
 import { DiskError, MetricRegistry, silentLogger } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
-import { findCorruptSegments, isNoSpace, type LogDir, type LogWorld, recoverWal } from '@ottla/log'
+import { findCorruptFiles, isNoSpace, type LogDir, type LogWorld, recoverWal } from '@ottla/log'
 import { NodeClock, NodeDisk, NodeRandom, openStorage } from '@ottla/server'
 import { counted, note, print } from '../client/print.ts'
 import { readConfig } from '../node/config-file.ts'
@@ -30,7 +30,8 @@ export async function storageRecover(options: StorageRecoverOptions): Promise<vo
     await storage.release()
   }
   if (problems.length > 0) {
-    const advice = 'Start Ottla on these directories to repair damaged partitions from their other replicas.'
+    const advice =
+      'To repair damage from other replicas, start Ottla on them. Delete any .wal.corrupt files afterwards.'
     throw new CliError(`the directories are not ready for Apache Kafka:\n  ${problems.join('\n  ')}\n${advice}`)
   }
   note('The directories are ready for Ottla or Apache Kafka.')
@@ -47,7 +48,7 @@ async function recoverDirectory(world: LogWorld, dir: LogDir): Promise<string[]>
         : `replayed ${counted(result.replayedBytes, 'byte')} into ${counted(result.partitions.length, 'partition')}`
     print(`${dir.path}: ${summary}\n`)
     // Apache Kafka ignores these files, including those that an earlier attempt has set aside.
-    const corrupt = await findCorruptSegments(world.disk, dir.path)
+    const corrupt = await findCorruptFiles(world.disk, dir.path)
     return [...(result?.problems ?? []), ...corrupt.map((path) => `${path} is damaged`)]
   } catch (error) {
     if (isNoSpace(error)) return [`${dir.path} is full. Free some space and run this command again`]

@@ -5,8 +5,9 @@
  * files are printed unchanged.
  */
 
-import { readFile, stat } from 'node:fs/promises'
+import { readdir, readFile, stat } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
+import { parseMarkerFileName } from '@ottla/log'
 import { DebugLogError } from './debug-log-error.ts'
 import { dumpOffsetIndex, dumpTimeIndex } from './dump-indexes.ts'
 import { dumpLog } from './dump-log.ts'
@@ -51,6 +52,16 @@ export async function debugLog(
     // The message of a file error contains the operation and the path.
     throw new DebugLogError(error.message, { cause: error })
   }
+}
+
+/** A warning if the file is a segment that may lack acknowledged records, otherwise null. */
+export async function walWarning(path: string): Promise<string | null> {
+  if (!path.endsWith('.log')) return null
+  const baseOffset = Number(basename(path, '.log'))
+  // A file can be readable although its directory is not.
+  const names = await readdir(dirname(path)).catch(() => [])
+  if (!names.some((name) => parseMarkerFileName(name)?.baseOffset === baseOffset)) return null
+  return `The newest records of ${path} may be only in the write-ahead log. To include them, stop the node cleanly, or run \`ottla storage recover\` after a crash.`
 }
 
 async function dump(path: string, write: (line: string) => void, options: DebugLogOptions): Promise<void> {

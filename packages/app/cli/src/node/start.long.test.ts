@@ -325,3 +325,61 @@ function listeningPorts(pid: number): Set<number> {
   const own = rows.filter((row) => row[3] === '0A' && open.includes(`socket:[${row[9]}]`))
   return new Set(own.map((row) => Number.parseInt(row[1]!.split(':')[1]!, 16)))
 }
+
+describe('ottla storage recover', () => {
+  /** A node that has acknowledged three records. */
+  async function startNode() {
+    const dir = scratchDir()
+    const file = writeProperties(dir, { 'auto.create.topics.enable': 'true' })
+    const running = new Ottla(['start', '-c', file])
+    const peer = await connect(Number(/PLAINTEXT:\/\/127\.0\.0\.1:(\d+)/.exec(await running.says('ready in'))![1]))
+    await autoCreate(peer, 'load')
+    for (const value of ['first', 'second', 'third']) await produceOne(peer, 'load', value)
+    peer.close()
+    const logs = join(dir, 'logs')
+    const segment = join(logs, 'load-0', '00000000000000000000.log')
+    return {
+      logs,
+      segment,
+      wal: join(logs, 'ottla.wal'),
+      recover: () => ottla(['storage', 'recover', '-c', file]),
+      async losePower(): Promise<void> {
+        running.child.kill('SIGKILL')
+        await running.ended
+        writeFileSync(segment, '')
+      },
+    }
+  }
+
+  it('refuses a running node', async () => {
+    const node = await startNode()
+    expect(await node.recover()).toMatchObject({ code: 1, err: expect.stringContaining('Stop the node first') })
+    expect(existsSync(node.wal)).toBe(true)
+    await node.losePower()
+  })
+
+  it('restores the segments, and has nothing to do the second time', async () => {
+    const node = await startNode()
+    await node.losePower()
+    expect((await ottla(['debug', 'log', node.segment])).err).toContain('write-ahead log')
+    expect(await node.recover()).toMatchObject({ code: 0, out: expect.stringContaining('into 1 partition') })
+    expect(readdirSync(node.logs, { recursive: true }).join()).not.toMatch(/wal|cleanshutdown/)
+    expect(await node.recover()).toMatchObject({ code: 0, out: `${node.logs}: nothing to replay\n` })
+    const dumped = await ottla(['debug', 'log', node.segment])
+    expect(dumped).toEqual({ code: 0, out: expect.stringMatching(/first.*second.*third/s), err: '' })
+  })
+
+  it.each([
+    ['second', '.log.corrupt'],
+    ['third', '.wal.corrupt'],
+  ])('fails every time if the %s record is damaged', async (value, evidence) => {
+    const node = await startNode()
+    await node.losePower()
+    const path = join(node.wal, readdirSync(node.wal)[0]!)
+    const bytes = readFileSync(path)
+    bytes.write('X', bytes.indexOf(value))
+    writeFileSync(path, bytes)
+    const failure = { code: 1, err: expect.stringContaining(evidence) }
+    expect([await node.recover(), await node.recover()]).toMatchObject([failure, failure])
+  })
+})
