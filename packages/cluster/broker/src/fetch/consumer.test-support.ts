@@ -6,6 +6,7 @@ import { fetchHandler } from '../handlers/001-fetch.ts'
 export class SessionConsumer {
   /** The next offset of each partition. */
   readonly offsets: number[]
+  leaderEpoch = 0
   readonly #node: TestNode
   readonly #topicId: string
   readonly #defaults: Partial<protocol.FetchRequest>
@@ -58,7 +59,7 @@ export class SessionConsumer {
     const partitions = indexes.map((partition) =>
       protocol.createFetchRequestFetchPartition({
         partition,
-        currentLeaderEpoch: 0,
+        currentLeaderEpoch: this.leaderEpoch,
         fetchOffset: this.offsets[partition]!,
         partitionMaxBytes: 1 << 20,
       }),

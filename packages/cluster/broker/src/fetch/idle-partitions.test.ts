@@ -1,4 +1,5 @@
 /** Sessions do not read idle partitions. These tests check that every kind of change reaches them nevertheless. */
+import { sleep } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
 import * as protocol from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
@@ -206,6 +207,21 @@ describe('an idle partition in a share session', () => {
     expect(responses).toMatchObject([{ partitions: [{ errorCode }] }])
   })
 
+  it('is authorized together with the other topics, so that the audit log gets one denial', async () => {
+    const node = await startShareGroup()
+    await makeTopic(node, 'payments')
+    const partitions = [protocol.createShareFetchRequestFetchPartition()]
+    const topics = ['orders', 'payments'].map((name) =>
+      protocol.createShareFetchRequestFetchTopic({ topicId: partitionOf(node, name).topicId, partitions }),
+    )
+    const member = new Member(node, 'a')
+    await member.fetch({ topics })
+    await setTopicAccess(node, false)
+    const authorize = vi.spyOn(node.authorizer, 'authorize')
+    await member.fetch({ topics: [] })
+    expect(authorize.mock.calls.map((call) => call[3].toSorted())).toEqual([['workers'], ['orders', 'payments']])
+  })
+
   it('returns a transaction when it commits', async () => {
     const node = await startShareGroup({ 'share.isolation.level': 'read_committed' })
     const member = new Member(node, 'a')
@@ -224,6 +240,47 @@ describe('an idle partition in a share session', () => {
       const [, { responses }] = await member.fetch({ topics: [], maxRecords: 1 })
       expect(responses).toMatchObject([{ partitions: [{ partitionIndex }] }])
     }
+  })
+})
+
+describe("a follower's session across a leader epoch", () => {
+  const FOLLOWER = { replicaState: protocol.createFetchRequestReplicaState({ replicaId: 2 }) }
+
+  async function followedTopic(): Promise<{ node: TestNode; follower: SessionConsumer }> {
+    const node = await TestNode.start()
+    await node.join(2)
+    await makeTopic(node, 'orders')
+    for (const value of ['a', 'b']) await append(node, 'orders', batch([value]))
+    const replicas = [node.broker.id, 2]
+    const { topicId } = partitionOf(node, 'orders')
+    const record = protocol.createPartitionChangeRecord({ topicId, partitionId: 0, replicas, isr: replicas })
+    await node.replay({ type: 'PartitionChangeRecord', version: 0, record })
+    return { node, follower: new SessionConsumer(node, FOLLOWER) }
+  }
+
+  it('repeats the high watermark, because the follower may have dropped the last response', async () => {
+    const { node, follower } = await followedTopic()
+    await follower.drain()
+    await bumpEpoch(node, 'orders')
+    follower.leaderEpoch = 1
+    follower.seek(0, 2)
+    expect(await follower.poll()).toMatchObject([{ errorCode: ErrorCode.NONE, highWatermark: 2 }])
+    expect(await follower.poll()).toEqual([])
+  })
+
+  it('does not count an offset of the old epoch after a slow file read', async () => {
+    const { node, follower } = await followedTopic()
+    const log = partitionOf(node, 'orders').log!
+    const read = log.read.bind(log)
+    vi.spyOn(log, 'read').mockImplementationOnce(async (...args) => {
+      await sleep(node.clock, 100)
+      const partition = partitionOf(node, 'orders')
+      partition.becomeLeader({ ...partition.registration, leaderEpoch: 1 })
+      return await read(...args)
+    })
+    follower.seek(0, 1)
+    await follower.poll()
+    expect(partitionOf(node, 'orders').leaderRole!.isr.endOffsetOf(2)).toBe(-1)
   })
 })
 

@@ -68,6 +68,9 @@ class FetchSession {
       entry = this.watchlist.add({ target, highWatermark: -1, logStartOffset: -1 })
       this.partitions.set(topic, target.partition, entry)
     } else {
+      // A follower drops a response if the leader epoch changes meanwhile, so it may lack the last high watermark.
+      const isNewEpoch = target.currentLeaderEpoch !== entry.value.target.currentLeaderEpoch
+      if (this.privileged && isNewEpoch) entry.value.highWatermark = -1
       entry.value.target = target.topic === null ? { ...target, topic: entry.value.target.topic } : target
       this.watchlist.markPending(entry)
     }

@@ -51,6 +51,11 @@ export class Watchlist<K extends object, V> {
     return this.#entries.size
   }
 
+  /** The values that the next read will visit, in no particular order. */
+  pendingValues(): V[] {
+    return this.#pending.toArray().map(({ value }) => value)
+  }
+
   /** The new entry is pending, and last in the read order. */
   add(value: V): WatchlistEntry<K, V> {
     const entry = new WatchlistEntry(this, value, this.#nextPosition++)

@@ -291,9 +291,12 @@ class FetchOperation implements FetchWork<FetchResponse> {
   }
 
   /** Tells the leader how far the follower has stored a partition. The offset does not count if their logs diverge. */
-  #updateFollower(index: number, { fetchOffset, logStartOffset }: FetchTarget, outcome: PartitionOutcome): void {
+  #updateFollower(index: number, target: FetchTarget, outcome: PartitionOutcome): void {
+    const { fetchOffset, logStartOffset, currentLeaderEpoch } = target
     const leader = outcome.partition?.leaderRole ?? null
     if (leader === null || outcome.errorCode !== ErrorCode.NONE || outcome.diverging !== null) return
+    // If a new epoch began during a file read, either log may have been truncated since they were compared.
+    if (currentLeaderEpoch >= 0 && currentLeaderEpoch !== outcome.partition!.leaderEpoch) return
     const followerId = this.#replicaId
     const { replicaId, replicaEpoch } = this.#request.replicaState
     leader.followerStartsAt(followerId, logStartOffset)

@@ -53,7 +53,7 @@ async function shareFetch(request: ShareFetchRequest, call: Call): Promise<Share
     return createShareFetchResponse({ errorCode: session, errorMessage: errorInfo(session).text })
   }
   const { groupId, memberId } = session
-  const topicIds = request.topics.map(({ topicId }) => topicId)
+  const topicIds = [...request.topics, ...session.watchlist.pendingValues()].map(({ topicId }) => topicId)
   const find = findPartitionFor(topicIds, call)
   const member = { groupId, memberId, mayRenew: request.isRenewAck }
   const isLast = request.shareSessionEpoch === FINAL_EPOCH

@@ -27,7 +27,7 @@ export function checkMember(
   return isMemberId ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST
 }
 
-/** The member needs READ on the topics. `topicIds` are those in the request; others are authorized on demand. */
+/** The member needs READ on the topics. `topicIds` are authorized together, and any others on demand. */
 export function findPartitionFor(topicIds: Iterable<string>, call: Call): FindPartition {
   const { metadata, replicas } = call.broker
   const readable = new ReadableTopics(call)
