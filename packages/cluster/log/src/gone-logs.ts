@@ -80,7 +80,7 @@ export class GoneLogs {
     })
     for (const [path, log] of renamed) onRenamed(dir, path, log)
     await this.#options.checkpoints.forgetGone(dir)
-    for (const [path, log] of renamed) await log.onRenamed(path)
+    await Promise.all(Array.from(renamed, ([path, log]) => log.onRenamed(path)))
     if (failure !== null) throw failure
   }
 }

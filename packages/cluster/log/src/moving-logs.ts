@@ -114,6 +114,7 @@ export class MovingLogs {
     const { world, onFailure, onMoved } = this.#options
     const { log } = held
     const fields = { log: `${log.topic}-${log.partition}`, from: held.dir.path, to: dir.path }
+    const leftovers = [futureDir]
     try {
       if (await move.run()) {
         world.logger.log('info', 'a partition has moved to another log directory', fields)
@@ -122,6 +123,8 @@ export class MovingLogs {
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
+      // Only the last step gives the copy its final name. Otherwise that name may belong to a recreated partition.
+      if (move.finishing !== null) leftovers.push(`${dir.path}/${log.topic}-${log.partition}`)
       // If the partition was deleted during the move, its files are missing.
       if (log.state !== 'closed') {
         world.logger.log('error', 'a partition could not be copied to another log directory; it stays where it is', {
@@ -134,7 +137,7 @@ export class MovingLogs {
     }
     // The next start continues the move.
     if (this.#isStopped || !dir.online) return
-    for (const path of [futureDir, `${dir.path}/${log.topic}-${log.partition}`]) {
+    for (const path of leftovers) {
       await world.disk.removeDir(path).catch((error: Error) => onFailure(dir, error))
     }
   }

@@ -218,6 +218,15 @@ describe('disk errors', () => {
     expect(await valuesOf(await t.restartAfterPowerLoss())).toEqual(['a'])
   })
 
+  it('do not block checkpoints if the marker of one deleted partition cannot be removed', async () => {
+    const t = await setUp(2)
+    await t.produce('a')
+    t.sim.faults.add({ operation: 'remove', path: /wal-marker$/, code: 'EIO' })
+    await expect(t.clock.drive(t.manager.delete(t.logs))).rejects.toThrow('EIO')
+    await t.clock.runFor(60_000)
+    expect(t.walFiles()).toHaveLength(1)
+  })
+
   it('take the directory offline if a deletion cannot be flushed', async () => {
     const t = await setUp(1)
     await t.produce('a')
@@ -277,7 +286,7 @@ describe('a WAL that an earlier version of Ottla has ignored', () => {
   })
 })
 
-describe('a move to another directory, at each of its disk operations', () => {
+describe('a move to another directory', () => {
   const paths = ['/a', '/b']
   const interruptions = {
     'a stop': (manager) => manager.shutdown(7),
@@ -287,7 +296,25 @@ describe('a move to another directory, at each of its disk operations', () => {
     },
   } satisfies Record<string, (manager: LogManager, log: PartitionLog) => Promise<void>>
 
-  it.each(Object.entries(interruptions))('can be interrupted by %s', { tags: 'long' }, async (name, interrupt) => {
+  it('does not remove a partition that was deleted and recreated in the target directory', async () => {
+    const world = makeWorld()
+    const { clock, random } = world
+    await formatLogDirs(world, paths)
+    const manager = await startLogManager(world, {}, { paths, moveBytesPerSecond: () => 10 })
+    const log = await clock.drive(manager.create('t', 0, randomUuid(random)))
+    log.append(batch(['a']), CLIENT)
+    await clock.runFor(2000)
+    manager.place(log, manager.dirs[1]!)
+    await clock.runFor(1)
+    await clock.drive(manager.delete([log]))
+    manager.place(log, manager.dirs[1]!)
+    const recreated = await clock.drive(manager.create('t', 0, randomUuid(random)))
+    recreated.append(batch(['b']), CLIENT)
+    await clock.runFor(20_000)
+    expect(world.sim.peek(segmentOf(recreated))?.includes('k-b')).toBe(true)
+  })
+
+  it.each(Object.entries(interruptions))('survives %s at every step', { tags: 'long' }, async (name, interrupt) => {
     for (let operations = 0, isMoving = true; isMoving; operations++) {
       const world = makeWorld()
       const { sim, clock, random } = world
