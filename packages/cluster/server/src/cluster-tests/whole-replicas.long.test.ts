@@ -35,6 +35,17 @@ async function start(properties: Record<string, string> = {}, roles = COMBINED, 
   return { cluster, lines }
 }
 
+const walFilesOn = (disk: Disk) => disk.paths().filter((path) => path.endsWith('.wal'))
+
+/** Like `start`, but the segments hold the only copy of the records, and no offset checkpoint mentions them yet. */
+async function startWithEmptyWal(roles = COMBINED) {
+  const started = await start({ 'replica.high.watermark.checkpoint.interval.ms': '60000' }, roles)
+  const { cluster } = started
+  const isEmpty = (disk: Disk): boolean => walFilesOn(disk).every((path) => disk.peek(path)!.length === 0)
+  await cluster.until(() => IDS.every((id) => isEmpty(cluster.disk(id))))
+  return started
+}
+
 async function read(cluster: SimCluster, count = VALUES.length): Promise<string[]> {
   const values: string[] = []
   const consumer = cluster.client().consumer({ topics: ['orders'], autoOffsetReset: 'earliest' })
@@ -57,7 +68,11 @@ const keptOn = (cluster: SimCluster, id: number) =>
 /** Waits until all replicas are in the ISR, may lead, and have the same bytes. */
 async function healed(cluster: SimCluster): Promise<void> {
   const files = () => IDS.map((id) => cluster.disk(id).peek(SEGMENT))
-  await cluster.until(() => cluster.isInSync('orders') && files().every((file) => file?.equals(files()[0]!)))
+  const isWrittenBack = (id: number): boolean =>
+    cluster.metrics(id).sample({ group: 'ottla', type: 'Wal', name: 'DeferredBytes' })!.value === 0
+  await cluster.until(
+    () => cluster.isInSync('orders') && IDS.every(isWrittenBack) && files().every((file) => file?.equals(files()[0]!)),
+  )
   await cluster.clock.runFor(1000)
   const [topic] = await cluster.clock.drive(cluster.client().admin().topics.describe('orders'))
   expect(topic!.partitions).toMatchObject([{ offline: [] }])
@@ -119,10 +134,29 @@ describe('after a crash of all nodes', () => {
       disk.flipBit(SEGMENT, 8 * (disk.peek(SEGMENT)!.lastIndexOf(LAST_OFFSET) + 6)),
   }
   it.for(Object.keys(harms))('the last leader does not lead with %s', async (harm) => {
-    const { cluster } = await start()
+    const { cluster } = await startWithEmptyWal()
     for (const id of IDS) cluster.kill(id)
     harms[harm]!(cluster.disk(1))
     await cluster.clock.runFor(10)
+    await cluster.startAll()
+    expect(await read(cluster)).toEqual(VALUES)
+    await healed(cluster)
+  })
+
+  const flipInWal = (value: string) => (disk: Disk) => {
+    const path = walFilesOn(disk)[0]!
+    disk.flipBit(path, 8 * disk.peek(path)!.indexOf(value))
+  }
+  it.for([
+    ['a flipped bit in the last commit', flipInWal('order 19')],
+    ['a flipped bit in an earlier commit', flipInWal('order 5')],
+    ['no WAL', (disk: Disk) => deleteFiles(disk, '/kafka/ottla.wal/')],
+    ['no segment', harms['no segment']!],
+  ] as const)('records that were only in the WAL survive a last leader with %s', async ([, harm]) => {
+    const { cluster } = await start()
+    for (const id of IDS) cluster.kill(id)
+    expect(cluster.disk(1).peek(SEGMENT)).toHaveLength(0)
+    harm(cluster.disk(1))
     await cluster.startAll()
     expect(await read(cluster)).toEqual(VALUES)
     await healed(cluster)
@@ -189,8 +223,8 @@ describe('after a crash of all nodes', () => {
 
 it('replicas keep the committed records that an unclean election removes, and say so', async () => {
   const { cluster, lines } = await start({}, SEPARATE)
-  const before = cluster.disk(2).peek(SEGMENT)
   for (const id of IDS) await cluster.stop(id)
+  const before = cluster.disk(2).peek(SEGMENT)
   await cluster.replaceDisk(1)
   await startEach(cluster, [1])
   await cluster.clock.drive(
@@ -216,7 +250,7 @@ describe('damage', () => {
   const SMALL_INDEX = { 'log.index.interval.bytes': '1' }
 
   it('on a follower is repaired at its start', async () => {
-    const { cluster } = await start()
+    const { cluster } = await startWithEmptyWal()
     cluster.kill(2)
     cluster.disk(2).flipBit(SEGMENT, 8 * 70)
     await startEach(cluster, [2])
@@ -255,7 +289,7 @@ describe('a full disk', () => {
     cluster.disk(id).capacityBytes = cluster.disk(id).usedBytes + freeBytes
   }
   it.for([1, 2])('on node %i does not stop writes, and the node comes back when it has space', async (id) => {
-    const { cluster } = await start()
+    const { cluster } = await startWithEmptyWal()
     fill(cluster, id, 0)
     await write(cluster)
     expect(await read(cluster, 21)).toEqual([...VALUES, 'later'])
@@ -265,7 +299,7 @@ describe('a full disk', () => {
   })
 
   it('on all brokers does not stop reads', async () => {
-    const { cluster } = await start({}, SEPARATE)
+    const { cluster } = await startWithEmptyWal(SEPARATE)
     for (const id of IDS) fill(cluster, id, 0)
     await expect(write(cluster)).rejects.toThrow()
     expect(await read(cluster)).toEqual(VALUES)

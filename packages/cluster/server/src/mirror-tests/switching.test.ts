@@ -114,7 +114,10 @@ describe('the way back', () => {
     await two.run(two.source.start(follower))
     await two.caughtUp(two.a)
     await two.source.until(() => two.source.isInSync('orders'))
+    // Idle brokers move their records from the write-ahead log to the segments.
+    await two.source.clock.runFor(3000)
     const files = [1, 2, 3].map((id) => two.source.disk(id).peek('/kafka/orders-0/00000000000000000000.log'))
+    expect(files[0]).not.toHaveLength(0)
     expect(files).toEqual([files[0], files[0], files[0]])
     const engines = { source: two.b.engine, mirror: two.a.engine }
     const compared = await two.run(comparePartition(engines, { ...ORDERS, from: 0, to: 5, isCompacted: false }))
