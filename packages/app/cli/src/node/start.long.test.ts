@@ -353,7 +353,10 @@ describe('ottla storage recover', () => {
 
   it('refuses a running node', async () => {
     const node = await startNode()
-    expect(await node.recover()).toMatchObject({ code: 1, err: expect.stringContaining('Stop the node first') })
+    expect(await node.recover()).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('Stop the node first') as unknown,
+    })
     expect(existsSync(node.wal)).toBe(true)
     await node.losePower()
   })
@@ -362,11 +365,11 @@ describe('ottla storage recover', () => {
     const node = await startNode()
     await node.losePower()
     expect((await ottla(['debug', 'log', node.segment])).err).toContain('write-ahead log')
-    expect(await node.recover()).toMatchObject({ code: 0, out: expect.stringContaining('into 1 partition') })
+    expect(await node.recover()).toMatchObject({ code: 0, out: expect.stringContaining('into 1 partition') as unknown })
     expect(readdirSync(node.logs, { recursive: true }).join()).not.toMatch(/wal|cleanshutdown/)
     expect(await node.recover()).toMatchObject({ code: 0, out: `${node.logs}: nothing to replay\n` })
     const dumped = await ottla(['debug', 'log', node.segment])
-    expect(dumped).toEqual({ code: 0, out: expect.stringMatching(/first.*second.*third/s), err: '' })
+    expect(dumped).toEqual({ code: 0, out: expect.stringMatching(/first.*second.*third/s) as unknown, err: '' })
   })
 
   it.each([
@@ -379,7 +382,7 @@ describe('ottla storage recover', () => {
     const bytes = readFileSync(path)
     bytes.write('X', bytes.indexOf(value))
     writeFileSync(path, bytes)
-    const failure = { code: 1, err: expect.stringContaining(evidence) }
+    const failure = { code: 1, err: expect.stringContaining(evidence) as unknown }
     expect([await node.recover(), await node.recover()]).toMatchObject([failure, failure])
   })
 })

@@ -152,7 +152,11 @@ export class JournaledSegment {
     const { disk, dir, problem } = this.#log
     if (problem !== null || this.segment.deferredBytes > 0) return false
     const file = await disk.open(this.segment.path(dir, LOG_SUFFIX), 'write')
-    await file.sync().finally(() => file.close())
+    try {
+      await file.sync()
+    } finally {
+      await file.close()
+    }
     await this.discard()
     return true
   }

@@ -121,7 +121,7 @@ class Workload {
 
 const SCENARIOS = {
   'appends, checkpoints and segment rolls': (workload) => workload.append(20, 0.1),
-  async truncations(workload) {
+  truncations: async (workload) => {
     await workload.append(3)
     await workload.truncate(0, 1)
     await workload.truncateFully(1)

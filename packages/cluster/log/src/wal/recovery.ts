@@ -9,7 +9,7 @@ import { type Disk, forEachConcurrently, readExisting } from '@ottla/base'
 import { CORRUPT_SUFFIX, LOG_SUFFIX, offsetOfFileName, parsePartitionDir, segmentFileName } from '../format.ts'
 import type { LogDir } from '../log-dir.ts'
 import { isNoSpace } from '../no-space.ts'
-import { scanBatches, scanOf } from '../scan.ts'
+import { type ScanEnd, scanBatches, scanOf } from '../scan.ts'
 import type { LogWorld } from '../types.ts'
 import { decodeWalFile, parseMarkerFileName, WAL_DIR, WAL_SUFFIX, type WalEntry, type WalFault } from './format.ts'
 
@@ -181,8 +181,13 @@ class WalRecovery {
     if (segment.path === null) return
     const file = await this.#world.disk.open(segment.path, 'read')
     const scan = scanOf({ baseOffset: segment.baseOffset, writtenSize: segment.expectedSize }, 0)
-    const { end, fault } = await scanBatches(file, { ...scan, verifyCrc: true }, () => {}).finally(() => file.close())
-    if (fault !== null) await this.#setAside(segment, end)
+    let result: ScanEnd
+    try {
+      result = await scanBatches(file, { ...scan, verifyCrc: true }, () => {})
+    } finally {
+      await file.close()
+    }
+    if (result.fault !== null) await this.#setAside(segment, result.end)
   }
 
   async #setAside(segment: MarkedSegment, position: number): Promise<void> {
