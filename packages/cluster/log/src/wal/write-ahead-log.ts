@@ -235,6 +235,7 @@ export class WriteAheadLog {
     this.#fileAgeMs = 0
     await rolled.close().catch((error: Error) => this.#fail(error))
     this.#checkpointer.add(rolled)
+    this.#scheduleMaintenance()
   }
 
   /** The roll leads to a checkpoint, which returns the space of the WAL to the partitions. */
