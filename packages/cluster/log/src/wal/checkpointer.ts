@@ -1,16 +1,21 @@
-import { type Disk, Pump, parentOf } from '@ottla/base'
+import { Pump, parentOf, sleep } from '@ottla/base'
+import { DELETED_SUFFIX } from '../format.ts'
+import type { LogWorld } from '../types.ts'
 import type { WalFile } from './wal-file.ts'
+
+const SHRINK_STEP_BYTES = 2 * 1024 * 1024
+const SHRINK_PAUSE_MS = 10
 
 /** Flushes the segments that depend on rolled WAL files, and then deletes those files. */
 export class Checkpointer {
-  readonly #disk: Disk
+  readonly #world: LogWorld
   readonly #pump: Pump
   /** The oldest first. */
   readonly #files: WalFile[] = []
   #isStopped = false
 
-  constructor(disk: Disk, onFailure: (error: Error) => void) {
-    this.#disk = disk
+  constructor(world: LogWorld, onFailure: (error: Error) => void) {
+    this.#world = world
     this.#pump = new Pump(() =>
       this.#checkpoint().catch((error: Error) => {
         onFailure(error)
@@ -54,11 +59,33 @@ export class Checkpointer {
     }
     for (const file of files) {
       if (file.segments.size > 0 || this.#isStopped) return false
-      await this.#disk.remove(file.path)
-      // Recovery treats a gap between two files as damage, so removals must become durable in order.
-      await this.#disk.syncDir(parentOf(file.path))
+      await this.#delete(file)
       this.#files.shift()
     }
     return files.length > 0
+  }
+
+  /**
+   * Freeing a large file at once stalls the flushes of a file system that discards blocks, so the file shrinks in steps
+   * under a name that recovery ignores. RocksDB's delete scheduler does the same.
+   */
+  async #delete({ path, size }: WalFile): Promise<void> {
+    const { disk, clock } = this.#world
+    const deleted = path + DELETED_SUFFIX
+    const isLarge = size > SHRINK_STEP_BYTES
+    await (isLarge ? disk.rename(path, deleted) : disk.remove(path))
+    // Recovery treats a gap between two files as damage, so they must disappear in order.
+    await disk.syncDir(parentOf(path))
+    if (!isLarge) return
+    const file = await disk.open(deleted, 'write')
+    try {
+      for (let rest = size - SHRINK_STEP_BYTES; rest > 0 && !this.#isStopped; rest -= SHRINK_STEP_BYTES) {
+        await file.truncate(rest)
+        if (this.#files.length === 1) await sleep(clock, SHRINK_PAUSE_MS)
+      }
+    } finally {
+      await file.close()
+    }
+    await disk.remove(deleted)
   }
 }

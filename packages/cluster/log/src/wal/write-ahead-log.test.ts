@@ -135,6 +135,18 @@ describe('deferred segment writes', () => {
     expect(t.log.flushedOffset).toBe(50)
   })
 
+  it('free a large WAL file in steps, which a recovery does not mistake for damage', async () => {
+    const t = await setUp(100, { fileBytes: 5_000_000 })
+    const value = 'x'.repeat(30_000)
+    await t.produce(value)
+    const deleted = t.sim.paths().find((path) => path.endsWith('.wal.deleted'))!
+    expect(t.sim.peek(deleted)!.length).toBeLessThan(5_000_000)
+    const recovered = await startLogManager({ ...t, sim: t.sim.clone() })
+    expect([recovered.flushMarkers.intactEpoch, await valuesOf(recovered)]).toEqual([7, [value]])
+    await t.clock.runFor(100)
+    expect(t.sim.peek(deleted)).toBeNull()
+  })
+
   it('are included in a copy of truncated records, and do not look like damage to the scrub', async () => {
     const t = await setUp(1)
     await t.produce('a', 'b')

@@ -55,12 +55,11 @@ export class WriteAheadLog {
   #isStopped = false
 
   constructor(options: WriteAheadLogOptions) {
-    const { disk, metrics } = options.world
     this.#options = options
     this.#dir = `${options.logDir}/${WAL_DIR}`
     this.#writeBack = new WriteBack(options.limits, options.tailBudget)
-    this.#checkpointer = new Checkpointer(disk, options.onFailure)
-    this.#flushTimes = metrics.histogram(FLUSH_TIME_METRIC)
+    this.#checkpointer = new Checkpointer(options.world, options.onFailure)
+    this.#flushTimes = options.world.metrics.histogram(FLUSH_TIME_METRIC)
   }
 
   /** The bytes that a recovery would replay now. */
