@@ -150,6 +150,7 @@ export function detailTable(rows: readonly WorkloadResult[]): string {
     'p50, ms',
     'p99, ms',
     'p99.9, ms',
+    'slowest probe flush, ms',
     'cores',
     'RSS, MiB',
     'machine CPU',
@@ -170,6 +171,7 @@ export function detailTable(rows: readonly WorkloadResult[]): string {
         cell('p50Ms'),
         cell('p99Ms', spread),
         cell('p999Ms', spread),
+        cell('slowestFlushMs', spread),
         cell('cores') + (medianOf(rounds, 'compilerCores') >= 0.01 ? ` (JIT ${cell('compilerCores')})` : ''),
         cell('rssMegabytes'),
         `${Math.round(medianOf(rounds, 'machineUtilization') * 100)} %`,
@@ -278,6 +280,7 @@ ${targetTable(rows)}
 - **Saturation.** A row is labelled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
 - **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
   One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
+  During every round of either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.
 - **CPU and memory** are those of the broker processes. They exclude the page cache and the kernel's writeback threads, which do most of Kafka's disk writes.
   One process per system serves all single-broker rows of a run, so its resident memory includes what earlier rows allocated.
 - **Isolation.** After each measurement, the topic's files are deleted and all dirty pages are written before the other system gets any load.

@@ -1,11 +1,14 @@
 /** Measures the disk, and controls what the page cache holds. */
 import { execFileSync } from 'node:child_process'
 import { closeSync, fdatasyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { median } from '../report.ts'
 import type { FlushFloor } from './results.ts'
 
 const PROBE_MS = 500
+const PROBE_INTERVAL_MS = 50
 const MIN_FREE_GB = 10
 const BULK_BYTES = 8 * 2 ** 20
 
@@ -33,6 +36,21 @@ function timeFlushedAppends(dir: string, bytes: number): number[] {
   closeSync(descriptor)
   rmSync(file)
   return latencies.sort((a, b) => a - b)
+}
+
+/** The slowest of a few small flushes per second until `signal` aborts, in ms. It reveals stalls of the disk. */
+export async function probeFlushes(dir: string, signal: AbortSignal): Promise<number> {
+  await using file = await open(join(dir, 'flush-probe'), 'w')
+  const block = Buffer.alloc(4096, 1)
+  let slowestMs = 0
+  while (!signal.aborted) {
+    const began = performance.now()
+    await file.write(block, 0, block.length, 0)
+    await file.datasync()
+    slowestMs = Math.max(slowestMs, performance.now() - began)
+    await sleep(PROBE_INTERVAL_MS)
+  }
+  return slowestMs
 }
 
 export function flushDirtyPages(dir: string): void {

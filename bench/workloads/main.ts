@@ -36,7 +36,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', multiple: true },
     rounds: { type: 'string', default: '3' },
-    seconds: { type: 'string', default: '4' },
+    seconds: { type: 'string', default: '8' },
     'warm-up': { type: 'string', default: '1' },
     render: { type: 'boolean', default: false },
     out: { type: 'string' },

@@ -4,7 +4,7 @@ import { digits } from '../report.ts'
 import { compilerSeconds, machineTicks, memoryMegabytes } from '../usage.ts'
 import type { Workload } from './catalog.ts'
 import { type Cluster, RETENTION_CHECK_MS } from './cluster.ts'
-import { checkFreeSpace, evictFromPageCache, flushDirtyPages } from './disk.ts'
+import { checkFreeSpace, evictFromPageCache, flushDirtyPages, probeFlushes } from './disk.ts'
 import { LoadGenerator } from './generator.ts'
 import type { Measurement, Sample } from './results.ts'
 import { warmUp } from './warm-up.ts'
@@ -62,7 +62,9 @@ async function sampleDuring(cluster: Cluster, generator: LoadGenerator, work: ()
   })
   const before = counters()
   generator.beginWindow()
-  await work()
+  const probe = new AbortController()
+  const slowestFlush = probeFlushes(cluster.dir, probe.signal)
+  await work().finally(() => probe.abort())
   const after = counters()
   const client = await generator.endWindow()
   const seconds = after.seconds - before.seconds
@@ -75,6 +77,7 @@ async function sampleDuring(cluster: Cluster, generator: LoadGenerator, work: ()
     compilerCores: Math.max(0, after.compiler - before.compiler) / seconds,
     cpuMicrosPerRecord: (cpuSeconds * 1e6) / Math.max(1, client.recordsPerSecond * seconds),
     rssMegabytes: cluster.sum(({ pid }) => memoryMegabytes(pid)),
+    slowestFlushMs: await slowestFlush,
     machineUtilization: (after.busy - before.busy) / (after.total - before.total),
   }
 }

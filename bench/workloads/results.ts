@@ -30,6 +30,8 @@ export interface Sample extends ClientSample {
   readonly rssMegabytes: number
   /** The busy fraction of all the machine's cores. */
   readonly machineUtilization: number
+  /** The slowest flush of a separate process that used the same disk during the window. */
+  readonly slowestFlushMs?: number
   /** The drain rate of a backlog, or the acknowledged rate at peak. Absent where the rate is fixed. */
   readonly megabytesPerSecond?: number
 }
