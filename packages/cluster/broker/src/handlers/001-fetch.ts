@@ -296,7 +296,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     const leader = outcome.partition?.leaderRole ?? null
     if (leader === null || outcome.errorCode !== ErrorCode.NONE || outcome.diverging !== null) return
     // If a new epoch began during a file read, either log may have been truncated since they were compared.
-    if (currentLeaderEpoch >= 0 && currentLeaderEpoch !== outcome.partition!.leaderEpoch) return
+    if (outcome.partition!.checkLeader(Math.max(currentLeaderEpoch, -1)) !== ErrorCode.NONE) return
     const followerId = this.#replicaId
     const { replicaId, replicaEpoch } = this.#request.replicaState
     leader.followerStartsAt(followerId, logStartOffset)
