@@ -20,7 +20,7 @@ const USAGE = `npm run bench -- [OPTIONS]
 
   --only A,B       measure and update only these rows
   --rounds N       rounds per row and system (3)
-  --seconds N      length of a round (4)
+  --seconds N      length of a round (8)
   --warm-up X      multiply the time limits of all warm-ups by X (1); 0 skips them
   --render         measure nothing; generate the pages from bench/results.json
 
