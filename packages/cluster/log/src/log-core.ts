@@ -9,7 +9,7 @@ import type { LoadedLog } from './loader.ts'
 import { LogReader } from './log-reader.ts'
 import { isNoSpace } from './no-space.ts'
 import type { ProducerState } from './producer-state.ts'
-import { DEFAULT_IDLE_READ_BYTES, ReadBuffers } from './read-buffers.ts'
+import { createReadBufferPool } from './read-buffers.ts'
 import type { RemoteLog } from './remote-log.ts'
 import type { Segment } from './segment.ts'
 import { createSegmentFiles, segmentPaths, writeSnapshot } from './segment-files.ts'
@@ -112,7 +112,7 @@ export class LogCore {
       world.disk,
       () => this.dir,
       () => this.config.indexIntervalBytes,
-      shared?.readBuffers ?? new ReadBuffers(DEFAULT_IDLE_READ_BYTES),
+      shared?.readBuffers ?? createReadBufferPool(),
       this.tail,
     )
     this.isTiered = options.isTiered ?? config.remoteStorage

@@ -18,7 +18,7 @@ import { NewLogs } from './new-logs.ts'
 import { isNoSpace } from './no-space.ts'
 import { OffsetCheckpoints } from './offset-checkpoints.ts'
 import { PartitionLog } from './partition-log.ts'
-import { DEFAULT_IDLE_READ_BYTES, ReadBuffers } from './read-buffers.ts'
+import { createReadBufferPool } from './read-buffers.ts'
 import { Scrubber } from './scrub.ts'
 import { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
 import { Tasks } from './tasks.ts'
@@ -103,7 +103,7 @@ export class LogManager {
     this.limits = {
       flushGate: new FlushGate(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
       tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
-      readBuffers: new ReadBuffers(DEFAULT_IDLE_READ_BYTES),
+      readBuffers: createReadBufferPool(),
     }
     const onFailure = (dir: LogDir, error: Error): void => this.#dirFailed(dir, error)
     this.#logs = new HeldLogs(world.metrics)

@@ -1,5 +1,5 @@
 /** Reads batches from the files, with one large read that ends between two batches. */
-import type { Disk, DiskFile } from '@ottla/base'
+import type { BufferPool, Disk, DiskFile } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
   batchBaseOffset,
@@ -14,7 +14,7 @@ import {
 } from '@ottla/protocol'
 import { LOG_SUFFIX } from './format.ts'
 import type { ProducerState } from './producer-state.ts'
-import { type ReadBuffers, ReadHold } from './read-buffers.ts'
+import { ReadHold } from './read-buffers.ts'
 import { applyBatch } from './replay.ts'
 import { type ReadableFile, scanBatches, scanOf } from './scan.ts'
 import type { Segment } from './segment.ts'
@@ -83,10 +83,10 @@ export class LogReader {
   readonly #open = new Map<Segment, Promise<DiskFile>>()
   readonly #indexes: SegmentIndexes
   readonly #indexIntervalBytes: () => number
-  readonly #buffers: ReadBuffers
+  readonly #buffers: BufferPool
   readonly #tail: Tail
 
-  constructor(disk: Disk, dir: () => string, indexIntervalBytes: () => number, buffers: ReadBuffers, tail: Tail) {
+  constructor(disk: Disk, dir: () => string, indexIntervalBytes: () => number, buffers: BufferPool, tail: Tail) {
     this.#disk = disk
     this.#dir = dir
     this.#indexIntervalBytes = indexIntervalBytes
@@ -125,9 +125,9 @@ export class LogReader {
       const length = Math.min(wanted, size - position)
       if (length < HEADER_SIZE_UP_TO_MAGIC && !unchecked) return await nothing()
       const memory = this.#buffers.take(length)
-      const buffer = memory.subarray(0, await file.read(memory.subarray(0, length), position))
+      const buffer = memory.bytes.subarray(0, await file.read(memory.bytes.subarray(0, length), position))
       if (unchecked && !isBatchOfEntry(buffer, offsets, slot, size - position)) {
-        this.#buffers.giveBack(memory)
+        memory.release()
         ;({ offsets } = await this.#indexes.repair(segment, file))
         slot = offsets.slotOf(offset)
         position = offsets.positionAt(slot)
@@ -145,7 +145,7 @@ export class LogReader {
       position += at
       if (isHeaderWhole(buffer, at)) {
         if (!isSizeSound(buffer, at, room)) {
-          this.#buffers.giveBack(memory)
+          memory.release()
           throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${room} bytes at ${position}`)
         }
         const baseOffset = batchBaseOffset(buffer, at)
@@ -154,14 +154,14 @@ export class LogReader {
           const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(buffer, at) >= limitOffset
           if (isAcrossLimit) await verifyBatch(file, position, batchSizeInBytes(buffer, at))
         } catch (error) {
-          this.#buffers.giveBack(memory)
+          memory.release()
           throw error
         }
-        const hold = new ReadHold(this.#buffers, memory)
+        const hold = new ReadHold(memory)
         const cut = await this.#cut(file, buffer, hold, at, position, offset, maxBytes, limitOffset, minOneBatch)
         return { ...cut, cut: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
       }
-      this.#buffers.giveBack(memory)
+      memory.release()
       if (position >= size || at === 0) return await nothing()
     }
   }
@@ -216,16 +216,16 @@ export class LogReader {
     if (firstSize > buffer.length - at) {
       hold.drop()
       const memory = this.#buffers.take(firstSize)
-      const whole = memory.subarray(0, firstSize)
+      const whole = memory.bytes.subarray(0, firstSize)
       if ((await file.read(whole, position)) < firstSize) {
-        this.#buffers.giveBack(memory)
+        memory.release()
         throw new DamagedBatchError(`the file ends within the batch at ${position}`)
       }
       return {
         bytes: whole,
         baseOffset,
         nextOffset: lastOffsetOf(whole, 0) + 1,
-        hold: new ReadHold(this.#buffers, memory),
+        hold: new ReadHold(memory),
       }
     }
     const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))

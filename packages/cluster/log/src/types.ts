@@ -1,9 +1,8 @@
 /** Settings, options and results of a log. */
-import type { Clock, Disk, Logger, Metrics, Random, Uuid } from '@ottla/base'
+import type { BufferPool, Clock, Disk, Logger, Metrics, Random, Uuid } from '@ottla/base'
 import type { RecordSummary } from '@ottla/protocol'
 import type { DiskRoom } from './disk-room.ts'
 import type { FlushGate } from './flush-gate.ts'
-import type { ReadBuffers } from './read-buffers.ts'
 import type { TailBudget } from './tail-budget.ts'
 import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
@@ -109,7 +108,7 @@ export interface SharedLimits {
   /** The memory in bytes for the newest records of all logs. */
   readonly tailBudget: TailBudget
   /** Buffers for reads from files. Default: the log has its own. */
-  readonly readBuffers?: ReadBuffers
+  readonly readBuffers?: BufferPool
 }
 
 /**

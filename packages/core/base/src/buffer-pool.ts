@@ -1,25 +1,35 @@
 import { assert } from './assert.ts'
 
+interface BufferPoolOptions {
+  /** The limit for unused buffers. Default: 32 MiB. */
+  readonly maxFreeBytes?: number
+  /** A power of two. Default: 16 KiB. */
+  readonly minBufferBytes?: number
+  /** The number of size classes from one power of two to the next: 1 (the default), 2, 4 and so on. */
+  readonly sizesPerDoubling?: number
+}
+
 /**
  * Reuses buffers, because writing to new memory takes ten times as long, and V8 runs a full garbage collection for
- * every 64 MB of new buffers. The sizes of buffers are powers of two.
+ * every 64 MB of new buffers.
  */
 export class BufferPool {
   readonly #free = new Map<number, Buffer[]>()
   readonly #maxFreeBytes: number
   readonly #minBufferBytes: number
+  readonly #sizesPerDoubling: number
   #freeBytes = 0
   #lentBytes = 0
 
-  constructor(options: { readonly maxFreeBytes?: number; readonly minBufferBytes?: number } = {}) {
+  constructor(options: BufferPoolOptions = {}) {
+    this.#sizesPerDoubling = options.sizesPerDoubling ?? 1
     this.#minBufferBytes = options.minBufferBytes ?? DEFAULT_MIN_BUFFER_BYTES
     this.#maxFreeBytes = options.maxFreeBytes ?? DEFAULT_MAX_FREE_BYTES
   }
 
   /** Returns a buffer of at least `bytes` bytes with one holder. It still has its old content. */
   take(bytes: number): PooledBuffer {
-    let size = this.#minBufferBytes
-    while (size < bytes) size *= 2
+    const size = this.#sizeClassOf(bytes)
     const kept = this.#free.get(size)?.pop()
     if (kept !== undefined) this.#freeBytes -= size
     this.#lentBytes += size
@@ -37,6 +47,12 @@ export class BufferPool {
     return this.#lentBytes
   }
 
+  /** Leaves the unused buffers to the garbage collector. */
+  clear(): void {
+    this.#free.clear()
+    this.#freeBytes = 0
+  }
+
   /** For PooledBuffer alone. */
   takeBack(bytes: Buffer): void {
     const size = bytes.length
@@ -51,6 +67,14 @@ export class BufferPool {
   /** For PooledBuffer alone. */
   forget(bytes: Buffer): void {
     this.#lentBytes -= bytes.length
+  }
+
+  #sizeClassOf(bytes: number): number {
+    let power = this.#minBufferBytes
+    if (bytes <= power) return power
+    while (2 * power < bytes) power *= 2
+    const step = power / this.#sizesPerDoubling
+    return Math.ceil(bytes / step) * step
   }
 
   /**
