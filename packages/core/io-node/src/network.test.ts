@@ -1,9 +1,10 @@
+import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import type { Network } from '@ottla/base'
+import type { Network, Transport } from '@ottla/base'
 import { NETWORK_CONFORMANCE } from '@ottla/io-sim'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { reuseReadBuffer } from './decrypted-reads.ts'
 import { NodeNetwork } from './network.ts'
 import { NodeTransport } from './transport.ts'
@@ -44,6 +45,29 @@ describe('TLS', () => {
       await expect(run(afterHandshake, '127.0.0.1')).resolves.toBeUndefined()
     })
   }
+
+  it('encrypts a large write piece by piece', async () => {
+    const received: Buffer[] = []
+    const target = Buffer.alloc(65_536)
+    const readToEnd = (transport: Transport): Promise<unknown> =>
+      new Promise((onClose) => {
+        const onRead = (length: number): void => void received.push(Buffer.from(target.subarray(0, length)))
+        transport.start({ readTarget: () => target, onRead, onDrain: () => {}, onClose })
+      })
+    const listener = await afterHandshake.listen({ host: '127.0.0.1', port: 0 }, (server) => void readToEnd(server))
+    onTestFinished(() => listener.close())
+    const client = await afterHandshake.connect(listener.address)
+    const closed = readToEnd(client)
+    const chunks = [10, 2 ** 21 - 10, 7, 3_000_000, 1].map((size) => randomBytes(size))
+    const write = vi.spyOn(TLSSocket.prototype, 'write')
+    client.write(chunks)
+    const encryptedBytes = write.mock.calls.reduce((sum, [chunk]) => sum + chunk.length, 0)
+    write.mockRestore()
+    client.end()
+    await closed
+    expect(encryptedBytes).toBe(2 ** 20)
+    expect(Buffer.concat(received).equals(Buffer.concat(chunks))).toBe(true)
+  })
 
   it('this version of Node can decrypt into one buffer', () => {
     const socket = new TLSSocket(new Socket())

@@ -3,10 +3,13 @@ import { TLSSocket } from 'node:tls'
 import { type Address, assert, NetworkError, type Transport, type TransportOwner } from '@ottla/base'
 import { reuseReadBuffer } from './decrypted-reads.ts'
 import { subjectOf } from './peer-subject.ts'
-import { clearTimeout, setTimeout } from './real-timers.ts'
+import { clearTimeout, setImmediate, setTimeout } from './real-timers.ts'
 
 /** The code of the alert after a handshake without a client certificate, in TLS 1.3. */
 export const NO_CERTIFICATE = 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED'
+
+/** Node copies and encrypts a whole batch at once, so one large Fetch response would stall all other connections. */
+const MAX_TLS_BATCH_BYTES = 1024 * 1024
 
 /**
  * A TCP connection that reads directly into the buffer of its owner: the one that all connections share, or the frame
@@ -120,20 +123,42 @@ export class NodeTransport implements Transport {
     })
   }
 
+  /** Moves the next batch out of the queue. */
+  #takeBatch(): Uint8Array[] {
+    const queue = this.#queue
+    this.#batchBytes = this.#encrypted ? Math.min(this.#queueBytes, MAX_TLS_BATCH_BYTES) : this.#queueBytes
+    this.#queueBytes -= this.#batchBytes
+    if (this.#queueBytes === 0) {
+      this.#queue = []
+      return queue
+    }
+    let wholeChunks = 0
+    let rest = this.#batchBytes
+    while (queue[wholeChunks]!.length <= rest) rest -= queue[wholeChunks++]!.length
+    const batch = queue.splice(0, wholeChunks)
+    if (rest > 0) {
+      batch.push(queue[0]!.subarray(0, rest))
+      queue[0] = queue[0]!.subarray(rest)
+    }
+    return batch
+  }
+
   #sendBatch(): void {
-    const batch = this.#queue
-    if (batch.length === 0) return
-    this.#queue = []
-    this.#batchBytes = this.#queueBytes
-    this.#queueBytes = 0
+    if (this.#queue.length === 0) return
+    const batch = this.#takeBatch()
     this.#batchesSent++
     const socket = this.#socket
     if (batch.length > 1) socket.cork()
     for (let i = 0; i < batch.length - 1; i++) socket.write(batch[i]!)
-    socket.write(batch.at(-1)!, this.#onBatch)
+    socket.write(batch.at(-1)!, this.#queueBytes === 0 ? this.#onBatch : this.#onPartialBatch)
     if (batch.length > 1) socket.uncork()
     // Usually the kernel takes all bytes at once. Then there is nothing to wait for.
     if (!this.#encrypted && handleOf(socket)?.writeQueueSize === 0) this.#batchBytes = 0
+  }
+
+  /** Node can complete one write after another without polling for I/O in between. */
+  readonly #onPartialBatch = (error?: Error | null): void => {
+    setImmediate(this.#onBatch, error)
   }
 
   readonly #onBatch = (error?: Error | null): void => {
