@@ -4,7 +4,8 @@
  * durability policy requires it.
  *
  * The writer runs one operation on the log's files at a time. Direct writes and `exclusively` also pause the log's
- * group commits, while `inBackground` does not, so a checkpoint delays no acknowledgement.
+ * group commits, while `inBackground` does not, so a checkpoint delays no acknowledgement. The one exception is that
+ * large batches are written during the flush of their predecessors, which keeps the disk busy.
  */
 import { type DiskError, type Histogram, Pump, parentOf } from '@ottla/base'
 import { DiskRoom } from './disk-room.ts'
@@ -36,6 +37,8 @@ export class LogWriter implements SegmentWriter {
   /** True during a direct write or an exclusive job. */
   #isJournalingPaused = false
   #holdsGate = false
+  /** Writes large batches during a flush. null at all other times. */
+  #pipeline: Pump | null = null
   #flushWaiters: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = []
   /** The number of bytes that did not fit when the disk became full. */
   #roomNeeded = 0
@@ -48,6 +51,7 @@ export class LogWriter implements SegmentWriter {
     this.#pump = new Pump(() => this.#step())
     this.#onTurn = () => {
       this.#turnDue = false
+      this.#pipeline?.pump()
       this.#pump.pump()
     }
   }
@@ -139,13 +143,14 @@ export class LogWriter implements SegmentWriter {
       await this.#becomeFull(error)
       return
     }
-    log.world.logger.log('error', 'log failed', { log: log.where, dir: log.dir, problem: error.message })
     this.#failDirectory(error)
   }
 
   #failDirectory(error: Error): void {
+    const log = this.#log
+    log.world.logger.log('error', 'log failed', { log: log.where, dir: log.dir, problem: error.message })
     this.fail(error)
-    this.#log.options.onFailure?.(error)
+    log.options.onFailure?.(error)
   }
 
   async #step(): Promise<boolean> {
@@ -210,9 +215,14 @@ export class LogWriter implements SegmentWriter {
     // An exclusive job relies on the records before it being written.
     if (usesWal && this.#jobs.length === 0) return true
     const { sealed, nextOffset } = segment
+    const isLarge = this.#hasLargeWrite(segment)
     const before = log.flushedOffset
     const wrote = segment.size > segment.writtenSize
     if (wrote) await this.#writeDirectly(segment)
+    if (isLarge && !sealed && log.durability === 'fsync') {
+      await this.#flushPipelined(segment)
+      return true
+    }
     const flushed = await this.#flushIfDue(segment, nextOffset, sealed)
     if (log.flushedOffset > before) log.notify()
     if (sealed && segment.writtenSize === segment.size) {
@@ -240,6 +250,49 @@ export class LogWriter implements SegmentWriter {
     // Call the listeners first: after this, the memory of these records may be freed.
     log.advanceWrittenOffset(nextOffset)
     log.tail.markWritten(segment, fileSize, size)
+  }
+
+  #hasLargeWrite(segment: Segment): boolean {
+    return this.#log.options.wal?.isLarge(segment.size - segment.writtenSize) === true
+  }
+
+  /**
+   * Flushes the segment, and writes the large batches that arrive meanwhile. Everything written is flushed before this
+   * returns or reports a full disk, so the rest of the writer never sees the overlap.
+   */
+  async #flushPipelined(segment: Segment): Promise<void> {
+    const log = this.#log
+    let writeError: Error | undefined
+    const pipeline = new Pump(async () => {
+      if (writeError !== undefined || !this.#mayPipeline(segment)) return false
+      await this.#writeDirectly(segment).catch((error: Error) => {
+        writeError = error
+        if (!isNoSpace(error)) return this.onError(error)
+      })
+      return true
+    })
+    while (log.state === 'online' && log.recoveryPoint < log.writtenOffset) {
+      if (!this.#holdsGate) await this.#enterGate()
+      const { writtenOffset } = log
+      const flushing = this.sync(segment)
+      this.#pipeline = pipeline
+      pipeline.pump()
+      try {
+        await flushing
+        if (log.state === 'online') this.onDurable(writtenOffset)
+      } finally {
+        this.#pipeline = null
+        await pipeline.whenIdle()
+      }
+    }
+    if (writeError !== undefined) throw writeError
+  }
+
+  #mayPipeline(segment: Segment): boolean {
+    const { state, durability, epochs } = this.#log
+    if (this.#pipeline === null || state !== 'online' || durability !== 'fsync') return false
+    const hasOtherWork = epochs.dirty || this.#jobs.length > 0 || this.#backgroundJobs.length > 0
+    return !hasOtherWork && this.#hasLargeWrite(segment)
   }
 
   /** Segments are finished in order, so the unfinished ones are at the end. */
@@ -281,12 +334,13 @@ export class LogWriter implements SegmentWriter {
     const { clock } = world
     if (!this.#holdsGate) await this.#enterGate()
     const begin = clock.monotonic()
+    const { fileSize } = segment
     try {
       await segment.file!.sync()
-      journaled?.onSynced(segment.fileSize)
+      journaled?.onSynced(fileSize)
     } catch (error) {
-      // Even after ENOSPC, the kernel may have dropped acknowledged bytes. Only a replay restores them.
-      if (journaled?.needsWal === true) this.#failDirectory(error as Error)
+      // Even after ENOSPC, the kernel may have dropped the bytes, and a later flush would succeed without them.
+      this.#failDirectory(error as Error)
       throw error
     } finally {
       this.#leaveGate()

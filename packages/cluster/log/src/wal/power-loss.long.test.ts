@@ -2,7 +2,7 @@
  * Cuts the power at every disk operation of a workload, and at every disk operation of the replay that follows. The
  * expected records come from a model that the workload keeps, not from the code under test.
  */
-import { randomUuid } from '@ottla/base'
+import { randomUuid, sleep } from '@ottla/base'
 import type { PowerCutOptions, SimDisk } from '@ottla/io-sim'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LogDir } from '../log-dir.ts'
@@ -86,6 +86,18 @@ class Workload {
     }
   }
 
+  /** Large batches that arrive while their predecessors are being flushed. */
+  async stream(batches: number): Promise<void> {
+    const log = this.#manager.get('t', 0)!
+    for (let index = 0; index < batches; index++) {
+      const value = `${this.#sequence++}`.padEnd(800, '.')
+      const { baseOffset } = log.append(batch([value]), { origin: 'client', leaderEpoch: this.#leaderEpoch })
+      this.#expected[0]!.values[baseOffset] = value
+      await sleep(this.#world.clock, 2)
+    }
+    await log.flush()
+  }
+
   async truncate(partition: number, offset: number): Promise<void> {
     const expected = this.#expected[partition]!
     expected.acknowledged = offset
@@ -121,6 +133,12 @@ class Workload {
 
 const SCENARIOS = {
   'appends, checkpoints and segment rolls': (workload) => workload.append(20, 0.1),
+  async 'pipelined writes'(workload) {
+    for (let round = 0; round < 4; round++) {
+      await workload.append(1)
+      await workload.stream(3)
+    }
+  },
   truncations: async (workload) => {
     await workload.append(3)
     await workload.truncate(0, 1)

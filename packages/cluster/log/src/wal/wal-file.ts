@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from '@ottla/base'
+import { type Disk, type DiskFile, parentOf } from '@ottla/base'
 import { segmentFileName } from '../format.ts'
 import { encodeCommit, WAL_SUFFIX, type WalEntry } from './format.ts'
 import type { JournaledSegment } from './journaled-segment.ts'
@@ -37,6 +37,14 @@ export class WalFile {
       throw error
     }
     return new WalFile(file, baseLsn, Math.min(maxBytes, freeBytes * MAX_FREE_SPACE_SHARE))
+  }
+
+  /** Creates the file that follows this one, and passes the encoding buffer on to it. */
+  async createNext(disk: Disk, maxBytes: number): Promise<WalFile> {
+    const next = await WalFile.create(disk, parentOf(this.path), this.endLsn, maxBytes)
+    // A file that rolls before it is full had little load, so its buffer may be larger than needed.
+    if (this.isFull) next.#buffer = this.#buffer
+    return next
   }
 
   get path(): string {

@@ -405,3 +405,54 @@ describe('a damaged WAL', () => {
     }
   })
 })
+
+describe('large batches', () => {
+  const [a, b, c] = ['a'.repeat(100_000), 'b'.repeat(100_000), 'c'.repeat(100_000)]
+
+  async function withSlowFlushes() {
+    const t = await setUp(1)
+    await t.produce('first')
+    t.sim.latency = (operation) => (operation === 'sync' ? 10 : 0)
+    return t
+  }
+
+  it('are written during the previous flush, and acknowledged after their own', async () => {
+    const t = await withSlowFlushes()
+    await t.produce(a, b, c)
+    expect([t.log.writtenOffset, t.log.flushedOffset]).toEqual([4, 1])
+    await t.clock.runFor(10)
+    expect(t.log.flushedOffset).toBe(2)
+    await t.clock.runFor(10)
+    expect(t.log.flushedOffset).toBe(4)
+  })
+
+  it('are still flushed if a later one finds the disk full', async () => {
+    const t = await withSlowFlushes()
+    await t.produce(a, b)
+    t.sim.capacityBytes = t.sim.usedBytes + 1000
+    await t.produce(c)
+    await t.clock.runFor(100)
+    expect([t.log.state, t.log.endOffset, t.log.flushedOffset]).toEqual(['full', 3, 3])
+  })
+
+  it('do not starve a checkpoint', async () => {
+    const t = await setUp(1, { checkpointIntervalMs: 1000 }, { segmentBytes: 2 ** 30 })
+    await t.produce('first')
+    const [walFile] = t.walFiles()
+    t.sim.faults.add({ operation: 'sync', path: SEGMENT, delayMs: 1500, times: Infinity })
+    for (let second = 0; second < 10; second++) {
+      await t.produce(a)
+      await t.clock.runFor(1000)
+    }
+    expect(t.walFiles()).not.toContain(walFile)
+  })
+
+  it('are never acknowledged after their flush has failed with ENOSPC', async () => {
+    const t = await setUp(1)
+    await t.produce(a)
+    t.sim.faults.add({ operation: 'sync', path: SEGMENT, code: 'ENOSPC' })
+    await t.produce(b)
+    await t.clock.runFor(5000)
+    expect([t.log.state, t.log.flushedOffset]).toEqual(['failed', 1])
+  })
+})

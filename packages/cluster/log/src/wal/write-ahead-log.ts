@@ -72,13 +72,18 @@ export class WriteAheadLog {
     return this.#writeBack.deferredBytes
   }
 
+  /** True if this many pending bytes of one partition are worth a flush of their own. */
+  isLarge(pendingBytes: number): boolean {
+    return pendingBytes >= this.#options.limits.directWriteBytes
+  }
+
   /** False if a partition with this many pending bytes must write them to its segment itself. */
   accepts(pendingBytes: number): boolean {
     const { limits } = this.#options
     return (
       !this.#isStopped &&
       !this.#isSuspended &&
-      pendingBytes < limits.directWriteBytes &&
+      !this.isLarge(pendingBytes) &&
       this.#writeBack.deferredBytes < limits.deferredBytes &&
       this.#checkpointer.files.length < limits.rolledFiles
     )
@@ -226,7 +231,7 @@ export class WriteAheadLog {
     const { world, limits } = this.#options
     const rolled = this.#file!
     try {
-      this.#file = await WalFile.create(world.disk, this.#dir, rolled.endLsn, limits.fileBytes)
+      this.#file = await rolled.createNext(world.disk, limits.fileBytes)
     } catch (error) {
       return isNoSpace(error) ? this.#suspend() : this.#fail(error as Error)
     }
