@@ -13,6 +13,7 @@ const PARTITION = {
   elr: [],
   lastKnownElr: [],
   addingReplicas: [],
+  removingReplicas: [],
   leaderEpoch: 5,
 }
 
@@ -41,6 +42,16 @@ describe('the rules of the metadata', () => {
     expect(broken(imageOf({}), imageOf({ leader: 2, isr: [2] }))).toEqual([])
     expect(broken(imageOf({ elr: [3] }), imageOf({ leader: 3, isr: [3] }))).toEqual([])
     expect(broken(imageOf({}), imageOf({ leader: 3, isr: [3] }))).toEqual(['I14'])
+  })
+
+  it('a replica that completes a reassignment by joining the ISR may replace the removed leader', () => {
+    const shrinking = imageOf({ removingReplicas: [1] })
+    const completed = { replicas: [3, 2], leader: 3, isr: [2, 3] }
+    expect(broken(shrinking, imageOf(completed))).toEqual([])
+    expect(broken(imageOf({}), imageOf(completed))).toEqual(['I14'])
+    expect(broken(shrinking, imageOf({ ...completed, isr: [3] }))).toEqual(['I14'])
+    const withoutRecords = imageOf({ replicas: [1, 2], leader: 1, isr: [2, 1] })
+    expect(broken(imageOf({ leader: 3, isr: [3, 2], removingReplicas: [3] }), withoutRecords)).toEqual(['I14'])
   })
 
   it('without ISR and ELR, the leader has all committed records, also if it is the last known leader', () => {

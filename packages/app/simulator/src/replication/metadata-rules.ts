@@ -2,7 +2,13 @@
  * Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean
  * stop.
  */
-import { DIRECTORY_INCOMPLETE, LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
+import {
+  DIRECTORY_INCOMPLETE,
+  LEADER_NONE,
+  LEADER_RECOVERING,
+  type MetadataImage,
+  type PartitionRegistration,
+} from '@ottla/metadata'
 import type { Cluster } from '../cluster.ts'
 import type { ReplicaRules } from './replica-rules.ts'
 
@@ -79,8 +85,9 @@ export class MetadataRules {
     const hasLostRecords = (broker: number): boolean =>
       unclean.includes(broker) || after.directories[after.replicas.indexOf(broker)] === DIRECTORY_INCOMPLETE
     const eligible = [...before.isr, ...before.elr].filter((broker) => !hasLostRecords(broker))
-    // A reassignment can end in the same change in which a new replica joins the ISR.
-    const mayBeOther = eligible.every((broker) => back.includes(broker)) || before.addingReplicas.includes(leader)
+    // A reassignment can end in the same change in which a replica joins the ISR.
+    const hasJoined = before.addingReplicas.includes(leader) || completesRemovalOfLeader(before, after)
+    const mayBeOther = eligible.every((broker) => back.includes(broker)) || hasJoined
     const text = (): string =>
       mayBeOther || eligible.includes(leader)
         ? `${name} gets the leader ${leader}, which lacks committed records`
@@ -102,6 +109,19 @@ export class MetadataRules {
       this.#rules.must('I7', known >= epoch, text)
     }
   }
+}
+
+/**
+ * A reassignment to fewer replicas waits until all that stay are in the ISR. So the AlterPartition request that adds
+ * the last of them also removes the leader, and the election uses the new ISR.
+ */
+function completesRemovalOfLeader(before: PartitionRegistration, after: PartitionRegistration): boolean {
+  return (
+    before.removingReplicas.includes(before.leader) &&
+    !after.replicas.includes(before.leader) &&
+    after.leaderRecoveryState !== LEADER_RECOVERING &&
+    after.replicas.every((broker) => after.isr.includes(broker))
+  )
 }
 
 function* changesOf(before: MetadataImage, after: MetadataImage): Generator<Change> {
