@@ -177,6 +177,14 @@ class Script {
     return this
   }
 
+  /** The member gets partition 0 from a heartbeat whose response takes `ms`. `meanwhile` runs before it arrives. */
+  takesAfter(ms: number, memberId: string, epoch: number, meanwhile: (script: this) => void): this {
+    const op = this.history.begin('c', { kind: 'consumer-heartbeat', group: 'g', memberId, epoch, toldEpoch: epoch })
+    meanwhile(this.wait(ms))
+    this.history.end(op, 'ok')
+    return this.takes(memberId, epoch)
+  }
+
   /** The member that got partition 0 last gives it up. */
   givesUp(): this {
     this.history.end(this.#held!, 'ok')
@@ -728,6 +736,18 @@ const CASES: readonly Case[] = [
     breach: 'two members have the same partition',
     sound: run().takes('a').givesUp().takes('b'),
     broken: run().takes('a').takes('b'),
+  },
+  {
+    invariant: 'G4',
+    breach: 'a partition is reassigned before its owner can have timed out',
+    sound: run().takesAfter(3_000, 'a', 1, (script) => script.takes('b', 2)),
+    broken: run().takesAfter(2_999, 'a', 1, (script) => script.takes('b', 2)),
+  },
+  {
+    invariant: 'G4',
+    breach: 'a late response assigns a partition that an earlier owner still has',
+    sound: run().takesAfter(3_000, 'a', 2, (script) => script.takes('b', 1).givesUp()),
+    broken: run().takesAfter(3_000, 'a', 2, (script) => script.takes('b', 1)),
   },
   {
     invariant: 'G8',

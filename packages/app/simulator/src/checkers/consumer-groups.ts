@@ -1,5 +1,5 @@
 /** Groups with the consumer protocol (KIP-848). */
-import { CONSUMER_SESSION_MS, type ConsumerHeartbeatOp } from '../consumer-ops.ts'
+import { CONSUMER_SESSION_MS, type ConsumerHeartbeatOp, type HoldOp } from '../consumer-ops.ts'
 import { type History, keyOf, type Op } from '../history.ts'
 import { type Checker, groupBy, setbacks } from './checker.ts'
 
@@ -50,9 +50,24 @@ const oneOwnerAtATime: Checker = {
         holds
           .slice(n + 1)
           .filter(({ invoked, invokedMs }) => invoked < hold.completed && invokedMs < hold.untilMs)
+          .filter(
+            (next) =>
+              !(next.epoch < hold.epoch && arrivedExpired(history, next) && history.excuses.allow('late-assignment')),
+          )
           .map(({ memberId }) => `${memberId} gets ${hold.partition} of ${hold.group} while ${hold.memberId} has it`),
       ),
     ),
+}
+
+/**
+ * True if the response with this assignment took longer than the session timeout. The member sent no heartbeat while it
+ * waited, so the coordinator was free to remove it and to reassign the partition.
+ */
+function arrivedExpired(history: History, hold: Op<HoldOp>): boolean {
+  const heartbeat = history
+    .of('consumer-heartbeat')
+    .findLast(({ memberId, invoked }) => memberId === hold.memberId && invoked < hold.invoked)
+  return heartbeat !== undefined && hold.invokedMs - heartbeat.invokedMs >= CONSUMER_SESSION_MS
 }
 
 const removalIsDeserved: Checker = {
