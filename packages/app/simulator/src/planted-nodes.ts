@@ -1,8 +1,10 @@
 /** Nodes with a bug on purpose: some methods of a running node are replaced. planted.ts describes the bugs. */
-import { sleep } from '@ottla/base'
+import { sleep, ZERO_UUID } from '@ottla/base'
+import { GroupState } from '@ottla/coordinator/simulation'
 import { ErrorCode, type SyncGroupResponse } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
+import { wrapMethod } from './replace-method.ts'
 
 const HEARTBEATS_HEARD = 20
 const JOINS_TAKEN = 6
@@ -55,6 +57,21 @@ export function takesNobodyIn({ broker }: KafkaNode): void {
 export function forgetsNoOffsets({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   groups.forgetTopics = async () => {}
+}
+
+export function dropsTopicIdsOfOffsets(): () => void {
+  return wrapMethod(
+    GroupState.prototype,
+    'replay',
+    (sound) =>
+      function (this: GroupState, offset, record, producerId) {
+        const broken =
+          record.kind === 'offset' && record.value !== null
+            ? { ...record, value: { ...record.value, topicId: ZERO_UUID } }
+            : record
+        sound.call(this, offset, broken, producerId)
+      },
+  )
 }
 
 export function keepsLogs({ broker }: KafkaNode): void {

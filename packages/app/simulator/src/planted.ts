@@ -10,6 +10,7 @@ import { acceptsFormerOwners, ignoresOwners, ignoresSubscriptions, sendsConsumer
 import {
   answersOldGenerations,
   countsAhead,
+  dropsTopicIdsOfOffsets,
   forgetsNoOffsets,
   givesEverybodyTheSame,
   keepsLogs,
@@ -137,7 +138,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The log of a deleted topic is used for the next topic with the same name. */
   'old-logs-kept': { swarm: RESETS, misbehave: keepsLogs },
   /** The offsets of a deleted topic are used for the next topic with the same name. */
-  'old-offsets-kept': { swarm: RESETS, misbehave: forgetsNoOffsets },
+  'old-offsets-kept': { swarm: RESETS, misbehave: forgetsNoOffsets, patch: dropsTopicIdsOfOffsets },
   /** Old records are deleted although the topic has no retention. */
   'unasked-retention': {
     swarm: RESETS,

@@ -3,7 +3,8 @@
  * at the same time or whose outcome is unknown. Commits of an old generation have no effect.
  *
  * The offsets of a deleted topic are deleted soon after it. If the coordinator dies or is cut off in between, they
- * stay, as in Kafka. Then a request by name gets them for the next topic with that name.
+ * stay, as in Kafka. This checker then accepts them for a request by name, although the coordinator hides them as soon
+ * as it knows the next topic with that name.
  */
 import { type CommitOp, type CommittedOp, type History, nameOf, type Op } from '../history.ts'
 import { certain, topicsOf } from '../names.ts'

@@ -94,7 +94,7 @@ export class GroupState {
     return false
   }
 
-  *pendingOffsets(): Generator<{ group: string; topic: string; partition: number }> {
+  *pendingOffsets(): ReturnType<OffsetTable['entries']> {
     for (const pending of this.#pending.values()) yield* pending.table.entries()
   }
 

@@ -19,6 +19,7 @@ import {
   type OffsetFetchResponse,
 } from '@ottla/protocol'
 import type { GroupConfig } from './config.ts'
+import type { TopicResolver } from './context.ts'
 import type { GroupState } from './group-state.ts'
 import type { CommittedOffset } from './offset-table.ts'
 import { type GroupRecord, NO_EXPIRY, offsetRecord, offsetTombstone } from './records.ts'
@@ -30,8 +31,10 @@ const DEFAULT_RETENTION = -1
 /** Larger than any possible time. Kafka does not check for this overflow. */
 const TIMES_END = 2 ** 63
 
+/** Each offset is stored with its topic id, even if the request has only the name. See `isOtherTopic`. */
 export function commitOffsets(
   config: GroupConfig,
+  resolver: TopicResolver,
   request: OffsetCommitRequest,
   now: number,
 ): { readonly records: GroupRecord[]; readonly topics: OffsetCommitResponse['topics'] } {
@@ -57,7 +60,7 @@ export function commitOffsets(
           metadata,
           commitTimestamp: now,
           expireTimestamp,
-          topicId,
+          topicId: topicId === ZERO_UUID ? (resolver.idOf(name) ?? ZERO_UUID) : topicId,
         }
         records.push(offsetRecord(request.groupId, name, partitionIndex, value))
         return createOffsetCommitResponsePartition({ partitionIndex, errorCode: ErrorCode.NONE })
@@ -83,20 +86,20 @@ type FetchedPartition = FetchedTopics[number]['partitions'][number]
  */
 export function fetchOffsets(
   state: GroupState,
+  resolver: TopicResolver,
   groupId: string,
   topics: FetchGroup['topics'],
   requireStable: boolean,
   known: boolean,
 ): FetchedTopics {
-  if (topics === null) return known ? fetchAll(state, groupId, requireStable) : []
+  if (topics === null) return known ? fetchAll(state, resolver, groupId, requireStable) : []
   return topics.map(({ name, topicId, partitionIndexes }) =>
     createOffsetFetchResponseTopics({
       name,
       topicId,
       partitions: partitionIndexes.map((partition) => {
         const committed = known ? state.offsets.get(groupId, name, partition) : undefined
-        // If a topic was deleted and created again, the offset belongs to the old one.
-        const isOfThisTopic = committed !== undefined && !isOtherTopic(committed, topicId)
+        const isOfThisTopic = committed !== undefined && !isOtherTopic(committed, resolver.idOf(name))
         const unstable = requireStable && state.hasPendingOffset(groupId, name, partition)
         return fetched(partition, isOfThisTopic ? committed : undefined, unstable)
       }),
@@ -104,14 +107,15 @@ export function fetchOffsets(
   )
 }
 
-function fetchAll(state: GroupState, groupId: string, requireStable: boolean): FetchedTopics {
+function fetchAll(state: GroupState, resolver: TopicResolver, groupId: string, requireStable: boolean): FetchedTopics {
   const topics: FetchedTopics = []
   for (const [name, partitions] of state.offsets.topicsOf(groupId)) {
     const all: FetchedPartition[] = []
     for (const [partition, committed] of partitions) {
+      if (isOtherTopic(committed, resolver.idOf(name))) continue
       all.push(fetched(partition, committed, requireStable && state.hasPendingOffset(groupId, name, partition)))
     }
-    topics.push(createOffsetFetchResponseTopics({ name, partitions: all }))
+    if (all.length > 0) topics.push(createOffsetFetchResponseTopics({ name, partitions: all }))
   }
   return topics
 }
@@ -135,9 +139,13 @@ function fetched(partitionIndex: number, committed: CommittedOffset | undefined,
   })
 }
 
-function isOtherTopic(committed: CommittedOffset, topicId: string): boolean {
+/**
+ * The offsets of a deleted topic survive if the coordinator fails before it commits their tombstones. A consumer that
+ * used them for a new topic with the same name would skip records.
+ */
+function isOtherTopic(committed: CommittedOffset, topicId: string | null): boolean {
   const own = committed.value.topicId
-  return own !== ZERO_UUID && topicId !== ZERO_UUID && own !== topicId
+  return own !== ZERO_UUID && topicId !== null && own !== topicId
 }
 
 export function deleteOffsets(
@@ -180,16 +188,26 @@ export function deleteAllOffsets(state: GroupState, groupId: string): GroupRecor
   return records
 }
 
-/** Tombstones for the offsets of these topics in all groups. */
-export function deleteOffsetsOfTopics(state: GroupState, topics: ReadonlySet<string>): GroupRecord[] {
-  const records: GroupRecord[] = []
-  for (const { group, topic, partition } of state.offsets.entries()) {
-    if (topics.has(topic)) records.push(offsetTombstone(group, topic, partition))
-  }
-  for (const { group, topic, partition } of state.pendingOffsets()) {
-    if (topics.has(topic) && state.offsets.get(group, topic, partition) === undefined) {
-      records.push(offsetTombstone(group, topic, partition))
+/**
+ * Tombstones for the offsets of these deleted topics in all groups. The previous coordinator may already have accepted
+ * offsets for a new topic with the same name, and those must stay.
+ */
+export function deleteOffsetsOfTopics(
+  state: GroupState,
+  resolver: TopicResolver,
+  topics: ReadonlySet<string>,
+): GroupRecord[] {
+  const tombstones = new Map<string, GroupRecord>()
+  const kept = new Set<string>()
+  for (const offsets of [state.offsets.entries(), state.pendingOffsets()]) {
+    for (const { group, topic, partition, committed } of offsets) {
+      if (!topics.has(topic)) continue
+      const key = `${topic}/${partition}/${group}`
+      if (committed.value.topicId === resolver.idOf(topic)) kept.add(key)
+      else tombstones.set(key, offsetTombstone(group, topic, partition))
     }
   }
-  return records
+  // A tombstone removes both the committed offset and those of open transactions.
+  for (const key of kept) tombstones.delete(key)
+  return [...tombstones.values()]
 }

@@ -365,7 +365,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const member = classic?.member(request.memberId)
     // In the classic protocol, a commit renews the session like a heartbeat.
     if (classic !== null && member !== undefined) keepSession(this.#scope, classic, member)
-    const { records, topics } = commitOffsets(this.#scope.config, request, now)
+    const { records, topics } = commitOffsets(this.#scope.config, this.#scope.topics, request, now)
     this.#scope.observer.offsetsCommitted(records.length)
     return { records, reply: topics }
   }
@@ -388,7 +388,7 @@ export class GroupShard implements Shard<GroupRecord> {
     if (group === null) error = commitWithoutGroup(request, apiVersion)
     else if (hasMember || !group.hasOffsets) error = group.checkTransactionalCommit(request)
     if (error !== ErrorCode.NONE) return { records: [], reply: error }
-    const { records, topics } = commitOffsets(this.#scope.config, request, now)
+    const { records, topics } = commitOffsets(this.#scope.config, this.#scope.topics, request, now)
     this.#scope.observer.offsetsCommitted(records.length)
     return { records, reply: topics, producer }
   }
@@ -404,7 +404,14 @@ export class GroupShard implements Shard<GroupRecord> {
     if (error !== ErrorCode.NONE) return error
     // An unknown group has no offsets. This is not an error, because a consumer asks for offsets before the group
     // exists.
-    return fetchOffsets(this.state, groupId, request.topics, requireStable, group?.hasOffsets ?? false)
+    return fetchOffsets(
+      this.state,
+      this.#scope.topics,
+      groupId,
+      request.topics,
+      requireStable,
+      group?.hasOffsets ?? false,
+    )
   }
 
   /** The reply is an error code for the request, or the results by topic. */
@@ -439,7 +446,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   /** The tombstones for offsets of deleted topics, grouped by write. */
   topicsDeleted(topics: ReadonlySet<string>): GroupRecord[][] {
-    const records = deleteOffsetsOfTopics(this.state, topics)
+    const records = deleteOffsetsOfTopics(this.state, this.#scope.topics, topics)
     const units = Math.ceil(records.length / MAX_TOMBSTONES_AT_ONCE)
     return Array.from({ length: units }, (_, i) =>
       records.slice(i * MAX_TOMBSTONES_AT_ONCE, (i + 1) * MAX_TOMBSTONES_AT_ONCE),
