@@ -265,9 +265,9 @@ export class LogWriter implements SegmentWriter {
     let writeError: Error | undefined
     const pipeline = new Pump(async () => {
       if (writeError !== undefined || !this.#mayPipeline(segment)) return false
-      await this.#writeDirectly(segment).catch((error: Error) => {
+      await this.#writeDirectly(segment).catch(async (error: Error) => {
         writeError = error
-        if (!isNoSpace(error)) return this.onError(error)
+        if (!isNoSpace(error)) await this.onError(error)
       })
       return true
     })

@@ -17,7 +17,6 @@ import {
   registration,
   type TestDisk,
   TOPIC,
-  TOPIC_ID,
 } from '../replication/partition.test-support.ts'
 import { CoordinatorLog } from './coordinator-log.ts'
 
