@@ -64,6 +64,15 @@ describe('a full disk', () => {
   // Room for 50 records of 10 kB, of which retention keeps 10 to 15.
   const SMALL = { segmentBytes: 50_000, retentionBytes: 100_000 }
 
+  it('deletes an expired segment that it has no space to rename', async () => {
+    const world = await formatted()
+    const log = await create(world, await start(world, SMALL))
+    await load(world, log, 20)
+    world.sim.faults.add({ operation: 'rename', path: /\.log/, code: 'ENOSPC' })
+    await world.clock.drive(log.deleteOldSegments())
+    expect(world.sim.peek(`${log.dir}/00000000000000000000.log`)).toBeNull()
+  })
+
   it('gets room by retention, and takes records again without a restart', async () => {
     const world = await formatted()
     const manager = await start(world, SMALL)

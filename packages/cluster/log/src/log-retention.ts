@@ -8,7 +8,7 @@ import { DELETED_SUFFIX } from './format.ts'
 import type { LogAppender } from './log-appender.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogWriter } from './log-writer.ts'
-import { isNoSpace } from './no-space.ts'
+import { isNoSpace, renameForDeletion } from './no-space.ts'
 import { countDeletable } from './retention.ts'
 import type { Segment } from './segment.ts'
 import { segmentPaths } from './segment-files.ts'
@@ -216,7 +216,7 @@ export class LogRetention {
     segment.file = null
     const paths = segmentPaths(dir, segment)
     for (const path of paths) {
-      if ((await disk.stat(path)) !== null) await disk.rename(path, path + DELETED_SUFFIX)
+      if ((await disk.stat(path)) !== null) await renameForDeletion(disk, path)
     }
     await this.#log.discardWalEntries(segment)
     const timer = world.clock.schedule(delayMs, () => {

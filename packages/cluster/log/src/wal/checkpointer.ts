@@ -1,5 +1,6 @@
 import { Pump, parentOf, sleep } from '@ottla/base'
 import { DELETED_SUFFIX } from '../format.ts'
+import { renameForDeletion } from '../no-space.ts'
 import type { LogWorld } from '../types.ts'
 import type { WalFile } from './wal-file.ts'
 
@@ -72,11 +73,12 @@ export class Checkpointer {
   async #delete({ path, size }: WalFile): Promise<void> {
     const { disk, clock } = this.#world
     const deleted = path + DELETED_SUFFIX
-    const isLarge = size > SHRINK_STEP_BYTES
-    await (isLarge ? disk.rename(path, deleted) : disk.remove(path))
+    let isRenamed = false
+    if (size > SHRINK_STEP_BYTES) isRenamed = await renameForDeletion(disk, path)
+    else await disk.remove(path)
     // Recovery treats a gap between two files as damage, so they must disappear in order.
     await disk.syncDir(parentOf(path))
-    if (!isLarge) return
+    if (!isRenamed) return
     const file = await disk.open(deleted, 'write')
     try {
       for (let rest = size - SHRINK_STEP_BYTES; rest > 0 && !this.#isStopped; rest -= SHRINK_STEP_BYTES) {

@@ -147,6 +147,13 @@ describe('deferred segment writes', () => {
     expect(t.sim.peek(deleted)).toBeNull()
   })
 
+  it('free a large WAL file at once if the disk is too full to rename it', async () => {
+    const t = await setUp(100, { fileBytes: 5_000_000 })
+    t.sim.faults.add({ operation: 'rename', path: /\.wal/, code: 'ENOSPC' })
+    await t.produce('x'.repeat(30_000))
+    expect([t.log.state, t.walFiles().length]).toEqual(['online', 1])
+  })
+
   it('are included in a copy of truncated records, and do not look like damage to the scrub', async () => {
     const t = await setUp(1)
     await t.produce('a', 'b')
