@@ -3,7 +3,7 @@
  * `...-future`. When only a few bytes are missing, the writer pauses: the rest is copied, the new directory gets its
  * final name, and the log continues there.
  */
-import { type DiskFile, parentOf, readWhole } from '@ottla/base'
+import { DiskError, type DiskFile, parentOf, readWhole } from '@ottla/base'
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -114,8 +114,9 @@ export class LogMove {
       try {
         await this.#copySegment(segment, isPaced)
       } catch (error) {
-        // Retention or a compaction may have removed the file meanwhile.
-        if (log.segments.includes(segment) && !segment.replaced) throw error
+        const isMissing = error instanceof DiskError && error.code === 'ENOENT'
+        // Retention, a compaction or a truncation may have removed the file meanwhile.
+        if (log.segments.includes(segment) && !segment.replaced && !(log.truncating && isMissing)) throw error
       }
     }
   }

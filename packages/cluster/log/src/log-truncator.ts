@@ -13,9 +13,11 @@ import { readSnapshot, removeSnapshotsAbove, writeSnapshot } from './segment-fil
 
 export class LogTruncator {
   readonly #log: LogCore
+  readonly #failDirectory: (error: Error) => void
 
-  constructor(log: LogCore) {
+  constructor(log: LogCore, failDirectory: (error: Error) => void) {
     this.#log = log
+    this.#failDirectory = failDirectory
   }
 
   /**
@@ -48,11 +50,11 @@ export class LogTruncator {
     log.highWatermark = Math.min(log.highWatermark, offset)
     log.setEnd(offset)
     log.epochs.truncateFromEnd(offset)
-    await this.#cutFiles(segment, position, dropped)
+    await this.#cutFiles(segment, position, dropped).catch(this.#failHalfway)
     await this.#reloadProducers()
     await log.reader.firstTimestamp(segment)
     await log.reader.maxTimestamp(segment)
-    log.truncating = false
+    this.#end()
     if (log.state === 'online' && log.epochs.dirty) await log.writeEpochs()
     log.notify()
   }
@@ -63,8 +65,16 @@ export class LogTruncator {
     log.truncating = true
     log.fileChanges++
     await this.#lowerCleanedOffset(0)
-    const old = log.segments
     await this.#forgetOldEnd(offset)
+    await this.#replaceSegments(offset, history).catch(this.#failHalfway)
+    this.#end()
+    await log.writeEpochs()
+    log.notify()
+  }
+
+  async #replaceSegments(offset: number, history: RemoteHistory | undefined): Promise<void> {
+    const log = this.#log
+    const old = log.segments
     log.tail.clear()
     log.epochs.clear()
     // Old epochs before the new segment would mean that segments were lost.
@@ -84,9 +94,23 @@ export class LogTruncator {
     log.firstOffsetOnDisk = offset
     log.highWatermark = offset
     log.producers.load(history?.producers ?? [], log.world.clock.now(), log.config.producerIdExpirationMs)
-    await log.writeEpochs()
-    log.truncating = false
-    log.notify()
+  }
+
+  /** Even after ENOSPC, the files no longer match the memory, and a failed flush may have dropped records. */
+  readonly #failHalfway = (error: Error): never => {
+    this.#failDirectory(error)
+    throw error
+  }
+
+  /** The end counts as a change too, because a move may have copied removed records since the beginning. */
+  #end(): void {
+    this.#log.truncating = false
+    this.#log.fileChanges++
+  }
+
+  /** An offline directory writes no checkpoints, so the next start would report the removed records as lost. */
+  #throwIfFailed(): void {
+    if (this.#log.state === 'failed') throw this.#log.problem!
   }
 
   /** All this is flushed before the segment exists. So no crash leaves a log without its history. */
@@ -110,6 +134,7 @@ export class LogTruncator {
     const log = this.#log
     log.recoveryPoint = Math.min(log.recoveryPoint, offset, log.segments[0]!.baseOffset)
     await log.options.persistRecoveryPoint?.()
+    this.#throwIfFailed()
     log.lastSnapshotOffset = await removeSnapshotsAbove(log.disk, log.dir, -1)
     await log.disk.syncDir(log.dir)
   }
@@ -122,6 +147,7 @@ export class LogTruncator {
       log.recoveryPoint = Math.min(recoveryPoint, offset)
       if (offset < recoveryPoint) await log.options.persistRecoveryPoint?.()
       await this.#lowerCleanedOffset(offset)
+      this.#throwIfFailed()
     } catch (error) {
       log.recoveryPoint = recoveryPoint
       log.cleanedOffset = cleanedOffset

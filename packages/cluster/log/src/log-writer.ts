@@ -143,10 +143,10 @@ export class LogWriter implements SegmentWriter {
       await this.#becomeFull(error)
       return
     }
-    this.#failDirectory(error)
+    this.failDirectory(error)
   }
 
-  #failDirectory(error: Error): void {
+  failDirectory(error: Error): void {
     const log = this.#log
     log.world.logger.log('error', 'log failed', { log: log.where, dir: log.dir, problem: error.message })
     this.fail(error)
@@ -340,7 +340,7 @@ export class LogWriter implements SegmentWriter {
       journaled?.onSynced(fileSize)
     } catch (error) {
       // Even after ENOSPC, the kernel may have dropped the bytes, and a later flush would succeed without them.
-      this.#failDirectory(error as Error)
+      this.failDirectory(error as Error)
       throw error
     } finally {
       this.#leaveGate()
@@ -402,7 +402,7 @@ export class LogWriter implements SegmentWriter {
       await this.#truncator.truncateTo(log.writtenOffset)
     } catch (second) {
       // The end of the file may now contain anything.
-      this.#failDirectory(second as Error)
+      this.failDirectory(second as Error)
       return
     }
     this.rejectFlushes(error)
@@ -416,7 +416,7 @@ export class LogWriter implements SegmentWriter {
     const log = this.#log
     log.roomTimer = log.world.clock.schedule(ROOM_CHECK_MS, () => {
       log.roomTimer = null
-      this.#goOnWithRoom().catch((error: Error) => this.#failDirectory(error))
+      this.#goOnWithRoom().catch((error: Error) => this.failDirectory(error))
     })
   }
 

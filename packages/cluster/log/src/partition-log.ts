@@ -70,7 +70,7 @@ export class PartitionLog {
     this.partition = options.partition
     this.#log = new LogCore(options, loaded)
     this.#finding = loaded.finding
-    this.#truncator = new LogTruncator(this.#log)
+    this.#truncator = new LogTruncator(this.#log, (error) => this.#writer.failDirectory(error))
     this.#writer = new LogWriter(this.#log, this.#truncator)
     this.#appender = new LogAppender(this.#log, this.#writer)
     this.#retention = new LogRetention(this.#log, this.#writer, this.#appender)

@@ -17,22 +17,29 @@ const CONFIG = { segmentBytes: 6000, retentionMs: -1 }
 const OPTIONS = {
   paths: ['/a', '/b'],
   tailBytes: 6000,
-  walLimits: { directWriteBytes: 1500, writeBackBytes: 1200, fileBytes: 3000, checkpointIntervalMs: 2000 },
+  walLimits: { writeBackBytes: 1200, fileBytes: 3000, checkpointIntervalMs: 2000 },
 }
 const ALLOCATING = ['open', 'makeDir', 'rename', 'write'] as const
+
+const LIGHT_LOAD = { largeShare: 0.1, directWriteBytes: 1500, maxPauseMs: 20, maxFlushMs: 3, steps: 40 }
+/** Appends outpace the flushes, so writes are pipelined and the other operations overlap. */
+const HEAVY_LOAD = { largeShare: 0.7, directWriteBytes: 700, maxPauseMs: 4, maxFlushMs: 10, steps: 70 }
+type Load = typeof LIGHT_LOAD
 
 /** Operates on one partition, and remembers what it must contain. */
 class Client {
   readonly log: PartitionLog
   readonly #world: TestWorld
   readonly #manager: LogManager
+  readonly #load: Load
   readonly #values: string[] = []
   #durableOffset = 0
   #leaderEpoch = 0
   #sequence = 0
   isDeleted = false
 
-  constructor(world: TestWorld, manager: LogManager, log: PartitionLog) {
+  constructor(world: TestWorld, manager: LogManager, log: PartitionLog, load: Load) {
+    this.#load = load
     this.#world = world
     this.#manager = manager
     this.log = log
@@ -44,14 +51,14 @@ class Client {
       await this.#step().catch((error: Error) => {
         if (!(error instanceof DiskError)) throw error
       })
-      await sleep(clock, random.below(random.chance(0.05) ? 1500 : 20))
+      await sleep(clock, random.below(random.chance(0.05) ? 1500 : this.#load.maxPauseMs))
       this.#durableOffset = this.log.updateHighWatermark(this.log.recoveryPoint)
     }
   }
 
   append(): number {
     const { random } = this.#world
-    const value = `${this.#sequence++}`.padEnd(random.chance(0.1) ? 800 : random.below(200), '.')
+    const value = `${this.#sequence++}`.padEnd(random.chance(this.#load.largeShare) ? 800 : random.below(200), '.')
     const result = this.log.append(batch([value]), { origin: 'client', leaderEpoch: this.#leaderEpoch })
     if (result.errorCode === ErrorCode.NONE) this.#values[result.baseOffset] = value
     return result.errorCode
@@ -104,6 +111,9 @@ const FAULTS = {
   ENOSPC({ sim, random }) {
     sim.faults.add({ operation: random.pick(ALLOCATING), code: 'ENOSPC', skip: random.below(10) })
   },
+  'ENOSPC from a flush'({ sim, random }) {
+    sim.faults.add({ operation: random.pick(['sync', 'syncDir'] as const), code: 'ENOSPC', skip: random.below(20) })
+  },
   EIO({ sim, random }) {
     const operation = random.pick([...ALLOCATING, 'sync', 'syncDir', 'remove', 'truncate'] as const)
     sim.faults.add({ operation, code: 'EIO', skip: random.below(10) })
@@ -114,15 +124,17 @@ async function run(seed: number, inject: (world: TestWorld) => void): Promise<vo
   const world = makeWorld(seed)
   const { sim, clock, random } = world
   await formatLogDirs(world, OPTIONS.paths)
-  const manager = await startLogManager(world, CONFIG, OPTIONS)
+  const load = seed % 4 < 2 ? LIGHT_LOAD : HEAVY_LOAD
+  const walLimits = { ...OPTIONS.walLimits, directWriteBytes: load.directWriteBytes }
+  const manager = await startLogManager(world, CONFIG, { ...OPTIONS, walLimits })
   const { pool } = manager.limits.tailBudget
   // A reader or writer that still uses a released chunk now sees garbage.
   pool.takeBack = (bytes) => BufferPool.prototype.takeBack.call(pool, bytes.fill(0xdb))
   const logs = await clock.drive(Promise.all([0, 1, 2].map((index) => manager.create('t', index, randomUuid(random)))))
-  const clients = logs.map((log) => new Client(world, manager, log))
-  sim.latency = () => random.below(3)
+  const clients = logs.map((log) => new Client(world, manager, log, load))
+  sim.latency = (operation) => random.below(operation === 'sync' ? load.maxFlushMs : 3)
   clock.schedule(random.below(600), () => inject(world))
-  await clock.drive(Promise.all(clients.map((client) => client.run(40))))
+  await clock.drive(Promise.all(clients.map((client) => client.run(load.steps))))
   const remaining = clients.filter(({ isDeleted }) => !isDeleted)
   if (seed % 2 === 0) {
     await clock.runFor(2000)
@@ -150,5 +162,5 @@ async function run(seed: number, inject: (world: TestWorld) => void): Promise<vo
 }
 
 it.each(Object.entries(FAULTS))('keeps durable records and releases all resources with %s', async (_name, inject) => {
-  for (let seed = 1; seed <= 100; seed++) await expect.soft(run(seed, inject), `seed ${seed}`).resolves.toBeUndefined()
+  for (let seed = 1; seed <= 200; seed++) await expect.soft(run(seed, inject), `seed ${seed}`).resolves.toBeUndefined()
 })
