@@ -65,6 +65,7 @@ class Broker {
       topics: {
         nameOf: (id) => [...this.topics].find(([, topic]) => topic.id === id)?.[0] ?? null,
         idOf: (name) => this.topics.get(name)?.id ?? null,
+        newestIdOf: (name) => this.topics.get(name)?.id ?? null,
         partitionCountOf: (name) => this.topics.get(name)?.partitions ?? null,
         names: () => this.topics.keys(),
       },

@@ -315,7 +315,13 @@ describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
       clock,
       random: new SimRandom(3),
       logger: silentLogger,
-      topics: { nameOf: () => null, idOf: () => null, partitionCountOf: () => 3, names: () => [] },
+      topics: {
+        nameOf: () => null,
+        idOf: () => null,
+        newestIdOf: () => null,
+        partitionCountOf: () => 3,
+        names: () => [],
+      },
       partitionCount: () => partitions,
       // No share groups here.
       shareState: null as never,

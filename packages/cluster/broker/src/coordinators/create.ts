@@ -49,6 +49,7 @@ function createGroupCoordinator(options: CoordinatorsOptions, shareCoordinator: 
     topics: {
       nameOf: (id) => topics().topicById(id)?.name ?? null,
       idOf: (name) => topics().topic(name)?.id ?? null,
+      newestIdOf: (name) => (metadata.newest.topics.topic(name) ?? topics().topic(name))?.id ?? null,
       partitionCountOf: (name) => topics().topic(name)?.partitions.size ?? null,
       names: () => topics().names(),
     },

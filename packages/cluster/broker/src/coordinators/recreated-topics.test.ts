@@ -13,7 +13,7 @@ import {
   type OffsetFetchRequestGroup,
   OffsetFetchRequestType,
 } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { TestCluster } from '../cluster.test-support.ts'
 
 const OFFSETS = '__consumer_offsets'
@@ -86,5 +86,20 @@ describe.each([BY_NAME, BY_ID])('a recreated topic, with OffsetCommit v%i', (ver
     release()
     await cluster.clock.runFor(1_000)
     expect(await committed(cluster)).toEqual({ byName: [7n], byId: [7n], all: [7n] })
+  })
+
+  it('keeps its own offsets while the next coordinator still applies the metadata', async () => {
+    const cluster = await start()
+    const release = cluster.holdMetadata(2)
+    await recreateTopic(cluster)
+    await cluster.createTopic('slow', [3, 2])
+    await commit(cluster, version, 7n)
+    await killCoordinator(cluster)
+    const { logs } = cluster.broker(2).replicas
+    vi.spyOn(logs, 'create').mockReturnValue(new Promise(() => {}))
+    release()
+    await cluster.clock.runFor(1_000)
+    expect(cluster.broker(2).metadata.image.topics.topic('slow')).toBeUndefined()
+    expect((await committed(cluster)).byName).toEqual([7n])
   })
 })

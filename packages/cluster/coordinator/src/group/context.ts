@@ -13,6 +13,11 @@ export interface TopicResolver {
   nameOf(topicId: string): string | null
   /** null for an unknown name. */
   idOf(topicName: string): string | null
+  /**
+   * Like `idOf`, but includes metadata that the broker is still applying. A coordinator is elected during that time,
+   * and its log may already have offsets of a topic that the same update recreates.
+   */
+  newestIdOf(topicName: string): string | null
   /** null for an unknown name. */
   partitionCountOf(topicName: string): number | null
   /** The names of all topics. */

@@ -60,7 +60,7 @@ export function commitOffsets(
           metadata,
           commitTimestamp: now,
           expireTimestamp,
-          topicId: topicId === ZERO_UUID ? (resolver.idOf(name) ?? ZERO_UUID) : topicId,
+          topicId: topicId === ZERO_UUID ? (resolver.newestIdOf(name) ?? ZERO_UUID) : topicId,
         }
         records.push(offsetRecord(request.groupId, name, partitionIndex, value))
         return createOffsetCommitResponsePartition({ partitionIndex, errorCode: ErrorCode.NONE })
@@ -99,7 +99,8 @@ export function fetchOffsets(
       topicId,
       partitions: partitionIndexes.map((partition) => {
         const committed = known ? state.offsets.get(groupId, name, partition) : undefined
-        const isOfThisTopic = committed !== undefined && !isOtherTopic(committed, resolver.idOf(name))
+        const wantedId = topicId === ZERO_UUID ? resolver.newestIdOf(name) : topicId
+        const isOfThisTopic = committed !== undefined && !isOtherTopic(committed, wantedId)
         const unstable = requireStable && state.hasPendingOffset(groupId, name, partition)
         return fetched(partition, isOfThisTopic ? committed : undefined, unstable)
       }),
@@ -112,7 +113,7 @@ function fetchAll(state: GroupState, resolver: TopicResolver, groupId: string, r
   for (const [name, partitions] of state.offsets.topicsOf(groupId)) {
     const all: FetchedPartition[] = []
     for (const [partition, committed] of partitions) {
-      if (isOtherTopic(committed, resolver.idOf(name))) continue
+      if (isOtherTopic(committed, resolver.newestIdOf(name))) continue
       all.push(fetched(partition, committed, requireStable && state.hasPendingOffset(groupId, name, partition)))
     }
     if (all.length > 0) topics.push(createOffsetFetchResponseTopics({ name, partitions: all }))
@@ -203,7 +204,7 @@ export function deleteOffsetsOfTopics(
     for (const { group, topic, partition, committed } of offsets) {
       if (!topics.has(topic)) continue
       const key = `${topic}/${partition}/${group}`
-      if (committed.value.topicId === resolver.idOf(topic)) kept.add(key)
+      if (committed.value.topicId === resolver.newestIdOf(topic)) kept.add(key)
       else tombstones.set(key, offsetTombstone(group, topic, partition))
     }
   }

@@ -113,7 +113,7 @@ export function withTopicIds(topics: FetchedTopics, apiVersion: number, resolver
   if (apiVersion < FIRST_VERSION_WITH_TOPIC_IDS) return topics
   const withIds: FetchedTopics = []
   for (const topic of topics) {
-    const topicId = topic.topicId === ZERO_UUID ? resolver.idOf(topic.name) : topic.topicId
+    const topicId = topic.topicId === ZERO_UUID ? resolver.newestIdOf(topic.name) : topic.topicId
     if (topicId !== null) withIds.push({ ...topic, topicId })
   }
   return withIds
