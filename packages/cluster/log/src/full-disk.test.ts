@@ -73,6 +73,16 @@ describe('a full disk', () => {
     expect(world.sim.peek(`${log.dir}/00000000000000000000.log`)).toBeNull()
   })
 
+  it('goes offline if it cannot flush the removal of expired segments', async () => {
+    const world = await formatted()
+    const log = await create(world, await start(world, { ...SMALL, fileDeleteDelayMs: 0 }))
+    await load(world, log, 30)
+    // The first flush of the directory belongs to the leader epochs.
+    world.sim.faults.add({ operation: 'syncDir', path: log.dir, code: 'ENOSPC', skip: 1 })
+    await expect(world.clock.drive(log.deleteOldSegments())).rejects.toThrow('ENOSPC')
+    expect(log.state).toBe('failed')
+  })
+
   it('gets room by retention, and takes records again without a restart', async () => {
     const world = await formatted()
     const manager = await start(world, SMALL)

@@ -169,13 +169,19 @@ export class LogRetention {
       // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides
       // them.
       const isKept = await this.#keepStart()
-      await this.#keepEpochs()
-      for (const segment of gone) {
-        if (deleteDelayMs === 0) await log.removeFiles(segment)
-        else await this.#removeLater(segment, deleteDelayMs)
-        if (!isKept) await log.disk.syncDir(log.dir)
+      try {
+        await this.#keepEpochs()
+        for (const segment of gone) {
+          if (deleteDelayMs === 0) await log.removeFiles(segment)
+          else await this.#removeLater(segment, deleteDelayMs)
+          if (!isKept) await log.disk.syncDir(log.dir)
+        }
+        if (isKept) await log.disk.syncDir(log.dir)
+      } catch (error) {
+        // Even after ENOSPC: the log has forgotten the remaining files, so its next deletion would leave a gap.
+        this.#writer.failDirectory(error as Error)
+        throw error
       }
-      if (isKept) await log.disk.syncDir(log.dir)
       log.firstOffsetOnDisk = begin
     })
     return count

@@ -64,6 +64,19 @@ describe('a truncation', () => {
     expect(t.log.state).toBe('failed')
   })
 
+  it('of everything leaves the log usable if its checkpoint finds the disk full', async () => {
+    const t = await setUp()
+    t.sim.capacityBytes = t.sim.usedBytes
+    t.log.append(batch(['x'.repeat(100_000)]), CLIENT)
+    await t.clock.settle()
+    await expect(t.clock.drive(t.log.truncateFullyAndStartAt(10))).rejects.toThrow('ENOSPC')
+    t.sim.capacityBytes = Infinity
+    await t.clock.runFor(5000)
+    t.log.append(batch(['d']), CLIENT)
+    await t.clock.settle()
+    expect(await t.valuesAfterPowerLoss()).toEqual(['a', 'b', 'c', 'd'])
+  })
+
   it('takes the directory offline if its flush fails with ENOSPC', async () => {
     const t = await setUp({ durability: 'os' })
     t.sim.faults.add({ operation: 'sync', path: SEGMENT, code: 'ENOSPC' })

@@ -64,8 +64,7 @@ export class LogTruncator {
     const log = this.#log
     log.truncating = true
     log.fileChanges++
-    await this.#lowerCleanedOffset(0)
-    await this.#forgetOldEnd(offset)
+    await this.#lowerCheckpoints(Math.min(offset, log.segments[0]!.baseOffset), 0)
     await this.#replaceSegments(offset, history).catch(this.#failHalfway)
     this.#end()
     await log.writeEpochs()
@@ -75,6 +74,9 @@ export class LogTruncator {
   async #replaceSegments(offset: number, history: RemoteHistory | undefined): Promise<void> {
     const log = this.#log
     const old = log.segments
+    // With a producer snapshot beyond its end, a start after a crash would report the log as damaged.
+    log.lastSnapshotOffset = await removeSnapshotsAbove(log.disk, log.dir, -1)
+    await log.disk.syncDir(log.dir)
     log.tail.clear()
     log.epochs.clear()
     // Old epochs before the new segment would mean that segments were lost.
@@ -108,11 +110,6 @@ export class LogTruncator {
     this.#log.fileChanges++
   }
 
-  /** An offline directory writes no checkpoints, so the next start would report the removed records as lost. */
-  #throwIfFailed(): void {
-    if (this.#log.state === 'failed') throw this.#log.problem!
-  }
-
   /** All this is flushed before the segment exists. So no crash leaves a log without its history. */
   async #keepHistory(offset: number, { logStartOffset, epochs, producers }: RemoteHistory): Promise<void> {
     const log = this.#log
@@ -126,28 +123,16 @@ export class LogTruncator {
     await log.writeEpochs()
   }
 
-  /**
-   * Lowers the recovery point and removes the producer snapshots. Otherwise a start after a crash would miss the
-   * removed records, and report a damaged log.
-   */
-  async #forgetOldEnd(offset: number): Promise<void> {
-    const log = this.#log
-    log.recoveryPoint = Math.min(log.recoveryPoint, offset, log.segments[0]!.baseOffset)
-    await log.options.persistRecoveryPoint?.()
-    this.#throwIfFailed()
-    log.lastSnapshotOffset = await removeSnapshotsAbove(log.disk, log.dir, -1)
-    await log.disk.syncDir(log.dir)
-  }
-
   /** Checkpoints need disk space, so they come first: if there is none, the truncation fails with the log unchanged. */
-  async #lowerCheckpoints(offset: number): Promise<void> {
+  async #lowerCheckpoints(offset: number, maxCleanedOffset = offset): Promise<void> {
     const log = this.#log
     const { recoveryPoint, cleanedOffset } = log
     try {
       log.recoveryPoint = Math.min(recoveryPoint, offset)
       if (offset < recoveryPoint) await log.options.persistRecoveryPoint?.()
-      await this.#lowerCleanedOffset(offset)
-      this.#throwIfFailed()
+      await this.#lowerCleanedOffset(maxCleanedOffset)
+      // An offline directory writes no checkpoints, so the next start would report the removed records as lost.
+      if (log.state === 'failed') throw log.problem!
     } catch (error) {
       log.recoveryPoint = recoveryPoint
       log.cleanedOffset = cleanedOffset

@@ -146,6 +146,7 @@ export class LogWriter implements SegmentWriter {
     this.failDirectory(error)
   }
 
+  /** Takes the log's directory offline, whatever the kind of error. */
   failDirectory(error: Error): void {
     const log = this.#log
     log.world.logger.log('error', 'log failed', { log: log.where, dir: log.dir, problem: error.message })
