@@ -121,9 +121,15 @@ function overview(rows: readonly WorkloadResult[], chartPath: string): string {
     const figure = (value: number, wins: boolean): string => (wins ? `**${digits(value)}**` : digits(value))
     return `${figure(ottla, verdict === 'better')} / ${figure(kafka, verdict === 'worse')}`
   }
-  const header = ['Ottla / Kafka', ...METRICS.map(({ title, unit }) => `${title}, ${unit}`), 'notes']
+  const header = [
+    'Ottla / Kafka',
+    'offered records/s',
+    ...METRICS.map(({ title, unit }) => `${title}, ${unit}`),
+    'notes',
+  ]
   const lines = rows.map((row) => [
     row.workload.title,
+    rateText(row.workload.rate),
     ...METRICS.map((metric) => cell(row, metric)),
     caveatsOf(row)
       .map(({ note }) => note)
@@ -133,9 +139,9 @@ function overview(rows: readonly WorkloadResult[], chartPath: string): string {
 
 ![${CHART_ALT}](${chartPath})
 
-The franz-go client sends keyed records to Ottla and to Apache Kafka 4.4.0. Both keep their default durability: **Ottla flushes before it acknowledges, and Kafka does not.**
+The franz-go client sends keyed records of 1 KiB to Ottla and to Apache Kafka 4.4.0. Both keep their default durability: **Ottla flushes before it acknowledges, and Kafka does not.**
 Brokers and clients share one machine with ${[...new Set(rows.map(({ machine }) => machine))].join('; ')}. We have not measured larger machines, where a Kafka broker can use more cores than the single event loop of an Ottla broker.
-The better figure is bold, unless the rounds of the two systems overlap.
+The better figure is bold, unless the rounds of the two systems overlap. Kafka's memory mostly reflects the 1 GiB heap of its start script.
 
 ${table(header, lines)}`
 }
@@ -211,7 +217,7 @@ function parameterTable(rows: readonly WorkloadResult[]): string {
     ]
     return [
       name,
-      rate === 0 ? 'unlimited' : grouped(rate),
+      rateText(rate),
       ...[partitions, replicationFactor, producers, groups, recordBytes, batchBytes, lingerMs].map(grouped),
       `${digits(row.flushFloor.p50Ms)} / ${digits(row.flushFloor.p99Ms)}`,
       `${row.day}, ${row.commit}`,
@@ -237,6 +243,10 @@ function parameterTable(rows: readonly WorkloadResult[]): string {
   )
 }
 
+function rateText(rate: number): string {
+  return rate === 0 ? 'unlimited' : grouped(rate)
+}
+
 function settingText([key, value]: [string, string]): string {
   return `\`${key}=${value}\``
 }
@@ -244,14 +254,20 @@ function settingText([key, value]: [string, string]): string {
 function targetTable(rows: readonly WorkloadResult[]): string {
   const lines = METRICS.map((metric) => {
     const { title, better, target } = metric
-    const misses = rows.flatMap((row) => {
-      const ratio = compare(row, metric)?.ratio
-      if (ratio === undefined || (better === 'higher' ? ratio >= target : ratio <= target)) return []
-      return [`${row.workload.title} (${ratioText(ratio)})`]
-    })
-    return [title, `${better === 'higher' ? 'at least' : 'at most'} ${target}`, misses.join('; ') || 'none']
+    const missed: string[] = []
+    const unclear: string[] = []
+    for (const row of rows) {
+      const comparison = compare(row, metric)
+      if (comparison === null) continue
+      const { ratio, verdict } = comparison
+      const text = `${row.workload.title} (${ratioText(ratio)})`
+      if (better === 'higher' ? ratio < target : ratio > target) missed.push(text)
+      else if (verdict === 'unclear') unclear.push(text)
+    }
+    const lists = [missed, unclear].map((list) => list.join('; ') || 'none')
+    return [title, `${better === 'higher' ? 'at least' : 'at most'} ${target}`, ...lists]
   })
-  return table(['metric', 'target ratio to Kafka', 'workloads that miss it'], lines)
+  return table(['metric', 'target ratio to Kafka', 'missed', 'met by the median, but the rounds overlap'], lines)
 }
 
 function performancePage(rows: readonly WorkloadResult[]): string {
@@ -268,6 +284,8 @@ ${overview(rows, 'performance.svg')}
 
 ${targetTable(rows)}
 
+[The profiles](../bench/README.md#where-kafka-is-ahead) explain the misses.
+
 ## Method
 
 - **Load.** Unless a row's parameters differ, four producers send 5,000 records of 1 KiB per second to 100 partitions, and one group consumes them.
@@ -280,7 +298,7 @@ ${targetTable(rows)}
 - **Saturation.** A row is labelled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
 - **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
   One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
-  During every round of either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.
+  In rows with a fixed rate, for either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.
 - **CPU and memory** are those of the broker processes. They exclude the page cache and the kernel's writeback threads, which do most of Kafka's disk writes.
   One process per system serves all single-broker rows of a run, so its resident memory includes what earlier rows allocated.
 - **Isolation.** After each measurement, the topic's files are deleted and all dirty pages are written before the other system gets any load.

@@ -70,7 +70,7 @@ export const COMPARISONS: readonly Workload[] = [
   workload('replicated', 'Replication factor 3', { replicationFactor: 3, rate: 1000, maxWarmUpSeconds: 240 }),
 ]
 
-const BULK = { ...LARGE_BATCHES, lingerMs: 50, maxWarmUpSeconds: 6 }
+const BULK = { ...LARGE_BATCHES, lingerMs: 50 }
 
 /** Only Ottla runs these, for docs/sizing.md. */
 export const SIZING: readonly Workload[] = [

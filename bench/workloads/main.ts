@@ -19,7 +19,7 @@ const ROWS = [...WORKLOADS.map(({ name }) => name), ...FOOTPRINTS]
 const USAGE = `npm run bench -- [OPTIONS]
 
   --only A,B       measure and update only these rows
-  --rounds N       rounds per row and system (3)
+  --rounds N       rounds per row and system (5)
   --seconds N      length of a round (8)
   --warm-up X      multiply the time limits of all warm-ups by X (1); 0 skips them
   --render         measure nothing; generate the pages from bench/results.json
@@ -35,7 +35,7 @@ Rows: ${ROWS.join(', ')}`
 const { values } = parseArgs({
   options: {
     only: { type: 'string', multiple: true },
-    rounds: { type: 'string', default: '3' },
+    rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '8' },
     'warm-up': { type: 'string', default: '1' },
     render: { type: 'boolean', default: false },

@@ -29,7 +29,7 @@ export async function measure(cluster: Cluster, workload: Workload, options: Mea
   const runWindow = async (phase: string, seconds: number): Promise<Sample> => {
     checkFreeSpace(cluster.dir)
     if (scenario === 'drain') evictFromPageCache(cluster.segmentFiles(name))
-    const sample = await sampleDuring(cluster, generator, () =>
+    const sample = await sampleDuring(cluster, generator, workload, () =>
       scenario === 'drain'
         ? new LoadGenerator(options.binary, 'drain', cluster, workload).finished()
         : sleep(seconds * 1000),
@@ -53,7 +53,12 @@ export async function measure(cluster: Cluster, workload: Workload, options: Mea
   return { warmUp: warmed, rounds, deletedSegments }
 }
 
-async function sampleDuring(cluster: Cluster, generator: LoadGenerator, work: () => Promise<void>): Promise<Sample> {
+async function sampleDuring(
+  cluster: Cluster,
+  generator: LoadGenerator,
+  { rate }: Workload,
+  work: () => Promise<void>,
+): Promise<Sample> {
   const counters = () => ({
     seconds: performance.now() / 1000,
     cpu: cluster.sum((node) => node.cpuSeconds()),
@@ -63,7 +68,8 @@ async function sampleDuring(cluster: Cluster, generator: LoadGenerator, work: ()
   const before = counters()
   generator.beginWindow()
   const probe = new AbortController()
-  const slowestFlush = probeFlushes(cluster.dir, probe.signal)
+  // The peak rows report no latency, and flushes could slow Kafka's writeback there.
+  const slowestFlush = rate > 0 ? probeFlushes(cluster.dir, probe.signal) : null
   await work().finally(() => probe.abort())
   const after = counters()
   const client = await generator.endWindow()
@@ -77,7 +83,7 @@ async function sampleDuring(cluster: Cluster, generator: LoadGenerator, work: ()
     compilerCores: Math.max(0, after.compiler - before.compiler) / seconds,
     cpuMicrosPerRecord: (cpuSeconds * 1e6) / Math.max(1, client.recordsPerSecond * seconds),
     rssMegabytes: cluster.sum(({ pid }) => memoryMegabytes(pid)),
-    slowestFlushMs: await slowestFlush,
+    ...(slowestFlush !== null && { slowestFlushMs: await slowestFlush }),
     machineUtilization: (after.busy - before.busy) / (after.total - before.total),
   }
 }

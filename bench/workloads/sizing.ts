@@ -5,6 +5,7 @@ import { GENERATED, keptUp, medianOf, type Results, type WorkloadResult } from '
 /** When one of three machines fails, the others inherit its leaders, and must still fit into one event loop each. */
 const CORES_PER_BROKER = 0.6
 const MACHINES = 3
+const MEMORY_GIB_PER_BROKER = 1
 
 export function writeSizing(page: string, results: Results): void {
   const rows = [...Object.values(results.workloads), ...Object.values(results.footprints)]
@@ -35,6 +36,7 @@ export function writeSizing(page: string, results: Results): void {
     '**These are estimates: we have not run clusters of this size.** They extrapolate linearly from three brokers on one machine, with replication factor 3, records of 1 KiB,',
     `one consumer group, and neither TLS nor compression. Each broker is budgeted ${CORES_PER_BROKER} cores, which leaves room for a failover, and the count is rounded up to a multiple of ${MACHINES}.`,
     'Busier brokers share each request and flush among more records, so the counts are probably high. Check disk and network separately.',
+    `Each broker is budgeted ${MEMORY_GIB_PER_BROKER} GiB, about twice its resident memory at peak throughput. [The full results](../bench/results.md#workloads) show which measurements began before their warm-up had converged.`,
     '',
     table(
       [
@@ -80,6 +82,6 @@ function estimate({ workload, ottla }: WorkloadResult, targetMegabytes: number):
     `${digits(medianOf(rounds, 'cores'))} cores at ${digits(megabytes)} MB/s${keptUp(rounds, workload.rate) ? '' : ' (fell behind)'}`,
     grouped(Math.ceil(cores)),
     grouped(brokers),
-    grouped(Math.ceil((brokers * medianOf(rounds, 'rssMegabytes')) / workload.replicationFactor / 1024)),
+    grouped(brokers * MEMORY_GIB_PER_BROKER),
   ]
 }
