@@ -58,13 +58,15 @@ function publish(...rows: WorkloadResult[]): (path: string) => string {
 describe('the generated pages', () => {
   it('show the rows that Ottla loses', () => {
     const read = publish(row('tls', [{ p99Ms: 200 }]))
-    expect(read('README.md')).toContain('| TLS | 200 / **10.0** |')
+    expect(read('README.md')).toContain('| TLS | 5,000 | 200 / **10.0** |')
     expect(read('docs/performance.svg')).toMatch(/class="worse".*>20\.0×</)
     expect(read('docs/performance.md')).toContain('| at most 1.25 | TLS (20.0) |')
   })
 
   it('name no winner if the rounds overlap', () => {
-    expect(publish(row('tls', [{ p99Ms: 2 }, { p99Ms: 3 }, { p99Ms: 11 }]))('README.md')).toContain('| 3.00 / 10.0 |')
+    const read = publish(row('tls', [{ p99Ms: 2 }, { p99Ms: 3 }, { p99Ms: 11 }]))
+    expect(read('README.md')).toContain('| 3.00 / 10.0 |')
+    expect(read('docs/performance.md')).toContain('| at most 1.25 | none | TLS (0.30) |')
   })
 
   it('label saturation, an unfinished warm-up, and a record missing in any round', () => {
@@ -81,13 +83,13 @@ describe('the generated pages', () => {
       row('partitions-1', [{ p99Ms: 30 }]),
       row('tls', [{ p99Ms: 40 }]),
     )('README.md')
-    expect(readme).toMatch(/\| 1 partition \| 30\.0 .*\n\| TLS \| 40\.0 [^]*## Next\n\nkept/)
+    expect(readme).toMatch(/\| 1 partition \| 5,000 \| 30\.0 .*\n\| TLS \| 5,000 \| 40\.0 [^]*## Next\n\nkept/)
     expect(readme).not.toContain('stale')
   })
 
   it('extrapolate clusters from the measured CPU per MB', () => {
     const read = publish(row('tls', [{}]), row('cluster-small-batches', [{ recordsPerSecond: 10_000, cores: 1 }]))
-    expect(read('docs/sizing.md')).toContain('| 100 | 10 | 1.00 cores at 10.2 MB/s | 10 | 18 | 2 |')
+    expect(read('docs/sizing.md')).toContain('| 100 | 10 | 1.00 cores at 10.2 MB/s | 10 | 18 | 18 |')
   })
 })
 
