@@ -100,6 +100,6 @@ describe.each([BY_NAME, BY_ID])('a recreated topic, with OffsetCommit v%i', (ver
     release()
     await cluster.clock.runFor(1_000)
     expect(cluster.broker(2).metadata.image.topics.topic('slow')).toBeUndefined()
-    expect((await committed(cluster)).byName).toEqual([7n])
+    expect((await committed(cluster))['byName']).toEqual([7n])
   })
 })
