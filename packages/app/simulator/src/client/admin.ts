@@ -197,7 +197,10 @@ export class Admin {
           return
         }
         // While brokers stop or restart, there may be too few for the replicas.
-        if (!errorInfo(code).retriable && code !== ErrorCode.INVALID_REPLICATION_FACTOR) {
+        const lacksBrokers = code === ErrorCode.INVALID_REPLICATION_FACTOR
+        // A topic cannot grow until its reassignments have finished.
+        const isReassigning = op.kind === 'create-partitions' && code === ErrorCode.REASSIGNMENT_IN_PROGRESS
+        if (!errorInfo(code).retriable && !lacksBrokers && !isReassigning) {
           this.#history.end(op, 'refused', errorInfo(code).name)
           throw new Error(`${op.kind} of ${this.#client.name} was refused: ${errorInfo(code).name}`)
         }
