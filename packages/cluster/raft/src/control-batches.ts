@@ -4,6 +4,7 @@
  */
 import {
   BatchBuilder,
+  batchBaseOffset,
   batchMagic,
   batchSizeInBytes,
   ControlRecordType,
@@ -15,6 +16,7 @@ import {
   decodeMessage,
   encodeMessage,
   encodeMetadataRecord,
+  isCrcValid,
   KRaftVersionRecordType,
   LeaderChangeMessageType,
   type MetadataRecord,
@@ -113,13 +115,15 @@ export function readControlBatch(state: ControlState, buffer: Buffer, position: 
   }
 }
 
-/** The positions of all complete batches in `buffer`. Throws DamagedMetadataError if other bytes are left. */
+/** The positions of all batches in `buffer`. Throws DamagedMetadataError for a wrong CRC or leftover bytes. */
 export function* batchPositions(buffer: Buffer, source: string): Generator<number> {
   let at = 0
   while (at < buffer.length) {
     // Metadata logs never contain messages from before Kafka 0.11.
     if (nextBatch(buffer, at) <= 0 || batchMagic(buffer, at) !== 2)
       throw new DamagedMetadataError(`${source}: no batch at position ${at}`)
+    if (!isCrcValid(buffer, at, batchSizeInBytes(buffer, at)))
+      throw new DamagedMetadataError(`${source}: wrong CRC in the batch at offset ${batchBaseOffset(buffer, at)}`)
     yield at
     at += batchSizeInBytes(buffer, at)
   }

@@ -119,6 +119,17 @@ describe('CoordinatorLog', () => {
     await expect(collect(log, 0)).rejects.toThrow(new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the log is damaged'))
   })
 
+  it('does not load a record with a flipped bit from the only replica', async () => {
+    const world = makeDisk()
+    const written = await openLog(world)
+    new CoordinatorLog(lead(written).partition, codec).append(['offset 100'], 5)
+    await world.clock.drive(written.close())
+    const log = new CoordinatorLog(lead(await openLog(world)).partition, codec)
+    const path = `/logs/${TOPIC}-0/00000000000000000000.log`
+    world.disk.flipBit(path, 8 * world.disk.peek(path)!.indexOf('100'))
+    await expect(collect(log, 0)).rejects.toThrow('wrong checksum at offset 0')
+  })
+
   it('writes records of a transaction and its marker, and reads both again', async () => {
     const world = makeDisk()
     const partitionLog = await openLog(world)

@@ -3,6 +3,7 @@ import type { LoopBudget } from '@ottla/base'
 import {
   batchMagic,
   isControlBatch,
+  isCrcValid,
   lastOffsetOf,
   nextBatch,
   READ_LIMITS,
@@ -13,6 +14,9 @@ import {
 /** A call ends after the record that reaches one of these. */
 const MAX_RECORDS = 10_000
 const MAX_BYTES = 4 * 1024 * 1024
+
+/** Unlike the other errors of a batch, this one disappears when an intact replica becomes the leader. */
+export const WRONG_CHECKSUM = 'the checksum is wrong'
 
 export interface StoredRecord {
   readonly offset: number
@@ -50,7 +54,10 @@ export async function storedRecords(
   for (let at = 0, size = nextBatch(bytes, 0); size > 0 && next <= last; at += size, size = nextBatch(bytes, at)) {
     while (budget.isSpent) await budget.refilled()
     let error: string | null = null
-    if (batchMagic(bytes, at) < 2) {
+    if (!isCrcValid(bytes, at, size)) {
+      // A leader serves a damaged batch if no other replica is in sync.
+      error = WRONG_CHECKSUM
+    } else if (batchMagic(bytes, at) < 2) {
       const legacy = readLegacyRecords(bytes, at)
       error = legacy.error
       budget.spend(READ_LIMITS.bytes)
