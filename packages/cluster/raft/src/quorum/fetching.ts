@@ -71,9 +71,14 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   core.committed = Math.max(core.committed, leader.highWatermark)
   for (const waiting of leader.parked.splice(0)) answerFetch(core, leader, waiting)
   const pending = leader.change
-  if (pending === null || pending.offset === null || pending.offset >= leader.highWatermark) return
-  endChange(core, leader, ErrorCode.NONE, null)
-  if (!isVoter(core.log.voters, core.self)) leader.resignReason = 'it is no longer a voter'
+  if (pending !== null && pending.offset !== null && pending.offset < leader.highWatermark) {
+    endChange(core, leader, ErrorCode.NONE, null)
+  }
+  // The log decides, because a removal can be committed after its request has timed out.
+  const { voters, votersOffset } = core.log
+  if (votersOffset !== null && votersOffset < leader.highWatermark && !isVoter(voters, core.self)) {
+    leader.resignReason = 'it is no longer a voter'
+  }
 }
 
 /**
