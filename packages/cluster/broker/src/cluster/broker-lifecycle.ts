@@ -12,7 +12,6 @@ import { type Random, randomUuid, settledWithin, sleep, type Timer, type Uuid } 
 import {
   BrokerHeartbeatRequestType,
   BrokerRegistrationRequestType,
-  type BrokerRegistrationResponse,
   createBrokerHeartbeatRequest,
   createBrokerRegistrationRequest,
   createBrokerRegistrationRequestFeature,
@@ -71,6 +70,14 @@ const REFUSALS: ReadonlyMap<number, string> = new Map([
   [ErrorCode.INCONSISTENT_CLUSTER_ID, 'because its directories belong to another cluster'],
   [ErrorCode.INVALID_REGISTRATION, 'perhaps because its meta.properties was copied from another broker'],
   [ErrorCode.UNSUPPORTED_VERSION, 'because the cluster uses features that this broker does not know'],
+  [ErrorCode.KAFKA_STORAGE_ERROR, 'because the controller cannot write to its metadata log'],
+])
+
+/** Refusals that can end while the broker waits, and what it waits for. */
+const TEMPORARY_REFUSALS: ReadonlyMap<number, string> = new Map([
+  // The other broker is often an earlier run of this one.
+  [ErrorCode.DUPLICATE_BROKER_REGISTRATION, 'the end of its session'],
+  [ErrorCode.KAFKA_STORAGE_ERROR, 'room on its disk, or for another controller'],
 ])
 
 /** The controller refuses this broker. The message has the reason. */
@@ -172,16 +179,18 @@ export class BrokerLifecycle {
 
   async #register(deadline: number): Promise<number> {
     const { broker } = this.#options
-    let hasWarned = false
+    const warned = new Set<number>()
     for (;;) {
       const response = await broker.controller.send(BrokerRegistrationRequestType, this.#registration())
       if (response.errorCode === ErrorCode.NONE) return response.brokerEpoch
-      if (!isRetriable(response) || broker.clock.monotonic() >= deadline || this.#closed) {
+      const awaited = TEMPORARY_REFUSALS.get(response.errorCode)
+      const isRetriable = awaited !== undefined || response.errorCode === ErrorCode.NOT_CONTROLLER
+      if (!isRetriable || broker.clock.monotonic() >= deadline || this.#closed) {
         throw new RegistrationError(this.#refusalText(response.errorCode))
       }
-      if (response.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION && !hasWarned) {
-        hasWarned = true
-        broker.logger.log('warn', `${this.#refusalText(response.errorCode)}. Waiting for the end of its session`)
+      if (awaited !== undefined && !warned.has(response.errorCode)) {
+        warned.add(response.errorCode)
+        broker.logger.log('warn', `${this.#refusalText(response.errorCode)}. Waiting for ${awaited}`)
       }
       await sleep(broker.clock, RETRY_MS)
     }
@@ -258,9 +267,4 @@ export class BrokerLifecycle {
       return false
     }
   }
-}
-
-function isRetriable({ errorCode }: BrokerRegistrationResponse): boolean {
-  // DUPLICATE_BROKER_REGISTRATION often comes from an earlier run of this broker, whose session ends soon.
-  return errorCode === ErrorCode.NOT_CONTROLLER || errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION
 }

@@ -68,3 +68,17 @@ it('a single controller with a full disk answers reads, and accepts changes agai
   await cluster.clock.drive(kafka.close())
   await cluster.stopAll()
 })
+
+it('a broker that starts while the disk of the controller is full registers when there is room', async () => {
+  const cluster = await SimCluster.format(4, new Map([[1, 'controller']]))
+  await cluster.startAll()
+  await cluster.add(BROKER, 'broker')
+  await cluster.clock.runFor(1000)
+  fill(cluster, 1)
+  cluster.clock.schedule(5000, () => {
+    cluster.disk(1).capacityBytes = Infinity
+  })
+  await cluster.clock.drive(cluster.start(BROKER))
+  expect(cluster.node(BROKER).metadataImage.cluster.brokers.get(BROKER)).toMatchObject({ fenced: false })
+  await cluster.stopAll()
+})
