@@ -122,8 +122,11 @@ export interface CommittedOp {
 export interface CreateTopicOp {
   readonly kind: 'create-topic'
   readonly topic: string
-  readonly partitions: number
+  /** As requested, unless a late request of an earlier creation has created the topic. */
+  partitions: number
   topicId: string
+  /** Set if a request got no response, so that it may still take effect. */
+  hasUnansweredRequest?: true
 }
 
 export interface DeleteTopicOp {

@@ -50,7 +50,8 @@ export class Admin {
     partitions: number,
     configs: Readonly<Record<string, string>> = {},
   ): Promise<Op<CreateTopicOp>> {
-    const op = this.#history.begin(this.#client.name, { kind: 'create-topic', topic, partitions, topicId: '' })
+    const creation: CreateTopicOp = { kind: 'create-topic', topic, partitions, topicId: '' }
+    const op = this.#history.begin(this.#client.name, creation)
     const { copies, minIsr, tiering } = this.#client.world
     const tiered = 'cleanup.policy' in configs ? {} : tiering?.topicConfig
     const request = createCreateTopicsRequest({
@@ -66,23 +67,39 @@ export class Admin {
       ],
       timeoutMs: 10_000,
     })
+    let unanswered = 0
+    let existed = false
     await this.#untilKnown(op, async () => {
+      unanswered++
       const types = { request: CreateTopicsRequestType, response: CreateTopicsResponseType }
       const { answer, version, broker } = await this.#client.call(types, 2, () => request)
+      unanswered--
       op.broker = broker
       const [made] = answer.topics
       if (made!.errorCode === ErrorCode.NONE && version >= 7) op.topicId = made!.topicId
       // An earlier attempt without a response may have created the topic.
-      const there = made!.errorCode === ErrorCode.NONE || made!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
-      return there ? ErrorCode.NONE : made!.errorCode
+      existed = made!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
+      return existed ? ErrorCode.NONE : made!.errorCode
     })
+    if (unanswered > 0) op.hasUnansweredRequest = true
     while (op.topicId === '') {
       const listed = await this.listTopics(false)
-      for (const [topicId, shown] of listed.shown)
-        if (shown.topic === topic && this.#isNew(topicId)) op.topicId = topicId
+      for (const [topicId, shown] of listed.shown) {
+        if (shown.topic !== topic || !this.#isNew(topicId)) continue
+        op.topicId = topicId
+        const count = shown.leaderEpochs.length
+        if (existed && this.#mayBeCreatedLate(topic, count)) op.partitions = count
+      }
       if (op.topicId === '') await this.#client.pause(100)
     }
     return op
+  }
+
+  /** A request without a response can reach the controller after its topic was deleted, and create it again. */
+  #mayBeCreatedLate(topic: string, partitions: number): boolean {
+    return this.#history
+      .of('create-topic')
+      .some((made) => made.hasUnansweredRequest === true && made.topic === topic && made.partitions === partitions)
   }
 
   #isNew(topicId: string): boolean {
