@@ -43,6 +43,7 @@ import {
   sync as syncConsumerGroup,
 } from './consumer/classic-members.ts'
 import { ConsumerGroup, type DescribedConsumerGroup } from './consumer/consumer-group.ts'
+import { UnfinishedDowngrades } from './consumer/downgrade.ts'
 import { watchAll, watchMember } from './consumer/expiry.ts'
 import { heartbeat as consumerHeartbeat } from './consumer/heartbeat.ts'
 import { leave as leaveConsumerGroup } from './consumer/leave.ts'
@@ -102,6 +103,8 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly #scope: ClassicScope & ConsumerScope & ShareScope & StreamsScope
   /** Groups in memory. Each of them is also in `state.classic` after the replay of its first record. */
   readonly #live = new Map<string, ClassicGroup>()
+  /** null once the shard is loaded. */
+  #downgrades: UnfinishedDowngrades | null = new UnfinishedDowngrades()
 
   constructor(options: GroupShardOptions) {
     this.#scope = {
@@ -125,6 +128,7 @@ export class GroupShard implements Shard<GroupRecord> {
 
   replay(offset: number, record: GroupRecord, context: ReplayContext): void {
     this.state.replay(offset, record, context.producerId)
+    this.#downgrades?.replay(offset, record)
     if (record.kind === 'classic' && record.value === null) this.#drop(record.group)
     if (record.kind === 'streams' && !this.state.streams.has(record.group))
       this.#scope.streamsMemory.delete(record.group)
@@ -146,6 +150,8 @@ export class GroupShard implements Shard<GroupRecord> {
         assert(records.length === 0, 'a group of members that have not rejoined has nothing to write')
       }
     }
+    for (const groupId of this.#downgrades?.groupIds ?? []) this.#rebalanceSoon(groupId)
+    this.#downgrades = null
     for (const [groupId, group] of this.state.consumer) watchAll(this.#scope, groupId, group)
     for (const [groupId, group] of this.state.streams) watchStreamsGroup(this.#scope, groupId, group)
     for (const [groupId, { members }] of this.state.share) {

@@ -59,3 +59,25 @@ export function downgrade(
   scope.becomesClassic(groupId)
   return [...consumerRecords(group.tombstones(groupId)), classicGroupRecord(classic, assignments)]
 }
+
+/**
+ * Finds the groups in a log that have not rebalanced since their downgrade. Such a group looks stable, but nobody owns
+ * the partitions of the member that left. The record format has no field for this, so a downgrade is recognized by its
+ * position: directly after the tombstone of the consumer group.
+ */
+export class UnfinishedDowngrades {
+  readonly groupIds: Set<string> = new Set<string>()
+  #tombstone: { readonly groupId: string; readonly offset: number } | null = null
+
+  replay(offset: number, record: GroupRecord): void {
+    const { group: groupId } = record
+    if (record.kind === 'consumer') {
+      const { type, value } = record.record
+      if (type === 'ConsumerGroupMetadata' && value === null) this.#tombstone = { groupId, offset }
+    } else if (record.kind === 'classic') {
+      const followsTombstone = this.#tombstone?.groupId === groupId && this.#tombstone.offset === offset - 1
+      if (followsTombstone && record.value !== null && record.value.members.length > 0) this.groupIds.add(groupId)
+      else this.groupIds.delete(groupId)
+    }
+  }
+}

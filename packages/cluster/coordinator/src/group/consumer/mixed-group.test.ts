@@ -51,6 +51,21 @@ describe.each([
     expect([typeOf(world), ...owned([old[1]!, late])]).toEqual(['classic', 3, 4])
   })
 
+  it('finishes the rebalance of a downgrade after a coordinator failover, and does not repeat it', () => {
+    const world = worldWith(new SimRandom(1), { t: COUNT })
+    const old = [1, 2].map(() => new ClassicMember(world, ['t'], isCooperative))
+    const leaving = new Member(world, 'a')
+    run(world, [...old, leaving], 20)
+    leaving.leave()
+    world.reload()
+    run(world, old, 20)
+    expect([typeOf(world), ...owned(old)]).toEqual(['classic', 3, 4])
+    const { length } = world.log
+    world.reload()
+    run(world, old, 20)
+    expect(world.log).toHaveLength(length)
+  })
+
   it('never gives a partition to two members', () => {
     for (let seed = 1; seed <= 40; seed++) {
       const random = new SimRandom(seed)
