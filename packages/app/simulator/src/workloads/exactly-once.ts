@@ -122,8 +122,7 @@ export class ExactlyOnce implements ExtraLoad {
     const transactionTimeoutMs = random.pick([3_000, 30_000])
     await using producer = kafka.producer({ transactionalId, transactionTimeoutMs })
     // An earlier process may have died in a transaction, and the group cannot read its offsets until this transaction
-    // ends. Its timeout could take days, because the wall clock jumps. So after the last fault, a member ends its own
-    // old transaction first.
+    // ends. So after the last fault, a member ends its own old transaction first, instead of waiting for its timeout.
     if (this.#over) await producer.transact(async () => {})
     await using consumer = kafka.consumer({
       groupId: 'movers',

@@ -203,15 +203,22 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
 
   #abortTimedOut(now: number): Decided<void> {
     const aborted: { readonly transactionalId: string; readonly value: Transaction }[] = []
+    const corrected: TransactionStateRecord[] = []
     for (const [transactionalId, known] of this.transactions.entries()) {
-      if (known.status !== 'Ongoing' || known.startMs + known.timeoutMs >= now) continue
-      aborted.push({ transactionalId, value: fenced(known, this.#options.transactionVersion(), now) })
-      if (aborted.length >= MAX_AT_ONCE) break
+      if (known.status !== 'Ongoing') continue
+      if (known.startMs > now + known.timeoutMs) {
+        // The clock was set back, or the previous coordinator's was far ahead. Waiting for it to catch up could block
+        // `read_committed` consumers for days, so the timeout starts again.
+        corrected.push({ transactionalId, value: { ...known, startMs: now, lastUpdateMs: now } })
+      } else if (known.startMs + known.timeoutMs < now) {
+        aborted.push({ transactionalId, value: fenced(known, this.#options.transactionVersion(), now) })
+      }
+      if (aborted.length + corrected.length >= MAX_AT_ONCE) break
     }
     const onCommitted = (): void => {
       for (const { transactionalId, value } of aborted) this.#options.onPrepared(transactionalId, value)
     }
-    return { records: aborted, reply: undefined, onCommitted }
+    return { records: [...aborted, ...corrected], reply: undefined, onCommitted }
   }
 
   #expireIds(now: number): Decided<void> {
