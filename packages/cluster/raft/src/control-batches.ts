@@ -115,17 +115,24 @@ export function readControlBatch(state: ControlState, buffer: Buffer, position: 
   }
 }
 
-/** The positions of all batches in `buffer`. Throws DamagedMetadataError for a wrong CRC or leftover bytes. */
+/** The positions of all complete batches in `buffer`. Throws DamagedMetadataError if other bytes are left. */
 export function* batchPositions(buffer: Buffer, source: string): Generator<number> {
   let at = 0
   while (at < buffer.length) {
     // Metadata logs never contain messages from before Kafka 0.11.
     if (nextBatch(buffer, at) <= 0 || batchMagic(buffer, at) !== 2)
       throw new DamagedMetadataError(`${source}: no batch at position ${at}`)
+    yield at
+    at += batchSizeInBytes(buffer, at)
+  }
+}
+
+/** Like `batchPositions`, for callers that decode records. Also throws DamagedMetadataError for a wrong CRC. */
+export function* verifiedBatchPositions(buffer: Buffer, source: string): Generator<number> {
+  for (const at of batchPositions(buffer, source)) {
     if (!isCrcValid(buffer, at, batchSizeInBytes(buffer, at)))
       throw new DamagedMetadataError(`${source}: wrong CRC in the batch at offset ${batchBaseOffset(buffer, at)}`)
     yield at
-    at += batchSizeInBytes(buffer, at)
   }
 }
 

@@ -10,7 +10,7 @@ import {
   isControlBatch,
   type MetadataRecord,
 } from '@ottla/protocol'
-import { batchPositions } from './control-batches.ts'
+import { verifiedBatchPositions } from './control-batches.ts'
 import { DamagedMetadataError } from './errors.ts'
 import { readMetadataBatch } from './snapshot-file.ts'
 import type { VoterHistory } from './voter-history.ts'
@@ -51,7 +51,7 @@ export async function readSome(log: PartitionLog, offset: number, to: number): P
   }
   const batches: CommittedBatch[] = []
   for (const chunk of result.chunks) {
-    for (const at of batchPositions(chunk, 'metadata log')) {
+    for (const at of verifiedBatchPositions(chunk, 'metadata log')) {
       const records: MetadataRecord[] = []
       if (!isControlBatch(chunk, at)) readMetadataBatch(chunk, at, 'metadata log', records)
       batches.push({
@@ -79,7 +79,7 @@ export async function scanVoters(
     const result = await log.read(offset, READ_BYTES)
     if (result.sizeInBytes === 0) throw new DamagedMetadataError(`${dir}: there is no batch at offset ${offset}`)
     for (const chunk of result.chunks) {
-      for (const at of batchPositions(chunk, dir)) {
+      for (const at of verifiedBatchPositions(chunk, dir)) {
         if (isControlBatch(chunk, at)) voters.read(chunk, at, dir)
         bytes += batchSizeInBytes(chunk, at)
       }
