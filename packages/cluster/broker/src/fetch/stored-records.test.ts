@@ -2,7 +2,10 @@ import { LoopBudget } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
+import { batch } from '../replication/partition.test-support.ts'
 import { storedRecords } from './stored-records.ts'
+
+const LAST_OFFSET_DELTA_POSITION = 23
 
 it('reports a damaged batch instead of returning its records', async () => {
   const builder = new BatchBuilder({})
@@ -10,5 +13,14 @@ it('reports a damaged batch instead of returning its records', async () => {
   const bytes = builder.build()
   bytes.write('9', bytes.indexOf('100'))
   const read = await storedRecords(bytes, 0, Infinity, LoopBudget.of(new SimClock()))
-  expect(read).toEqual({ records: [], next: 1, error: 'the checksum is wrong' })
+  expect(read).toEqual({ records: [], next: 1, error: 'the checksum is wrong', isCorrupt: true })
+})
+
+it('does not skip intact batches because the last offset of an earlier batch is damaged', async () => {
+  const damaged = batch(['a', 'b'])
+  damaged.writeInt32BE(1000, LAST_OFFSET_DELTA_POSITION)
+  const intact = batch(['c'])
+  intact.writeBigInt64BE(2n)
+  const read = await storedRecords(Buffer.concat([damaged, intact]), 0, Infinity, LoopBudget.of(new SimClock()))
+  expect(read).toMatchObject({ next: 2, isCorrupt: true })
 })

@@ -1,6 +1,7 @@
 /** Reads stored records for the broker itself. Any client may have written them, so each call has a budget. */
 import type { LoopBudget } from '@ottla/base'
 import {
+  batchBaseOffset,
   batchMagic,
   isControlBatch,
   isCrcValid,
@@ -15,9 +16,6 @@ import {
 const MAX_RECORDS = 10_000
 const MAX_BYTES = 4 * 1024 * 1024
 
-/** Unlike the other errors of a batch, this one disappears when an intact replica becomes the leader. */
-export const WRONG_CHECKSUM = 'the checksum is wrong'
-
 export interface StoredRecord {
   readonly offset: number
   readonly timestamp: number
@@ -31,6 +29,8 @@ export interface StoredRecords {
   readonly next: number
   /** The reason why the batch that ends before `next` lacks records here, or null. */
   readonly error: string | null
+  /** The error is a checksum mismatch. Unlike the others, it disappears when an intact replica becomes the leader. */
+  readonly isCorrupt?: true
 }
 
 /** Returns the first records from the offset `first` to `last` in the batches of `bytes`, without their headers. */
@@ -53,11 +53,14 @@ export async function storedRecords(
   }
   for (let at = 0, size = nextBatch(bytes, 0); size > 0 && next <= last; at += size, size = nextBatch(bytes, at)) {
     while (budget.isSpent) await budget.refilled()
-    let error: string | null = null
     if (!isCrcValid(bytes, at, size)) {
-      // A leader serves a damaged batch if no other replica is in sync.
-      error = WRONG_CHECKSUM
-    } else if (batchMagic(bytes, at) < 2) {
+      // A leader serves a damaged batch if no other replica is in sync. Its last offset may be the damaged part.
+      const following = nextBatch(bytes, at + size) > 0 ? batchBaseOffset(bytes, at + size) : 0
+      budget.spend(size)
+      return { records, next: Math.max(next + 1, following), error: 'the checksum is wrong', isCorrupt: true }
+    }
+    let error: string | null = null
+    if (batchMagic(bytes, at) < 2) {
       const legacy = readLegacyRecords(bytes, at)
       error = legacy.error
       budget.spend(READ_LIMITS.bytes)

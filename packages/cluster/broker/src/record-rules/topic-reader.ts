@@ -15,7 +15,7 @@ import {
   ListOffsetsRequestType,
 } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
-import { type StoredRecords, storedRecords, WRONG_CHECKSUM } from '../fetch/stored-records.ts'
+import { type StoredRecords, storedRecords } from '../fetch/stored-records.ts'
 
 export const LATEST = -1n
 export const EARLIEST = -2n
@@ -45,9 +45,9 @@ export async function readFrom(
   const partition = response.responses[0]?.partitions[0]
   check(response.errorCode === ErrorCode.NONE ? (partition?.errorCode ?? ErrorCode.NONE) : response.errorCode)
   const bytes = inOnePiece(partition?.records ?? Buffer.alloc(0))
-  const { records, next, error } = await storedRecords(bytes, offset, Number.POSITIVE_INFINITY, budget)
+  const { records, next, error, isCorrupt } = await storedRecords(bytes, offset, Number.POSITIVE_INFINITY, budget)
   // Skipping the batch could drop a rule.
-  if (error === WRONG_CHECKSUM) check(ErrorCode.CORRUPT_MESSAGE)
+  if (isCorrupt) check(ErrorCode.CORRUPT_MESSAGE)
   return { records, next, error, isAtEnd: next === offset || next >= (partition?.highWatermark ?? 0) }
 }
 

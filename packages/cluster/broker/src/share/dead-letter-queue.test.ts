@@ -42,6 +42,29 @@ describe('the dead letter queue of a share group', () => {
     expect(await buried(node)).toEqual([['b', { ...from, offset: '1', 'delivery.count': '1', message }]])
   })
 
+  it('marks the copy of a damaged record, and logs a warning', async () => {
+    const { node, member } = await started({ 'errors.deadletterqueue.copy.record.enable': 'true' })
+    await makeTopic(node, QUEUE, { configs: { 'errors.deadletterqueue.group.enable': 'true' } })
+    const { chunks } = await partitionOf(node, 'orders').log!.read(0, 1 << 20)
+    chunks[0]!.write('x', chunks[0]!.lastIndexOf('c'))
+    expect(await member.acknowledge({ '1-2': REJECT })).toBe(0)
+    await node.settle()
+    const marked = [null, { 'payload.omitted': 'the checksum is wrong' }]
+    expect(await buried(node)).toMatchObject([marked, marked])
+    expect(node.warnings).toMatchObject([{ first: 1, last: 2, reason: 'the checksum is wrong' }])
+  })
+
+  it('marks the copy of a record that is too large for the queue', async () => {
+    const { node, member } = await started({ 'errors.deadletterqueue.copy.record.enable': 'true' })
+    const configs = { 'errors.deadletterqueue.group.enable': 'true', 'max.message.bytes': '400' }
+    await makeTopic(node, QUEUE, { configs })
+    expect(await member.acknowledge({ '1-1': REJECT })).toBe(0)
+    await node.settle()
+    expect(await buried(node)).toMatchObject([
+      [null, { 'payload.omitted': 'the record exceeds half of max.message.bytes' }],
+    ])
+  })
+
   it('gets records that were delivered too often, by default without their contents', async () => {
     const { node, member } = await started({ 'share.delivery.count.limit': '2' })
     await makeTopic(node, QUEUE, { configs: { 'errors.deadletterqueue.group.enable': 'true' } })

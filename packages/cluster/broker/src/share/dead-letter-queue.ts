@@ -21,12 +21,14 @@ import {
 } from '@ottla/protocol'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 import type { Partition } from '../replication/partition.ts'
-import { type Original, originalsOf } from './originals.ts'
+import { type Original, type Originals, originalsOf } from './originals.ts'
 import type { StateBatch } from './share-partition-state.ts'
 import type { ShareSettings } from './share-settings.ts'
 
 const CREATE_TIMEOUT_MS = 30_000
 const ENABLED = 'errors.deadletterqueue.group.enable'
+/** Not part of KIP-1191. It distinguishes a copy that lacks its payload from the copy of a tombstone. */
+const OMITTED_HEADER = '__dlq.errors.payload.omitted'
 
 export interface DeadLetterQueueOptions extends TopicWriter {
   readonly controller: ActiveController
@@ -98,7 +100,7 @@ export class DeadLetterQueue {
     { first, last, deliveryCount }: StateBatch,
     { deadLetterTopic, copiesDeadLetters, maxDeliveryCount }: ShareSettings,
   ): Promise<void> {
-    const { clock, metadata } = this.#options
+    const { clock, logger, metadata } = this.#options
     const isExhausted = deliveryCount >= maxDeliveryCount
     const headersOf = (offset: number): RecordHeader[] =>
       Object.entries({
@@ -118,21 +120,40 @@ export class DeadLetterQueue {
       builder = new BatchBuilder()
       await writeToTopic(this.#options, deadLetterTopic, source.index, batch)
     }
-    const none: Original = { key: null, value: null }
+    const omissions = new Set<string>()
     for (let offset = first; offset <= last; ) {
-      const found = copiesDeadLetters
-        ? await originalsOf(source.log!, offset, last, LoopBudget.of(clock))
-        : { records: null, end: last }
-      for (; offset <= found.end; offset++) {
+      const originals = copiesDeadLetters ? await originalsOf(source.log!, offset, last, LoopBudget.of(clock)) : null
+      for (const end = originals?.end ?? last; offset <= end; offset++) {
         const headers = headersOf(offset)
-        const original = found.records?.get(offset) ?? none
-        const isTooLarge = BatchBuilder.sizeUpperBound(original.key, original.value, headers) > maxMessageBytes / 2
-        const { key, value } = isTooLarge ? none : original
+        const { key, value, omitted } = payloadOf(originals, offset, headers, maxMessageBytes / 2)
+        if (omitted !== undefined) {
+          headers.push({ key: OMITTED_HEADER, value: Buffer.from(omitted) })
+          omissions.add(omitted)
+        }
         const size = BatchBuilder.sizeUpperBound(key, value, headers)
         if (builder.recordCount > 0 && builder.sizeInBytes + size > maxMessageBytes) await flush()
         builder.append(clock.now(), key, value, headers)
       }
     }
     await flush()
+    for (const reason of omissions) {
+      const fields = { group: groupId, topic: source.topic, partition: source.index, first, last, reason }
+      logger.log('warn', 'dead letters were written without their key and value', fields)
+    }
   }
+}
+
+/** The key and value of a dead letter, or the reason to omit them. `originals` is null if copying is disabled. */
+function payloadOf(
+  originals: Originals | null,
+  offset: number,
+  headers: readonly RecordHeader[],
+  maxBytes: number,
+): Original & { readonly omitted?: string } {
+  const empty = { key: null, value: null }
+  if (originals === null) return empty
+  const original = originals.records.get(offset)
+  if (original === undefined) return { ...empty, omitted: originals.missingReason }
+  const isTooLarge = BatchBuilder.sizeUpperBound(original.key, original.value, headers) > maxBytes
+  return isTooLarge ? { ...empty, omitted: 'the record exceeds half of max.message.bytes' } : original
 }

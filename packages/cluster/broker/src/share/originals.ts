@@ -4,24 +4,38 @@ import { copyBatches } from '../fetch/copy-batches.ts'
 import { storedRecords } from '../fetch/stored-records.ts'
 
 const MAX_BYTES = 1 << 20
+const DELETED = 'the record was deleted'
 
 export interface Original {
   readonly key: Buffer | null
   readonly value: Buffer | null
 }
 
-/**
- * Reads the records from `first` to `last`, or as many as fit into memory. All offsets up to `end` are read. Those
- * without a record were deleted, or their batch cannot be read.
- */
+export interface Originals {
+  readonly records: ReadonlyMap<number, Original>
+  /** The last offset that was read. */
+  readonly end: number
+  /** Why any offset up to `end` is missing from `records`. */
+  readonly missingReason: string
+}
+
+/** Reads the records from `first` to `last`, or as many of them as fit into memory. */
 export async function originalsOf(
   log: PartitionLog,
   first: number,
   last: number,
   budget: LoopBudget,
-): Promise<{ readonly records: ReadonlyMap<number, Original>; readonly end: number }> {
+): Promise<Originals> {
+  if (first < log.logStartOffset) {
+    return { records: new Map(), end: Math.min(last, log.logStartOffset - 1), missingReason: DELETED }
+  }
   const bytes = await copyBatches(log, first, MAX_BYTES)
-  if (bytes === null || bytes.length === 0) return { records: new Map(), end: last }
-  const { records, next } = await storedRecords(bytes, first, last, budget)
-  return { records: new Map(records.map((record) => [record.offset, record])), end: Math.min(last, next - 1) }
+  if (bytes === null) return { records: new Map(), end: last, missingReason: 'the log cannot be read' }
+  if (bytes.length === 0) return { records: new Map(), end: last, missingReason: DELETED }
+  const { records, next, error } = await storedRecords(bytes, first, last, budget)
+  return {
+    records: new Map(records.map((record) => [record.offset, record])),
+    end: Math.min(last, next - 1),
+    missingReason: error ?? DELETED,
+  }
 }
