@@ -48,11 +48,18 @@ export function settledWithin(clock: Clock, limitMs: number, work: Promise<unkno
 }
 
 /**
- * Resolves after `delayMs`. For tests, retries and tools. Code that runs for every request keeps deadlines in its state
- * instead.
+ * Resolves after `delayMs`, or as soon as `signal` aborts. Never rejects. Hot paths should keep deadlines in their
+ * state instead.
  */
-export function sleep(clock: Clock, delayMs: number): Promise<void> {
+export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+  if (signal?.aborted) return Promise.resolve()
   return new Promise((resolve) => {
-    clock.schedule(delayMs, resolve)
+    const wake = (): void => {
+      timer.cancel()
+      signal?.removeEventListener('abort', wake)
+      resolve()
+    }
+    const timer = clock.schedule(delayMs, signal === undefined ? resolve : wake)
+    signal?.addEventListener('abort', wake)
   })
 }

@@ -1,3 +1,34 @@
+import { Mutex, Semaphore } from 'async-mutex'
+
+// Both serve their waiters in FIFO order and use no timers, so they are deterministic in a simulation.
+export { Mutex, Semaphore }
+
+/** Resolves when the tasks queued so far have finished. Unlike `waitForUnlock`, later tasks cannot starve it. */
+export function drained(mutex: Mutex): Promise<void> {
+  return mutex.runExclusive(() => {})
+}
+
+/** One mutex per key. A key uses memory only while a task holds or awaits its mutex. */
+export class KeyedMutex {
+  readonly #entries = new Map<string, { readonly mutex: Mutex; tasks: number }>()
+
+  /** The number of running and waiting tasks for `key`. */
+  queueLength(key: string): number {
+    return this.#entries.get(key)?.tasks ?? 0
+  }
+
+  async runExclusive<T>(key: string, task: () => Promise<T>): Promise<T> {
+    const entry = this.#entries.get(key) ?? { mutex: new Mutex(), tasks: 0 }
+    this.#entries.set(key, entry)
+    entry.tasks++
+    try {
+      return await entry.mutex.runExclusive(task)
+    } finally {
+      if (--entry.tasks === 0) this.#entries.delete(key)
+    }
+  }
+}
+
 /**
  * Calls `work` for each item, with at most `concurrency` calls in progress. After a failure no further call starts, and
  * the first error is thrown once the calls in progress have settled.

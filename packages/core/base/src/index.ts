@@ -6,7 +6,7 @@ export { BufferPool, PooledBuffer } from './buffer-pool.ts'
 export { ByAddress } from './by-address.ts'
 export { refuseChangedByJson } from './changed-by-json.ts'
 export { type Clock, scheduleAt, settledWithin, sleep, type Timer } from './clock.ts'
-export { forEachConcurrently } from './concurrency.ts'
+export { drained, forEachConcurrently, KeyedMutex, Mutex, Semaphore } from './concurrency.ts'
 export {
   type ConfigReference,
   configReferencesIn,
@@ -46,6 +46,7 @@ export { LinkedList, type ListNode } from './linked-list.ts'
 export { LogLevels } from './log-levels.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
 export { LoopBudget } from './loop-budget.ts'
+export { LruCache } from './lru-cache.ts'
 export {
   type Histogram,
   type HistogramSummary,
@@ -101,6 +102,7 @@ export { shareOut } from './share-out.ts'
 export { SortedMap } from './sorted-map.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
+export { TokenBucket } from './token-bucket.ts'
 export { configValueOf, parseDuration, parseSize, unitOfConfig } from './units.ts'
 export { METADATA_TOPIC_ID, parseUuid, randomUuid, type Uuid, uuidFromBytes, uuidToBytes, ZERO_UUID } from './uuid.ts'
 export {
