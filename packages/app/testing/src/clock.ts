@@ -1,5 +1,5 @@
 /** The wall clock of a test cluster. docs/design.md explains why its monotonic clock never jumps. */
-import { sleep } from '@ottla/base'
+import { drained, Mutex, sleep } from '@ottla/base'
 import { skipTime } from '@ottla/broker'
 import { type Duration, msOf } from './duration.ts'
 import type { TestCluster } from './test-cluster.ts'
@@ -28,7 +28,7 @@ const COMMIT_LIMIT_MS = { whole: 10_000, cut: 50 }
 
 export class ClusterClock implements TestClock {
   readonly #cluster: TestCluster
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #isClosed = false
 
   constructor(cluster: TestCluster) {
@@ -42,15 +42,13 @@ export class ClusterClock implements TestClock {
   async advance(duration: Duration): Promise<void> {
     const ms = msOf(duration)
     if (this.#isClosed) throw new Error('the cluster has stopped, so its clock cannot advance')
-    const done = this.#last.then(() => this.#advance(ms))
-    this.#last = done.catch(() => {})
-    await done
+    await this.#mutex.runExclusive(() => this.#advance(ms))
   }
 
   /** Resolves when no call of `advance` runs any more. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#last
+    await drained(this.#mutex)
   }
 
   async #advance(totalMs: number): Promise<void> {

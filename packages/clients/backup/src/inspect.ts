@@ -1,11 +1,11 @@
 /** What can be learned about a backup without a cluster. */
-import type { Clock, ObjectStore } from '@ottla/base'
+import { type Clock, forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { isCrcValid } from '@ottla/protocol'
 import { Archive } from './archive.ts'
 import { BackupError, type Chunk, OFFSETS_TOPIC, type Run } from './format.ts'
 import { keyringWarnings } from './keys/keyring.ts'
 import { readKeyring } from './keys/storage.ts'
-import { eachOf, type Observer, stepOf, sum } from './work.ts'
+import { CONCURRENCY, type Observer, stepOf, sum } from './work.ts'
 
 export interface RunSummary {
   readonly run: number
@@ -68,7 +68,7 @@ export async function verifyBackup(
       if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'a batch has a wrong checksum')
     }
   }
-  await eachOf(chunks, async (chunk) => {
+  await forEachConcurrently(chunks, CONCURRENCY, async (chunk) => {
     await check(chunk).catch(noted)
     advance(chunk.size)
   })

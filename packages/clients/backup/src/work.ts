@@ -8,21 +8,8 @@ export interface Observer {
   readonly onWarning?: (text: string) => void
 }
 
-const AT_ONCE = 8
-
-/** Works on a few items at a time. After an error it begins no more, and rejects when the others have ended. */
-export async function eachOf<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
-  const next = items.values()
-  const errors: unknown[] = []
-  const worker = async (): Promise<void> => {
-    for (const item of next) {
-      if (errors.length > 0) return
-      await work(item).catch((error: unknown) => errors.push(error))
-    }
-  }
-  await Promise.all(Array.from({ length: AT_ONCE }, worker))
-  if (errors.length > 0) throw errors[0]
-}
+/** How many partitions, groups or objects are processed at a time. */
+export const CONCURRENCY = 8
 
 /** Begins a step. The result adds to its progress. */
 export function stepOf({ onProgress }: Observer, step: string, total: number): (amount: number) => void {

@@ -6,7 +6,16 @@
  *
  * The broker gets all changes of the cluster as metadata images. It applies them in order, one at a time.
  */
-import type { Clock, Logger, Meter, Metrics, Network, Random } from '@ottla/base'
+import {
+  type Clock,
+  drained,
+  type Logger,
+  type Meter,
+  type Metrics,
+  Mutex,
+  type Network,
+  type Random,
+} from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
 import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
@@ -116,7 +125,7 @@ export class Broker implements MetadataPublisher {
   readonly #fetchers: ReplicaFetchers
   readonly #isrChanges: IsrChanges
   readonly #consumerLag: ConsumerLag
-  #applying: Promise<void> = Promise.resolve()
+  readonly #imageMutex = new Mutex()
 
   constructor(options: BrokerOptions) {
     const { config, clock, random, logger, metrics, controller, events, metadata } = options
@@ -151,7 +160,7 @@ export class Broker implements MetadataPublisher {
       listener: this.#partitionListener(),
       betweenImages: (work) => {
         this.betweenImages(work)
-        return this.#applying
+        return drained(this.#imageMutex)
       },
     })
     // Only finished parts are in here. Each later part declares in its options which of them it uses.
@@ -203,12 +212,12 @@ export class Broker implements MetadataPublisher {
   /** Called by the loader for each image, in order. The image is applied after the previous one. */
   onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void {
     this.metadata.received(image)
-    this.#applying = this.#applying.then(() => this.#apply(delta, image))
+    void this.#imageMutex.runExclusive(() => this.#apply(delta, image))
   }
 
   /** Runs work on the partitions while no image is being applied. Its errors are logged. */
   betweenImages(work: () => Promise<void>): void {
-    this.#applying = this.#applying.then(work).catch((error: unknown) => {
+    void this.#imageMutex.runExclusive(work).catch((error: unknown) => {
       this.logger.log('error', 'the log of a replica could not be changed', { error })
     })
   }
@@ -218,7 +227,7 @@ export class Broker implements MetadataPublisher {
    * more.
    */
   async whenIdle(): Promise<void> {
-    await this.#applying
+    await drained(this.#imageMutex)
     await this.replicas.whenClosed()
   }
 

@@ -2,7 +2,7 @@
  * The promise of a broker that a crash loses nothing: all its logs flush before they acknowledge. After a crash, a
  * broker with this promise and no doubtful log registers as after a clean stop, and stays an eligible leader (KIP-966).
  */
-import { DiskError } from '@ottla/base'
+import { DiskError, drained, Mutex } from '@ottla/base'
 import { durabilityOf } from './log-core.ts'
 import type { LogDir } from './log-dir.ts'
 import { isNoSpace } from './no-space.ts'
@@ -14,7 +14,7 @@ export class FlushMarkers {
   #epoch = -1
   /** The promise cannot be made again in this broker epoch, because unflushed records may remain. */
   #isBroken = false
-  #working: Promise<void> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   constructor(dirs: readonly LogDir[], onFailure: (dir: LogDir, error: Error) => void) {
     this.#dirs = dirs
@@ -29,7 +29,7 @@ export class FlushMarkers {
 
   /** Makes the promise for a broker epoch. Does nothing if a log does not flush. Idempotent. Never rejects. */
   promise(brokerEpoch: number): Promise<void> {
-    if (this.#isBroken || this.#epoch === brokerEpoch) return this.#working
+    if (this.#isBroken || this.#epoch === brokerEpoch) return drained(this.#mutex)
     this.#epoch = brokerEpoch
     return this.#inEachDir((dir) => dir.writeFlushMarker(brokerEpoch))
   }
@@ -40,7 +40,7 @@ export class FlushMarkers {
     // A marker of an earlier epoch is still true.
     const isPromised = !this.#isBroken && this.#epoch >= 0
     this.#isBroken = true
-    return isPromised ? this.distrust() : this.#working
+    return isPromised ? this.distrust() : drained(this.#mutex)
   }
 
   /** Acknowledged records may be missing. Never rejects. */
@@ -55,11 +55,11 @@ export class FlushMarkers {
 
   /** Resolves when no marker is being written or removed. */
   whenIdle(): Promise<void> {
-    return this.#working
+    return drained(this.#mutex)
   }
 
   #inEachDir(work: (dir: LogDir) => Promise<void>): Promise<void> {
-    this.#working = this.#working.then(async () => {
+    return this.#mutex.runExclusive(async () => {
       for (const dir of this.#dirs.filter(({ online }) => online)) {
         await work(dir).catch((error: Error) => {
           // Without a marker, the next start is only more careful.
@@ -67,6 +67,5 @@ export class FlushMarkers {
         })
       }
     })
-    return this.#working
   }
 }

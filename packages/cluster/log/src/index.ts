@@ -7,7 +7,6 @@ export {
 } from './checkpoint-file.ts'
 export type { CleanerSettings } from './cleaner/log-cleaner.ts'
 export { findCorruptFiles } from './dir-scan.ts'
-export { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
 export { offsetOfFileName, parsePartitionDir, segmentFileName } from './format.ts'
 export type { LocalSegment, SegmentFiles } from './local-segments.ts'
 export { durabilityOf } from './log-core.ts'
@@ -50,6 +49,7 @@ export {
   type AppendOrigin,
   type AppendResult,
   type CheckpointEntry,
+  DEFAULT_CONCURRENT_FLUSHES,
   DEFAULT_LOG_CONFIG,
   type Durability,
   type EndTxnMarkerAppend,

@@ -2,12 +2,11 @@
  * All logs of a broker. Opens them at the start, creates, finds and deletes them, runs periodic tasks, and closes them
  * at the stop.
  */
-import { DiskError, forEachConcurrently, type Uuid } from '@ottla/base'
+import { DiskError, forEachConcurrently, Semaphore, type Uuid } from '@ottla/base'
 import { CaseCollisionError } from './case-collisions.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from './cleaner/log-cleaner.ts'
 import { dropIfNoSegment, type FoundPartition, scanDir } from './dir-scan.ts'
 import { DiskRoom } from './disk-room.ts'
-import { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
 import { FlushMarkers } from './flush-markers.ts'
 import { DELETE_DIR_SUFFIX, STRAY_DIR_SUFFIX } from './format.ts'
 import { GoneLogs } from './gone-logs.ts'
@@ -23,6 +22,7 @@ import { Scrubber } from './scrub.ts'
 import { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
 import { Tasks } from './tasks.ts'
 import type { LogConfig, LogWorld, OpenLogOptions, SharedLimits } from './types.ts'
+import { DEFAULT_CONCURRENT_FLUSHES } from './types.ts'
 import { DEFAULT_WAL_LIMITS, type WalLimits } from './wal/limits.ts'
 import { recoverWal } from './wal/recovery.ts'
 import { WriteAheadLog } from './wal/write-ahead-log.ts'
@@ -101,7 +101,7 @@ export class LogManager {
     this.#options = options
     this.dirs = options.dirs
     this.limits = {
-      flushGate: new FlushGate(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
+      flushPermits: new Semaphore(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
       tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
       readBuffers: createReadBufferPool(),
     }

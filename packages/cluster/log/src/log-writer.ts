@@ -7,14 +7,14 @@
  * group commits, while `inBackground` does not, so a checkpoint delays no acknowledgement. The one exception is that
  * large batches are written during the flush of their predecessors, which keeps the disk busy.
  */
-import { type DiskError, type Histogram, Pump, parentOf } from '@ottla/base'
+import { type DiskError, type Histogram, Pump, parentOf, Semaphore } from '@ottla/base'
 import { DiskRoom } from './disk-room.ts'
-import { DEFAULT_CONCURRENT_FLUSHES, FLUSH_TIME_METRIC, FlushGate } from './flush-gate.ts'
 import { type LogCore, UNSET } from './log-core.ts'
 import type { LogTruncator } from './log-truncator.ts'
 import { isNoSpace } from './no-space.ts'
 import type { Segment } from './segment.ts'
 import { finishSegmentFiles } from './segment-files.ts'
+import { DEFAULT_CONCURRENT_FLUSHES, FLUSH_TIME_METRIC } from './types.ts'
 import { JournaledSegment, type SegmentWriter } from './wal/journaled-segment.ts'
 
 /** Pause between flushes with durability `interval`, if neither `flush.ms` nor `flush.messages` is set. */
@@ -27,7 +27,7 @@ type Job = () => Promise<void>
 export class LogWriter implements SegmentWriter {
   readonly #log: LogCore
   readonly #truncator: LogTruncator
-  readonly #gate: FlushGate
+  readonly #flushPermits: Semaphore
   readonly #flushTimes: Histogram
   readonly #pump: Pump
   readonly #onTurn: () => void
@@ -36,7 +36,7 @@ export class LogWriter implements SegmentWriter {
   readonly #backgroundJobs: Job[] = []
   /** True during a direct write or an exclusive job. */
   #isJournalingPaused = false
-  #holdsGate = false
+  #holdsPermit = false
   /** Writes large batches during a flush. null at all other times. */
   #pipeline: Pump | null = null
   #flushWaiters: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = []
@@ -46,7 +46,7 @@ export class LogWriter implements SegmentWriter {
   constructor(log: LogCore, truncator: LogTruncator) {
     this.#log = log
     this.#truncator = truncator
-    this.#gate = log.options.shared?.flushGate ?? new FlushGate(DEFAULT_CONCURRENT_FLUSHES)
+    this.#flushPermits = log.options.shared?.flushPermits ?? new Semaphore(DEFAULT_CONCURRENT_FLUSHES)
     this.#flushTimes = log.world.metrics.histogram(FLUSH_TIME_METRIC)
     this.#pump = new Pump(() => this.#step())
     this.#onTurn = () => {
@@ -162,7 +162,7 @@ export class LogWriter implements SegmentWriter {
       if (this.#joinGroupCommit()) return this.#backgroundJobs.length > 0
       this.#isJournalingPaused = true
       if (this.#log.journaled?.isCommitting === true) await this.#whenCommitEnds()
-      const wrote = this.#log.state === 'online' && (await this.#write().finally(() => this.#leaveGate()))
+      const wrote = this.#log.state === 'online' && (await this.#write().finally(() => this.#releasePermit()))
       const job = this.#jobs.shift()
       if (job !== undefined) await job()
       return wrote || job !== undefined || this.#backgroundJobs.length > 0
@@ -210,7 +210,7 @@ export class LogWriter implements SegmentWriter {
       if (!log.journaled.isMarked) await log.journaled.attach()
     }
     // Waiting for the flush gate before the write, and not after it, lets the flush cover what arrives meanwhile.
-    if (!usesWal && log.durability === 'fsync' && segment.size > segment.writtenSize) await this.#enterGate()
+    if (!usesWal && log.durability === 'fsync' && segment.size > segment.writtenSize) await this.#acquirePermit()
     // No batch is on the disk before its epoch. So a start can check the epochs of batches, which have no checksum.
     while (log.epochs.dirty) await log.writeEpochs()
     // An exclusive job relies on the records before it being written.
@@ -273,7 +273,7 @@ export class LogWriter implements SegmentWriter {
       return true
     })
     while (log.state === 'online' && log.recoveryPoint < log.writtenOffset) {
-      if (!this.#holdsGate) await this.#enterGate()
+      if (!this.#holdsPermit) await this.#acquirePermit()
       const { writtenOffset } = log
       const flushing = this.sync(segment)
       this.#pipeline = pipeline
@@ -333,7 +333,7 @@ export class LogWriter implements SegmentWriter {
   async sync(segment: Segment): Promise<void> {
     const { journaled, world } = this.#log
     const { clock } = world
-    if (!this.#holdsGate) await this.#enterGate()
+    if (!this.#holdsPermit) await this.#acquirePermit()
     const begin = clock.monotonic()
     const { fileSize } = segment
     try {
@@ -344,19 +344,19 @@ export class LogWriter implements SegmentWriter {
       this.failDirectory(error as Error)
       throw error
     } finally {
-      this.#leaveGate()
+      this.#releasePermit()
       this.#flushTimes.record(clock.monotonic() - begin)
     }
   }
 
-  async #enterGate(): Promise<void> {
-    await this.#gate.enter()
-    this.#holdsGate = true
+  async #acquirePermit(): Promise<void> {
+    await this.#flushPermits.acquire()
+    this.#holdsPermit = true
   }
 
-  #leaveGate(): void {
-    if (this.#holdsGate) this.#gate.leave()
-    this.#holdsGate = false
+  #releasePermit(): void {
+    if (this.#holdsPermit) this.#flushPermits.release()
+    this.#holdsPermit = false
   }
 
   #flushLater(): void {

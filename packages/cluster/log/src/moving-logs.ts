@@ -2,7 +2,7 @@
  * Moves partitions to other log directories of this broker, one after the other (AlterReplicaLogDirs). A move that the
  * end of the process has interrupted begins again at the next start.
  */
-import { DiskError, sleep } from '@ottla/base'
+import { DiskError, drained, Mutex, sleep } from '@ottla/base'
 import { DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, suffixedDirName } from './format.ts'
 import type { GoneLogs } from './gone-logs.ts'
 import type { HeldLog, HeldLogs, PartitionName } from './held-logs.ts'
@@ -43,7 +43,7 @@ interface Moving {
 export class MovingLogs {
   readonly #options: MovingLogsOptions
   readonly #moving = new Map<string, Moving>()
-  #last: Promise<void> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #running: Moving | null = null
   #isStopped = false
 
@@ -85,7 +85,7 @@ export class MovingLogs {
     })
     const moving = { held, dir, move }
     this.#moving.set(name, moving)
-    this.#last = this.#last.then(async () => {
+    void this.#mutex.runExclusive(async () => {
       this.#running = moving
       // An earlier move may have brought the log here, because it was cancelled too late.
       if (this.#options.logs.get(name)?.dir !== dir) await this.#run(moving, futureDir)
@@ -107,7 +107,7 @@ export class MovingLogs {
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const { move } of this.#moving.values()) move.cancel()
-    await this.#last
+    await drained(this.#mutex)
   }
 
   async #run({ held, dir, move }: Moving, futureDir: string): Promise<void> {

@@ -2,8 +2,7 @@
  * Creates logs for new partitions. A topic may have thousands. Only a few are created at the same time, so that other
  * logs can still write, and one flush of the directory is used for all of them.
  */
-import type { Disk } from '@ottla/base'
-import { FlushGate } from './flush-gate.ts'
+import { type Disk, Semaphore } from '@ottla/base'
 import type { LogDir } from './log-dir.ts'
 
 /**
@@ -21,7 +20,7 @@ interface Burst {
 
 export class NewLogs {
   readonly #disk: Disk
-  readonly #gate = new FlushGate(CONCURRENT)
+  readonly #permits = new Semaphore(CONCURRENT)
   readonly #bursts = new Map<LogDir, Burst>()
 
   constructor(disk: Disk) {
@@ -37,12 +36,7 @@ export class NewLogs {
     burst.unfinished++
     let made: T
     try {
-      await this.#gate.enter()
-      try {
-        made = await make()
-      } finally {
-        this.#gate.leave()
-      }
+      made = await this.#permits.runExclusive(() => make())
     } finally {
       burst.unfinished--
       if (burst.unfinished === 0) {

@@ -1,7 +1,8 @@
 /** Writes, flushes, reads, new segments, retention, truncation, and failing disks. */
+
+import { Semaphore } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
-import { FlushGate } from './flush-gate.ts'
 import type { PartitionLog } from './partition-log.ts'
 import { TailBudget } from './tail-budget.ts'
 import {
@@ -31,7 +32,7 @@ async function restart(world: TestWorld, overrides: Partial<OpenLogOptions> = {}
 }
 
 /** The tail keeps nothing in memory, so all written records are read from files. */
-const FORGETFUL = { flushGate: new FlushGate(2), tailBudget: new TailBudget(0) }
+const FORGETFUL = { flushPermits: new Semaphore(2), tailBudget: new TailBudget(0) }
 
 function countSyncs(world: TestWorld): { count: number } {
   const counter = { count: 0 }
@@ -105,8 +106,8 @@ describe('durability', () => {
   it('no more flushes at once than the gate allows', async () => {
     const world = makeWorld()
     world.sim.latency = (operation) => (operation === 'sync' ? 10 : 0)
-    const gate = new FlushGate(2)
-    const shared = { flushGate: gate, tailBudget: new TailBudget(1 << 20) }
+    const gate = new Semaphore(2)
+    const shared = { flushPermits: gate, tailBudget: new TailBudget(1 << 20) }
     const logs: PartitionLog[] = []
     for (let i = 0; i < 6; i++) logs.push(await openLog(world, { dir: `/logs/t-${i}`, partition: i, shared }))
     // The first record also waits for the checkpoint of its epoch.
@@ -114,12 +115,12 @@ describe('durability', () => {
     await world.clock.runFor(100)
     for (const log of logs) put(log, 'a')
     await world.clock.runFor(9)
-    expect(gate.running).toBe(2)
+    expect(2 - gate.getValue()).toBe(2)
     await world.clock.runFor(11)
     expect(logs.filter((log) => log.flushedOffset === 2)).toHaveLength(4)
     await world.clock.runFor(10)
     expect(logs.every((log) => log.flushedOffset === 2)).toBe(true)
-    expect(gate.running).toBe(0)
+    expect(2 - gate.getValue()).toBe(0)
   })
 })
 
@@ -258,7 +259,7 @@ describe('reading', () => {
   it('large batches are not copied; their buffer is retained while a reader or the tail needs it', async () => {
     const world = makeWorld()
     const budget = new TailBudget(0)
-    const log = await openLog(world, { shared: { flushGate: new FlushGate(2), tailBudget: budget } })
+    const log = await openLog(world, { shared: { flushPermits: new Semaphore(2), tailBudget: budget } })
     let holders = 0
     const retainer = { retain: () => void holders++, release: () => void holders--, retainedBytes: 65_536 }
     log.append(batch(['x'.repeat(40_000)]), { ...CLIENT, retainer })

@@ -1,8 +1,16 @@
 /** Settings, options and results of a log. */
-import type { BufferPool, Clock, Disk, Logger, Metrics, Random, Uuid } from '@ottla/base'
+import {
+  type BufferPool,
+  type Clock,
+  type Disk,
+  type Logger,
+  type Metrics,
+  type Random,
+  type Semaphore,
+  type Uuid,
+} from '@ottla/base'
 import type { RecordSummary } from '@ottla/protocol'
 import type { DiskRoom } from './disk-room.ts'
-import type { FlushGate } from './flush-gate.ts'
 import type { TailBudget } from './tail-budget.ts'
 import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
@@ -104,7 +112,8 @@ export interface LogWorld {
 /** Limits that all logs of a broker share. A log without a broker, such as the metadata log, has its own. */
 export interface SharedLimits {
   /** The number of flushes that run at the same time. */
-  readonly flushGate: FlushGate
+  /** A flush blocks a thread of the pool. Without a limit, busy partitions would leave no thread for reads. */
+  readonly flushPermits: Semaphore
   /** The memory in bytes for the newest records of all logs. */
   readonly tailBudget: TailBudget
   /** Buffers for reads from files. Default: the log has its own. */
@@ -292,3 +301,9 @@ export interface CheckpointEntry {
   readonly partition: number
   readonly offset: number
 }
+
+/** The `ottla` command has 16 threads for files. Half of them stay free for reads and group commits. */
+export const DEFAULT_CONCURRENT_FLUSHES = 8
+
+/** The duration of every flush of records, whether of a segment or of the write-ahead log. */
+export const FLUSH_TIME_METRIC = { group: 'kafka.log', type: 'LogFlushStats', name: 'LogFlushRateAndTimeMs' } as const

@@ -1,7 +1,7 @@
 /**
  * Decides when to write a snapshot of the metadata, and when to delete old snapshots and the log before them. KIP-630.
  */
-import { assert, type Logger } from '@ottla/base'
+import { assert, drained, type Logger, Mutex } from '@ottla/base'
 import type { LogWorld, PartitionLog } from '@ottla/log'
 import type { MetadataRecord } from '@ottla/protocol'
 import type { LogSnapshot } from '@ottla/state-machine'
@@ -22,8 +22,7 @@ export class LogSnapshots {
   #lastMs: number
   /** The snapshot that `maybeWrite` is writing. */
   #writing: Promise<boolean> | null = null
-  /** Resolves when no snapshot is being written. */
-  #queue: Promise<unknown> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   constructor(
     world: LogWorld,
@@ -99,9 +98,7 @@ export class LogSnapshots {
   write(state: LogSnapshot<MetadataRecord>): Promise<boolean> {
     // Write one snapshot at a time. Two snapshots with the same offset would use the same `.part` file. The first
     // rename would then publish unflushed bytes of the second snapshot.
-    const written = this.#queue.then(() => this.#write(state))
-    this.#queue = written.catch(() => {})
-    return written
+    return this.#writeMutex.runExclusive(() => this.#write(state))
   }
 
   /**
@@ -127,7 +124,7 @@ export class LogSnapshots {
   /** Resolves when no snapshot is being written. After this, no snapshot is written any more. */
   async close(): Promise<void> {
     this.#closed = true
-    await this.#queue
+    await drained(this.#writeMutex)
   }
 
   async #write(state: LogSnapshot<MetadataRecord>): Promise<boolean> {

@@ -2,6 +2,8 @@
  * Registers and deletes schemas, and changes settings. One change runs at a time, with all earlier records of the
  * topic.
  */
+
+import { Mutex } from '@ottla/base'
 import { evasionOf, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { incompatibilities } from './compatibility.ts'
@@ -38,7 +40,7 @@ export class Registry {
   readonly #state: State
   readonly #schemas: Schemas
   readonly #log: Log
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   constructor(state: State, log: Log) {
     this.#state = state
@@ -208,14 +210,10 @@ export class Registry {
   }
 
   async #exclusive<T>(change: () => Promise<T>): Promise<T> {
-    const before = this.#last
-    const done = (async (): Promise<T> => {
-      await before.catch(() => {})
+    return await this.#mutex.runExclusive(async () => {
       await this.#log.catchUp()
       return await change()
-    })()
-    this.#last = done.catch(() => {})
-    return await done
+    })
   }
 
   /** Without a version, brokers may refuse its records, or obey the rule of an older one. */

@@ -1,4 +1,4 @@
-import type { ObjectStore } from '@ottla/base'
+import { forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { committedOffsets, fetchBatches, reportBackup } from '@ottla/client/internal'
@@ -7,7 +7,7 @@ import { BackupError, OFFSETS_TOPIC, padded, type Run, type SavedGroup } from '.
 import { type RunSummary, summaryOf } from '../inspect.ts'
 import { backUpKeys } from '../keys/operations.ts'
 import { isKeyTopic, readClusterKeys } from '../keys/topics.ts'
-import { eachOf, type Observer } from '../work.ts'
+import { CONCURRENCY, type Observer } from '../work.ts'
 import { RecordsBackup } from './records.ts'
 
 export interface CreateOptions extends Observer {
@@ -103,7 +103,7 @@ async function removeUnused(archive: Archive, { number, topics }: Run): Promise<
     topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks.map(({ key }) => key))),
   )
   const unused = (await archive.keys(`records/${padded(number)}-`)).filter((key) => !used.has(key))
-  await eachOf(unused, (key) => archive.delete(key))
+  await forEachConcurrently(unused, CONCURRENCY, (key) => archive.delete(key))
 }
 
 async function aclsOf(kafka: Kafka): Promise<Run['acls']> {
@@ -130,7 +130,7 @@ async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
 
 async function groupsOf(kafka: Kafka, hasOffsetsLog: boolean, warn: (text: string) => void): Promise<SavedGroup[]> {
   const groups: SavedGroup[] = []
-  await eachOf(await kafka.admin().groups.list(), async ({ groupId, type }) => {
+  await forEachConcurrently(await kafka.admin().groups.list(), CONCURRENCY, async ({ groupId, type }) => {
     const isShared = type.toLowerCase() === 'share'
     if (hasOffsetsLog && !isShared) return
     const offsets = await (isShared

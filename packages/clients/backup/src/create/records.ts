@@ -2,10 +2,10 @@
  * Copies the records of a run. The cluster deletes and compacts meanwhile, so the time between the cut and its copy
  * must be short: first the bulk is copied, then the cut is taken, and then the rest is copied.
  */
-import { sleep } from '@ottla/base'
+import { forEachConcurrently, sleep } from '@ottla/base'
 import { BackupError, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
 import { isCompacted, offsetsOf, type SourceTopic, sourceTopics } from '../source.ts'
-import { eachOf, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { CONCURRENCY, nameOf, type Observer, stepOf, sum } from '../work.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
 
 /** A partition with fewer new offsets waits for the cut, so that it needs one object and not two. */
@@ -89,7 +89,7 @@ export class RecordsBackup {
     const [starts, ends] = [await offsetsOf(kafka, partitions, 'start'), await offsetsOf(kafka, partitions, 'end')]
     const known = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
     const ageMs = kafka.engine.world.clock.now() - (this.#previous?.atMs ?? 0)
-    await eachOf(added, async ({ topic, at }) => {
+    await forEachConcurrently(added, CONCURRENCY, async ({ topic, at }) => {
       const copy = new PartitionBackup(this.#attempt, at, starts.get(nameOf(at))!, isCompacted(topic))
       const before = known.get(topic.id + topic.name)?.partitions[at.partition]
       const mayLackTombstones = isCompacted(topic) && !(ageMs < Number(topic.configs['delete.retention.ms']))
@@ -117,7 +117,7 @@ export class RecordsBackup {
       .sort((a, b) => isPurged(b) - isPurged(a))
     if (due.length === 0) return
     const advance = stepOf(this.#observer, step, sum(due.map(lagOf)))
-    await eachOf(due, (copy) => copy.copyTo(ends.get(nameOf(copy.at))!, advance))
+    await forEachConcurrently(due, CONCURRENCY, (copy) => copy.copyTo(ends.get(nameOf(copy.at))!, advance))
   }
 
   /** Fetch names a topic by its name. */

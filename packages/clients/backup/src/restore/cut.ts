@@ -6,11 +6,13 @@
  * The cuts grow until they have all records of the decided transactions. They only take in what was written before a
  * decision, so this ends. All other open transactions are aborted.
  */
+
+import { forEachConcurrently } from '@ottla/base'
 import { batchBaseOffset, batchMaxTimestamp, batchNextOffset } from '@ottla/protocol'
 import type { Archive } from '../archive.ts'
 import { type Marker, OFFSETS_TOPIC, type OpenTransaction, type SavedGroup } from '../format.ts'
 import { isTransactionData, markerOf, OpenTransactions, producerOf, transactionOf } from '../transactions.ts'
-import { eachOf, nameOf } from '../work.ts'
+import { CONCURRENCY, nameOf } from '../work.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import type { SavedLog } from './logs.ts'
 
@@ -59,7 +61,7 @@ export class Cuts {
 
   /** Fills `all`. Resolves to the offsets of the groups at the cuts. */
   async find(logs: readonly SavedLog[], advance: (logs: number) => void): Promise<SavedGroup[]> {
-    await eachOf(logs, async (log) => {
+    await forEachConcurrently(logs, CONCURRENCY, async (log) => {
       this.all.set(nameOf(log), await this.#firstCut(log))
       advance(1)
     })

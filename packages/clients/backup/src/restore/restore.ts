@@ -1,5 +1,5 @@
 /** The steps of a restore. Each of them can be repeated, so a restore that has crashed is simply run again. */
-import type { ObjectStore } from '@ottla/base'
+import { forEachConcurrently, type ObjectStore } from '@ottla/base'
 import type { Acl, Kafka } from '@ottla/client'
 import { auditTopicOf, commitOffsets, setShareOffsets } from '@ottla/client/internal'
 import type { MirrorMark } from '@ottla/protocol'
@@ -7,7 +7,7 @@ import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
 import { readKeyring } from '../keys/storage.ts'
 import { offsetsOf } from '../source.ts'
-import { eachOf, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { CONCURRENCY, nameOf, type Observer, stepOf, sum } from '../work.ts'
 import { restoreKeys, withoutErased } from './keys.ts'
 import { restoreMarks, writeMarks } from './marks.ts'
 import { chunksBelow, PartitionRestore } from './partition-restore.ts'
@@ -172,12 +172,12 @@ async function restoreRecords(
   const restoreOf = (at: { topic: string; partition: number }) =>
     new PartitionRestore(kafka, at, id, ends.get(nameOf(at))!)
   const advance = stepOf(observer, 'bytes', sum(plan.cuts.flatMap(chunksBelow).map(({ size }) => size)))
-  await eachOf(plan.cuts, (cut) => restoreOf(cut.log).restore(archive, cut, atMs, advance))
+  await forEachConcurrently(plan.cuts, CONCURRENCY, (cut) => restoreOf(cut.log).restore(archive, cut, atMs, advance))
 }
 
 async function restoreGroups(kafka: Kafka, { groups, cuts }: Plan): Promise<void> {
   const ends = new Map(cuts.map(({ log, offset }) => [nameOf(log), Math.max(log.start, offset)]))
-  await eachOf(groups, async ({ groupId, isShared, offsets }) => {
+  await forEachConcurrently(groups, CONCURRENCY, async ({ groupId, isShared, offsets }) => {
     const kept = offsets
       .filter((one) => ends.has(nameOf(one)))
       .map((one) => ({ ...one, offset: Math.min(one.offset, ends.get(nameOf(one))!) }))

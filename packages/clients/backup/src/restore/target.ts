@@ -1,11 +1,13 @@
 /** Checks the target of a restore, and creates its topics. */
+
+import { forEachConcurrently } from '@ottla/base'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { BACKUPS_TOPIC } from '@ottla/client/internal'
 import { topicConfigs } from '@ottla/metadata'
 import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 import { BackupError, type TopicSettings } from '../format.ts'
 import { offsetsOf } from '../source.ts'
-import { eachOf, nameOf } from '../work.ts'
+import { CONCURRENCY, nameOf } from '../work.ts'
 
 const TIERED = /^(remote\.|local\.retention\.)/
 const OWN: ReadonlySet<string> = new Set([BACKUPS_TOPIC, MIRROR_STATUS_TOPIC, '__remote_log_metadata'])
@@ -103,7 +105,7 @@ export async function createTopics(kafka: Kafka, wanted: readonly NewTopic[], va
       throw new BackupError(`topic ${name} cannot be created: ${error.message}`, { cause: error })
   }
   const existing = wanted.filter(({ name }) => counts.has(name))
-  await eachOf(existing, async ({ name, configs: set = {} }) => {
+  await forEachConcurrently(existing, CONCURRENCY, async ({ name, configs: set = {} }) => {
     const [described] = await configs.describe({ type: 'topic', name })
     const reset = described!.entries
       .filter((entry) => entry.source === 'topic' && !(entry.name in set))

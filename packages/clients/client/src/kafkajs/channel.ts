@@ -1,4 +1,4 @@
-import { formatAddress } from '@ottla/base'
+import { formatAddress, Mutex } from '@ottla/base'
 import { Channel, type ChannelOptions } from '@ottla/net'
 import { ApiKey, type FetchResponse, type ProduceRequest, type RequestType } from '@ottla/protocol'
 import { hasOwnCodecs, withOwnCompression, withOwnDecompression } from './compression.ts'
@@ -17,8 +17,8 @@ export class KafkaJsChannel extends Channel {
   readonly #hooks: ChannelHooks
   readonly #waiting: (() => void)[] = []
   #inFlight = 0
-  /** Resolves when the last Produce request is compressed. Requests must keep their order. */
-  #compressed: Promise<unknown> = Promise.resolve()
+  /** Produce requests are compressed one at a time, so that they keep their order. */
+  readonly #compressionMutex = new Mutex()
 
   constructor(options: ChannelOptions, hooks: ChannelHooks) {
     super(options)
@@ -46,10 +46,8 @@ export class KafkaJsChannel extends Channel {
 
   #prepared<Q, T>({ key }: { readonly key: number }, body: Body<Q>, send: (body: Body<Q>) => Promise<T>): Promise<T> {
     if (key !== ApiKey.Produce || !hasOwnCodecs()) return send(body)
-    const ready = this.#compressed.then(() => withOwnCompression(body as ProduceRequest))
-    const sent = ready.then((request) => send(request as Q))
-    this.#compressed = ready.catch(() => {})
-    return sent
+    const ready = this.#compressionMutex.runExclusive(() => withOwnCompression(body as ProduceRequest))
+    return ready.then((request) => send(request as Q))
   }
 
   #inTurn<T>(send: () => Promise<T>): Promise<T> {

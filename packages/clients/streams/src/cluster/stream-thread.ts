@@ -1,4 +1,4 @@
-import type { Clock, RegistryConnection } from '@ottla/base'
+import { type Clock, Mutex, type RegistryConnection } from '@ottla/base'
 import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
 import { Spans } from '@ottla/client/internal'
 import type { StateDir } from '@ottla/streams-state'
@@ -83,7 +83,7 @@ export class StreamThread {
   readonly #cache: CacheBudget
   #nextIdleFlush = 0
   #transaction: Transaction | null = null
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #nextCommit: number
   /** The time on the wall clock when a processor wants to be called. */
   #nextTimer = Number.POSITIVE_INFINITY
@@ -145,8 +145,8 @@ export class StreamThread {
         }),
       ],
       onPartitionsAssigned: (partitions) => this.#open(partitions),
-      onPartitionsRevoked: (partitions) => this.#alone(() => this.#giveUp(partitions)),
-      onPartitionsLost: (partitions) => this.#alone(() => this.#lose(partitions)),
+      onPartitionsRevoked: (partitions) => this.#mutex.runExclusive(() => this.#giveUp(partitions)),
+      onPartitionsLost: (partitions) => this.#mutex.runExclusive(() => this.#lose(partitions)),
     })
     this.#reports = new Reports({
       ...options,
@@ -171,7 +171,7 @@ export class StreamThread {
     reading.catch((error: unknown) => this.#fail(error))
     try {
       while (!this.#isClosed) {
-        if ((await this.#alone(() => this.#round())) === 0) await this.#rest()
+        if ((await this.#mutex.runExclusive(() => this.#round())) === 0) await this.#rest()
         else await new Promise<void>((resolve) => this.#clock.defer(resolve))
       }
     } catch (error) {
@@ -199,12 +199,6 @@ export class StreamThread {
 
   get #isolationLevel(): 'read_committed' | 'read_uncommitted' {
     return this.#options.transactionalId === null ? 'read_uncommitted' : 'read_committed'
-  }
-
-  #alone<T>(work: () => T | Promise<T>): Promise<T> {
-    const result = this.#last.then(work)
-    this.#last = result.catch(() => {})
-    return result
   }
 
   #fail(error: unknown): void {
@@ -334,7 +328,7 @@ export class StreamThread {
     this.#consumer.pause(partitions.filter(({ topic }) => waiting.includes(topic)))
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
     // would wait for its timeout.
-    await this.#alone(() => this.#begin())
+    await this.#mutex.runExclusive(() => this.#begin())
     const opened = this.#parts.flatMap((part) => {
       const own = partitions.filter(({ topic }) => part.topics.includes(topic))
       return [...new Set(own.map(({ partition }) => partition))].map((number) =>

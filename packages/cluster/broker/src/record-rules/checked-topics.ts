@@ -2,7 +2,7 @@
  * The names of the topics that have a check, in a file. A broker that cannot read the rules after its start knows from
  * it which topics must wait.
  */
-import { type Disk, type Logger, readWhole, replaceWhole } from '@ottla/base'
+import { type Disk, drained, type Logger, Mutex, readWhole, replaceWhole } from '@ottla/base'
 
 const FILE = 'checked-topics.json'
 
@@ -12,7 +12,7 @@ export class CheckedTopics {
   readonly #logger: Logger
   #names: ReadonlySet<string> | null = null
   #stored: string | null = null
-  #writing: Promise<void> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   private constructor(disk: Disk, path: string, logger: Logger) {
     this.#disk = disk
@@ -48,8 +48,8 @@ export class CheckedTopics {
     const text = JSON.stringify(names.toSorted())
     if (text === this.#stored) return
     this.#stored = text
-    this.#writing = this.#writing
-      .then(() => (text === this.#stored ? replaceWhole(this.#disk, this.#path, Buffer.from(text)) : undefined))
+    void this.#mutex
+      .runExclusive(() => (text === this.#stored ? replaceWhole(this.#disk, this.#path, Buffer.from(text)) : undefined))
       .catch((error: unknown) => {
         // The next `set` tries again.
         this.#stored = ''
@@ -58,6 +58,6 @@ export class CheckedTopics {
   }
 
   whenIdle(): Promise<void> {
-    return this.#writing
+    return drained(this.#mutex)
   }
 }

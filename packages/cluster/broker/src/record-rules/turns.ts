@@ -1,19 +1,15 @@
+import { KeyedMutex } from '@ottla/base'
+
 /**
  * Runs one task at a time, and is fair at each level of a path such as user, topic. A task first waits for the others
  * with its whole path, then for those with the same beginning. So a user with a thousand connections takes one turn.
  */
 export class Turns {
-  readonly #last = new Map<string, Promise<unknown>>()
+  readonly #mutex = new KeyedMutex()
 
   /** Tasks whose paths have different first parts do not wait for each other. */
   async run<T>(path: readonly string[], task: () => Promise<T>): Promise<T> {
     if (path.length === 0) return await task()
-    const name = JSON.stringify(path)
-    const done = (this.#last.get(name) ?? Promise.resolve()).then(() => this.run(path.slice(0, -1), task))
-    const settled = done.catch(() => {})
-    this.#last.set(name, settled)
-    await settled
-    if (this.#last.get(name) === settled) this.#last.delete(name)
-    return await done
+    return await this.#mutex.runExclusive(JSON.stringify(path), () => this.run(path.slice(0, -1), task))
   }
 }

@@ -1,4 +1,4 @@
-import { backoffMs, type Clock, sleep } from '@ottla/base'
+import { backoffMs, type Clock, KeyedMutex, LruCache, sleep } from '@ottla/base'
 
 /** The result of an attempt whose password was not compared, because too many others wait. */
 export const THROTTLED: unique symbol = Symbol('throttled')
@@ -32,13 +32,13 @@ export class LoginThrottle {
   readonly #clock: Clock
   readonly #firstDelayMs: number
   /** By user and address, by address, and by user. The last two count a pair only once. */
-  readonly #failures = new Map<string, { readonly count: number; readonly atMs: number }>()
+  readonly #failures = new LruCache<string, { readonly count: number; readonly atMs: number }>({ maxSize: MAX_ENTRIES })
   /** The pairs of user and address that have logged in. */
-  readonly #proven = new Map<string, true>()
+  readonly #proven = new LruCache<string, true>({ maxSize: MAX_ENTRIES })
   /** By pair and by lane, the attempts that are under way. */
-  readonly #queues = new Map<string, { length: number; last: Promise<unknown> }>()
+  readonly #queues = new KeyedMutex()
   /** By address, the time from which it may try another new user. */
-  readonly #nextUserAtMs = new Map<string, number>()
+  readonly #nextUserAtMs = new LruCache<string, number>({ maxSize: MAX_ENTRIES })
   #lane = 0
 
   /** `firstDelayMs` is `connection.failed.authentication.delay.ms`. */
@@ -57,7 +57,7 @@ export class LoginThrottle {
     const user = name.slice(0, MAX_NAME_LENGTH)
     const pair = `pair ${address} ${user}`
     const wider = [`address ${address}`, `user ${user}`] as const
-    const waiting = this.#queues.get(pair)?.length ?? 0
+    const waiting = this.#queues.queueLength(pair)
     if (waiting >= MAX_WAITING && this.#count(pair) > 0) return THROTTLED
     const nowMs = this.#clock.monotonic()
     const isNew = !this.#proven.has(pair)
@@ -69,10 +69,10 @@ export class LoginThrottle {
       if (isWrong(compared)) {
         if (this.#count(pair) === 0) for (const key of wider) this.#fail(key)
         delayMs = this.#fail(pair)
-      } else remember(this.#proven, pair, true)
+      } else this.#proven.set(pair, true)
       return compared
     }
-    const result = await this.#inTurn(pair, async () => {
+    const result = await this.#queues.runExclusive(pair, async () => {
       let atMs = Math.max(this.#freeAtMs(pair), earliestMs)
       if (atMs > nowMs + MAX_WAIT_MS) return THROTTLED
       if (isNew && waiting === 0) {
@@ -82,7 +82,7 @@ export class LoginThrottle {
         }
         const turnMs = Math.max(this.#clock.monotonic(), this.#nextUserAtMs.get(address) ?? 0)
         if (turnMs > nowMs + MAX_WAIT_MS) return THROTTLED
-        if (this.#count(wider[0]) > 0) remember(this.#nextUserAtMs, address, turnMs + NEW_USER_GAP_MS)
+        if (this.#count(wider[0]) > 0) this.#nextUserAtMs.set(address, turnMs + NEW_USER_GAP_MS)
         atMs = Math.max(atMs, turnMs)
       }
       if (atMs > this.#clock.monotonic()) await sleep(this.#clock, atMs - this.#clock.monotonic())
@@ -105,21 +105,9 @@ export class LoginThrottle {
     const hasFailed = (): boolean => this.#count(`address ${address}`) > 0
     if (hasFailed()) return null
     this.#lane = (this.#lane + 1) % LANES
-    return await this.#inTurn(`lane ${address} ${this.#lane}`, async () =>
+    return await this.#queues.runExclusive(`lane ${address} ${this.#lane}`, async () =>
       hasFailed() ? null : { result: await compare() },
     )
-  }
-
-  #inTurn<T>(key: string, run: () => Promise<T>): Promise<T> {
-    const queue = this.#queues.get(key) ?? { length: 0, last: Promise.resolve() }
-    this.#queues.set(key, queue)
-    queue.length++
-    const done = queue.last.then(run).finally(() => {
-      if (--queue.length === 0) this.#queues.delete(key)
-    })
-    // The caller gets the error. The next attempt must run nevertheless.
-    queue.last = done.catch(() => {})
-    return done
   }
 
   #count(key: string): number {
@@ -135,18 +123,11 @@ export class LoginThrottle {
   /** Counts a failure, and returns its delay in ms. */
   #fail(key: string): number {
     const count = this.#count(key) + 1
-    remember(this.#failures, key, { count, atMs: this.#clock.monotonic() })
+    this.#failures.set(key, { count, atMs: this.#clock.monotonic() })
     return this.#delayMs(count)
   }
 
   #delayMs(count: number): number {
     return backoffMs(Math.min(count - 1, MAX_DOUBLINGS), this.#firstDelayMs, Infinity)
   }
-}
-
-/** Keeps the newest entries. */
-function remember<T>(map: Map<string, T>, key: string, value: T): void {
-  map.delete(key)
-  map.set(key, value)
-  if (map.size > MAX_ENTRIES) map.delete(map.keys().next().value!)
 }

@@ -8,10 +8,10 @@
  */
 import { type Histogram, Pump, parentOf, type Timer } from '@ottla/base'
 import type { DiskRoom } from '../disk-room.ts'
-import { FLUSH_TIME_METRIC } from '../flush-gate.ts'
 import { isNoSpace } from '../no-space.ts'
 import type { TailBudget } from '../tail-budget.ts'
 import type { LogWorld } from '../types.ts'
+import { FLUSH_TIME_METRIC } from '../types.ts'
 import { Checkpointer } from './checkpointer.ts'
 import { ENTRY_OVERHEAD_BYTES, WAL_DIR } from './format.ts'
 import type { JournaledSegment, PendingEntry } from './journaled-segment.ts'

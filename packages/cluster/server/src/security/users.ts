@@ -2,7 +2,7 @@
  * The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients.
  */
 
-import { type Address, type SaslOptions } from '@ottla/base'
+import { type Address, Mutex, type SaslOptions } from '@ottla/base'
 import {
   type AuditLog,
   type Authorizer,
@@ -32,9 +32,9 @@ export class NodeUsers {
   readonly #world: NodeWorld
   readonly #deletions = new WeakMap<KnownUser, SaslResponse['isDeleted']>()
   /**
-   * The last check of a password. A check uses a thread that Node also needs for files, so there is only one at a time.
+   * Passwords are verified one at a time, because hashing occupies a thread that Node also needs for file I/O.
    */
-  #lastCheck: Promise<unknown> = Promise.resolve()
+  readonly #passwordMutex = new Mutex()
 
   /** `servers` has the logins by the name of their listener. */
   constructor(
@@ -72,9 +72,7 @@ export class NodeUsers {
 
   /** Resolves to null if the password is wrong. The caller must slow down guessing, with a `LoginThrottle`. */
   async find(username: string, password: string, clientHost: string): Promise<KnownUser | null> {
-    const check = this.#lastCheck.then(() => this.#check(username, password))
-    this.#lastCheck = check.catch(() => {})
-    const found = await check
+    const found = await this.#passwordMutex.runExclusive(() => this.#check(username, password))
     if ('principal' in found) return found
     this.#audit?.loginFailed('HTTP', found.exists ? username : null, clientHost, 'the name or the password is wrong')
     return null

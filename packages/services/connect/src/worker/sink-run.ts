@@ -3,7 +3,7 @@
  * offsets.
  */
 
-import { backoffMs } from '@ottla/base'
+import { backoffMs, Mutex, sleep } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
@@ -15,7 +15,6 @@ import type { Transform } from '../transforms/transformation.ts'
 import { chainOf } from './chain.ts'
 import { type Converters, convertersOf, problemsOfSink, type SinkConfig, sinkConfig } from './connector-config.ts'
 import { DeadLetters, sendRuleDeadLetters } from './dead-letters.ts'
-import { pause } from './pause.ts'
 import { ReadRecord } from './read-record.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
@@ -57,7 +56,7 @@ class SinkRun {
   readonly #written = new Map<string, TopicOffset>()
   #committedAt: number
   /** The connector does one thing at a time. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   constructor(host: TaskHost, task: Task, clients: TaskClients, defaults: Props = {}) {
     const { kafka, worker, workerProps } = host
@@ -82,12 +81,12 @@ class SinkRun {
       onPartitionsRevoked: async (partitions) => {
         await this.#commitBeforeMove()
         for (const { topic, partition } of partitions) this.#written.delete(`${topic}-${partition}`)
-        await this.#alone(async () => this.#sink?.onPartitionsRevoked?.(partitions))
+        await this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
       // Another task gets the records from the last commit on.
       onPartitionsLost: (partitions) => {
         this.#written.clear()
-        return this.#alone(async () => this.#sink?.onPartitionsRevoked?.(partitions))
+        return this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
     })
   }
@@ -111,7 +110,7 @@ class SinkRun {
       this.#consumer.stop()
     })
     try {
-      await this.#consumer.run({ eachBatch: (batch) => this.#alone(() => this.#process(batch)) })
+      await this.#consumer.run({ eachBatch: (batch) => this.#mutex.runExclusive(() => this.#process(batch)) })
     } finally {
       ended.abort()
       await idle
@@ -183,7 +182,7 @@ class SinkRun {
         if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw error
         this.#task.reportRetry(error.message)
         batch.touch()
-        await pause(
+        await sleep(
           this.#host.kafka.engine.world.clock,
           backoffMs(retries, FIRST_PAUSE_MS, MAX_PAUSE_MS),
           this.#task.signal,
@@ -239,7 +238,7 @@ class SinkRun {
   async #commitWhileIdle(signal: AbortSignal): Promise<void> {
     const { clock } = this.#host.kafka.engine.world
     while (!signal.aborted) {
-      await pause(clock, this.#host.worker['offset.flush.interval.ms'], signal)
+      await sleep(clock, this.#host.worker['offset.flush.interval.ms'], signal)
       if (!signal.aborted) await this.#commit()
     }
   }
@@ -255,7 +254,7 @@ class SinkRun {
   }
 
   #commit(): Promise<void> {
-    return this.#alone(() => this.#commitNow())
+    return this.#mutex.runExclusive(() => this.#commitNow())
   }
 
   async #commitNow(): Promise<void> {
@@ -273,12 +272,6 @@ class SinkRun {
       const message = 'offsets are not committed; if this task ends now, some records are written again'
       this.#host.logger.log('warn', message, { connector: this.#task.connector, error: error.message })
     }
-  }
-
-  #alone<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work, work)
-    this.#last = result.catch(() => {})
-    return result
   }
 }
 

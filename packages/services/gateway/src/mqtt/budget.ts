@@ -1,33 +1,25 @@
-/** Bytes that are lent in the order of the wishes. A loan also counts in each budget above this one. */
-export class Budget {
-  readonly #size: number
-  readonly #above: Budget | null
-  readonly #waiting: { readonly bytes: number; readonly resolve: () => void }[] = []
-  #used = 0
+import { Semaphore } from '@ottla/base'
 
-  constructor(size: number, above: Budget | null = null) {
-    this.#size = size
-    this.#above = above
+/** A FIFO semaphore whose permits are bytes. Acquired bytes also count against its parent. */
+export class Budget {
+  readonly #capacity: number
+  readonly #semaphore: Semaphore
+  readonly #parent: Budget | null
+
+  constructor(capacity: number, parent: Budget | null = null) {
+    this.#capacity = capacity
+    this.#semaphore = new Semaphore(capacity)
+    this.#parent = parent
   }
 
-  /** Resolves when the bytes are free. A wish above the size waits until all are. Call `give` afterwards. */
+  /** `bytes` must be positive. A request above the capacity waits until the whole capacity is free. */
   async take(bytes: number): Promise<void> {
-    if (this.#waiting.length === 0 && this.#fits(bytes)) this.#used += bytes
-    else await new Promise<void>((resolve) => this.#waiting.push({ bytes, resolve }))
-    await this.#above?.take(bytes)
+    await this.#semaphore.acquire(Math.min(bytes, this.#capacity))
+    await this.#parent?.take(bytes)
   }
 
   give(bytes: number): void {
-    this.#above?.give(bytes)
-    this.#used -= bytes
-    while (this.#waiting.length > 0 && this.#fits(this.#waiting[0]!.bytes)) {
-      const next = this.#waiting.shift()!
-      this.#used += next.bytes
-      next.resolve()
-    }
-  }
-
-  #fits(bytes: number): boolean {
-    return this.#used === 0 || this.#used + bytes <= this.#size
+    this.#parent?.give(bytes)
+    this.#semaphore.release(Math.min(bytes, this.#capacity))
   }
 }

@@ -1,5 +1,5 @@
 /** A consumer instance of the REST Proxy. It lives in one gateway. */
-import { type Clock, settledWithin } from '@ottla/base'
+import { type Clock, Mutex, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
 import type { Caller } from '../callers.ts'
@@ -38,7 +38,7 @@ export class Instance {
   /** The places after the records that the caller has got, and that are not committed. */
   readonly #delivered = new Map<string, OffsetAndMetadata>()
   #wake: (() => void) | null = null
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   constructor(caller: Caller, groupId: string, settings: InstanceSettings) {
     this.caller = caller
@@ -49,9 +49,7 @@ export class Instance {
 
   /** Runs the calls of an instance one after the other. */
   inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => {})
-    return done
+    return this.#mutex.runExclusive(work)
   }
 
   get assignment(): TopicPartition[] {

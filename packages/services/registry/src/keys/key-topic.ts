@@ -1,3 +1,4 @@
+import { Mutex } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { TopicLog } from '@ottla/client/internal'
 
@@ -9,7 +10,7 @@ export class KeyTopic {
   readonly #kafka: Kafka
   readonly #options: Options
   #log: Promise<TopicLog> | null = null
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   constructor(kafka: Kafka, options: Options) {
     this.#kafka = kafka
@@ -33,12 +34,10 @@ export class KeyTopic {
 
   /** One change runs at a time, with all earlier records. `append` resolves when the state has the new ones. */
   change<T>(work: (append: (records: Records) => Promise<void>) => Promise<T>): Promise<T> {
-    const done = this.#last.then(async () => {
+    return this.#mutex.runExclusive(async () => {
       const log = await this.catchUp()
       return await work((records) => log.append(records))
     })
-    this.#last = done.catch(() => {})
-    return done
   }
 }
 

@@ -1,6 +1,6 @@
 /** Appends records to Iceberg tables, exactly once. The settings are those of Apache Iceberg's own sink. */
-import { setTimeout as delay } from 'node:timers/promises'
-import { backoffMs } from '@ottla/base'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { backoffMs, drained, Mutex } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { openObjectStore } from '@ottla/object-store'
 import type { ConfigDefOf, Props } from '../../config/read.ts'
@@ -49,7 +49,7 @@ export class IcebergTask implements SinkTask {
   /** After a failed commit, the task takes no records, and its status shows why. */
   #isOverdue = false
   /** The task does one thing at a time. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   /** A wrong address, login or table fails here. A catalog that is away does not. */
   static async open(context: Context, openStore: OpenStore): Promise<IcebergTask> {
@@ -78,7 +78,7 @@ export class IcebergTask implements SinkTask {
   }
 
   write(records: readonly SinkRecord[]): Promise<void> {
-    return this.#alone(async () => {
+    return this.#runExclusive(async () => {
       const bytes = [...this.#writers.values()].reduce((sum, writer) => sum + writer.bytes, 0)
       if (this.#isOverdue || bytes >= this.#context.config['ottla.buffer.bytes']) await this.#commit()
       const byWriter = new Map<TableWriter, SinkRecord[]>()
@@ -103,13 +103,13 @@ export class IcebergTask implements SinkTask {
   }
 
   flush(): Promise<readonly TopicOffset[]> {
-    return this.#alone(async () => [...this.#committed.values()])
+    return this.#runExclusive(async () => [...this.#committed.values()])
   }
 
   onPartitionsRevoked(partitions: readonly Omit<TopicOffset, 'offset'>[]): void {
     const sources = new Set(partitions.map(partitionKey))
     // A running commit needs its rows. Later calls wait for this one.
-    this.#last = this.#last.then(() => {
+    void this.#mutex.runExclusive(() => {
       for (const writer of this.#writers.values()) writer.drop(sources)
       for (const source of sources) {
         this.#received.delete(source)
@@ -121,13 +121,13 @@ export class IcebergTask implements SinkTask {
   /** The next task reads the waiting rows again. */
   async close(): Promise<void> {
     this.#closed.abort()
-    await this.#last
+    await drained(this.#mutex)
     for (const writer of this.#writers.values()) await writer.close()
   }
 
   /** Commits the waiting rows now. */
   commit(): Promise<void> {
-    return this.#alone(() => this.#commit())
+    return this.#runExclusive(() => this.#commit())
   }
 
   async #commit(): Promise<void> {
@@ -143,7 +143,7 @@ export class IcebergTask implements SinkTask {
     const intervalMs = config['iceberg.control.commit.interval-ms']
     for (let failures = 0; this.#failure === null; ) {
       const waitMs = failures === 0 ? intervalMs : Math.min(intervalMs, backoffMs(failures, 500, 30_000))
-      await delay(waitMs, undefined, { signal }).catch(() => {})
+      await sleep(waitMs, undefined, { signal }).catch(() => {})
       if (signal.aborted) return
       try {
         await this.commit()
@@ -183,10 +183,8 @@ export class IcebergTask implements SinkTask {
     return writer
   }
 
-  #alone<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(() => (this.#failure === null ? work() : Promise.reject(this.#failure)))
-    this.#last = result.catch(() => {})
-    return result
+  #runExclusive<T>(work: () => Promise<T>): Promise<T> {
+    return this.#mutex.runExclusive(() => (this.#failure === null ? work() : Promise.reject(this.#failure)))
   }
 }
 
