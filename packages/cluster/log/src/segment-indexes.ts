@@ -3,7 +3,7 @@
  * position. If they do not match, the index file is damaged. Then both indexes are rebuilt from the batches and kept in
  * memory.
  */
-import { type Disk, readWhole } from '@ottla/base'
+import { type Disk, LruCache, readWhole } from '@ottla/base'
 import {
   batchBaseOffset,
   batchMagic,
@@ -31,7 +31,7 @@ export class SegmentIndexes {
   readonly #disk: Disk
   readonly #dir: () => string
   readonly #intervalBytes: () => number
-  readonly #loaded = new Map<Segment, Indexes>()
+  readonly #loaded = new LruCache<Segment, Indexes>({ maxSize: MAX_LOADED_INDEXES })
 
   constructor(disk: Disk, dir: () => string, intervalBytes: () => number) {
     this.#disk = disk
@@ -51,7 +51,6 @@ export class SegmentIndexes {
     if (!offsets || !times) return await this.repair(segment, file)
     const indexes = { offsets, times }
     this.#loaded.set(segment, indexes)
-    if (this.#loaded.size > MAX_LOADED_INDEXES) this.#loaded.delete(this.#loaded.keys().next().value!)
     return indexes
   }
 

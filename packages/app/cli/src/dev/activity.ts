@@ -1,4 +1,6 @@
 /** The lines that `ottla dev` prints while it runs: about new clients, topics and consumer groups. */
+
+import { LruCache } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
 import { notServedLines } from '../node/not-served.ts'
@@ -10,7 +12,7 @@ const MAX_CLIENTS = 1000
 
 /** `write` gets whole lines; `now` is the wall clock in ms. */
 export function activityLines(write: (line: string) => void, now: () => number): BrokerEvents {
-  const seen = new Map<string, number>()
+  const seen = new LruCache<string, number>({ maxSize: MAX_CLIENTS })
   const print = (text: string): void => write(`  ${timeOfDay(now())} ${escapeControls(text)}\n`)
   return {
     clientConnected: ({ id, software, version, host }) => {
@@ -19,7 +21,6 @@ export function activityLines(write: (line: string) => void, now: () => number):
       const name = `client ${quoted(id)}${software === 'unknown' ? '' : ` (${software} ${version})`} connected`
       const key = `${host} ${name}`
       const last = seen.get(key)
-      if (seen.size >= MAX_CLIENTS) seen.clear()
       seen.set(key, now())
       if (last === undefined || now() - last >= QUIET_MS) print(name)
     },

@@ -1,4 +1,6 @@
 /** Prints one line when a client uses a feature that Ottla does not have yet. Repeated requests print nothing more. */
+
+import { LruCache } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
 
@@ -7,13 +9,12 @@ const MAX_REMEMBERED = 1000
 
 /** `write` gets each text once, without a line end. */
 export function notServedLines(write: (text: string) => void): NonNullable<BrokerEvents['requestNotServed']> {
-  const told = new Set<string>()
+  const told = new LruCache<string, true>({ maxSize: MAX_REMEMBERED })
   return ({ id, software, version, host, wanted, advice }) => {
     const name = id === '' ? 'a client' : `client ${JSON.stringify(id)}`
     const text = `${name}${software === 'unknown' ? '' : ` (${software} ${version})`} at ${host} wants ${wanted}. ${advice}`
     if (told.has(text)) return
-    if (told.size >= MAX_REMEMBERED) told.clear()
-    told.add(text)
+    told.set(text, true)
     write(escapeControls(text))
   }
 }

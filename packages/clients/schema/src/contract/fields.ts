@@ -3,6 +3,8 @@
  * are in the schema (`confluent:tags`), or in `metadata.tags`. All of it is synchronous, and spends the budget of
  * `withBudget`.
  */
+
+import { LruCache } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { isJson, type JsonSchema } from '../json/json.ts'
 import { matches } from '../json/pattern.ts'
@@ -75,17 +77,16 @@ function patternOf(wildcard: string): string {
 
 const NONE: readonly string[] = []
 const MAX_CACHED_NAMES = 10_000
-const byMetadata = new WeakMap<object, Map<string, readonly string[]>>()
+const byMetadata = new WeakMap<object, LruCache<string, readonly string[]>>()
 
 export function tagsOf({ known: { metadata } }: Described, { fullName, tags }: Member): readonly string[] {
   const given = metadata?.tags
   if (given === undefined) return tags
-  const cache = byMetadata.get(given) ?? new Map<string, readonly string[]>()
+  const cache = byMetadata.get(given) ?? new LruCache<string, readonly string[]>({ maxSize: MAX_CACHED_NAMES })
   byMetadata.set(given, cache)
-  const found =
-    cache.get(fullName) ??
-    Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : []))
-  if (cache.size < MAX_CACHED_NAMES) cache.set(fullName, found)
+  const found = cache.getOrCompute(fullName, () =>
+    Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : [])),
+  )
   return joined(tags, found)
 }
 

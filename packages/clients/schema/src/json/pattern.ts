@@ -1,3 +1,4 @@
+import { LruCache } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { SchemaError } from '../format.ts'
 import { STEP, spend } from '../work.ts'
@@ -5,13 +6,16 @@ import { hasLookahead, withLookahead } from './lookahead.ts'
 
 type Compiled = Pick<Pattern, 'instructions' | 'isFoundIn'>
 
-const MAX_KNOWN = 1000
 /** For one pattern, and for all known patterns together. */
 const MAX_INSTRUCTIONS = 100_000
 /** The work for compiling one instruction. */
 const COMPILE_WORK = 2 * STEP
-const known = new Map<string, Compiled>()
-let knownInstructions = 0
+/** Small patterns count as this many instructions, which bounds their number. */
+const MIN_CACHED_SIZE = 100
+const known = new LruCache<string, Compiled>({
+  maxSize: MAX_INSTRUCTIONS,
+  sizeOf: ({ instructions }) => Math.max(MIN_CACHED_SIZE, instructions),
+})
 
 /** True if a part of the string matches. Throws SchemaError for backreferences and lookbehind. */
 export function matches(source: string, text: string): boolean {
@@ -37,11 +41,6 @@ function compiled(source: string): Compiled {
   } catch (error) {
     throw new SchemaError(`the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`)
   }
-  if (known.size >= MAX_KNOWN || knownInstructions + pattern.instructions > MAX_INSTRUCTIONS) {
-    known.clear()
-    knownInstructions = 0
-  }
-  knownInstructions += pattern.instructions
   known.set(source, pattern)
   spend(COMPILE_WORK * pattern.instructions)
   return pattern

@@ -1,4 +1,6 @@
 /** Asks a registry which tags apply to a record. All parts that show records to people use this. */
+
+import { LruCache } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { Named } from '../serde/decode.ts'
 import type { SchemaName } from '../serde/frame.ts'
@@ -39,8 +41,10 @@ const NONE = new Mask([])
 export class Masks {
   readonly #client: RegistryClient
   readonly #now: () => number
-  readonly #entries = new Map<string, Entry>()
-  readonly #subjects = new Map<string, { readonly state: string; readonly versions: readonly KnownSchema[] }>()
+  readonly #entries = new LruCache<string, Entry>({ maxSize: MAX_ENTRIES })
+  readonly #subjects = new LruCache<string, { readonly state: string; readonly versions: readonly KnownSchema[] }>({
+    maxSize: MAX_ENTRIES,
+  })
   #hasResponded = false
 
   /** `now` is a monotonic time in ms. */
@@ -69,7 +73,7 @@ export class Masks {
     if (cached !== null) return cached
     const key = keyOf(source)
     const entry = this.#entries.get(key) ?? { mask: null, until: 0, isSilent: false, asking: null, versions: [] }
-    remember(this.#entries, key, entry)
+    this.#entries.set(key, entry)
     return await this.#refresh(entry, source)
   }
 
@@ -138,7 +142,7 @@ export class Masks {
     if (known?.state === state) return known.versions
     const versions: KnownSchema[] = []
     for (const number of numbers) versions.push(await this.#client.byId(await idOf(number), subject))
-    remember(this.#subjects, subject, { state, versions })
+    this.#subjects.set(subject, { state, versions })
     return versions
   }
 
@@ -155,11 +159,6 @@ export class Masks {
 
 function keyOf({ topics, part, schema }: MaskSource): string {
   return `${part} ${schema === null ? '' : 'id' in schema ? schema.id : schema.guid} ${topics.join(' ')}`
-}
-
-function remember<T>(map: Map<string, T>, key: string, value: T): void {
-  if (map.size >= MAX_ENTRIES && !map.has(key)) map.delete(map.keys().next().value!)
-  map.set(key, value)
 }
 
 const LONG_SIZE = 8

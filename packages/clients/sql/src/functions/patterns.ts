@@ -1,5 +1,6 @@
 /** Regular expressions in RE2's syntax, and URLs. */
 
+import { LruCache } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { SqlError } from '../errors.ts'
 import { arrayOf, INTEGER, STRING } from '../types/type.ts'
@@ -8,7 +9,7 @@ import { checkLength } from './strings.ts'
 import { spend } from './work.ts'
 
 const MAX_KNOWN = 100
-const known = new Map<string, Pattern>()
+const known = new LruCache<string, Pattern>({ maxSize: MAX_KNOWN })
 
 const urlPart = (read: (url: URL) => string | null): SqlFunction =>
   define(['text'], STRING, (text) => (URL.canParse(text) ? read(new URL(text)) || null : null))
@@ -57,15 +58,12 @@ export const patternFunctions: Functions = {
 const decoded = (text: string): string => explained(() => decodeURIComponent(text))
 
 function patternOf(source: string): Pattern {
-  if (!known.has(source)) {
-    if (known.size >= MAX_KNOWN) known.clear()
-    known.set(
-      source,
-      explained(() => Pattern.ofConfig(source)),
-    )
-    spend(known.get(source)!.instructions * 20)
-  }
-  return known.get(source)!
+  const cached = known.get(source)
+  if (cached !== undefined) return cached
+  const pattern = explained(() => Pattern.ofConfig(source))
+  known.set(source, pattern)
+  spend(pattern.instructions * 20)
+  return pattern
 }
 
 function search(pattern: Pattern, text: string): ReturnType<Pattern['find']> {

@@ -2,7 +2,7 @@
  * Quotas of users and client ids: `producer_byte_rate`, `consumer_byte_rate` and `request_percentage`. A client above
  * its quota gets its response at once, with the time that it has to wait. The connection reads no request before that.
  */
-import { type Clock, WindowedRate } from '@ottla/base'
+import { type Clock, LruCache, WindowedRate } from '@ottla/base'
 import type { RequestCost } from '@ottla/dispatch'
 import {
   type BrokerConfig,
@@ -89,7 +89,7 @@ class RateQuota {
   readonly #windows: number
   readonly #rates = new Map<string, WindowedRate>()
   /** The limits of the clients, as long as the quotas in `#image` are the newest. */
-  readonly #limits = new Map<string, ClientLimit | null>()
+  readonly #limits = new LruCache<string, ClientLimit | null>({ maxSize: MANY_CLIENTS })
   #image = ClientQuotasImage.EMPTY
 
   constructor(key: QuotaKey, options: Options) {
@@ -122,7 +122,7 @@ class RateQuota {
   #limitOf(client: QuotaClient): ClientLimit | null {
     const image = this.#options.image()
     if (image.entities.size === 0) return null
-    if (image !== this.#image || this.#limits.size >= MANY_CLIENTS) this.#limits.clear()
+    if (image !== this.#image) this.#limits.clear()
     this.#image = image
     const id = `${client.principal}\n${client.clientId}`
     let found = this.#limits.get(id)

@@ -3,6 +3,8 @@
  * transaction may end while the broker waits for the response. Then the record must not be appended: no marker would
  * ever come for it, and consumers with read_committed would wait for ever.
  */
+
+import { LruCache } from '@ottla/base'
 import type { ProducerIdentity } from '@ottla/coordinator'
 
 interface Join {
@@ -17,13 +19,14 @@ const MAX_POSTPONED = 1000
 export class TransactionJoins {
   readonly #waiting = new Set<Join>()
   /** By producer id: the earliest batch that the producer has to send again. */
-  readonly #postponed = new Map<number, { readonly producerEpoch: number; readonly sequence: number }>()
+  readonly #postponed = new LruCache<number, { readonly producerEpoch: number; readonly sequence: number }>({
+    maxSize: MAX_POSTPONED,
+  })
 
   /** Call this if the first batch of a transaction gets an error after which the producer sends it again. */
   postpone(producer: ProducerIdentity, sequence: number): void {
     if (this.overtakes(producer, sequence)) return
     this.#postponed.set(producer.producerId, { producerEpoch: producer.producerEpoch, sequence })
-    if (this.#postponed.size > MAX_POSTPONED) this.#postponed.delete(this.#postponed.keys().next().value!)
   }
 
   /** True if this batch comes after a postponed one. */

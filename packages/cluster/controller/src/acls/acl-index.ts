@@ -1,4 +1,4 @@
-import { type IpAddress, type IpNetwork, isInNetwork, parseIpAddress, parseIpNetwork } from '@ottla/base'
+import { type IpAddress, type IpNetwork, isInNetwork, LruCache, parseIpAddress, parseIpNetwork } from '@ottla/base'
 import type { AclsImage, StandardAcl } from '@ottla/metadata'
 import { PatternType, WILDCARD } from './codes.ts'
 
@@ -17,7 +17,7 @@ export class AclIndex {
   readonly #types = new Map<number, OfType>()
   /** The hosts of the ACLs. null for one that is neither an address nor a network. */
   readonly #networks = new Map<string, IpNetwork | null>()
-  readonly #clientHosts = new Map<string, IpAddress | null>()
+  readonly #clientHosts = new LruCache<string, IpAddress | null>({ maxSize: MAX_CLIENT_HOSTS })
 
   constructor({ acls }: AclsImage) {
     for (const acl of acls.values()) this.#add(acl)
@@ -43,12 +43,7 @@ export class AclIndex {
   isAtHost(clientHost: string, aclHost: string): boolean {
     const network = this.#networks.get(aclHost) ?? null
     if (network === null) return false
-    let address = this.#clientHosts.get(clientHost)
-    if (address === undefined) {
-      if (this.#clientHosts.size >= MAX_CLIENT_HOSTS) this.#clientHosts.clear()
-      address = parseIpAddress(clientHost)
-      this.#clientHosts.set(clientHost, address)
-    }
+    const address = this.#clientHosts.getOrCompute(clientHost, parseIpAddress)
     return isInNetwork(address, network)
   }
 

@@ -2,7 +2,7 @@
  * The audit log: who has logged in, who has changed what, and who was refused. A successful change or export is
  * always recorded. Any client can cause the other events at will, so each sender has a share of bytes for each kind.
  */
-import { abridged, abridgedString, type Clock, type Logger, type Timer } from '@ottla/base'
+import { abridged, abridgedString, type Clock, type Logger, LruCache, type Timer } from '@ottla/base'
 import { ApiKey } from '@ottla/protocol'
 import { ANONYMOUS } from '../authentication.ts'
 import { isCommit, type TopicName } from './changes.ts'
@@ -65,7 +65,7 @@ export class AuditLog {
   readonly #options: AuditOptions
   readonly #shares = new Map<string, Share>()
   readonly #repeats = new Map<string, Repeats>()
-  readonly #accesses = new Set<string>()
+  readonly #accesses = new LruCache<string, true>({ maxSize: MAX_ACCESSES })
   #windowBytes = 0
   #timer: Timer | null = null
 
@@ -124,9 +124,8 @@ export class AuditLog {
     const key = `${api} ${name} ${principal}`
     if (this.#accesses.has(key) || !this.#options.watchedTopic!(name)) return
     const resource = { type: 'TOPIC', name }
-    if (this.#accesses.size >= MAX_ACCESSES) this.#accesses.clear()
     if (this.record({ event: 'access', principal, host, api, resource, errors: [], details: {} }))
-      this.#accesses.add(key)
+      this.#accesses.set(key, true)
   }
 
   /** Returns false if the event is dropped. */

@@ -1,5 +1,5 @@
 /** `org.apache.kafka.connect.json.JsonConverter`: JSON with its schema, or without. */
-import { parseJson } from '@ottla/base'
+import { LruCache, parseJson } from '@ottla/base'
 import { type Data, NOTHING, type Schema } from '../data/schema.ts'
 import { isFields } from '../data/values.ts'
 import { DataError } from '../errors.ts'
@@ -20,7 +20,7 @@ const MAX_SCHEMAS = 1000
 export class JsonConverter implements Converter {
   readonly #options: JsonConverterOptions
   readonly #texts = new WeakMap<Schema, string>()
-  readonly #schemas = new Map<string, Schema>()
+  readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_SCHEMAS })
 
   constructor(options: JsonConverterOptions) {
     this.#options = options
@@ -60,13 +60,7 @@ export class JsonConverter implements Converter {
   /** Records with equal schemas share one object, so others can use it as a key. */
   #schemaOf(json: unknown): Schema {
     const text = JSON.stringify(json)
-    let schema = this.#schemas.get(text)
-    if (schema === undefined) {
-      schema = schemaFromJson(json)
-      if (this.#schemas.size >= MAX_SCHEMAS) this.#schemas.clear()
-      this.#schemas.set(text, schema)
-    }
-    return schema
+    return this.#schemas.getOrCompute(text, () => schemaFromJson(json))
   }
 }
 

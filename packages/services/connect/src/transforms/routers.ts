@@ -1,4 +1,6 @@
 /** Transformations that change the topic. */
+
+import { LruCache } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { string } from '../config/key.ts'
 import { ConfigError, DataError } from '../errors.ts'
@@ -28,12 +30,8 @@ export function replacer(regex: string, replacement: string): (name: string) => 
       throw new DataError(`Invalid replacement: ${(error as Error).message}`)
     }
   }
-  const known = new Map<string, string | null>()
-  return (name) => {
-    if (known.size >= MAX_NAMES) known.clear()
-    if (!known.has(name)) known.set(name, pattern.matches(name) ? replaced(name) : null)
-    return known.get(name)!
-  }
+  const known = new LruCache<string, string | null>({ maxSize: MAX_NAMES })
+  return (name) => known.getOrCompute(name, () => (pattern.matches(name) ? replaced(name) : null))
 }
 
 function patternOf(regex: string): Pattern {

@@ -1,6 +1,8 @@
 /**
  * How many records were written when. Brokers know the first offset since each time, so nobody has to read the records.
  */
+
+import { LruCache } from '@ottla/base'
 import type { Volume } from '../record-types.ts'
 import { sum } from '../watch/watcher.ts'
 import type { Leaders } from './leaders.ts'
@@ -24,7 +26,7 @@ const MAX_REMEMBERED = 5000
 export class Volumes {
   readonly #leaders: Leaders
   /** The past does not change, so the offsets at a time are asked only once. */
-  readonly #known = new Map<string, Promise<ReadonlyMap<number, number>>>()
+  readonly #known = new LruCache<string, Promise<ReadonlyMap<number, number>>>({ maxSize: MAX_REMEMBERED })
 
   constructor(leaders: Leaders) {
     this.#leaders = leaders
@@ -66,7 +68,6 @@ export class Volumes {
     })
     this.#known.set(name, asked)
     asked.catch(() => this.#known.delete(name))
-    if (this.#known.size > MAX_REMEMBERED) this.#known.delete(this.#known.keys().next().value!)
     return asked
   }
 

@@ -1,5 +1,5 @@
 /** Debezium's outbox router: each new row of the outbox table becomes an event in the topic of its aggregate. */
-import type { Logger } from '@ottla/base'
+import { type Logger, LruCache } from '@ottla/base'
 import { readConfig } from '../../config/read.ts'
 import { type Data, fieldOf, LogicalType, NOTHING, type Schema } from '../../data/schema.ts'
 import { type Fields, fieldsOf, valueOf } from '../../data/values.ts'
@@ -38,7 +38,7 @@ class EventRouter {
   readonly #topicOf: (aggregate: string) => string | null
   readonly #more: readonly { readonly column: string; readonly place: string; readonly name: string }[]
   /** Equal schemas share one object, because converters use it as the key of their caches. */
-  readonly #schemas = new Map<string, Schema>()
+  readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_SCHEMAS })
 
   constructor(config: OutboxConfig, logger: Logger) {
     this.#config = config
@@ -127,9 +127,7 @@ class EventRouter {
 
   #shared(schema: Schema): Schema {
     const text = JSON.stringify(schema, (_key, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
-    if (this.#schemas.size >= MAX_SCHEMAS) this.#schemas.clear()
-    if (!this.#schemas.has(text)) this.#schemas.set(text, schema)
-    return this.#schemas.get(text)!
+    return this.#schemas.getOrCompute(text, () => schema)
   }
 }
 
