@@ -1,13 +1,8 @@
+import { TokenBucket } from '@ottla/base'
 import { type ClientLimit, limitOfClient, userOf } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
 import type { ControllerState } from './state.ts'
-
-interface Bucket {
-  /** The number of partitions that the client may still create and delete. Negative after a request that was larger. */
-  tokens: number
-  filledAtMs: number
-}
 
 /** Unused buckets are removed when there are more than these. */
 const MANY_BUCKETS = 1000
@@ -19,7 +14,7 @@ const MANY_BUCKETS = 1000
 export class MutationQuota {
   readonly #state: ControllerState
   readonly #burstSeconds: number
-  readonly #buckets = new Map<string, Bucket>()
+  readonly #buckets = new Map<string, TokenBucket>()
 
   constructor(state: ControllerState, burstSeconds: number) {
     this.#state = state
@@ -37,26 +32,24 @@ export class MutationQuota {
   ): MutationAllowance {
     const user = userOf(client.principal)
     const found = limitOfClient(this.#state.clientQuotas, 'controller_mutation_rate', user, client.clientId)
-    return found === null ? UNLIMITED : new LimitedAllowance(this.#bucket(found, nowMs), found.limit, strict)
+    return found === null ? UNLIMITED : new LimitedAllowance(this.#bucket(found, nowMs), nowMs, strict)
   }
 
-  #bucket({ limit, sharedBy }: ClientLimit, nowMs: number): Bucket {
-    const full = limit * this.#burstSeconds
+  #bucket({ limit, sharedBy }: ClientLimit, nowMs: number): TokenBucket {
+    const rate = { perSecond: limit, burst: limit * this.#burstSeconds }
     let bucket = this.#buckets.get(sharedBy)
     if (bucket === undefined) {
       if (this.#buckets.size >= MANY_BUCKETS) this.#removeUnused(nowMs)
-      bucket = { tokens: full, filledAtMs: nowMs }
+      bucket = new TokenBucket(rate)
       this.#buckets.set(sharedBy, bucket)
     }
-    const elapsedMs = Math.max(0, nowMs - bucket.filledAtMs)
-    bucket.tokens = Math.min(full, bucket.tokens + (limit * elapsedMs) / 1000)
-    bucket.filledAtMs = nowMs
+    bucket.limit = rate
     return bucket
   }
 
   #removeUnused(nowMs: number): void {
-    for (const [key, { tokens, filledAtMs }] of this.#buckets) {
-      if (tokens >= 0 && nowMs - filledAtMs >= this.#burstSeconds * 1000) this.#buckets.delete(key)
+    for (const [key, bucket] of this.#buckets) {
+      if (bucket.available(nowMs) === bucket.limit.burst) this.#buckets.delete(key)
     }
   }
 }
@@ -72,27 +65,27 @@ export interface MutationAllowance {
 const UNLIMITED: MutationAllowance = { take: () => {}, throttleTimeMs: () => 0 }
 
 class LimitedAllowance implements MutationAllowance {
-  readonly #bucket: Bucket
-  readonly #limit: number
+  readonly #bucket: TokenBucket
+  readonly #nowMs: number
   readonly #strict: boolean
   #isOver = false
 
-  constructor(bucket: Bucket, limit: number, strict: boolean) {
+  constructor(bucket: TokenBucket, nowMs: number, strict: boolean) {
     this.#bucket = bucket
-    this.#limit = limit
+    this.#nowMs = nowMs
     this.#strict = strict
   }
 
   take(partitions: number): void {
-    if (this.#strict && this.#bucket.tokens < 0) {
+    if (this.#strict && this.#bucket.available(this.#nowMs) < 0) {
       this.#isOver = true
       throw new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, 'The throttling quota has been exceeded.')
     }
-    this.#bucket.tokens -= partitions
-    if (!this.#strict && this.#bucket.tokens < 0) this.#isOver = true
+    this.#bucket.take(partitions, this.#nowMs)
+    if (!this.#strict && this.#bucket.available(this.#nowMs) < 0) this.#isOver = true
   }
 
   throttleTimeMs(): number {
-    return this.#isOver ? Math.ceil((-this.#bucket.tokens / this.#limit) * 1000) : 0
+    return this.#isOver ? Math.ceil(this.#bucket.throttleTimeMs(this.#nowMs)) : 0
   }
 }

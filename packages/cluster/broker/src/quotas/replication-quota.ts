@@ -3,7 +3,7 @@
  * Replicas in the ISR are never held back. `leader.replication.throttled.rate` counts what this broker sends,
  * `follower.replication.throttled.rate` what it copies.
  */
-import type { Clock } from '@ottla/base'
+import { type Clock, TokenBucket } from '@ottla/base'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { Partition } from '../replication/partition.ts'
 
@@ -16,10 +16,7 @@ export interface ReplicationQuotaOptions {
 
 export class ReplicationQuota {
   readonly #options: ReplicationQuotaOptions
-  /** The number of bytes above the limit. It shrinks with time. While it is above 0, throttled replicas must wait. */
-  #excessBytes = 0
-  /** When `#excessBytes` was computed, on the monotonic clock. */
-  #countedAtMs = 0
+  readonly #bucket = new TokenBucket({ perSecond: Infinity, burst: 0 })
 
   constructor(options: ReplicationQuotaOptions) {
     this.#options = options
@@ -27,22 +24,22 @@ export class ReplicationQuota {
 
   /** True if the follower has to wait before it gets more records of this partition. */
   holdsBack(partition: Partition, followerId: number): boolean {
-    return this.#isLimited(partition, followerId) && this.#excess() > 0
+    return (
+      this.#isLimited(partition, followerId) && this.#currentBucket().available(this.#options.clock.monotonic()) < 0
+    )
   }
 
   copied(partition: Partition, followerId: number, bytes: number): void {
     if (bytes === 0 || !this.#isLimited(partition, followerId)) return
-    this.#excessBytes = this.#excess() + bytes
+    this.#currentBucket().take(bytes, this.#options.clock.monotonic())
   }
 
   /** Reads the limit each time, because it can change. */
-  #excess(): number {
-    const { side, clock, metadata } = this.#options
-    const bytesPerSecond = Number(metadata.configs.brokerValue(`${side}.replication.throttled.rate`))
-    const nowMs = clock.monotonic()
-    this.#excessBytes = Math.max(0, this.#excessBytes - ((nowMs - this.#countedAtMs) * bytesPerSecond) / 1000)
-    this.#countedAtMs = nowMs
-    return this.#excessBytes
+  #currentBucket(): TokenBucket {
+    const { side, metadata } = this.#options
+    const perSecond = Number(metadata.configs.brokerValue(`${side}.replication.throttled.rate`))
+    this.#bucket.limit = { perSecond, burst: 0 }
+    return this.#bucket
   }
 
   #isLimited({ topic, index, registration }: Partition, followerId: number): boolean {

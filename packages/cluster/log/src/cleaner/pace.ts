@@ -1,5 +1,5 @@
 /** Spreads the work of the cleaner over time, so that requests are served meanwhile and disks are not overloaded. */
-import { type Clock, sleep } from '@ottla/base'
+import { type Clock, sleep, TokenBucket } from '@ottla/base'
 
 /** A long pause has several parts. After each part, the cleaner checks whether it must stop. */
 const MAX_PAUSE_MS = 100
@@ -7,13 +7,11 @@ const MAX_PAUSE_MS = 100
 export class Pace {
   readonly #clock: Clock
   readonly #bytesPerSecond: () => number
-  /** The next bytes must wait until this time. */
-  #freeAtMs: number
+  readonly #bucket = new TokenBucket({ perSecond: Infinity, burst: 0 })
 
   constructor(clock: Clock, bytesPerSecond: () => number) {
     this.#clock = clock
     this.#bytesPerSecond = bytesPerSecond
-    this.#freeAtMs = clock.monotonic()
   }
 
   /**
@@ -22,10 +20,13 @@ export class Pace {
    */
   async pause(bytes: number, isOver: () => boolean): Promise<void> {
     const clock = this.#clock
-    this.#freeAtMs = Math.max(this.#freeAtMs, clock.monotonic()) + (bytes / Math.max(1, this.#bytesPerSecond())) * 1000
+    const nowMs = clock.monotonic()
+    this.#bucket.limit = { perSecond: Math.max(1, this.#bytesPerSecond()), burst: 0 }
+    this.#bucket.take(bytes, nowMs)
+    const resumeAtMs = nowMs + this.#bucket.throttleTimeMs(nowMs)
     do {
-      const waitMs = this.#freeAtMs - clock.monotonic()
+      const waitMs = resumeAtMs - clock.monotonic()
       await sleep(clock, Math.max(0, Math.min(waitMs, MAX_PAUSE_MS)))
-    } while (!isOver() && this.#freeAtMs > clock.monotonic())
+    } while (!isOver() && resumeAtMs > clock.monotonic())
   }
 }

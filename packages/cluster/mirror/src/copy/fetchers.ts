@@ -2,7 +2,7 @@
  * Fetches the partitions of one mirror that this broker leads, with one request at a time for each source broker.
  * It fetches as a consumer with `read_uncommitted`, so it gets committed batches only, with their transaction markers.
  */
-import { type Clock, sleep, ZERO_UUID } from '@ottla/base'
+import { type Clock, sleep, TokenBucket, ZERO_UUID } from '@ottla/base'
 import type { Kafka, PartitionInfo } from '@ottla/client'
 import { broker, brokerError, type Engine } from '@ottla/client/internal'
 import {
@@ -47,6 +47,7 @@ export class Fetchers {
   readonly #running = new Set<number>()
   readonly #dispatch: Loop
   #refreshAfterMs = 0
+  readonly #bandwidth = new TokenBucket({ perSecond: Infinity, burst: 0 })
   #throttledUntilMs = 0
   #turn = 0
 
@@ -178,8 +179,16 @@ export class Fetchers {
       }),
     )
     await Promise.all(taken)
-    const pauseMs = Math.max((1000 * bytes) / this.bytesPerSecond, Math.min(throttleTimeMs, 30_000))
-    if (pauseMs > 0) this.#throttledUntilMs = Math.max(this.#throttledUntilMs, this.#clock.monotonic()) + pauseMs
+    this.#throttle(bytes, throttleTimeMs)
+  }
+
+  /** Delays the next fetches for as long as the mirror's bandwidth limit or the source's quota requires. */
+  #throttle(bytes: number, sourceThrottleTimeMs: number): void {
+    const nowMs = this.#clock.monotonic()
+    this.#bandwidth.limit = { perSecond: this.bytesPerSecond, burst: 0 }
+    this.#bandwidth.take(bytes, nowMs)
+    const delayMs = Math.max(this.#bandwidth.throttleTimeMs(nowMs), Math.min(sourceThrottleTimeMs, 30_000))
+    this.#throttledUntilMs = Math.max(this.#throttledUntilMs, nowMs + delayMs)
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock } from '@ottla/base'
+import { type Clock, sleep, TokenBucket } from '@ottla/base'
 
 /** Unused time counts up to this much, so that late timers and the latency of a fetch do not lower the rate. */
 const BURST_MS = 100
@@ -9,35 +9,21 @@ const BURST_MS = 100
  */
 export class SearchLimit {
   readonly #clock: Clock
-  readonly #bytesPerMs: number
-  /** On the monotonic clock. */
-  #paidAt = Number.NEGATIVE_INFINITY
+  readonly #bucket: TokenBucket
 
   /** `Infinity` means no limit. */
   constructor(clock: Clock, bytesPerSecond: number) {
     this.#clock = clock
-    this.#bytesPerMs = bytesPerSecond / 1000
+    this.#bucket = new TokenBucket({ perSecond: bytesPerSecond, burst: (bytesPerSecond * BURST_MS) / 1000 })
   }
 
   /** Rejects with the reason of `signal` if that aborts before the fetch begins. */
   async read<T extends { readonly bytes: Uint8Array }>(fetch: () => Promise<T>, signal: AbortSignal): Promise<T> {
-    const waitMs = this.#paidAt - this.#clock.monotonic()
-    if (waitMs > 0 && !signal.aborted) await this.#wait(waitMs, signal)
+    const waitMs = this.#bucket.throttleTimeMs(this.#clock.monotonic())
+    if (waitMs > 0) await sleep(this.#clock, waitMs, signal)
     signal.throwIfAborted()
     const fetched = await fetch()
-    this.#paidAt = Math.max(this.#paidAt, this.#clock.monotonic() - BURST_MS) + fetched.bytes.length / this.#bytesPerMs
+    this.#bucket.take(fetched.bytes.length, this.#clock.monotonic())
     return fetched
-  }
-
-  #wait(ms: number, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        timer.cancel()
-        signal.removeEventListener('abort', end)
-        resolve()
-      }
-      const timer = this.#clock.schedule(ms, end)
-      signal.addEventListener('abort', end)
-    })
   }
 }
