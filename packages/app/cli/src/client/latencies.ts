@@ -1,9 +1,6 @@
-/**
- * Statistics about the latencies of many calls. To save memory, it counts the latencies in buckets. The upper limit of
- * each bucket is 1 percent above the previous one, so results are at most 1 percent too high.
- */
-const GROWTH = 1.01
-const SMALLEST_MS = 0.001
+import { createHistogram } from 'node:perf_hooks'
+
+const NS_PER_MS = 1e6
 
 export interface LatencySummary {
   readonly min: number
@@ -15,43 +12,30 @@ export interface LatencySummary {
   readonly max: number
 }
 
+/** A latency histogram with three significant digits. */
 export class Latencies {
-  readonly #buckets: number[] = []
-  #count = 0
-  #sum = 0
-  #min = Number.POSITIVE_INFINITY
-  #max = 0
+  readonly #histogram = createHistogram()
 
   add(ms: number): void {
-    const bucket = Math.ceil(Math.log(Math.max(ms, SMALLEST_MS) / SMALLEST_MS) / Math.log(GROWTH))
-    while (this.#buckets.length <= bucket) this.#buckets.push(0)
-    this.#buckets[bucket]!++
-    this.#count++
-    this.#sum += ms
-    this.#min = Math.min(this.#min, ms)
-    this.#max = Math.max(this.#max, ms)
+    this.#histogram.record(Math.max(1, Math.round(ms * NS_PER_MS)))
   }
 
-  /** All values are in ms. Returns null if there are no latencies yet. */
+  /** All values are in ms. Returns null if nothing was recorded. */
   summary(): LatencySummary | null {
-    if (this.#count === 0) return null
-    const at = (share: number): number => {
-      let left = Math.ceil(share * this.#count)
-      const bucket = this.#buckets.findIndex((count) => (left -= count) <= 0)
-      return round(Math.min(SMALLEST_MS * GROWTH ** bucket, this.#max))
-    }
+    const histogram = this.#histogram
+    if (histogram.count === 0) return null
     return {
-      min: round(this.#min),
-      mean: round(this.#sum / this.#count),
-      p50: at(0.5),
-      p95: at(0.95),
-      p99: at(0.99),
-      p999: at(0.999),
-      max: round(this.#max),
+      min: toMs(histogram.min),
+      mean: toMs(histogram.mean),
+      p50: toMs(histogram.percentile(50)),
+      p95: toMs(histogram.percentile(95)),
+      p99: toMs(histogram.percentile(99)),
+      p999: toMs(histogram.percentile(99.9)),
+      max: toMs(histogram.max),
     }
   }
 }
 
-function round(ms: number): number {
-  return Number(ms.toPrecision(3))
+function toMs(ns: number): number {
+  return Number((ns / NS_PER_MS).toPrecision(3))
 }
