@@ -1,11 +1,11 @@
-import type { Clock } from '@ottla/base'
+import { type Clock, sleep } from '@ottla/base'
 
 /** Repeats a step until it is closed. Steps never overlap. */
 export class Loop {
   readonly #clock: Clock
   #isClosed = false
   #isDue = false
-  #endPause: (() => void) | null = null
+  #wakeup: AbortController | null = null
 
   /** `step` resolves to the pause before the next one, in ms. It must not reject. */
   constructor(clock: Clock, step: () => number | Promise<number>) {
@@ -16,7 +16,7 @@ export class Loop {
   /** The next step begins without a pause. */
   wake(): void {
     this.#isDue = true
-    this.#endPause?.()
+    this.#wakeup?.abort()
   }
 
   close(): void {
@@ -35,13 +35,7 @@ export class Loop {
 
   async #pause(ms: number): Promise<void> {
     if (this.#isDue || ms === 0) return
-    await new Promise<void>((resolve) => {
-      const timer = this.#clock.schedule(ms, resolve)
-      this.#endPause = () => {
-        timer.cancel()
-        resolve()
-      }
-    })
-    this.#endPause = null
+    this.#wakeup = new AbortController()
+    await sleep(this.#clock, ms, this.#wakeup.signal)
   }
 }

@@ -1,7 +1,7 @@
 import { subtle } from 'node:crypto'
 import http from 'node:http'
 import https from 'node:https'
-import { setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ObjectStoreError } from '@ottla/base'
 import { type AwsSigner, awsSigner } from './aws.ts'
 import { Deadlines } from './deadlines.ts'
@@ -81,7 +81,7 @@ export class S3Requests {
         if (attempt === MAX_ATTEMPTS || (!outcome.retriable && region === this.#region)) throw outcome
         if (!outcome.retriable) continue
         mayHaveHappened = true
-        await delay(FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + Math.random()), undefined, { signal })
+        await sleep(FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + Math.random()), undefined, { signal })
       }
     })
   }

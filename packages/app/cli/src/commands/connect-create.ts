@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Plan } from '@ottla/connect'
 import { asTyped, CliError, helpAsTyped } from '@ottla/host/process'
@@ -168,7 +169,7 @@ async function untilStarted(name: string, earlier: Part | undefined, options: Wo
       )
     }
     if (parts.length > 1 && parts.every(({ state }) => state === 'RUNNING')) return
-    await new Promise((next) => setTimeout(next, LOOK_MS))
+    await sleep(LOOK_MS)
   }
   throw new CliError(
     `${name} was created, but it does not run yet. \`${hint(options, `status ${name}`)}\` shows its state`,

@@ -1,5 +1,6 @@
 /** `ottla dev --brokers N`: a cluster of N processes on this machine, to see how clients go on when a broker dies. */
 import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, partial } from '@ottla/client'
 import { CONNECTORS_TOPIC, type DevServices, runConnectors, runQueries, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
@@ -123,7 +124,7 @@ async function leaderOfFirst(
     const leader = brokers.find(({ id }) => id === succeeded[0]?.partitions[0]!.leader)
     if (leader !== undefined) return leader
     // The broker that answered does not know the new topic yet.
-    await new Promise((next) => setTimeout(next, NEWS_MS))
+    await sleep(NEWS_MS)
   }
 }
 

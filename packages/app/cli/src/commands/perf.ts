@@ -1,5 +1,6 @@
 /** `ottla perf`: measures how many records per second a cluster can store and return. */
 import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { CompressionName, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
@@ -113,7 +114,7 @@ async function measureProduce(kafka: Kafka, topic: string, options: ProduceOptio
   try {
     for (let sent = 0; sent < count && failures.length === 0; sent++) {
       const early = begun + (sent * 1000) / rate - performance.now()
-      if (early > 1) await new Promise((resolve) => setTimeout(resolve, early))
+      if (early > 1) await sleep(early)
       void sendOne()
       while (sent - progress.done >= IN_FLIGHT) {
         await new Promise<void>((resolve) => {

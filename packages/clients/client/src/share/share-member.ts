@@ -1,4 +1,4 @@
-import { randomUuid, type Uuid } from '@ottla/base'
+import { randomUuid, sleep, type Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo, ShareGroupHeartbeatRequestType } from '@ottla/protocol'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import { groupCoordinator } from '../engine/destination.ts'
@@ -15,7 +15,7 @@ export class ShareMember {
   #epoch = 0
   #left = false
   #running: Promise<void> | null = null
-  #hurry: () => void = () => {}
+  #wakeup: AbortController | null = null
 
   constructor(
     engine: Engine,
@@ -66,7 +66,7 @@ export class ShareMember {
 
   async leave(): Promise<void> {
     this.#left = true
-    this.#hurry()
+    this.#wakeup?.abort()
     // The first heartbeat may be on its way, and then the broker adds this member. The caller of `run` gets its errors.
     if (this.#epoch === 0) await this.#running?.catch(() => {})
     if (this.#epoch === 0) return
@@ -102,13 +102,8 @@ export class ShareMember {
 
   #pause(delayMs: number): Promise<void> {
     if (this.#left) return Promise.resolve()
-    return new Promise((resolve) => {
-      const timer = this.#engine.world.clock.schedule(delayMs, resolve)
-      this.#hurry = () => {
-        timer.cancel()
-        resolve()
-      }
-    })
+    this.#wakeup = new AbortController()
+    return sleep(this.#engine.world.clock, delayMs, this.#wakeup.signal)
   }
 }
 

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
@@ -37,7 +37,7 @@ export const fileSource: Connector = sourceConnector({
           position + rest.length,
         )
         if (bytesRead === 0) {
-          await pause(LOOK_MS, undefined, { signal }).catch(() => {})
+          await sleep(LOOK_MS, undefined, { signal }).catch(() => {})
           continue
         }
         rest = Buffer.concat([rest, buffer.subarray(0, bytesRead)])
@@ -64,7 +64,7 @@ async function untilThere(file: string, signal: AbortSignal): Promise<FileHandle
       return await open(allowedPath(file))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-      await pause(LOOK_MS, undefined, { signal }).catch(() => {})
+      await sleep(LOOK_MS, undefined, { signal }).catch(() => {})
     }
   }
   return null

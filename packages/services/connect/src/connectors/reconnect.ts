@@ -1,4 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { backoffMs } from '@ottla/base'
 import type { TaskContext } from '../connector.ts'
 
@@ -25,7 +25,7 @@ export async function* reconnecting<T>(
       const { message } = error as Error
       if (!isRetriable(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
       reportRetry(message)
-      await pause(backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => {})
+      await sleep(backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => {})
     }
   }
 }

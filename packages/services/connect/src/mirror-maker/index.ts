@@ -1,5 +1,5 @@
 /** MirrorMaker 2 as a program of its own, from an `mm2.properties`. */
-import { hidePasswords, type Logger, type LogLevel } from '@ottla/base'
+import { hidePasswords, type Logger, type LogLevel, sleep } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { readConfig } from '../config/read.ts'
@@ -7,7 +7,6 @@ import { resolveFileProps } from '../config/references.ts'
 import { connectionOf } from '../connectors/mirror/clusters.ts'
 import { ConfigError } from '../errors.ts'
 import { acceptConnector, acceptWorker } from '../worker/accept.ts'
-import { pause } from '../worker/pause.ts'
 import { workerConfig } from '../worker/settings.ts'
 import { taskConfigsOf } from '../worker/task-configs.ts'
 import { type Backlog, backlogOf } from './backlog.ts'
@@ -52,7 +51,7 @@ export async function startMirrorMaker(
     while (!signal.aborted && one.flow.isEnabled) {
       const isWaiting = one.problem !== null
       if (isWaiting) await logBacklog(one.flow, logger, signal)
-      await pause(clock, isWaiting ? BACKLOG_EVERY_MS : LOOK_MS, signal)
+      await sleep(clock, isWaiting ? BACKLOG_EVERY_MS : LOOK_MS, signal)
     }
   }
   const done = Promise.all(running.flatMap((one) => [one.done, watch(one)]))

@@ -1,10 +1,9 @@
 /** Runs the worker of one flow whenever its target responds. */
 import { hostname } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
-import { backoffMs, hidePasswords, type Logger, settledWithin, silentLogger } from '@ottla/base'
+import { backoffMs, hidePasswords, type Logger, settledWithin, silentLogger, sleep } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { disconnect } from '../connectors/mirror/clusters.ts'
-import { pause } from '../worker/pause.ts'
 import { Plugins } from '../worker/plugins.ts'
 import { Worker } from '../worker/worker.ts'
 import { CONNECTORS, type Flow, propsOf, withoutSecrets, withSecrets } from './flows.ts'
@@ -54,7 +53,7 @@ export class RunningFlow {
       } finally {
         await disconnect(kafka)
       }
-      await pause(kafka.engine.world.clock, backoffMs(this.#retries++, ...PAUSES_MS), this.#signal)
+      await sleep(kafka.engine.world.clock, backoffMs(this.#retries++, ...PAUSES_MS), this.#signal)
     }
   }
 
@@ -80,7 +79,7 @@ export class RunningFlow {
       this.#logger.log('info', flow.isEnabled ? 'a flow runs' : 'a flow writes only heartbeats', { flow: flow.name })
       while (!signal.aborted) {
         await probe()
-        await pause(clock, PROBE_EVERY_MS, signal)
+        await sleep(clock, PROBE_EVERY_MS, signal)
       }
     } finally {
       await settledWithin(

@@ -1,11 +1,10 @@
 /** Runs the `plan` of a connector whose tasks change while it runs. */
-import { backoffMs, hidePasswords } from '@ottla/base'
+import { backoffMs, hidePasswords, sleep } from '@ottla/base'
 import { type Props, readConfig } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { planOf } from './cluster-source.ts'
 import type { ConfigStore } from './config-store.ts'
 import { commonConfig } from './connector-config.ts'
-import { pause } from './pause.ts'
 import { type NewTasks, storeTasks } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { taskProps } from './task-configs.ts'
@@ -37,7 +36,7 @@ export async function runPlan(host: TaskHost, configs: ConfigStore, planned: Pla
     } catch (error) {
       if (error instanceof ConfigError) throw error
       reportRetry(hidePasswords((error as Error).message))
-      await pause(kafka.engine.world.clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal)
+      await sleep(kafka.engine.world.clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal)
     }
   }
 }

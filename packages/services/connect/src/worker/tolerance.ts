@@ -1,8 +1,7 @@
 /** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
-import { backoffMs } from '@ottla/base'
+import { backoffMs, sleep } from '@ottla/base'
 import { ConfigError, DataError, RetriableError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
-import { pause } from './pause.ts'
 import type { Task, TaskHost } from './task.ts'
 
 /** Kafka's names for the steps of a record. */
@@ -81,11 +80,11 @@ export class Tolerance {
         if (error.reason instanceof RetriableError) {
           if (signal.aborted) throw error
           this.#reportRetry(error.message)
-          await pause(clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_WAIT_MS), signal)
+          await sleep(clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_WAIT_MS), signal)
           continue
         }
         if (clock.monotonic() < end && !signal.aborted) {
-          await pause(clock, backoffMs(retries, FIRST_PAUSE_MS, this.#config['errors.retry.delay.max.ms']), signal)
+          await sleep(clock, backoffMs(retries, FIRST_PAUSE_MS, this.#config['errors.retry.delay.max.ms']), signal)
           continue
         }
         this.drop(error, where)

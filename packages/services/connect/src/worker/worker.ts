@@ -1,7 +1,7 @@
 /** Runs the connectors and tasks that belong to this process. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { backoffMs, hidePasswords, Pump } from '@ottla/base'
+import { backoffMs, hidePasswords, Pump, sleep } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
 import { redactingLogger, resolveConnectorProps } from '../config/references.ts'
@@ -12,7 +12,6 @@ import { planOf } from './cluster-source.ts'
 import { ConfigStore, type Request, type StoredConnector } from './config-store.ts'
 import { Loggers } from './loggers.ts'
 import { OffsetStore } from './offset-store.ts'
-import { pause } from './pause.ts'
 import type { Plugins } from './plugins.ts'
 import { Reach } from './reach.ts'
 import { type Planned, runPlan } from './run-plan.ts'
@@ -301,7 +300,7 @@ export class Worker {
       await this.#run(connector, task, signal)
       if (!this.#restartsTasks) return
       if (clock.monotonic() - startMs > RESTART_PAUSES_MS[1]) retries = 0
-      await pause(clock, backoffMs(retries, ...RESTART_PAUSES_MS), signal)
+      await sleep(clock, backoffMs(retries, ...RESTART_PAUSES_MS), signal)
     }
   }
 

@@ -1,5 +1,5 @@
 /** The running `select`s of a server. They have the rights of their callers. */
-import { randomUuid } from '@ottla/base'
+import { randomUuid, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { type Column, type JsonObject, type Progress, pull, Query, SqlError, type Statement } from '@ottla/sql'
 import type { Call } from '../call.ts'
@@ -139,7 +139,7 @@ async function send(query: Query, { signal, caller }: Call, output: Output): Pro
       // Sorting a large table must not take most of the time.
       const pauseMs = Math.max(TABLE_MS, 10 * (clock.monotonic() - beganMs))
       await output.table!(rows)
-      await new Promise<void>((resolve) => clock.schedule(pauseMs, resolve))
+      await sleep(clock, pauseMs)
     }
     sending = null
   }

@@ -1,4 +1,4 @@
-import { backoffMs, type Timer } from '@ottla/base'
+import { backoffMs, sleep } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -57,7 +57,7 @@ export class ClassicRounds {
   #working: Promise<void> = Promise.resolve()
   #left = false
   /** Ends the pause before the next heartbeat. */
-  #hurry: () => void = () => {}
+  #wakeup: AbortController | null = null
   #rejoin = false
   /** When this member sent the last request that the group has accepted, in ms of the monotonic clock. */
   #heardAtMs = 0
@@ -81,7 +81,7 @@ export class ClassicRounds {
   async leave(): Promise<void> {
     if (this.#left) return
     this.#left = true
-    this.#hurry()
+    this.#wakeup?.abort()
     // This ends a JoinGroup request that waits for other members.
     this.#engine.closeLane(this.#options.lane)
     await this.#working
@@ -112,7 +112,7 @@ export class ClassicRounds {
   /** Begins another round soon. */
   rejoin(): void {
     this.#rejoin = true
-    this.#hurry()
+    this.#wakeup?.abort()
   }
 
   async #run(): Promise<void> {
@@ -293,13 +293,8 @@ export class ClassicRounds {
   }
 
   #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer: Timer = this.#engine.world.clock.schedule(delayMs, resolve)
-      this.#hurry = () => {
-        timer.cancel()
-        resolve()
-      }
-    })
+    this.#wakeup = new AbortController()
+    return sleep(this.#engine.world.clock, delayMs, this.#wakeup.signal)
   }
 }
 

@@ -1,4 +1,4 @@
-import { backoffMs, randomUuid, type Uuid } from '@ottla/base'
+import { backoffMs, randomUuid, sleep, type Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
@@ -32,7 +32,7 @@ export class ConsumerMember implements Membership {
   #left = false
   /** An error while partitions were added or removed. The user's code or the request for offsets has failed. */
   #failure: Error | null = null
-  #hurry: () => void = () => {}
+  #wakeup: AbortController | null = null
 
   constructor(
     engine: Engine,
@@ -60,13 +60,13 @@ export class ConsumerMember implements Membership {
 
   subscribe(topics: readonly string[]): void {
     this.#topics = topics
-    this.#hurry()
+    this.#wakeup?.abort()
   }
 
   async leave(): Promise<void> {
     if (this.#left) return
     this.#left = true
-    this.#hurry()
+    this.#wakeup?.abort()
     this.#engine.closeLane(this.#options.lane)
     await this.#working
     await this.#reconciled
@@ -174,11 +174,11 @@ export class ConsumerMember implements Membership {
         else if (added.length > 0) await this.#assignee.assigned(added)
         else return
         // Send a heartbeat now, because the broker waits for the new list of partitions.
-        this.#hurry()
+        this.#wakeup?.abort()
       }
     } catch (error) {
       this.#failure = error as Error
-      this.#hurry()
+      this.#wakeup?.abort()
     } finally {
       this.#isReconciling = false
     }
@@ -200,13 +200,8 @@ export class ConsumerMember implements Membership {
   }
 
   #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#engine.world.clock.schedule(delayMs, resolve)
-      this.#hurry = () => {
-        timer.cancel()
-        resolve()
-      }
-    })
+    this.#wakeup = new AbortController()
+    return sleep(this.#engine.world.clock, delayMs, this.#wakeup.signal)
   }
 }
 

@@ -1,5 +1,5 @@
 /** Asks PostgreSQL for its tables. */
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ConfigError } from '../../errors.ts'
 import { quoted } from '../jdbc/database.ts'
 import { ChosenTables } from './chosen-tables.ts'
@@ -172,7 +172,7 @@ export class PostgresTables {
   async #untilVisible(transaction: number): Promise<void> {
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
-      await pause(LOOK_MS)
+      await sleep(LOOK_MS)
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Makes the requests of the HTTP sink, and repeats them. */
 import { createHash } from 'node:crypto'
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { responseText, type WebAddress, webAddress } from '@ottla/base'
 import type { AwsSigner } from '@ottla/object-store/aws'
 import type { SinkRecord } from '../../connector.ts'
@@ -50,7 +50,7 @@ export class Endpoint {
     const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
     const secret = this.#config['http.webhook.secret']
     for (let left = this.#config['max.retries']; ; ) {
-      while (performance.now() < this.#busyUntil) await pause(this.#busyUntil - performance.now(), null, { signal })
+      while (performance.now() < this.#busyUntil) await sleep(this.#busyUntil - performance.now(), null, { signal })
       const signature = secret === null ? {} : signed(secret, records, body, Date.now())
       try {
         if (await this.#post({ ...headers, ...this.#headers, ...signature }, body, signal)) return
@@ -59,7 +59,7 @@ export class Endpoint {
           error instanceof RefusedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
         if (isFinal || left-- <= 0 || signal.aborted) throw error
         this.#reportRetry((error as Error).message)
-        await pause(this.#config['retry.backoff.ms'], null, { signal })
+        await sleep(this.#config['retry.backoff.ms'], null, { signal })
       }
     }
   }

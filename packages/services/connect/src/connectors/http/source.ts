@@ -1,6 +1,6 @@
 /** Asks an HTTP address for JSON again and again, and sends each item of the response. */
 
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Decimal, parseJson, responseText, webAddress } from '@ottla/base'
 import { int, long, password, string } from '../../config/key.ts'
 import type { Config } from '../../config/read.ts'
@@ -53,7 +53,7 @@ export const httpSource: Connector = sourceConnector({
         })
         // Some servers also return the item with the offset of the request.
         yield settings['offset.field'] === '' ? records : records.filter((record) => record.offset.offset !== asked)
-        if (offset === asked) await pause(settings['poll.interval.ms'], undefined, { signal }).catch(() => {})
+        if (offset === asked) await sleep(settings['poll.interval.ms'], undefined, { signal }).catch(() => {})
       }
     }
     return reconnecting(context, read, (error) => error instanceof RetriableError, 'the web server')

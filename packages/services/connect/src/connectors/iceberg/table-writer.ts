@@ -5,7 +5,7 @@
  * commit loads the table, drops the rows before its positions, and requires that the branch has not moved since. So it
  * does not matter whether an earlier attempt has succeeded, or whether another task has the same records.
  */
-import { setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { backoffMs, type Logger } from '@ottla/base'
 import { type Props, withPrefix } from '../../config/read.ts'
 import type { SinkRecord } from '../../connector.ts'
@@ -144,7 +144,7 @@ export class TableWriter {
         this.#stored = positions
         this.#keep(() => false)
         await this.#expire()
-      } else if (attempt > 0) await delay(backoffMs(attempt, 20, 1000) * Math.random())
+      } else if (attempt > 0) await sleep(backoffMs(attempt, 20, 1000) * Math.random())
     }
   }
 

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { TaskContext } from '../../connector.ts'
 import type { ConnectionConfig, Database } from './database.ts'
 
@@ -32,5 +32,5 @@ export async function waitAfter(
   }
   reportRetry(message)
   await database.close().catch(() => {})
-  await pause(config['retry.backoff.ms'], undefined, { signal }).catch(() => {})
+  await sleep(config['retry.backoff.ms'], undefined, { signal }).catch(() => {})
 }

@@ -2,7 +2,7 @@
  * Reads tables again and again, and sends new rows. The settings and the stored offsets are those of Confluent's JDBC
  * source.
  */
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import { type Database, openDatabase } from './database.ts'
 import { otherSourceSettings } from './other-settings.ts'
@@ -39,7 +39,7 @@ export const jdbcSource: Connector = sourceConnector({
             await waitAfter(error, database, context, left--)
           continue
         }
-        await pause(config['poll.interval.ms'], undefined, { signal }).catch(() => {})
+        await sleep(config['poll.interval.ms'], undefined, { signal }).catch(() => {})
       }
     } finally {
       await database.close()

@@ -1,12 +1,11 @@
 /** A task of MirrorSourceConnector: reads its partitions, and hands their records to the worker as they are. */
-import { backoffMs } from '@ottla/base'
+import { backoffMs, sleep } from '@ottla/base'
 import { type Kafka, KafkaError, partial, type TopicPartition } from '@ottla/client'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
-import { pause } from '../../worker/pause.ts'
 import { chunksOf, MAX_CHUNK_BYTES, type Piece } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
 import { writeOffsetSync } from './formats.ts'
@@ -47,7 +46,7 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
         if (signal.aborted) return
         if (!(error instanceof KafkaError)) throw error
         if (error.code !== 'OFFSET_OUT_OF_RANGE') reportRetry(`the source cannot be read: ${error.message}`)
-        await pause(kafka.engine.world.clock, backoffMs(retries, 100, RETRY_MS), signal)
+        await sleep(kafka.engine.world.clock, backoffMs(retries, 100, RETRY_MS), signal)
       }
     }
   } finally {

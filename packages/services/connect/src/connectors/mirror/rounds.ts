@@ -1,7 +1,6 @@
 /** What the three connectors share: periodic work, and the division into tasks. */
-import type { Clock } from '@ottla/base'
+import { type Clock, sleep } from '@ottla/base'
 import type { Props } from '../../config/read.ts'
-import { pause } from '../../worker/pause.ts'
 
 /** Yields the names of the jobs that are due, at first all of them. A job with the interval Infinity never is. */
 export async function* rounds<N extends string>(
@@ -16,7 +15,7 @@ export async function* rounds<N extends string>(
     const due = names.filter((name) => next.get(name)! <= now)
     for (const name of due) next.set(name, now + intervalsMs[name])
     if (due.length > 0) yield new Set(due)
-    await pause(clock, Math.max(Math.min(...next.values()) - clock.monotonic(), 1), signal)
+    await sleep(clock, Math.max(Math.min(...next.values()) - clock.monotonic(), 1), signal)
   }
 }
 

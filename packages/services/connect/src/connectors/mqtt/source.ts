@@ -1,5 +1,5 @@
 /** Messages of MQTT as records. The settings are those of Confluent's connector. */
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { IPublishPacket, MqttClient } from 'mqtt'
 import { list, string } from '../../config/key.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
@@ -60,10 +60,10 @@ export const mqttSource: Connector = sourceConnector({
         acknowledged = all
       }
     } finally {
-      await Promise.race([acknowledged, pause(LAST_ACKS_MS, null, { ref: false })])
+      await Promise.race([acknowledged, sleep(LAST_ACKS_MS, null, { ref: false })])
       inbox.close()
       // The library waits for open responses without a limit.
-      await Promise.race([client.endAsync(!client.connected), pause(LAST_ACKS_MS, null, { ref: false })])
+      await Promise.race([client.endAsync(!client.connected), sleep(LAST_ACKS_MS, null, { ref: false })])
       client.stream.destroy()
     }
   },

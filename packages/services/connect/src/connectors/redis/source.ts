@@ -1,6 +1,6 @@
 /** Reads a stream of Redis. The settings are those of the stream source from Redis. */
 
-import { setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { int, string } from '../../config/key.ts'
 import { noEffect } from '../../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../../connector.ts'
@@ -75,7 +75,7 @@ export const redisStreamSource: Connector = sourceConnector({
         } catch (error) {
           if (!(error instanceof RetriableError)) throw error
           reportRetry(error.message)
-          await pause(RETRY_MS, undefined, { signal }).catch(() => {})
+          await sleep(RETRY_MS, undefined, { signal }).catch(() => {})
           // The lost response may have had entries. Redis does not send them as new ones again.
           next = '0'
           continue
