@@ -35,7 +35,7 @@ describe('the selection', () => {
   const SQL = ['sql/clients', 'sql/kills']
 
   test.each([
-    ['packages/cluster/log/src/log-writer.ts', DURABILITY],
+    ['packages/cluster/log/src/append/log-writer.ts', DURABILITY],
     ['packages/cluster/broker/src/broker.ts', DURABILITY],
     ['packages/cluster/broker/src/replication/', DURABILITY],
     ['packages/cluster/raft/src/', DURABILITY],
@@ -78,7 +78,7 @@ describe('the selection', () => {
   })
 
   test('related stages beyond the budget are listed', () => {
-    const paths = ['packages/cluster/log/src/log-writer.ts']
+    const paths = ['packages/cluster/log/src/append/log-writer.ts']
     const { selected, overBudget } = select(stages, paths, BUDGET)
     expect(costOf(selected)).toBeLessThanOrEqual(BUDGET)
     expect(names([...selected, ...overBudget])).toEqual(selectedFor(paths, Infinity))

@@ -1,33 +1,32 @@
+export { DEFAULT_TAIL_BYTES, TailBudget } from './append/tail-budget.ts'
+export type { CleanerSettings } from './cleaner/log-cleaner.ts'
 export {
   type EpochEntry,
   formatEpochCheckpoint,
   formatOffsetCheckpoint,
   parseEpochCheckpoint,
   parseOffsetCheckpoint,
-} from './checkpoint-file.ts'
-export type { CleanerSettings } from './cleaner/log-cleaner.ts'
-export { findCorruptFiles } from './dir-scan.ts'
-export { offsetOfFileName, parsePartitionDir, segmentFileName } from './format.ts'
-export type { LocalSegment, SegmentFiles } from './local-segments.ts'
-export { durabilityOf } from './log-core.ts'
-export { type CheckpointName, LogDir, type LogDirOptions } from './log-dir.ts'
-export { DuplicateLogError, LogManager, type LogManagerOptions } from './log-manager.ts'
+} from './directory/checkpoint-file.ts'
+export { findCorruptFiles } from './directory/dir-scan.ts'
+export { type CheckpointName, LogDir, type LogDirOptions } from './directory/log-dir.ts'
 export {
   type CleanShutdownMarker,
   type MetaProperties,
   readMetaProperties,
   writeMetaProperties,
-} from './meta-properties.ts'
-export { isNoSpace } from './no-space.ts'
-export { OffsetIndex } from './offset-index.ts'
-export { CorruptLogError } from './partition-files.ts'
+} from './directory/meta-properties.ts'
+export { isNoSpace } from './directory/no-space.ts'
+export { formatPartitionMetadata, parsePartitionMetadata } from './directory/partition-metadata.ts'
+export { durabilityOf } from './log-core.ts'
+export { DuplicateLogError, LogManager, type LogManagerOptions } from './manager/log-manager.ts'
 export { PartitionLog } from './partition-log.ts'
-export { formatPartitionMetadata, parsePartitionMetadata } from './partition-metadata.ts'
 export {
   decodeProducerSnapshot,
   encodeProducerSnapshot,
   type ProducerSnapshotEntry,
-} from './producer-snapshot.ts'
+} from './producer/producer-snapshot.ts'
+export { CorruptLogError } from './recovery/partition-files.ts'
+export type { LocalSegment, SegmentFiles } from './remote/local-segments.ts'
 export {
   type RemoteFetch,
   type RemoteHistory,
@@ -35,13 +34,14 @@ export {
   RemoteLogError,
   type RemoteRecords,
   type RemoteStart,
-} from './remote-log.ts'
+} from './remote/remote-log.ts'
 export { found, nothingAt } from './results.ts'
-export { validBatches } from './scan.ts'
-export { isBatchOfEntry } from './segment-indexes.ts'
-export { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
-export { TimeIndex } from './time-index.ts'
-export { decodeAborted, encodeAborted } from './transaction-index.ts'
+export { offsetOfFileName, parsePartitionDir, segmentFileName } from './segment/format.ts'
+export { OffsetIndex } from './segment/offset-index.ts'
+export { validBatches } from './segment/scan.ts'
+export { isBatchOfEntry } from './segment/segment-indexes.ts'
+export { TimeIndex } from './segment/time-index.ts'
+export { decodeAborted, encodeAborted } from './segment/transaction-index.ts'
 export {
   type AbortedTransaction,
   type ActiveProducer,

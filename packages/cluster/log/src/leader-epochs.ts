@@ -2,7 +2,7 @@
  * The start offset of each leader epoch. This is the content of `leader-epoch-checkpoint`, and answers
  * OffsetForLeaderEpoch.
  */
-import { type EpochEntry, formatEpochCheckpoint } from './checkpoint-file.ts'
+import { type EpochEntry, formatEpochCheckpoint } from './directory/checkpoint-file.ts'
 
 export interface EpochEnd {
   readonly epoch: number

@@ -1,34 +1,34 @@
 /**
  * The log of one partition, in Kafka's segment files. This class combines `log-core.ts` (shared state),
- * `log-appender.ts`, `log-writer.ts`, `log-truncator.ts`, `log-retention.ts` and `log-reader.ts`.
+ * `append/log-appender.ts`, `append/log-writer.ts`, `retention/log-truncator.ts`, `retention/log-retention.ts` and `read/log-reader.ts`.
  */
 
 import { assert, DiskError, LoopBudget, parentOf, type Uuid } from '@ottla/base'
 import type { SummaryRules } from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
-import { summaryRules } from './batch-validator.ts'
+import { summaryRules } from './append/batch-validator.ts'
+import { LogAppender } from './append/log-appender.ts'
+import { LogWriter } from './append/log-writer.ts'
 import { type Cleanable, findCleanable } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
-import { FileReads } from './file-reads.ts'
-import type { Finding } from './gaps.ts'
-import { keepRecords } from './kept-records.ts'
+import { isNoSpace } from './directory/no-space.ts'
 import type { EpochEnd } from './leader-epochs.ts'
-import { emptyLog, type LoadedLog, loadLog } from './loader.ts'
-import { type LocalSegment, localSegments } from './local-segments.ts'
-import { LogAppender } from './log-appender.ts'
 import { durabilityOf, LogCore, UNSET } from './log-core.ts'
-import { LogMove, type LogMoveOptions } from './log-move.ts'
-import { LogRetention } from './log-retention.ts'
-import { LogTruncator } from './log-truncator.ts'
-import { LogWriter } from './log-writer.ts'
-import { isNoSpace } from './no-space.ts'
-import { CorruptLogError } from './partition-files.ts'
-import { encodeProducerSnapshot } from './producer-snapshot.ts'
-import { type RemoteHistory, type RemoteLog, RemoteLogError } from './remote-log.ts'
+import { LogMove, type LogMoveOptions } from './manager/log-move.ts'
+import { encodeProducerSnapshot } from './producer/producer-snapshot.ts'
+import { FileReads } from './read/file-reads.ts'
+import { scrub } from './read/scrub.ts'
+import { findByTimestamp, findMaxTimestamp, findRemoteByTimestamp, type TimeSearchView } from './read/time-search.ts'
+import type { Finding } from './recovery/gaps.ts'
+import { emptyLog, type LoadedLog, loadLog } from './recovery/loader.ts'
+import { CorruptLogError } from './recovery/partition-files.ts'
+import { type LocalSegment, localSegments } from './remote/local-segments.ts'
+import { type RemoteHistory, type RemoteLog, RemoteLogError } from './remote/remote-log.ts'
 import { nothingAt } from './results.ts'
-import { scrub } from './scrub.ts'
-import { finishSegmentFiles, writeSnapshot } from './segment-files.ts'
-import { findByTimestamp, findMaxTimestamp, findRemoteByTimestamp, type TimeSearchView } from './time-search.ts'
+import { LogRetention } from './retention/log-retention.ts'
+import { LogTruncator } from './retention/log-truncator.ts'
+import { preserveTruncatedRecords } from './retention/preserve-truncated.ts'
+import { finishSegmentFiles, writeSnapshot } from './segment/segment-files.ts'
 import type {
   AbortedTransaction,
   ActiveProducer,
@@ -564,7 +564,7 @@ export class PartitionLog {
    * truncation that removes committed records. Throws DiskError, also if the disk has no space for the copy.
    */
   keepFrom(offset: number): Promise<string> {
-    return keepRecords(this.#log, offset)
+    return preserveTruncatedRecords(this.#log, offset)
   }
 
   /** Reads the files and checks every batch. See `scrub`. Never rejects. */

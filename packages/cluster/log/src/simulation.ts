@@ -1,8 +1,8 @@
 /** Only for the simulator. It puts bugs into these classes, to check that it finds them. */
 export { OffsetMap } from './cleaner/offset-map.ts'
-export { FlushMarkers } from './flush-markers.ts'
+export { FlushMarkers } from './directory/flush-markers.ts'
 export { LogCore } from './log-core.ts'
-export { ProducerState } from './producer-state.ts'
+export { ProducerState } from './producer/producer-state.ts'
 export { decodeWalFile, parseMarkerFileName, type WalEntry } from './wal/format.ts'
 export { JournaledSegment } from './wal/journaled-segment.ts'
 export { WriteAheadLog } from './wal/write-ahead-log.ts'

@@ -3,8 +3,8 @@
 import { Semaphore } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
+import { TailBudget } from './append/tail-budget.ts'
 import type { PartitionLog } from './partition-log.ts'
-import { TailBudget } from './tail-budget.ts'
 import {
   batch,
   CLIENT,

@@ -2,9 +2,9 @@
 import { type Disk, MetricRegistry, randomUuid, silentLogger } from '@ottla/base'
 import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
 import { BatchBuilder, type BatchOptions, batchSizeInBytes, lastOffsetOf, readRecords } from '@ottla/protocol'
-import { LogDir } from './log-dir.ts'
-import { LogManager, type LogManagerOptions } from './log-manager.ts'
-import { writeMetaProperties } from './meta-properties.ts'
+import { LogDir } from './directory/log-dir.ts'
+import { writeMetaProperties } from './directory/meta-properties.ts'
+import { LogManager, type LogManagerOptions } from './manager/log-manager.ts'
 import { PartitionLog } from './partition-log.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig, type LogWorld, type OpenLogOptions } from './types.ts'
 

@@ -10,8 +10,8 @@ import {
   type Uuid,
 } from '@ottla/base'
 import type { RecordSummary } from '@ottla/protocol'
-import type { DiskRoom } from './disk-room.ts'
-import type { TailBudget } from './tail-budget.ts'
+import type { TailBudget } from './append/tail-budget.ts'
+import type { DiskSpaceGuard } from './directory/disk-space-guard.ts'
 import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
 /**
@@ -263,7 +263,7 @@ export interface OpenLogOptions {
    * The free space of the disk, which all partitions in the directory share. Without it, like for the metadata log, the
    * log may use the whole disk.
    */
-  readonly room?: DiskRoom
+  readonly room?: DiskSpaceGuard
   /** The write-ahead log of the directory. Without it, the log writes and flushes its own segments for every append. */
   readonly wal?: WriteAheadLog
   /** From `recovery-point-offset-checkpoint`: all records below it are flushed. Default: 0. */

@@ -12,7 +12,7 @@ import {
   NO_TIMESTAMP,
   RecordCursor,
 } from '@ottla/protocol'
-import type { ProducerSnapshotEntry } from '../producer-snapshot.ts'
+import type { ProducerSnapshotEntry } from '../producer/producer-snapshot.ts'
 import type { AbortedTransaction } from '../types.ts'
 import { UncleanableError } from './batch-windows.ts'
 import type { CleanedTransactions } from './cleaned-transactions.ts'

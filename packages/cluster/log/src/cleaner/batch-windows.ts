@@ -8,8 +8,8 @@ import {
   batchSizeInBytes,
   isCrcValid,
 } from '@ottla/protocol'
-import { LOG_SUFFIX, segmentFileName } from '../format.ts'
-import type { Segment } from '../segment.ts'
+import { LOG_SUFFIX, segmentFileName } from '../segment/format.ts'
+import type { Segment } from '../segment/segment.ts'
 
 /** The partition cannot be compacted until an operator does something. The message says what is wrong. */
 export class UncleanableError extends Error {

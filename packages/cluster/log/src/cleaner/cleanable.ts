@@ -1,6 +1,6 @@
 /** Finds the part of a log that can be compacted now, with Kafka's rules. */
 import { type LogCore, UNSET } from '../log-core.ts'
-import type { Segment } from '../segment.ts'
+import type { Segment } from '../segment/segment.ts'
 
 export interface Cleanable {
   /** Records below it were compacted before. */

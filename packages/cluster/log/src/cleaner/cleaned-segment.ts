@@ -1,10 +1,10 @@
 /** The output of a compaction: a new segment in `.cleaned` files. */
 import type { DiskFile } from '@ottla/base'
 import { batchRecordCount, batchSizeInBytes, lastOffsetOf, maxTimestampOf, NO_TIMESTAMP } from '@ottla/protocol'
-import { CLEANED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../format.ts'
 import type { LogCore } from '../log-core.ts'
-import { Segment } from '../segment.ts'
-import { finishSegmentFiles } from '../segment-files.ts'
+import { CLEANED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../segment/format.ts'
+import { Segment } from '../segment/segment.ts'
+import { finishSegmentFiles } from '../segment/segment-files.ts'
 import type { AbortedTransaction } from '../types.ts'
 
 /** The files of a segment without the producer snapshot, which compaction does not change. `.log` comes last. */

@@ -1,6 +1,6 @@
 /** The metrics of the cleaner, under Kafka's names. */
 import type { Metrics } from '@ottla/base'
-import type { LogDir } from '../log-dir.ts'
+import type { LogDir } from '../directory/log-dir.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { LogWorld } from '../types.ts'
 import type { Cleanable } from './cleanable.ts'

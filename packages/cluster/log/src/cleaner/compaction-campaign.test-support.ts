@@ -16,7 +16,7 @@ import {
 import { PartitionLog } from '../partition-log.ts'
 import { config, readBatches, turn } from '../testkit.test-support.ts'
 import type { AppendOrigin, LogConfig, LogWorld } from '../types.ts'
-import { Pace } from './pace.ts'
+import { Throttler } from './throttler.ts'
 
 const DIR = '/logs/t-0'
 const CODECS = [CompressionCodec.NONE, CompressionCodec.NONE, CompressionCodec.GZIP]
@@ -198,7 +198,7 @@ class Case {
       dedupeBytes: random.pick([100, 200, 1 << 20]),
       loadFactor: 0.9,
       bufferBytes: random.pick([100, 1000, 10_000]),
-      pace: new Pace(this.#clock, () => Infinity),
+      throttler: new Throttler(this.#clock, () => Infinity),
       isOver: () => false,
     })
     if (random.chance(0.4)) {

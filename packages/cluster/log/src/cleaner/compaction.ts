@@ -5,10 +5,10 @@
  */
 import { LoopBudget } from '@ottla/base'
 import { BATCH_HEADER_SIZE, batchLastOffset, batchSizeInBytes, isControlBatch, RecordCursor } from '@ottla/protocol'
-import { LOG_SUFFIX } from '../format.ts'
+import type { LogWriter } from '../append/log-writer.ts'
 import type { LogCore } from '../log-core.ts'
-import type { LogWriter } from '../log-writer.ts'
-import type { Segment } from '../segment.ts'
+import { LOG_SUFFIX } from '../segment/format.ts'
+import type { Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../types.ts'
 import { BatchFilter } from './batch-filter.ts'
 import { BatchWindows, UncleanableError } from './batch-windows.ts'
@@ -16,9 +16,9 @@ import type { Cleanable } from './cleanable.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
 import { OffsetMap } from './offset-map.ts'
-import type { Pace } from './pace.ts'
 import { replaceSegments } from './replace-segments.ts'
 import { groupSegments } from './segment-groups.ts'
+import type { Throttler } from './throttler.ts'
 
 export interface CompactionOptions {
   /** `log.cleaner.dedupe.buffer.size` */
@@ -27,7 +27,7 @@ export interface CompactionOptions {
   readonly loadFactor: number
   /** `log.cleaner.io.buffer.size`: the number of bytes that are read at once. */
   readonly bufferBytes: number
-  readonly pace: Pace
+  readonly throttler: Throttler
   /** True if the compaction must end soon. */
   readonly isOver: () => boolean
 }
@@ -50,7 +50,7 @@ export class Compaction {
   readonly #log: LogCore
   readonly #writer: LogWriter
   readonly #options: CompactionOptions
-  readonly #isOver: () => boolean
+  readonly #isAborted: () => boolean
   readonly #budget: LoopBudget
   #buffer: Buffer
   #bytesRead = 0
@@ -62,7 +62,7 @@ export class Compaction {
     this.#options = options
     this.#budget = LoopBudget.of(log.world.clock)
     const { fileChanges } = log
-    this.#isOver = () => options.isOver() || log.state !== 'online' || log.fileChanges !== fileChanges
+    this.#isAborted = () => options.isOver() || log.state !== 'online' || log.fileChanges !== fileChanges
     this.#buffer = Buffer.allocUnsafeSlow(Math.max(BATCH_HEADER_SIZE, options.bufferBytes))
   }
 
@@ -84,12 +84,13 @@ export class Compaction {
         deleteRetentionMs: log.config.deleteRetentionMs,
       })
       for (const group of groupSegments(segments, log.config)) await this.#clean(group, filter)
-      if (this.#isOver()) return null
+      if (this.#isAborted()) return null
       log.cleanedOffset = end
       return { bytesRead: this.#bytesRead, bytesWritten: this.#bytesWritten, mapUtilization: offsets.utilization }
     } catch (error) {
       // If retention or the end of the partition removed a file, reading it fails.
-      const isChanged = this.#isOver() || before.some((segment) => !segment.replaced && !log.segments.includes(segment))
+      const isChanged =
+        this.#isAborted() || before.some((segment) => !segment.replaced && !log.segments.includes(segment))
       if (error instanceof Interrupted || isChanged) return null
       throw error
     }
@@ -145,7 +146,7 @@ export class Compaction {
       const aborted = filter.takeAborted()
       if (!isChanged) return await cleaned.discard()
       await cleaned.finish(group.at(-1)!.nextOffset, aborted)
-      const isReplaced = await replaceSegments(log, this.#writer, group, cleaned.segment, this.#isOver)
+      const isReplaced = await replaceSegments(log, this.#writer, group, cleaned.segment, this.#isAborted)
       if (!isReplaced) throw new Interrupted()
     } catch (error) {
       await cleaned.discard()
@@ -156,7 +157,7 @@ export class Compaction {
   /** One window can hold hundreds of batches that each grow to many megabytes. */
   async #nextTurn(): Promise<void> {
     await this.#budget.refilled()
-    if (this.#isOver()) throw new Interrupted()
+    if (this.#isAborted()) throw new Interrupted()
   }
 
   /** Calls `work` for each window of whole batches, until it returns false. */
@@ -170,8 +171,8 @@ export class Compaction {
         const written = this.#bytesWritten
         if (!(await windows.next()) || !(await work(windows))) break
         this.#bytesRead += windows.length
-        await this.#options.pace.pause(windows.length + this.#bytesWritten - written, this.#isOver)
-        if (this.#isOver()) throw new Interrupted()
+        await this.#options.throttler.throttle(windows.length + this.#bytesWritten - written, this.#isAborted)
+        if (this.#isAborted()) throw new Interrupted()
       }
       this.#buffer = windows.buffer
     } finally {

@@ -1,15 +1,15 @@
 /** Compacts the logs of a broker, one at a time, beginning with the one that has the most to clean. */
 import { DiskError } from '@ottla/base'
-import type { HeldLog } from '../held-logs.ts'
-import type { LogDir } from '../log-dir.ts'
-import { isNoSpace } from '../no-space.ts'
+import type { LogDir } from '../directory/log-dir.ts'
+import { isNoSpace } from '../directory/no-space.ts'
+import type { CurrentLog } from '../manager/current-logs.ts'
+import type { Scheduler } from '../manager/scheduler.ts'
 import type { PartitionLog } from '../partition-log.ts'
-import type { Tasks } from '../tasks.ts'
 import type { LogWorld } from '../types.ts'
 import { UncleanableError } from './batch-windows.ts'
 import type { Cleanable } from './cleanable.ts'
 import { CleanerMetrics } from './cleaner-metrics.ts'
-import { Pace } from './pace.ts'
+import { Throttler } from './throttler.ts'
 
 /** The configs `log.cleaner.*` of a broker. */
 export interface CleanerSettings {
@@ -38,7 +38,7 @@ export const DEFAULT_CLEANER_SETTINGS: CleanerSettings = {
 
 export interface LogCleanerOptions {
   readonly world: LogWorld
-  readonly logs: { values(): Iterable<HeldLog> }
+  readonly logs: { values(): Iterable<CurrentLog> }
   readonly dirs: readonly LogDir[]
   /** The current settings. They can change at any time. */
   readonly settings: () => CleanerSettings
@@ -47,12 +47,12 @@ export interface LogCleanerOptions {
 }
 
 interface Candidate extends Cleanable {
-  readonly held: HeldLog
+  readonly held: CurrentLog
 }
 
 export class LogCleaner {
   readonly #options: LogCleanerOptions
-  readonly #pace: Pace
+  readonly #throttler: Throttler
   readonly #metrics: CleanerMetrics
   /** Logs that cannot be compacted until the next start. */
   readonly #uncleanable = new WeakSet<PartitionLog>()
@@ -63,16 +63,16 @@ export class LogCleaner {
   constructor(options: LogCleanerOptions) {
     const { world, dirs, logs } = options
     this.#options = options
-    this.#pace = new Pace(world.clock, () => options.settings().maxBytesPerSecond)
+    this.#throttler = new Throttler(world.clock, () => options.settings().maxBytesPerSecond)
     this.#metrics = new CleanerMetrics(world, dirs, (dir) =>
       [...logs.values()].filter((held) => held.dir === dir && this.#uncleanable.has(held.log)).map(({ log }) => log),
     )
   }
 
   /** Compacts logs from now on. */
-  start(tasks: Tasks): void {
-    tasks.after(this.#options.settings().backoffMs, () => {
-      this.#running = (this.#extraRun ?? this.run()).finally(() => this.start(tasks))
+  start(scheduler: Scheduler): void {
+    scheduler.after(this.#options.settings().backoffMs, () => {
+      this.#running = (this.#extraRun ?? this.run()).finally(() => this.start(scheduler))
     })
   }
 
@@ -127,7 +127,7 @@ export class LogCleaner {
     const { log, dir } = candidate.held
     const begin = world.clock.monotonic()
     try {
-      const options = { ...settings(), pace: this.#pace, isOver: () => this.#isStopped }
+      const options = { ...settings(), throttler: this.#throttler, isOver: () => this.#isStopped }
       const result = await log.compact(candidate, options)
       if (result === null) return false
       this.#metrics.cleaned(result, world.clock.monotonic() - begin)

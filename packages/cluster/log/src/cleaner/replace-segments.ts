@@ -9,10 +9,10 @@
  * 3. The `.swap` files get their final names.
  */
 import { DiskError } from '@ottla/base'
-import { CLEANED_SUFFIX, SNAPSHOT_SUFFIX, SWAP_SUFFIX } from '../format.ts'
+import type { LogWriter } from '../append/log-writer.ts'
 import type { LogCore } from '../log-core.ts'
-import type { LogWriter } from '../log-writer.ts'
-import type { Segment } from '../segment.ts'
+import { CLEANED_SUFFIX, SNAPSHOT_SUFFIX, SWAP_SUFFIX } from '../segment/format.ts'
+import type { Segment } from '../segment/segment.ts'
 import { CLEANED_NAMES } from './cleaned-segment.ts'
 
 /** Resolves to false if the log changed in the meantime. Then nothing happens. */

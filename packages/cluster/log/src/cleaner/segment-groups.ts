@@ -3,8 +3,8 @@
  * segment.
  */
 import { BATCH_HEADER_SIZE } from '@ottla/protocol'
-import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE, TIME_INDEX_ENTRY_SIZE } from '../format.ts'
-import type { Segment } from '../segment.ts'
+import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE, TIME_INDEX_ENTRY_SIZE } from '../segment/format.ts'
+import type { Segment } from '../segment/segment.ts'
 import type { LogConfig } from '../types.ts'
 
 /** Each group becomes one segment. */

@@ -1,6 +1,6 @@
 import { Pump, parentOf, sleep } from '@ottla/base'
-import { DELETED_SUFFIX } from '../format.ts'
-import { renameForDeletion } from '../no-space.ts'
+import { renameForDeletion } from '../directory/no-space.ts'
+import { DELETED_SUFFIX } from '../segment/format.ts'
 import type { LogWorld } from '../types.ts'
 import type { WalFile } from './wal-file.ts'
 

@@ -2,7 +2,7 @@
 import { BufferPool, DiskError, randomUuid, sleep } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import type { LogManager } from '../log-manager.ts'
+import type { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import {
   batch,

@@ -1,7 +1,7 @@
 /** The names and bytes of the write-ahead log (WAL). FORMAT.md describes them. */
 import { crc32c } from '@ottla/base'
-import { segmentFileName } from '../format.ts'
-import { isZero, SECTOR_BYTES } from '../scan.ts'
+import { segmentFileName } from '../segment/format.ts'
+import { isZero, SECTOR_BYTES } from '../segment/scan.ts'
 
 /** Apache Kafka refuses to start on a log directory with this subdirectory, because it does not name a partition. */
 export const WAL_DIR = 'ottla.wal'

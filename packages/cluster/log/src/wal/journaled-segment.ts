@@ -1,7 +1,7 @@
 import { assert } from '@ottla/base'
-import { LOG_SUFFIX } from '../format.ts'
 import type { LogCore } from '../log-core.ts'
-import type { Segment } from '../segment.ts'
+import { LOG_SUFFIX } from '../segment/format.ts'
+import type { Segment } from '../segment/segment.ts'
 import { MARKER_ID_BYTES, markerFileName, type WalEntry } from './format.ts'
 import type { WriteAheadLog } from './write-ahead-log.ts'
 

@@ -5,8 +5,8 @@
 import { randomUuid, sleep } from '@ottla/base'
 import type { PowerCutOptions, SimDisk } from '@ottla/io-sim'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { LogDir } from '../log-dir.ts'
-import type { LogManager } from '../log-manager.ts'
+import { LogDir } from '../directory/log-dir.ts'
+import type { LogManager } from '../manager/log-manager.ts'
 import {
   batch,
   formatLogDirs,

@@ -6,10 +6,10 @@
  * WAL, so the next attempt has the same result.
  */
 import { type Disk, forEachConcurrently, readExisting } from '@ottla/base'
-import { CORRUPT_SUFFIX, LOG_SUFFIX, offsetOfFileName, parsePartitionDir, segmentFileName } from '../format.ts'
-import type { LogDir } from '../log-dir.ts'
-import { isNoSpace } from '../no-space.ts'
-import { type ScanEnd, scanBatches, scanOf } from '../scan.ts'
+import type { LogDir } from '../directory/log-dir.ts'
+import { isNoSpace } from '../directory/no-space.ts'
+import { CORRUPT_SUFFIX, LOG_SUFFIX, offsetOfFileName, parsePartitionDir, segmentFileName } from '../segment/format.ts'
+import { type ScanEnd, scanBatches, scanOf } from '../segment/scan.ts'
 import type { LogWorld } from '../types.ts'
 import { decodeWalFile, parseMarkerFileName, WAL_DIR, WAL_SUFFIX, type WalEntry, type WalFault } from './format.ts'
 

@@ -1,5 +1,5 @@
 import { type Disk, type DiskFile, parentOf } from '@ottla/base'
-import { segmentFileName } from '../format.ts'
+import { segmentFileName } from '../segment/format.ts'
 import { encodeCommit, WAL_SUFFIX, type WalEntry } from './format.ts'
 import type { JournaledSegment } from './journaled-segment.ts'
 

@@ -1,7 +1,7 @@
 import { randomUuid } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
-import type { LogManager } from '../log-manager.ts'
-import { CLEAN_SHUTDOWN_FILE, writeMarker } from '../meta-properties.ts'
+import { CLEAN_SHUTDOWN_FILE, writeMarker } from '../directory/meta-properties.ts'
+import type { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import {
   batch,

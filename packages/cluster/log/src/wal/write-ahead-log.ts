@@ -7,9 +7,9 @@
  * own segments, which also slows producers down to the speed of the disk.
  */
 import { type Histogram, Pump, parentOf, type Timer } from '@ottla/base'
-import type { DiskRoom } from '../disk-room.ts'
-import { isNoSpace } from '../no-space.ts'
-import type { TailBudget } from '../tail-budget.ts'
+import type { TailBudget } from '../append/tail-budget.ts'
+import type { DiskSpaceGuard } from '../directory/disk-space-guard.ts'
+import { isNoSpace } from '../directory/no-space.ts'
 import type { LogWorld } from '../types.ts'
 import { FLUSH_TIME_METRIC } from '../types.ts'
 import { Checkpointer } from './checkpointer.ts'
@@ -26,7 +26,7 @@ export interface WriteAheadLogOptions {
   /** The path of the log directory. `recoverWal` must have removed any previous WAL. */
   readonly logDir: string
   readonly limits: WalLimits
-  readonly room: DiskRoom
+  readonly room: DiskSpaceGuard
   readonly tailBudget: TailBudget
   /** Called for a disk error that must take the directory offline. */
   readonly onFailure: (error: Error) => void

@@ -1,5 +1,5 @@
 import { Pump } from '@ottla/base'
-import type { TailBudget } from '../tail-budget.ts'
+import type { TailBudget } from '../append/tail-budget.ts'
 import type { JournaledSegment } from './journaled-segment.ts'
 import type { WalLimits } from './limits.ts'
 

@@ -1,0 +1,237 @@
+/**
+ * Checks a producer's batch as Kafka's leader does, and prepares it for the log: timestamp type, largest timestamp,
+ * codec. It is synchronous and makes no object for each record. All logs of a thread share one validator, and its
+ * fields hold the result of the last check.
+ */
+import { crc32c } from '@ottla/base'
+import {
+  BATCH_HEADER_SIZE,
+  batchBaseOffset,
+  batchBaseSequence,
+  batchCodec,
+  batchCrc,
+  batchError,
+  batchLastOffsetDelta,
+  batchMagic,
+  batchMaxTimestamp,
+  batchProducerIdExact,
+  batchRecordCount,
+  CORRUPT_BATCH,
+  type Compression,
+  CompressionCodec,
+  CRC_START,
+  ErrorCode,
+  hasProducerId,
+  isControlBatch,
+  isLogAppendTime,
+  LOG_APPEND_TIME_FLAG,
+  NO_TIMESTAMP,
+  needsRecompression,
+  nextBatch,
+  type RecordSummary,
+  recompress,
+  type SummaryRules,
+  summarizeRecords,
+} from '@ottla/protocol'
+import { writeSaturatedInt64 } from '../segment/int64.ts'
+import type { LogConfig, RecordError } from '../types.ts'
+
+const NO_RECORD_ERRORS: readonly RecordError[] = []
+const ATTRIBUTES_AT = 21
+const MAX_TIMESTAMP_AT = 35
+const CRC_AT = 17
+/** Attribute bits that Kafka knows; it drops the others whenever it rewrites the field. */
+const KNOWN_ATTRIBUTES = 0x7f
+
+const CODEC_OF: Readonly<Record<Exclude<LogConfig['compressionType'], 'producer'>, CompressionCodec>> = {
+  uncompressed: CompressionCodec.NONE,
+  gzip: CompressionCodec.GZIP,
+  snappy: CompressionCodec.SNAPPY,
+  lz4: CompressionCodec.LZ4,
+  zstd: CompressionCodec.ZSTD,
+}
+
+export class BatchValidator {
+  errorCode: number = ErrorCode.NONE
+  errorMessage: string | null = null
+  recordErrors: readonly RecordError[] = NO_RECORD_ERRORS
+  /** The batch for the log: the original buffer with a changed header, or a new buffer. */
+  bytes: Buffer = Buffer.alloc(0)
+  size = 0
+  /** `bytes` is a new buffer, which only the log holds. */
+  rebuilt = false
+  maxTimestamp: number = NO_TIMESTAMP
+
+  /**
+   * Checks the single batch in `records` and prepares it; false with `errorCode` set. `where` is `topic-partition`, for
+   * texts. For `summary` see `AppendOptions`.
+   */
+  validate(
+    records: Buffer,
+    fromClient: boolean,
+    config: LogConfig,
+    nowMs: number,
+    where: string,
+    summary?: RecordSummary,
+  ): boolean {
+    this.errorCode = ErrorCode.NONE
+    this.errorMessage = null
+    this.recordErrors = NO_RECORD_ERRORS
+    this.bytes = records
+    this.rebuilt = false
+    if (!this.#checkFrame(records, fromClient, config, where)) return false
+    if (fromClient && !this.#checkHeader(records)) return false
+    const read = summary ?? summarizeRecords(records, summaryRules(config, where, fromClient, nowMs))
+    if (read.fault !== null) {
+      this.recordErrors = read.fault.recordErrors
+      return this.#fail(read.fault.errorCode, read.fault.errorMessage)
+    }
+    this.maxTimestamp = read.maxTimestamp
+    const compression = compressionOf(config)
+    if (needsRecompression(records, compression)) {
+      this.#replace(records, read.recompressed, compression!, config, nowMs)
+      return this.size <= config.maxMessageBytes || this.#tooLarge(this.size, config, where)
+    }
+    // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch,
+    // but has not read its keys and values at this point, and fails.
+    if (batchCodec(records, 0) !== CompressionCodec.NONE && !read.isConsecutive) {
+      return this.#fail(ErrorCode.UNKNOWN_SERVER_ERROR, `Offsets of a compressed batch are not consecutive in ${where}`)
+    }
+    if (config.timestampType === 'LogAppendTime') this.maxTimestamp = nowMs
+    setTimestamps(records, config.timestampType === 'LogAppendTime', this.maxTimestamp)
+    return true
+  }
+
+  #fail(errorCode: number, message: string): false {
+    this.errorCode = errorCode
+    this.errorMessage = message
+    return false
+  }
+
+  #tooLarge(size: number, config: LogConfig, where: string): false {
+    return this.#fail(
+      ErrorCode.MESSAGE_TOO_LARGE,
+      `The record batch size in the append to ${where} is ${size} bytes which exceeds the maximum configured value of ${config.maxMessageBytes}.`,
+    )
+  }
+
+  /** Checks that there is one complete batch of magic 2 with a valid size and CRC. */
+  #checkFrame(records: Buffer, fromClient: boolean, config: LogConfig, where: string): boolean {
+    const size = nextBatch(records, 0)
+    if (size === CORRUPT_BATCH)
+      return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${where}.`)
+    if (size <= 0)
+      return this.#fail(ErrorCode.INVALID_RECORD, 'Produce requests must have at least one record batch per partition')
+    if (batchMagic(records, 0) !== 2)
+      return this.#fail(
+        ErrorCode.INVALID_RECORD,
+        'Produce requests are only allowed to contain record batches with magic version 2',
+      )
+    const second = nextBatch(records, size)
+    if (second === CORRUPT_BATCH)
+      return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${where}.`)
+    if (second > 0)
+      return this.#fail(
+        ErrorCode.INVALID_RECORD,
+        'Produce requests must contain exactly one record batch per partition',
+      )
+    if (size < BATCH_HEADER_SIZE)
+      return this.#fail(
+        ErrorCode.CORRUPT_MESSAGE,
+        `Record batch of ${size} bytes is smaller than its header in ${where}.`,
+      )
+    const baseOffset = batchBaseOffset(records, 0)
+    if (fromClient && baseOffset !== 0) {
+      return this.#fail(
+        ErrorCode.INVALID_RECORD,
+        `The baseOffset of the record batch in the append to ${where} should be 0, but it is ${baseOffset}`,
+      )
+    }
+    if (size > config.maxMessageBytes) return this.#tooLarge(size, config, where)
+    if (batchError(records, 0, size) !== null) {
+      return this.#fail(
+        ErrorCode.CORRUPT_MESSAGE,
+        `Record is corrupt (stored crc = ${batchCrc(records, 0)}) in topic partition ${where}.`,
+      )
+    }
+    this.size = size
+    return true
+  }
+
+  /** Checks for batches of clients only. */
+  #checkHeader(records: Buffer): boolean {
+    const delta = batchLastOffsetDelta(records, 0)
+    const count = batchRecordCount(records, 0)
+    if (delta < 0) return this.#fail(ErrorCode.INVALID_RECORD, `Batch has an invalid offset range: [0, ${delta}]`)
+    if (count <= 0) return this.#fail(ErrorCode.INVALID_RECORD, `Invalid reported count for record batch: ${count}`)
+    if (count !== delta + 1) {
+      return this.#fail(
+        ErrorCode.INVALID_RECORD,
+        `Inconsistent batch offset range [0, ${delta}] and count of records ${count}`,
+      )
+    }
+    if (isControlBatch(records, 0))
+      return this.#fail(ErrorCode.INVALID_RECORD, 'Clients are not allowed to write control records')
+    const sequence = batchBaseSequence(records, 0)
+    if (hasProducerId(records, 0) && sequence < 0) {
+      return this.#fail(
+        ErrorCode.INVALID_RECORD,
+        `Invalid sequence number ${sequence} in record batch with producerId ${batchProducerIdExact(records, 0)}`,
+      )
+    }
+    return true
+  }
+
+  /** Takes the batch with the other codec from the summary, unless the codec of the topic has changed since. */
+  #replace(records: Buffer, made: Uint8Array | null, compression: Compression, config: LogConfig, nowMs: number): void {
+    const bytes = made && Buffer.from(made.buffer, made.byteOffset, made.length)
+    this.bytes = bytes !== null && batchCodec(bytes, 0) === compression.codec ? bytes : recompress(records, compression)
+    this.size = this.bytes.length
+    this.rebuilt = true
+    if (config.timestampType !== 'LogAppendTime') return
+    this.maxTimestamp = nowMs
+    setTimestamps(this.bytes, true, nowMs)
+  }
+}
+
+/** What a log with this configuration demands of records at the time `nowMs`. */
+export function summaryRules(config: LogConfig, where: string, fromClient: boolean, nowMs: number): SummaryRules {
+  const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs, maxRecordBytes } = config
+  const createTime = config.timestampType === 'CreateTime'
+  return {
+    where,
+    fromClient,
+    needsKeys,
+    createTime,
+    nowMs,
+    timestampBeforeMaxMs,
+    timestampAfterMaxMs,
+    maxRecordBytes,
+    compression: compressionOf(config),
+  }
+}
+
+/** null if the log keeps the codec of the producer. */
+function compressionOf(config: LogConfig): Compression | null {
+  const type = config.compressionType
+  if (type === 'producer') return null
+  const level =
+    type === 'gzip'
+      ? config.compressionGzipLevel
+      : type === 'lz4'
+        ? config.compressionLz4Level
+        : config.compressionZstdLevel
+  return { codec: CODEC_OF[type], level }
+}
+
+/**
+ * Sets timestamp type and largest timestamp as the topic requires. Computes the CRC again only if something changes.
+ */
+function setTimestamps(batch: Buffer, logAppendTime: boolean, maxTimestamp: number): void {
+  if (isLogAppendTime(batch, 0) === logAppendTime && batchMaxTimestamp(batch, 0) === maxTimestamp) return
+  const flags = batch.readInt16BE(ATTRIBUTES_AT) & KNOWN_ATTRIBUTES & ~LOG_APPEND_TIME_FLAG
+  batch.writeInt16BE(flags | (logAppendTime ? LOG_APPEND_TIME_FLAG : 0), ATTRIBUTES_AT)
+  writeSaturatedInt64(batch, MAX_TIMESTAMP_AT, maxTimestamp)
+  const end = batch.readInt32BE(8) + 12
+  batch.writeUInt32BE(crc32c(batch, CRC_START, end), CRC_AT)
+}

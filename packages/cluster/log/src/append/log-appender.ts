@@ -1,0 +1,234 @@
+/**
+ * Appends batches: checks them, gives them offsets, updates the producer state, and puts them into the tail. The writer
+ * writes them later.
+ */
+import { assert } from '@ottla/base'
+import {
+  batchBaseOffset,
+  batchError,
+  batchLastOffsetDelta,
+  batchLeaderEpoch,
+  batchMagic,
+  CORRUPT_BATCH,
+  ControlRecordType,
+  ErrorCode,
+  endTxnMarkerBatch,
+  hasProducerId,
+  isControlBatch,
+  lastOffsetOf,
+  maxTimestampOf,
+  nextBatch,
+  setBaseOffset,
+  setLeaderEpoch,
+} from '@ottla/protocol'
+import type { LogCore } from '../log-core.ts'
+import { encodeProducerSnapshot } from '../producer/producer-snapshot.ts'
+import type { ProducerProblem } from '../producer/producer-state.ts'
+import { applyBatch, summarize } from '../producer/replay.ts'
+import { MAX_LEADING_GAP } from '../recovery/gaps.ts'
+import { accepted, refused } from '../results.ts'
+import { Segment } from '../segment/segment.ts'
+import type { AppendOptions, AppendResult, EndTxnMarkerAppend, RecordError, Retainer } from '../types.ts'
+import { BatchValidator } from './batch-validator.ts'
+import type { LogWriter } from './log-writer.ts'
+
+const noop = (): void => {}
+/** Validation is synchronous, so all logs of a thread share one. */
+const validator = new BatchValidator()
+
+export class LogAppender {
+  readonly #log: LogCore
+  readonly #writer: LogWriter
+  #rollJitterMs = 0
+
+  constructor(log: LogCore, writer: LogWriter) {
+    this.#log = log
+    this.#writer = writer
+    this.drawJitter()
+  }
+
+  /** See PartitionLog. */
+  append(batch: Buffer, options: AppendOptions): AppendResult {
+    const log = this.#log
+    if (log.state !== 'online' || log.truncating) return this.#refusedNow()
+    if (options.origin === 'raft') return this.#appendAsIs(batch, options)
+    const { config, where } = log
+    const nowMs = log.world.clock.now()
+    const fromClient = options.origin === 'client'
+    if (!validator.validate(batch, fromClient, config, nowMs, where, options.summary)) {
+      return this.#refused(validator.errorCode, validator.errorMessage, validator.recordErrors)
+    }
+    const { bytes, size, maxTimestamp } = validator
+    if (size > config.segmentBytes) {
+      return this.#refused(
+        ErrorCode.RECORD_LIST_TOO_LARGE,
+        `Message batch size is ${size} bytes in append to partition ${where}, which exceeds the maximum configured segment size of ${config.segmentBytes}.`,
+      )
+    }
+    const baseOffset = log.endOffset
+    const lastOffset = baseOffset + batchLastOffsetDelta(bytes, 0)
+    setBaseOffset(bytes, 0, baseOffset)
+    if (hasProducerId(bytes, 0) && !isControlBatch(bytes, 0)) {
+      const summary = summarize(bytes, 0)
+      const known = fromClient ? log.producers.findDuplicate(summary) : null
+      if (known !== null) {
+        return this.#accepted(known.lastOffset - known.offsetDelta, known.lastOffset, known.timestamp, true)
+      }
+      const problem = log.producers.check(summary, options.origin, where)
+      if (problem !== null) return this.#refusedBy(problem)
+    }
+    setLeaderEpoch(bytes, 0, options.leaderEpoch)
+    log.epochs.assign(options.leaderEpoch, baseOffset)
+    const retainer = validator.rebuilt ? ownBuffer(bytes) : (options.retainer ?? null)
+    this.#take(bytes, size, lastOffset, maxTimestamp, retainer)
+    this.#writer.schedule()
+    return this.#accepted(baseOffset, lastOffset, config.timestampType === 'LogAppendTime' ? nowMs : -1)
+  }
+
+  /** Stores batches that already have their final offsets, from Raft or from the leader of this follower. */
+  #appendAsIs(records: Buffer, options: AppendOptions): AppendResult {
+    const log = this.#log
+    const baseOffset = records.length >= 8 ? batchBaseOffset(records, 0) : -1
+    let expected = log.endOffset
+    let end = 0
+    while (end < records.length) {
+      const size = nextBatch(records, end)
+      if (size === CORRUPT_BATCH) return this.#refused(ErrorCode.CORRUPT_MESSAGE, 'Invalid batch length or magic')
+      if (size === 0) break
+      if (batchError(records, end) !== null) {
+        return this.#refused(ErrorCode.CORRUPT_MESSAGE, `Batch at position ${end} of the records is corrupt`)
+      }
+      const lastOffset = lastOffsetOf(records, end)
+      if (batchBaseOffset(records, end) < expected || lastOffset < batchBaseOffset(records, end)) {
+        const message = `Base offset ${batchBaseOffset(records, end)} is below the end ${expected} of ${log.where}`
+        return this.#refused(ErrorCode.OFFSET_OUT_OF_RANGE, message)
+      }
+      expected = lastOffset + 1
+      end += size
+    }
+    if (end === 0) return this.#refused(ErrorCode.INVALID_RECORD, 'The records contain no complete batch')
+    for (let at = 0; at < end; ) {
+      const size = nextBatch(records, at)
+      if (batchMagic(records, at) === 2) {
+        const epoch = batchLeaderEpoch(records, at)
+        // This replica may have led in a later epoch without writing a record. That epoch must not claim the batch.
+        if (epoch < log.epochs.latestEpoch) log.epochs.truncateFromEnd(log.endOffset)
+        log.epochs.assign(epoch, batchBaseOffset(records, at))
+        log.endOffset = batchBaseOffset(records, at)
+      } else {
+        // A message from before Kafka 0.11 has no epoch. Older epochs would claim it, and the follower might remove it
+        // (KAFKA-7897).
+        log.epochs.clear()
+      }
+      const whole = at === 0 && size === end
+      const batch = whole ? records : records.subarray(at, at + size)
+      this.#take(batch, size, lastOffsetOf(batch, 0), maxTimestampOf(batch, 0), options.retainer ?? null)
+      at += size
+    }
+    this.#writer.schedule()
+    return this.#accepted(baseOffset, expected - 1, -1)
+  }
+
+  /** See PartitionLog. */
+  appendEndTxnMarker(marker: EndTxnMarkerAppend): AppendResult {
+    const log = this.#log
+    const { producerId, producerEpoch, coordinatorEpoch, transactionVersion = 0 } = marker
+    if (log.state !== 'online' || log.truncating) return this.#refusedNow()
+    const problem = log.producers.checkMarker(
+      producerId,
+      producerEpoch,
+      coordinatorEpoch,
+      transactionVersion,
+      log.where,
+    )
+    if (problem !== null) return this.#refusedBy(problem)
+    const type = marker.committed ? ControlRecordType.COMMIT : ControlRecordType.ABORT
+    const nowMs = log.world.clock.now()
+    const batch = endTxnMarkerBatch(type, producerId, producerEpoch, coordinatorEpoch, nowMs)
+    const baseOffset = log.endOffset
+    setBaseOffset(batch, 0, baseOffset)
+    setLeaderEpoch(batch, 0, marker.leaderEpoch)
+    log.epochs.assign(marker.leaderEpoch, baseOffset)
+    this.#take(batch, batch.length, baseOffset, nowMs, null)
+    this.#writer.schedule()
+    return this.#accepted(baseOffset, baseOffset, -1)
+  }
+
+  /** Starts a new segment. The writer makes its files later. */
+  roll(): void {
+    const log = this.#log
+    const previous = log.active
+    previous.addLastTimeEntry()
+    previous.sealed = true
+    // A copied batch may follow a gap. The gap belongs to the new segment, or it would look like lost records.
+    const isNear = log.endOffset - previous.nextOffset <= MAX_LEADING_GAP
+    const segment = new Segment(isNear ? previous.nextOffset : log.endOffset, log.world.clock.now())
+    segment.pendingSnapshot = encodeProducerSnapshot(log.producers.snapshot())
+    log.segments.push(segment)
+    log.active = segment
+    this.drawJitter()
+  }
+
+  /** The number of ms by which the next roll by time comes early: `segment.jitter.ms`. */
+  drawJitter(): void {
+    const { config, world } = this.#log
+    const limit = Math.min(config.segmentJitterMs, config.segmentMs)
+    this.#rollJitterMs = limit > 0 ? world.random.below(Math.min(limit, 2 ** 32)) : 0
+  }
+
+  /** Adds a checked batch with its final header. Only this function moves the end of the log forward. */
+  #take(batch: Buffer, size: number, lastOffset: number, maxTimestamp: number, retainer: Retainer | null): void {
+    const log = this.#log
+    const baseOffset = log.endOffset
+    if (this.#mustRoll(size, lastOffset, maxTimestamp)) this.roll()
+    const segment = log.active
+    log.tail.append(segment, batch, size, baseOffset, lastOffset + 1, retainer)
+    const aborted = applyBatch(log.producers, batch, 0)
+    if (aborted !== null) segment.aborted.push(aborted)
+    segment.addBatch(size, lastOffset, maxTimestamp, log.config.indexIntervalBytes)
+    assert(lastOffset >= log.endOffset, 'a batch gets offsets after the end of the log')
+    log.endOffset = lastOffset + 1
+  }
+
+  /** True if an append with the current time would start a new segment. */
+  isRollDue(): boolean {
+    return this.#mustRoll(0, this.#log.endOffset, this.#log.world.clock.now())
+  }
+
+  #mustRoll(size: number, lastOffset: number, maxTimestamp: number): boolean {
+    const { config, active: segment } = this.#log
+    // A copy of a compacted log can have a gap of any size.
+    if (segment.size === 0) return this.#log.endOffset - segment.nextOffset > MAX_LEADING_GAP
+    if (segment.size > config.segmentBytes - size || !segment.offsetIndex!.canHold(lastOffset)) return true
+    if (segment.offsetIndex!.isFull(config.segmentIndexBytes) || segment.timeIndex!.isFull(config.segmentIndexBytes))
+      return true
+    const rollMs = config.cleanupCompact ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs
+    const first = segment.firstTimestamp ?? -1
+    const waited = first >= 0 ? maxTimestamp - first : this.#log.world.clock.now() - segment.createdMs
+    return waited > rollMs - this.#rollJitterMs
+  }
+
+  #accepted(baseOffset: number, lastOffset: number, logAppendTimeMs: number, duplicate = false): AppendResult {
+    return accepted(baseOffset, lastOffset, logAppendTimeMs, this.#log.logStartOffset, duplicate)
+  }
+
+  #refused(errorCode: number, message: string | null, recordErrors?: readonly RecordError[]): AppendResult {
+    return refused(errorCode, message, this.#log.logStartOffset, recordErrors)
+  }
+
+  #refusedBy(problem: ProducerProblem): AppendResult {
+    return this.#refused(problem.errorCode, problem.message)
+  }
+
+  #refusedNow(): AppendResult {
+    return this.#refused(
+      ErrorCode.KAFKA_STORAGE_ERROR,
+      `The log of ${this.#log.where} accepts no batches at the moment`,
+    )
+  }
+}
+
+/** For a new buffer that only the log uses, so it does not have to be copied. */
+function ownBuffer(bytes: Buffer): Retainer {
+  return { retain: noop, release: noop, retainedBytes: bytes.length }
+}

@@ -1,0 +1,32 @@
+/** Spreads the work of the cleaner over time, so that requests are served meanwhile and disks are not overloaded. */
+import { type Clock, sleep, TokenBucket } from '@ottla/base'
+
+/** A long pause has several parts. After each part, the cleaner checks whether it must stop. */
+const MAX_PAUSE_MS = 100
+
+export class Throttler {
+  readonly #clock: Clock
+  readonly #bytesPerSecond: () => number
+  readonly #bucket = new TokenBucket({ perSecond: Infinity, burst: 0 })
+
+  constructor(clock: Clock, bytesPerSecond: () => number) {
+    this.#clock = clock
+    this.#bytesPerSecond = bytesPerSecond
+  }
+
+  /**
+   * Call this after each step. It lets other work run, and waits longer if the limit for bytes requires it. Returns
+   * early if `isAborted` becomes true.
+   */
+  async throttle(bytes: number, isAborted: () => boolean): Promise<void> {
+    const clock = this.#clock
+    const nowMs = clock.monotonic()
+    this.#bucket.limit = { perSecond: Math.max(1, this.#bytesPerSecond()), burst: 0 }
+    this.#bucket.take(bytes, nowMs)
+    const resumeAtMs = nowMs + this.#bucket.throttleTimeMs(nowMs)
+    do {
+      const waitMs = resumeAtMs - clock.monotonic()
+      await sleep(clock, Math.max(0, Math.min(waitMs, MAX_PAUSE_MS)))
+    } while (!isAborted() && resumeAtMs > clock.monotonic())
+  }
+}

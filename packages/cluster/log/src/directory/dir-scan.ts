@@ -1,0 +1,104 @@
+/** Lists the partitions in a log directory with their offsets from the checkpoints. */
+import type { Disk } from '@ottla/base'
+import type { LoadedOffsets, PartitionName } from '../manager/current-logs.ts'
+import {
+  CORRUPT_SUFFIX,
+  DELETE_DIR_SUFFIX,
+  FUTURE_DIR_SUFFIX,
+  LOG_SUFFIX,
+  offsetOfFileName,
+  PARTITION_METADATA_FILE,
+  parsePartitionDir,
+  STRAY_DIR_SUFFIX,
+  SWAP_SUFFIX,
+  suffixedDirName,
+} from '../segment/format.ts'
+import type { LogWorld } from '../types.ts'
+import type { CheckpointName, LogDir } from './log-dir.ts'
+
+/** The metadata log: Raft opens it. */
+export const METADATA_DIR = '__cluster_metadata-0'
+
+export interface FoundPartition extends PartitionName {
+  /** `topic-partition`, the name of the directory. */
+  readonly name: string
+  readonly offsets: LoadedOffsets
+}
+
+export interface DirScan {
+  readonly partitions: readonly FoundPartition[]
+  /** Paths of directories that an earlier process had renamed for deletion. */
+  readonly deleted: readonly string[]
+  /** Unfinished copies of partitions that were moving to this directory. `name` is `topic-partition`. */
+  readonly future: readonly { readonly name: string; readonly path: string }[]
+}
+
+/** Throws DiskError. */
+export async function scanDir(disk: Disk, dir: LogDir): Promise<DirScan> {
+  const names: readonly CheckpointName[] = [
+    'recovery-point-offset-checkpoint',
+    'replication-offset-checkpoint',
+    'log-start-offset-checkpoint',
+    'cleaner-offset-checkpoint',
+  ]
+  const checkpoints = new Map<CheckpointName, Map<string, number>>()
+  for (const name of names) checkpoints.set(name, await dir.readCheckpoint(name))
+  const partitions: FoundPartition[] = []
+  const deleted: string[] = []
+  const future: { name: string; path: string }[] = []
+  for (const { name, isDirectory } of await disk.list(dir.path)) {
+    if (!isDirectory || name === METADATA_DIR) continue
+    if (name.endsWith(DELETE_DIR_SUFFIX)) deleted.push(`${dir.path}/${name}`)
+    if (name.endsWith(FUTURE_DIR_SUFFIX)) {
+      // `orders-3.<32 hex>-future`
+      future.push({ name: name.slice(0, name.lastIndexOf('.')), path: `${dir.path}/${name}` })
+      continue
+    }
+    const partition = parsePartitionDir(name)
+    if (partition === null) continue
+    const offsets: Partial<Record<CheckpointName, number>> = {}
+    for (const [checkpoint, entries] of checkpoints) {
+      const offset = entries.get(name)
+      if (offset !== undefined) offsets[checkpoint] = offset
+    }
+    partitions.push({ ...partition, name, offsets })
+  }
+  return { partitions, deleted, future }
+}
+
+/**
+ * Takes away a directory without a segment, and returns true if it did. Its segments were lost, or a crash came before
+ * the first one was created. Either way it counts as a missing log, which does not lead before it is copied again.
+ */
+export async function dropIfNoSegment(
+  { disk, random, logger }: LogWorld,
+  dir: LogDir,
+  found: FoundPartition,
+): Promise<boolean> {
+  const path = `${dir.path}/${found.name}`
+  const names = (await disk.list(path)).map(({ name }) => name)
+  const suffixes = [LOG_SUFFIX, LOG_SUFFIX + CORRUPT_SUFFIX, LOG_SUFFIX + SWAP_SUFFIX]
+  if (names.some((name) => suffixes.some((suffix) => offsetOfFileName(name, suffix) !== null))) return false
+  if (names.every((name) => name.startsWith(PARTITION_METADATA_FILE))) {
+    logger.log('warn', 'a partition has no files; its directory is removed', { dir: path })
+    await disk.removeDir(path)
+  } else {
+    const unique = random.bytes(16).toString('hex')
+    const kept = `${dir.path}/${suffixedDirName(found.topic, found.partition, unique, STRAY_DIR_SUFFIX)}`
+    logger.log('error', 'all segments of a partition are missing; its directory is renamed and kept', { dir: kept })
+    await disk.rename(path, kept)
+  }
+  await disk.syncDir(dir.path)
+  return true
+}
+
+/** The paths of the damaged segments and write-ahead log files that recovery has set aside. Throws DiskError. */
+export async function findCorruptFiles(disk: Disk, logDir: string): Promise<string[]> {
+  const paths: string[] = []
+  for (const { name, isDirectory } of await disk.list(logDir)) {
+    const path = `${logDir}/${name}`
+    if (!isDirectory && name.endsWith(CORRUPT_SUFFIX)) paths.push(path)
+    if (isDirectory && parsePartitionDir(name) !== null) paths.push(...(await findCorruptFiles(disk, path)))
+  }
+  return paths
+}

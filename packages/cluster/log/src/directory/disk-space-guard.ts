@@ -1,0 +1,76 @@
+/**
+ * Partitions leave a little free space on their disk. On a completely full disk the node could not start, and nobody
+ * could delete topics or change configs, because all of that writes metadata.
+ */
+import { type Disk, DiskError } from '@ottla/base'
+
+/** After the disk was full, a log continues when this much space is free, or a part of a small disk. */
+const GO_ON_BYTES: number = 8 * 1024 * 1024
+const GO_ON_PART = 0.02
+/** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
+const MAX_ALLOWANCE_BYTES: number = 256 * 1024 * 1024
+
+export class DiskSpaceGuard {
+  readonly #disk: Disk
+  readonly #path: string
+  /** Bytes that may be written before the next check of the disk. */
+  #allowedBytes = 0
+  /** Bytes that were reserved. The disk may not count them as used yet. */
+  #pendingBytes = 0
+  #looking: Promise<void> | null = null
+
+  /** Watches the free space of the file system that contains `path`. */
+  constructor(disk: Disk, path: string) {
+    this.#disk = disk
+    this.#path = path
+  }
+
+  /**
+   * Reserves space for a write. Call `written` afterwards, also after a failure. Nearly always returns null: the space
+   * is reserved. Otherwise it returns a promise, which rejects with ENOSPC if the write would use the last free space.
+   */
+  take(bytes: number): Promise<void> | null {
+    if (bytes > this.#allowedBytes) return this.#takeAfterLook(bytes)
+    this.#allowedBytes -= bytes
+    this.#pendingBytes += bytes
+    return null
+  }
+
+  written(bytes: number): void {
+    this.#pendingBytes -= bytes
+  }
+
+  /** True if a log that failed to write `neededBytes` may try again. */
+  async hasRoomAgain(neededBytes: number): Promise<boolean> {
+    const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
+    return freeBytes >= goOnBytes(totalBytes) && freeBytes - keptBytes(totalBytes) >= neededBytes
+  }
+
+  async #takeAfterLook(bytes: number): Promise<void> {
+    while (this.#looking !== null) await this.#looking
+    if (bytes > this.#allowedBytes) {
+      this.#looking = this.#look(bytes).finally(() => {
+        this.#looking = null
+      })
+      await this.#looking
+    }
+    this.#allowedBytes -= bytes
+    this.#pendingBytes += bytes
+  }
+
+  async #look(bytes: number): Promise<void> {
+    const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
+    const spareBytes = freeBytes - keptBytes(totalBytes) - this.#pendingBytes
+    if (spareBytes < bytes) throw new DiskError('write', this.#path, 'ENOSPC')
+    this.#allowedBytes = Math.max(bytes, Math.min(spareBytes / 2, MAX_ALLOWANCE_BYTES))
+  }
+}
+
+function goOnBytes(totalBytes: number): number {
+  return Math.min(GO_ON_BYTES, totalBytes * GO_ON_PART)
+}
+
+/** Less than the space that a log needs to continue. Otherwise the log would be full again at once. */
+function keptBytes(totalBytes: number): number {
+  return goOnBytes(totalBytes) / 2
+}

@@ -1,0 +1,71 @@
+/**
+ * The promise of a broker that a crash loses nothing: all its logs flush before they acknowledge. After a crash, a
+ * broker with this promise and no doubtful log registers as after a clean stop, and stays an eligible leader (KIP-966).
+ */
+import { DiskError, drained, Mutex } from '@ottla/base'
+import { durabilityOf } from '../log-core.ts'
+import type { LogConfig } from '../types.ts'
+import type { LogDir } from './log-dir.ts'
+import { isNoSpace } from './no-space.ts'
+
+export class FlushMarkers {
+  readonly #dirs: readonly LogDir[]
+  readonly #onFailure: (dir: LogDir, error: Error) => void
+  #epoch = -1
+  /** The promise cannot be made again in this broker epoch, because unflushed records may remain. */
+  #isBroken = false
+  readonly #mutex = new Mutex()
+
+  constructor(dirs: readonly LogDir[], onFailure: (dir: LogDir, error: Error) => void) {
+    this.#dirs = dirs
+    this.#onFailure = onFailure
+  }
+
+  /** The broker epoch at whose end all directories had all acknowledged records. -1 if there is none. */
+  get intactEpoch(): number {
+    const epochs = new Set(this.#dirs.map((dir) => (dir.online ? dir.intactEpoch : -1)))
+    return epochs.size === 1 ? [...epochs][0]! : -1
+  }
+
+  /** Makes the promise for a broker epoch. Does nothing if a log does not flush. Idempotent. Never rejects. */
+  promise(brokerEpoch: number): Promise<void> {
+    if (this.#isBroken || this.#epoch === brokerEpoch) return drained(this.#mutex)
+    this.#epoch = brokerEpoch
+    return this.#inEachDir((dir) => dir.writeFlushMarker(brokerEpoch))
+  }
+
+  /** Call this and wait for it before a log uses a config. null if there is nothing to wait for. Never rejects. */
+  admit(config: LogConfig): Promise<void> | null {
+    if (durabilityOf(config) === 'fsync') return null
+    // A marker of an earlier epoch is still true.
+    const isPromised = !this.#isBroken && this.#epoch >= 0
+    this.#isBroken = true
+    return isPromised ? this.distrust() : drained(this.#mutex)
+  }
+
+  /** Acknowledged records may be missing. Never rejects. */
+  distrust(): Promise<void> {
+    return this.#inEachDir((dir) => dir.distrust())
+  }
+
+  /** A crash before the next promise counts as an unclean stop. `intactEpoch` stays. Never rejects. */
+  remove(): Promise<void> {
+    return this.#inEachDir((dir) => dir.removeFlushMarker())
+  }
+
+  /** Resolves when no marker is being written or removed. */
+  whenIdle(): Promise<void> {
+    return drained(this.#mutex)
+  }
+
+  #inEachDir(work: (dir: LogDir) => Promise<void>): Promise<void> {
+    return this.#mutex.runExclusive(async () => {
+      for (const dir of this.#dirs.filter(({ online }) => online)) {
+        await work(dir).catch((error: Error) => {
+          // Without a marker, the next start is only more careful.
+          if (!(error instanceof DiskError && isNoSpace(error))) this.#onFailure(dir, error)
+        })
+      }
+    })
+  }
+}

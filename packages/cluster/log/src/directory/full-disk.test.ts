@@ -1,0 +1,212 @@
+/**
+ * Tests a full disk in the simulated world. The logs must free space by themselves and continue, with and without a
+ * restart.
+ */
+import { type Logger, randomUuid, silentLogger } from '@ottla/base'
+import { SimDisk, Trace } from '@ottla/io-sim'
+import { ErrorCode } from '@ottla/protocol'
+import { describe, expect, it } from 'vitest'
+import { LogManager } from '../manager/log-manager.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import { batch, CLIENT, config, makeWorld, readValues, type TestWorld, worldOn } from '../testkit.test-support.ts'
+import type { LogConfig } from '../types.ts'
+import { LogDir } from './log-dir.ts'
+import { writeMetaProperties } from './meta-properties.ts'
+
+async function start(
+  world: TestWorld,
+  overrides: Partial<LogConfig> = {},
+  logger: Logger = silentLogger,
+): Promise<LogManager> {
+  const mounted = { ...world, disk: world.sim.mount(), logger }
+  const dir = await world.clock.drive(LogDir.open({ path: '/logs', world: mounted }))
+  const manager = await world.clock.drive(
+    LogManager.open({ dirs: [dir], configFor: () => config(overrides), world: mounted }),
+  )
+  manager.start()
+  return manager
+}
+
+async function formatted(world: TestWorld = makeWorld()): Promise<TestWorld> {
+  await world.sim.makeDir('/logs')
+  const directoryId = randomUuid(world.random)
+  await writeMetaProperties(world.sim, '/logs', { version: 1, clusterId: 'c', nodeId: 1, directoryId })
+  await world.sim.syncDir('/')
+  return world
+}
+
+async function create(world: TestWorld, manager: LogManager, partition = 0): Promise<PartitionLog> {
+  return await world.clock.drive(manager.create('t', partition, randomUuid(world.random)))
+}
+
+const VALUE = 'x'.repeat(10_000)
+
+/** Appends records of 10 kB until `isOver`, or until `limit` of them are stored. */
+async function load(
+  world: TestWorld,
+  log: PartitionLog,
+  limit: number,
+  isOver: () => boolean = never,
+): Promise<number> {
+  let taken = 0
+  for (let n = 0; n < 10 * limit && taken < limit && !isOver(); n++) {
+    const { errorCode } = log.append(batch([VALUE], {}, world.clock.now()), CLIENT)
+    await world.clock.runFor(100)
+    if (errorCode === 0 && log.state === 'online') taken++
+    log.updateHighWatermark(log.flushedOffset)
+  }
+  return taken
+}
+
+const never = (): boolean => false
+
+describe('a full disk', () => {
+  // Room for 50 records of 10 kB, of which retention keeps 10 to 15.
+  const SMALL = { segmentBytes: 50_000, retentionBytes: 100_000 }
+
+  it('deletes an expired segment that it has no space to rename', async () => {
+    const world = await formatted()
+    const log = await create(world, await start(world, SMALL))
+    await load(world, log, 20)
+    world.sim.faults.add({ operation: 'rename', path: /\.log/, code: 'ENOSPC' })
+    await world.clock.drive(log.deleteOldSegments())
+    expect(world.sim.peek(`${log.dir}/00000000000000000000.log`)).toBeNull()
+  })
+
+  it('goes offline if it cannot flush the removal of expired segments', async () => {
+    const world = await formatted()
+    const log = await create(world, await start(world, { ...SMALL, fileDeleteDelayMs: 0 }))
+    await load(world, log, 30)
+    // The first flush of the directory belongs to the leader epochs.
+    world.sim.faults.add({ operation: 'syncDir', path: log.dir, code: 'ENOSPC', skip: 1 })
+    await expect(world.clock.drive(log.deleteOldSegments())).rejects.toThrow('ENOSPC')
+    expect(log.state).toBe('failed')
+  })
+
+  it('gets room by retention, and takes records again without a restart', async () => {
+    const world = await formatted()
+    const manager = await start(world, SMALL)
+    const log = await create(world, manager)
+    world.sim.capacityBytes = 500_000
+    await load(world, log, 1000, () => log.state === 'full')
+    expect(log.state).toBe('full')
+    // The timer for retention alone would run only after five minutes.
+    expect(await load(world, log, 100)).toBe(100)
+    expect(log.logStartOffset).toBeGreaterThan(0)
+    expect(manager.dirs[0]!.online).toBe(true)
+  })
+
+  it('gets no new segment while the unwritten records are removed', async () => {
+    const world = await formatted()
+    const manager = await start(world)
+    const log = await create(world, manager)
+    expect(await load(world, log, 2)).toBe(2)
+    world.sim.latency = () => 1
+    world.sim.capacityBytes = world.sim.usedBytes
+    // Too large for the space that the write-ahead log has preallocated.
+    log.append(batch([VALUE + VALUE], {}, world.clock.now()), CLIENT)
+    while (log.state === 'online') await world.clock.runFor(1)
+    log.roll()
+    await world.clock.runFor(100)
+    expect(log.state).toBe('full')
+    world.sim.capacityBytes = Infinity
+    await world.clock.runFor(2000)
+    expect(await load(world, log, 3)).toBe(3)
+    expect(log.endOffset).toBe(5)
+  })
+
+  it('gets room by retention after a restart under load', async () => {
+    for (let seed = 0; seed < 10; seed++) {
+      const world = await formatted(makeWorld(seed))
+      const manager = await start(world, SMALL)
+      const first = await create(world, manager)
+      world.sim.capacityBytes = 500_000
+      await load(world, first, 1000, () => first.state === 'full')
+      const end = first.flushedOffset
+      if (seed % 2 === 0) world.sim.kill()
+      else world.sim.powerCut()
+      // Use up all free space.
+      world.sim.capacityBytes = world.sim.usedBytes
+      const again = await start(world, SMALL)
+      expect(again.dirs[0]!.online, `seed ${seed}`).toBe(true)
+      const log = again.get('t', 0)!
+      expect(log.endOffset).toBeGreaterThanOrEqual(end)
+      log.updateHighWatermark(log.endOffset)
+      expect(await load(world, log, 50), `seed ${seed}`).toBe(50)
+    }
+  })
+
+  it.each([{ segmentBytes: 50_000 }, {}])('gets room by DeleteRecords at once (%#)', async (settings) => {
+    const world = await formatted()
+    const manager = await start(world, settings)
+    const log = await create(world, manager)
+    world.sim.capacityBytes = 500_000
+    await load(world, log, 1000, () => log.state === 'full')
+    world.sim.capacityBytes = world.sim.usedBytes
+    expect(await world.clock.drive(log.deleteRecordsTo(-1))).toBe(ErrorCode.NONE)
+    expect(log.logStartOffset).toBe(log.endOffset)
+    await world.clock.runFor(2000)
+    expect(world.sim.usedBytes).toBeLessThan(10_000)
+    world.sim.capacityBytes = 500_000
+    const from = log.endOffset
+    expect(await load(world, log, 20)).toBe(20)
+    world.sim.powerCut({ names: 'none', writes: 'none' })
+    const again = (await startAgain(world, settings)).get('t', 0)!
+    expect([again.logStartOffset, again.endOffset]).toEqual([from, from + 20])
+  })
+
+  it('a new partition waits for space, logs that, and then stores records that survive a restart', async () => {
+    const lines: string[] = []
+    const logger: Logger = {
+      ...silentLogger,
+      log: (_level, message, fields) => lines.push(`${message} ${JSON.stringify(fields)}`),
+    }
+    const world = await formatted()
+    const manager = await start(world, {}, logger)
+    world.sim.capacityBytes = world.sim.usedBytes
+    const log = await create(world, manager)
+    const gone = await create(world, manager, 1)
+    expect([log.state, log.endOffset, await readValues(log)]).toEqual(['full', 0, []])
+    expect(log.append(batch(['a']), CLIENT).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+    log.assignLeaderEpoch(4)
+    expect(lines.filter((line) => line.includes('t-0') && line.includes('remedy'))).toHaveLength(1)
+    await world.clock.runFor(10_000)
+    expect(log.state).toBe('full')
+    await world.clock.drive(manager.delete([{ topic: 't', partition: 1 }]))
+    world.sim.capacityBytes = Infinity
+    await world.clock.runFor(2_000)
+    expect([log.state, gone.state]).toEqual(['online', 'closed'])
+    expect(log.append(batch(['a']), { ...CLIENT, leaderEpoch: 4 }).errorCode).toBe(0)
+    await world.clock.drive(log.flush())
+    world.sim.powerCut({ names: 'none', writes: 'none' })
+    const again = await startAgain(world)
+    expect([...again.logs()].map((one) => one.partition)).toEqual([0])
+    expect(await readValues(again.get('t', 0)!)).toEqual(['a'])
+    expect([again.get('t', 0)!.latestEpoch, again.get('t', 0)!.topicId]).toEqual([4, log.topicId])
+  })
+})
+
+async function startAgain(world: TestWorld, settings: Partial<LogConfig> = {}): Promise<LogManager> {
+  world.sim.capacityBytes = Infinity
+  return await start(world, settings)
+}
+
+describe('new partitions', () => {
+  it('creating many partitions at once needs only one flush of their directory', async () => {
+    const { clock, random } = makeWorld()
+    const trace = new Trace({ keepLines: 100_000 })
+    const sim = new SimDisk({ clock, random, trace, latency: () => 1 })
+    const world = worldOn(sim, clock, random)
+    await clock.drive(formatted(world))
+    const manager = await start(world)
+    const before = trace.lines().length
+    const logs = await clock.drive(
+      Promise.all(Array.from({ length: 100 }, async (_, n) => await manager.create('t', n, randomUuid(random)))),
+    )
+    const syncs = trace
+      .lines()
+      .slice(before)
+      .filter((line) => line.trim().endsWith('syncDir /logs'))
+    expect([logs.length, syncs.length]).toEqual([100, 1])
+  })
+})

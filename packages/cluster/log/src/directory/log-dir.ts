@@ -1,0 +1,177 @@
+/** One directory of `log.dirs`: its lock, its identity, its checkpoints, the marker of a clean stop. */
+import { type DiskLock, readWhole, replaceWhole, type Uuid } from '@ottla/base'
+import type { CheckpointEntry, LogWorld } from '../types.ts'
+import { formatOffsetCheckpoint, parseOffsetCheckpoint } from './checkpoint-file.ts'
+import {
+  CLEAN_SHUTDOWN_FILE,
+  type CleanShutdownMarker,
+  FLUSH_MARKER_FILE,
+  META_PROPERTIES_FILE,
+  type MetaProperties,
+  readMarker,
+  readMetaProperties,
+  writeMarker,
+} from './meta-properties.ts'
+
+export type CheckpointName =
+  | 'recovery-point-offset-checkpoint'
+  | 'replication-offset-checkpoint'
+  | 'log-start-offset-checkpoint'
+  | 'cleaner-offset-checkpoint'
+
+export interface LogDirOptions {
+  readonly path: string
+  readonly world: LogWorld
+}
+
+export class LogDir {
+  readonly path: string
+  readonly meta: MetaProperties
+  /** The marker of the last clean stop. null after a crash. */
+  readonly cleanShutdown: CleanShutdownMarker | null
+  readonly #world: LogWorld
+  readonly #lock: DiskLock
+  #failure: Error | null = null
+  #intactEpoch = -1
+  #hasFlushMarker = false
+  #isCaseInsensitive = false
+  /** Running writes. A second write of the same file waits for the first. */
+  readonly #writing = new Map<CheckpointName, Promise<void>>()
+  /** Checkpoints without a line. They are not written again as long as they stay empty. */
+  readonly #empty = new Set<CheckpointName>()
+
+  private constructor(
+    options: LogDirOptions,
+    lock: DiskLock,
+    meta: MetaProperties,
+    cleanShutdown: CleanShutdownMarker | null,
+  ) {
+    this.path = options.path
+    this.#world = options.world
+    this.#lock = lock
+    this.meta = meta
+    this.cleanShutdown = cleanShutdown
+  }
+
+  /**
+   * Locks the directory, reads its identity, and removes the marker of the clean stop, so that the next start notices a
+   * crash. Throws DiskError ELOCKED if another process uses the directory, and Error if it is not formatted.
+   */
+  static async open(options: LogDirOptions): Promise<LogDir> {
+    const { disk } = options.world
+    const { path } = options
+    const lock = await disk.lock(`${path}/.lock`)
+    try {
+      const meta = await readMetaProperties(disk, path)
+      if (meta === null) throw new Error(`${path} has no meta.properties: it is not formatted`)
+      const marker = await readMarker(disk, `${path}/${CLEAN_SHUTDOWN_FILE}`)
+      const flushed = await readMarker(disk, `${path}/${FLUSH_MARKER_FILE}`)
+      const isCaseInsensitive =
+        disk.isAlwaysCaseSensitive !== true &&
+        (await disk.stat(`${path}/${META_PROPERTIES_FILE.toUpperCase()}`)) !== null
+      if (marker !== null) {
+        await disk.remove(`${path}/${CLEAN_SHUTDOWN_FILE}`)
+        await disk.syncDir(path)
+      }
+      const dir = new LogDir(options, lock, meta, marker)
+      dir.#intactEpoch = (marker ?? flushed)?.brokerEpoch ?? -1
+      dir.#hasFlushMarker = flushed !== null
+      dir.#isCaseInsensitive = isCaseInsensitive
+      return dir
+    } catch (error) {
+      await lock.release()
+      throw error
+    }
+  }
+
+  /** A directory that could not be opened. It stays offline until the next start, and its id is unknown. */
+  static offline(options: LogDirOptions, meta: MetaProperties, failure: Error): LogDir {
+    const dir = new LogDir(options, { release: () => Promise.resolve() }, { ...meta, directoryId: null }, null)
+    dir.fail(failure)
+    return dir
+  }
+
+  get directoryId(): Uuid | null {
+    return this.meta.directoryId
+  }
+  /** True if names that differ only in case denote the same file, as is the default on macOS and Windows. */
+  get isCaseInsensitive(): boolean {
+    return this.#isCaseInsensitive
+  }
+  get online(): boolean {
+    return this.#failure === null
+  }
+  get failure(): Error | null {
+    return this.#failure
+  }
+  /** The size and free space of its file system, in bytes. Throws DiskError. */
+  async space(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }> {
+    return await this.#world.disk.space(this.path)
+  }
+  /** Takes the directory offline until the next start. Returns true the first time. */
+  fail(error: Error): boolean {
+    if (this.#failure !== null) return false
+    this.#failure = error
+    return true
+  }
+
+  /** Offsets by `topic-partition`. Returns none for a damaged file. Then the logs are read instead. */
+  async readCheckpoint(name: CheckpointName): Promise<Map<string, number>> {
+    const bytes = await readWhole(this.#world.disk, `${this.path}/${name}`)
+    const entries = bytes === null ? [] : parseOffsetCheckpoint(bytes.toString('utf8'))
+    if (bytes !== null && entries?.length === 0) this.#empty.add(name)
+    if (entries === null) this.#world.logger.log('warn', 'damaged checkpoint ignored', { dir: this.path, name })
+    return new Map((entries ?? []).map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]))
+  }
+
+  /**
+   * Writes a checkpoint. `entries` is called when the write begins, so the file gets the newest offsets even after
+   * waiting.
+   */
+  async writeCheckpoint(name: CheckpointName, entries: () => readonly CheckpointEntry[]): Promise<void> {
+    const before = this.#writing.get(name) ?? Promise.resolve()
+    const mine = before.catch(() => {}).then(() => this.#replace(name, entries()))
+    this.#writing.set(name, mine)
+    await mine
+  }
+
+  async #replace(name: CheckpointName, entries: readonly CheckpointEntry[]): Promise<void> {
+    if (entries.length === 0 && this.#empty.has(name)) return
+    this.#empty.delete(name)
+    await replaceWhole(this.#world.disk, `${this.path}/${name}`, Buffer.from(formatOffsetCheckpoint(entries)))
+    if (entries.length === 0) this.#empty.add(name)
+  }
+
+  async writeCleanShutdown(brokerEpoch: number): Promise<void> {
+    await writeMarker(this.#world.disk, `${this.path}/${CLEAN_SHUTDOWN_FILE}`, brokerEpoch)
+  }
+
+  /** The broker epoch at whose end this directory had all records that it had acknowledged. -1 if there is none. */
+  get intactEpoch(): number {
+    return this.#intactEpoch
+  }
+
+  /** See `FLUSH_MARKER_FILE`. Throws DiskError. */
+  async writeFlushMarker(brokerEpoch: number): Promise<void> {
+    this.#hasFlushMarker = true
+    await writeMarker(this.#world.disk, `${this.path}/${FLUSH_MARKER_FILE}`, brokerEpoch)
+  }
+
+  /** Call this and wait for it before anything that may lose acknowledged records unnoticed. Throws DiskError. */
+  async distrust(): Promise<void> {
+    this.#intactEpoch = -1
+    await this.removeFlushMarker()
+  }
+
+  /** Only the next start is affected. Throws DiskError. */
+  async removeFlushMarker(): Promise<void> {
+    if (!this.#hasFlushMarker) return
+    await this.#world.disk.remove(`${this.path}/${FLUSH_MARKER_FILE}`)
+    await this.#world.disk.syncDir(this.path)
+    this.#hasFlushMarker = false
+  }
+
+  async close(): Promise<void> {
+    await this.#lock.release()
+  }
+}

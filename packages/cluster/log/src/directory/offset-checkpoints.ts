@@ -1,0 +1,97 @@
+/**
+ * Writes the offset checkpoints of log directories: recovery points, log starts, high watermarks, ends of compaction.
+ */
+import { DiskError } from '@ottla/base'
+import type { CurrentLog, CurrentLogs } from '../manager/current-logs.ts'
+import type { CheckpointEntry } from '../types.ts'
+import type { CheckpointName, LogDir } from './log-dir.ts'
+import { isNoSpace } from './no-space.ts'
+
+const ALL: readonly CheckpointName[] = [
+  'recovery-point-offset-checkpoint',
+  'log-start-offset-checkpoint',
+  'replication-offset-checkpoint',
+  'cleaner-offset-checkpoint',
+]
+
+export class OffsetCheckpoints {
+  readonly #logs: CurrentLogs
+  readonly #onFailure: (dir: LogDir, error: Error) => void
+  /** Directories whose checkpoints may still contain deleted partitions. */
+  readonly #outdated = new Set<LogDir>()
+
+  constructor(logs: CurrentLogs, onFailure: (dir: LogDir, error: Error) => void) {
+    this.#logs = logs
+    this.#onFailure = onFailure
+  }
+
+  /**
+   * Writes one checkpoint. Throws DiskError. Without space the old file is kept and stays valid. Any other error takes
+   * the directory offline.
+   */
+  async write(dir: LogDir, name: CheckpointName): Promise<void> {
+    if (!dir.online) return
+    try {
+      await dir.writeCheckpoint(name, () => this.#entries(dir, name))
+    } catch (error) {
+      if (!isNoSpace(error)) this.#onFailure(dir, error as Error)
+      throw error
+    }
+  }
+
+  /**
+   * Call this after partitions were removed from the directory: a new partition with the same name must not get the old
+   * offsets. On a full disk the files are updated later, by `prepareNew`. Throws DiskError for other errors.
+   */
+  async forgetGone(dir: LogDir): Promise<void> {
+    this.#outdated.add(dir)
+    try {
+      await this.prepareNew(dir)
+    } catch (error) {
+      if (!isNoSpace(error)) throw error
+    }
+  }
+
+  /** Call this and wait for it before a log is created in `dir`. Throws DiskError. */
+  async prepareNew(dir: LogDir): Promise<void> {
+    if (!this.#outdated.has(dir)) return
+    for (const name of ALL) await this.write(dir, name)
+    this.#outdated.delete(dir)
+  }
+
+  /** Returns false if there is not enough space for all checkpoints. Throws DiskError for other errors. */
+  async writeAll(dir: LogDir): Promise<boolean> {
+    try {
+      for (const name of ALL) await this.write(dir, name)
+      return true
+    } catch (error) {
+      if (error instanceof DiskError && isNoSpace(error)) return false
+      throw error
+    }
+  }
+
+  #entries(dir: LogDir, name: CheckpointName): CheckpointEntry[] {
+    const entries: CheckpointEntry[] = []
+    for (const held of this.#logs.values()) {
+      const offset = held.dir === dir ? offsetOf(held, name) : undefined
+      if (offset !== undefined) entries.push({ topic: held.log.topic, partition: held.log.partition, offset })
+    }
+    for (const { topic, partition, dir: home, offsets } of this.#logs.unopened.values()) {
+      const offset = home === dir ? offsets[name] : undefined
+      if (offset !== undefined) entries.push({ topic, partition, offset })
+    }
+    return entries
+  }
+}
+
+/** The offset of the log for this checkpoint. undefined: the checkpoint needs no line for it. */
+function offsetOf({ log, loaded }: CurrentLog, name: CheckpointName): number | undefined {
+  // Keep the old offsets of a damaged log, so that the next start still notices missing records.
+  if (log.state === 'corrupt') return loaded[name]
+  if (name === 'recovery-point-offset-checkpoint') return log.recoveryPoint
+  if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.flushedOffset)
+  if (name === 'cleaner-offset-checkpoint') return log.cleanedOffset ?? undefined
+  if (log.isTiered) return log.logStartOffset
+  // Segments before the log start may come back after a power cut, until the directory is flushed.
+  return log.logStartOffset > log.firstOffsetOnDisk ? log.logStartOffset : undefined
+}

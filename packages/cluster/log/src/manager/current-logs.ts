@@ -1,0 +1,105 @@
+/** The open logs of a broker, by partition, by topic and by directory. */
+import type { Metrics } from '@ottla/base'
+import { DirectoryNames } from '../directory/case-collisions.ts'
+import type { CheckpointName, LogDir } from '../directory/log-dir.ts'
+import type { PartitionLog } from '../partition-log.ts'
+
+export interface CurrentLog {
+  readonly log: PartitionLog
+  readonly dir: LogDir
+  /** The offsets from the checkpoints when the log was opened. */
+  readonly loaded: LoadedOffsets
+}
+
+/** A log that was closed cleanly, and that this process has not opened yet. */
+export interface UnopenedLog extends PartitionName {
+  readonly dir: LogDir
+  readonly offsets: LoadedOffsets
+}
+
+export type LoadedOffsets = Readonly<Partial<Record<CheckpointName, number>>>
+
+export interface PartitionName {
+  readonly topic: string
+  readonly partition: number
+}
+
+export class CurrentLogs {
+  /** By `topic-partition`. `count` has counted them. */
+  readonly unopened: Map<string, UnopenedLog> = new Map()
+  /** Includes logs that are unopened or being created, so the caller adds names. `remove` deletes them. */
+  readonly names: DirectoryNames = new DirectoryNames()
+  readonly #metrics: Metrics
+  readonly #byName = new Map<string, CurrentLog>()
+  /** By topic, so that a config change does not have to search thousands of other logs. */
+  readonly #byTopic = new Map<string, Set<PartitionLog>>()
+  readonly #counts = new Map<LogDir, number>()
+
+  constructor(metrics: Metrics) {
+    this.#metrics = metrics
+  }
+
+  /** `name` is `topic-partition`. */
+  get(name: string): CurrentLog | undefined {
+    return this.#byName.get(name)
+  }
+
+  values(): Iterable<CurrentLog> {
+    return this.#byName.values()
+  }
+
+  ofTopic(topic: string): Iterable<PartitionLog> {
+    return this.#byTopic.get(topic) ?? []
+  }
+
+  /** The number of logs in the directory, including those that are being created. */
+  countIn(dir: LogDir): number {
+    return this.#counts.get(dir) ?? 0
+  }
+
+  /** Counts a log that is being created in `dir` (1), or whose creation failed (-1). */
+  count(dir: LogDir, change: 1 | -1): void {
+    this.#counts.set(dir, this.countIn(dir) + change)
+  }
+
+  /** Adds a log that `count` has already counted. */
+  add(held: CurrentLog): void {
+    const { log } = held
+    this.#byName.set(`${log.topic}-${log.partition}`, held)
+    this.unopened.delete(`${log.topic}-${log.partition}`)
+    const siblings = this.#byTopic.get(log.topic)
+    if (siblings === undefined) this.#byTopic.set(log.topic, new Set([log]))
+    else siblings.add(log)
+    const tags = { topic: log.topic, partition: String(log.partition) }
+    const gauge = (name: string, read: () => number): void => {
+      this.#metrics.gauge({ group: 'kafka.log', type: 'Log', name, tags }, read)
+    }
+    gauge('Size', () => log.sizeInBytes)
+    gauge('LogStartOffset', () => log.logStartOffset)
+    gauge('LogEndOffset', () => log.endOffset)
+    gauge('NumLogSegments', () => log.segmentCount)
+  }
+
+  /** The log has moved to another directory. */
+  place(log: PartitionLog, dir: LogDir): void {
+    const name = `${log.topic}-${log.partition}`
+    this.count(this.#byName.get(name)!.dir, -1)
+    this.count(dir, 1)
+    this.#byName.set(name, { log, dir, loaded: {} })
+  }
+
+  /** Removes the log from the list and returns it. undefined if there is none. */
+  remove({ topic, partition }: PartitionName): CurrentLog | undefined {
+    const name = `${topic}-${partition}`
+    const held = this.#byName.get(name)
+    if (held === undefined) return undefined
+    this.#byName.delete(name)
+    this.names.delete(name)
+    this.count(held.dir, -1)
+    const siblings = this.#byTopic.get(topic)
+    siblings?.delete(held.log)
+    if (siblings?.size === 0) this.#byTopic.delete(topic)
+    this.#metrics.remove({ topic, partition: String(partition) })
+    return held
+  }
+}

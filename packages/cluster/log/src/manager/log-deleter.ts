@@ -1,0 +1,86 @@
+/**
+ * Removes partitions from the broker. Their directories are renamed first, and removed later or kept for an operator.
+ */
+import { DiskError } from '@ottla/base'
+import type { LogDir } from '../directory/log-dir.ts'
+import type { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import { suffixedDirName } from '../segment/format.ts'
+import type { LogWorld } from '../types.ts'
+import type { CurrentLogs, PartitionName } from './current-logs.ts'
+import type { Scheduler } from './scheduler.ts'
+
+export interface LogDeleterOptions {
+  readonly world: LogWorld
+  readonly logs: CurrentLogs
+  readonly checkpoints: OffsetCheckpoints
+  readonly scheduler: Scheduler
+  readonly onFailure: (dir: LogDir, error: Error) => void
+}
+
+type OnRenamed = (dir: LogDir, path: string, log: PartitionLog) => void
+
+export class LogDeleter {
+  readonly #options: LogDeleterOptions
+
+  constructor(options: LogDeleterOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Closes the logs and renames their directories. For many partitions, each log directory is flushed once and its
+   * checkpoints are written once. If some fail, the others are still processed before DiskError is thrown.
+   */
+  async letGo(partitions: readonly PartitionName[], suffix: string, onRenamed: OnRenamed): Promise<void> {
+    const homes = new Map<LogDir, PartitionLog[]>()
+    for (const partition of partitions) {
+      const held = this.#options.logs.remove(partition)
+      if (held === undefined) continue
+      const logs = homes.get(held.dir)
+      if (logs === undefined) homes.set(held.dir, [held.log])
+      else logs.push(held.log)
+    }
+    const work = Array.from(homes, async ([dir, logs]) => await this.#letGoIn(dir, logs, suffix, onRenamed))
+    for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+  }
+
+  /** Removes a directory that was renamed. */
+  removeLater(dir: LogDir, path: string, delayMs: number): void {
+    const { scheduler, world, onFailure } = this.#options
+    scheduler.after(delayMs, () => {
+      world.disk.removeDir(path).catch((error: Error) => onFailure(dir, error))
+    })
+  }
+
+  async #letGoIn(dir: LogDir, logs: readonly PartitionLog[], suffix: string, onRenamed: OnRenamed): Promise<void> {
+    const { disk, random } = this.#options.world
+    const renamed = new Map<string, PartitionLog>()
+    let failure: DiskError | null = null
+    for (const log of logs) {
+      const unique = random.bytes(16).toString('hex')
+      const path = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, suffix)}`
+      // An operator may still need the renamed directory.
+      await log.writeBack()
+      await log.abandon()
+      try {
+        // On a full disk the log may not have a directory yet.
+        if ((await disk.stat(log.dir)) === null) continue
+        await disk.rename(log.dir, path)
+        renamed.set(path, log)
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        failure ??= error
+        if (!(await log.onRenameFailed())) this.#options.onFailure(dir, error)
+      }
+    }
+    await disk.syncDir(dir.path).catch((error: Error) => {
+      // The renames may not be durable, so the write-ahead log can neither drop nor checkpoint these logs' entries.
+      this.#options.onFailure(dir, error)
+      throw error
+    })
+    for (const [path, log] of renamed) onRenamed(dir, path, log)
+    await this.#options.checkpoints.forgetGone(dir)
+    await Promise.all(Array.from(renamed, ([path, log]) => log.onRenamed(path)))
+    if (failure !== null) throw failure
+  }
+}

@@ -1,0 +1,546 @@
+/**
+ * All logs of a broker. Opens them at the start, creates, finds and deletes them, runs periodic tasks, and closes them
+ * at the stop.
+ */
+import { DiskError, forEachConcurrently, Semaphore, type Uuid } from '@ottla/base'
+import { DEFAULT_TAIL_BYTES, TailBudget } from '../append/tail-budget.ts'
+import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from '../cleaner/log-cleaner.ts'
+import { CaseCollisionError } from '../directory/case-collisions.ts'
+import { dropIfNoSegment, type FoundPartition, scanDir } from '../directory/dir-scan.ts'
+import { DiskSpaceGuard } from '../directory/disk-space-guard.ts'
+import { FlushMarkers } from '../directory/flush-markers.ts'
+import type { LogDir } from '../directory/log-dir.ts'
+import { isNoSpace } from '../directory/no-space.ts'
+import { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
+import { PartitionLog } from '../partition-log.ts'
+import { createReadBufferPool } from '../read/read-buffers.ts'
+import { Scrubber } from '../read/scrub.ts'
+import { DELETE_DIR_SUFFIX, STRAY_DIR_SUFFIX } from '../segment/format.ts'
+import type { LogConfig, LogWorld, OpenLogOptions, SharedLimits } from '../types.ts'
+import { DEFAULT_CONCURRENT_FLUSHES } from '../types.ts'
+import { DEFAULT_WAL_LIMITS, type WalLimits } from '../wal/limits.ts'
+import { recoverWal } from '../wal/recovery.ts'
+import { WriteAheadLog } from '../wal/write-ahead-log.ts'
+import { CurrentLogs, type PartitionName } from './current-logs.ts'
+import { LogCreator } from './log-creator.ts'
+import { LogDeleter } from './log-deleter.ts'
+import { LogMover, type MovingLog } from './log-mover.ts'
+import { Scheduler } from './scheduler.ts'
+
+export interface LogManagerOptions {
+  /** Opened by the caller, who needs their ids first. */
+  readonly dirs: readonly LogDir[]
+  /** The settings of a topic, including defaults. */
+  readonly configFor: (topic: string) => LogConfig
+  /** See `OpenLogOptions.isTiered`. For the start, when `configFor` does not know the topics yet. */
+  readonly isTiered?: (topic: string) => boolean
+  /** True if this log can wait for `openLater`. It is asked only after a clean stop. Default: always false. */
+  readonly mayOpenLater?: (partition: PartitionName) => boolean
+  readonly world: LogWorld
+  readonly concurrentFlushes?: number
+  readonly tailBytes?: number
+  /** Overrides limits of the write-ahead logs, so that tests reach them with little data. */
+  readonly walLimits?: Partial<WalLimits> | undefined
+  /** `log.retention.check.interval.ms` and the checkpoint intervals; Kafka's defaults. */
+  readonly retentionCheckIntervalMs?: number
+  readonly recoveryPointCheckpointIntervalMs?: number
+  readonly logStartCheckpointIntervalMs?: number
+  readonly highWatermarkCheckpointIntervalMs?: number
+  /** The current configs of the cleaner. Default: Kafka's. */
+  readonly cleaner?: () => CleanerSettings
+  /** True if the directory should get no new logs (`cordoned.log.dirs`). Default: always false. */
+  readonly isCordoned?: (dir: LogDir) => boolean
+  /** Called when a directory went offline. Its logs are `failed`. */
+  readonly onDirFailure?: (dir: LogDir, error: Error) => void
+  /** The limit for moves between directories, in bytes per second. Default: no limit. */
+  readonly moveBytesPerSecond?: () => number
+  /** Called when a log has moved to another directory, is found damaged, or its disk is full or has space again. */
+  readonly onChanged?: (partition: PartitionName) => void
+  /** How fast the logs are read in the background to find damage. Default: 0, which means never. */
+  readonly scrubBytesPerSecond?: number
+}
+
+const DEFAULT_RETENTION_CHECK_MS = 300_000
+/** While a disk is full, retention runs at this interval in ms. Removing expired segments frees space for appends. */
+const FULL_DISK_CHECK_MS = 5_000
+const READ_BUFFER_EXPIRY_MS = 60_000
+const DEFAULT_CHECKPOINT_MS = 60_000
+const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
+/** The number of logs that are opened at the same time. */
+const CONCURRENT_LOADS = 8
+
+/** Two directories contain the same partition, and it is unknown which one is correct. */
+export class DuplicateLogError extends Error {
+  override name = 'DuplicateLogError'
+}
+
+export class LogManager {
+  readonly dirs: readonly LogDir[]
+  readonly limits: SharedLimits
+  readonly flushMarkers: FlushMarkers
+  readonly #options: LogManagerOptions
+  readonly #logs: CurrentLogs
+  readonly #checkpoints: OffsetCheckpoints
+  readonly #scheduler: Scheduler
+  readonly #creator: LogCreator
+  readonly #goneLogs: LogDeleter
+  readonly #movingLogs: LogMover
+  /** Directories that `place` has chosen for partitions that this broker will get. */
+  readonly #places = new Map<string, LogDir>()
+  /** Moves that the last process did not finish. */
+  readonly #interrupted: { readonly name: string; readonly dir: LogDir; readonly path: string }[] = []
+  readonly #cleaner: LogCleaner
+  readonly #scrubber: Scrubber
+  readonly #rooms: ReadonlyMap<LogDir, DiskSpaceGuard>
+  readonly #wals: ReadonlyMap<LogDir, WriteAheadLog>
+  #isRetaining = false
+  #knowsConfigs = false
+
+  private constructor(options: LogManagerOptions) {
+    const { world } = options
+    this.#options = options
+    this.dirs = options.dirs
+    this.limits = {
+      flushPermits: new Semaphore(options.concurrentFlushes ?? DEFAULT_CONCURRENT_FLUSHES),
+      tailBudget: new TailBudget(options.tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
+      readBuffers: createReadBufferPool(),
+    }
+    const onFailure = (dir: LogDir, error: Error): void => this.#dirFailed(dir, error)
+    this.#logs = new CurrentLogs(world.metrics)
+    this.#checkpoints = new OffsetCheckpoints(this.#logs, onFailure)
+    this.#scheduler = new Scheduler(world)
+    this.flushMarkers = new FlushMarkers(options.dirs, onFailure)
+    this.#scrubber = new Scrubber(world, () => this.logs(), options.scrubBytesPerSecond ?? 0)
+    this.#rooms = new Map(options.dirs.map((dir) => [dir, new DiskSpaceGuard(world.disk, dir.path)]))
+    this.#wals = new Map(options.dirs.map((dir) => [dir, this.#createWal(dir)]))
+    this.#creator = new LogCreator(world.disk)
+    const { checkpoints, scheduler, logs } = {
+      checkpoints: this.#checkpoints,
+      scheduler: this.#scheduler,
+      logs: this.#logs,
+    }
+    this.#goneLogs = new LogDeleter({ world, logs, checkpoints, scheduler, onFailure })
+    this.#movingLogs = new LogMover({
+      world,
+      logs,
+      checkpoints,
+      goneLogs: this.#goneLogs,
+      optionsIn: (dir, partition) => this.#openOptions(dir, partition),
+      onFailure,
+      bytesPerSecond: options.moveBytesPerSecond ?? (() => Number.POSITIVE_INFINITY),
+      onMoved: options.onChanged ?? (() => {}),
+    })
+    this.#cleaner = new LogCleaner({
+      world,
+      logs,
+      dirs: options.dirs,
+      settings: options.cleaner ?? (() => DEFAULT_CLEANER_SETTINGS),
+      saveOffsets: (dir) => checkpoints.write(dir, 'cleaner-offset-checkpoint'),
+    })
+  }
+
+  /**
+   * Opens every partition of every directory, except those that may be opened later, and `__cluster_metadata`, which
+   * Raft opens itself. A directory whose disk fails goes offline. Throws DuplicateLogError.
+   */
+  static async open(options: LogManagerOptions): Promise<LogManager> {
+    const manager = new LogManager(options)
+    const offline = { group: 'kafka.log', type: 'LogManager', name: 'OfflineLogDirectoryCount' }
+    options.world.metrics.gauge(offline, () => options.dirs.filter((dir) => !dir.online).length)
+    const wals = [...manager.#wals.values()]
+    const walGauge = (name: string, read: (wal: WriteAheadLog) => number): void =>
+      options.world.metrics.gauge({ group: 'ottla', type: 'Wal', name }, () =>
+        wals.reduce((sum, wal) => sum + read(wal), 0),
+      )
+    walGauge('SizeBytes', (wal) => wal.sizeInBytes)
+    walGauge('DeferredBytes', (wal) => wal.deferredBytes)
+    for (const dir of options.dirs.filter(({ online }) => online)) {
+      try {
+        await manager.#load(dir)
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        manager.#dirFailed(dir, error)
+      }
+    }
+    for (const { name } of manager.#interrupted) {
+      await manager.#openLater(name).catch((error: Error) => {
+        if (!(error instanceof DiskError)) throw error
+      })
+    }
+    return manager
+  }
+
+  /** True if the log is on the disk, but `get` does not have it before `openLater`. */
+  isUnopened(topic: string, partition: number): boolean {
+    return this.#logs.unopened.size > 0 && this.#logs.unopened.has(`${topic}-${partition}`)
+  }
+
+  /**
+   * Opens a log that the start has left closed. Does nothing for other logs. Call it at most once at a time for a
+   * partition. Throws DiskError, and then the directory is offline.
+   */
+  async openLater(topic: string, partition: number): Promise<void> {
+    await this.#openLater(`${topic}-${partition}`)
+    const log = this.get(topic, partition)
+    if (this.#knowsConfigs) log?.judgeFindings(log.config)
+  }
+
+  /** Call it once, when `configFor` knows the current configs. See `PartitionLog.judgeFindings`. */
+  judgeFindings(): void {
+    this.#knowsConfigs = true
+    for (const log of this.logs()) log.judgeFindings(this.#options.configFor(log.topic))
+  }
+
+  /** Tells `onChanged` about a log, for an owner that was not ready when the log was opened. */
+  announce(partition: PartitionName): void {
+    this.#options.onChanged?.(partition)
+  }
+
+  get(topic: string, partition: number): PartitionLog | null {
+    return this.#logs.get(`${topic}-${partition}`)?.log ?? null
+  }
+
+  /** The directory of the partition. null if the broker does not have it. */
+  dirOf(topic: string, partition: number): LogDir | null {
+    return this.#logs.get(`${topic}-${partition}`)?.dir ?? null
+  }
+
+  /**
+   * The name of another partition that could share a directory with this one, or null. Logs can move between log
+   * directories, so a single case-insensitive one restricts the whole broker.
+   */
+  caseCollisionOf(topic: string, partition: number): string | null {
+    if (!this.dirs.some((dir) => dir.isCaseInsensitive)) return null
+    return this.#logs.names.otherSpellings(`${topic}-${partition}`)[0] ?? null
+  }
+
+  *logs(): Generator<PartitionLog> {
+    for (const { log } of this.#logs.values()) yield log
+  }
+
+  /**
+   * Creates a log in the online directory with the fewest logs that is not cordoned. Resolves when the new directory is
+   * flushed. On a full disk it resolves to a log in state `full`, which creates its files as soon as there is space.
+   * Throws DiskError, also for a name collision (see `caseCollisionOf`).
+   */
+  async create(topic: string, partition: number, topicId: Uuid): Promise<PartitionLog> {
+    const known = this.get(topic, partition)
+    if (known !== null) return known
+    const name = `${topic}-${partition}`
+    const collision = this.caseCollisionOf(topic, partition)
+    if (collision !== null) throw new CaseCollisionError(name, collision)
+    const dir = this.#placeOf(name) ?? this.#emptiestDir()
+    // The name stays reserved after a failure, which may leave its directory behind.
+    this.#logs.names.add(name)
+    this.#logs.count(dir, 1)
+    try {
+      const options = { ...this.#openOptions(dir, { topic, partition }), topicId, cleanShutdown: true }
+      const admitted = this.flushMarkers.admit(options.config)
+      if (admitted !== null) await admitted
+      const log = await this.#creator.make(dir, () => this.#make(dir, options))
+      this.#logs.add({ log, dir, loaded: {} })
+      return log
+    } catch (error) {
+      this.#logs.count(dir, -1)
+      throw error
+    }
+  }
+
+  /**
+   * Moves a partition to another directory. Clients can use the partition while its records are copied. If this broker
+   * does not have the partition yet, returns false, and `create` will use the directory.
+   */
+  place({ topic, partition }: PartitionName, dir: LogDir): boolean {
+    const name = `${topic}-${partition}`
+    const held = this.#logs.get(name)
+    if (held === undefined) this.#places.set(name, dir)
+    else this.#movingLogs.start(held, dir)
+    return held !== undefined
+  }
+
+  /** The partitions that are being copied to another directory. */
+  moving(): Iterable<MovingLog> {
+    return this.#movingLogs.values()
+  }
+
+  /**
+   * Renames the directories to `-delete` at once and removes them after `file.delete.delay.ms`. If some fail, the
+   * others are still processed before DiskError is thrown.
+   */
+  async delete(partitions: readonly PartitionName[]): Promise<void> {
+    const moving = this.#movingLogs.cancel(partitions)
+    if (moving !== null) await moving
+    await this.#goneLogs.letGo(partitions, DELETE_DIR_SUFFIX, (dir, path, { config }) =>
+      this.#goneLogs.removeLater(dir, path, config.fileDeleteDelayMs),
+    )
+  }
+
+  /**
+   * Sets logs aside that do not belong to this broker: their topic was deleted shortly before a crash, or while the
+   * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at the
+   * start, before the logs are used. If some fail, the others are still processed before DiskError is thrown.
+   */
+  async setStraysAside(isOurs: (log: PartitionLog) => boolean): Promise<void> {
+    const { logger } = this.#options.world
+    const strays = [...this.logs()].filter((log) => !isOurs(log))
+    await this.#goneLogs.letGo(strays, STRAY_DIR_SUFFIX, (_dir, path) =>
+      logger.log('warn', 'this log is not in the metadata; its directory is renamed and kept', { dir: path }),
+    )
+  }
+
+  /** Renames the directory of a damaged log to `-stray`, and resolves to the new path. Throws DiskError. */
+  async setAside(log: PartitionLog): Promise<string> {
+    const moving = this.#movingLogs.cancel([log])
+    if (moving !== null) await moving
+    let kept = log.dir
+    await this.#goneLogs.letGo([log], STRAY_DIR_SUFFIX, (_dir, path) => (kept = path))
+    return kept
+  }
+
+  /** Applies new settings to the logs of a topic. */
+  async updateConfig(topic: string): Promise<void> {
+    const config = this.#options.configFor(topic)
+    const logs = [...this.#logs.ofTopic(topic)]
+    const admitted = logs.length === 0 ? null : this.flushMarkers.admit(config)
+    if (admitted !== null) await admitted
+    for (const log of logs) log.updateConfig(config)
+  }
+
+  /** Starts the periodic tasks, and continues interrupted moves. */
+  start(): void {
+    const options = this.#options
+    const scheduler = this.#scheduler
+    for (const { name, dir, path } of this.#interrupted.splice(0)) {
+      const held = this.#logs.get(name)
+      if (held === undefined) continue
+      this.#goneLogs.removeLater(dir, path, 0)
+      this.#movingLogs.start(held, dir)
+    }
+    this.#cleaner.start(scheduler)
+    this.#scrubber.start(scheduler)
+    scheduler.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#retention())
+    scheduler.every(READ_BUFFER_EXPIRY_MS, async () => this.limits.readBuffers?.clear())
+    scheduler.every(FULL_DISK_CHECK_MS, async () => {
+      for (const { state } of this.logs()) if (state === 'full') return await this.#retention()
+    })
+    const checkpoints = [
+      ['recovery-point-offset-checkpoint', options.recoveryPointCheckpointIntervalMs ?? DEFAULT_CHECKPOINT_MS],
+      ['log-start-offset-checkpoint', options.logStartCheckpointIntervalMs ?? DEFAULT_CHECKPOINT_MS],
+      [
+        'replication-offset-checkpoint',
+        options.highWatermarkCheckpointIntervalMs ?? DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS,
+      ],
+    ] as const
+    for (const [name, intervalMs] of checkpoints) {
+      scheduler.every(intervalMs, async () => {
+        for (const dir of this.dirs) await this.#checkpoints.write(dir, name)
+      })
+    }
+  }
+
+  /** For a test that has advanced the clock. Does the periodic work at once: retention and compaction. */
+  async skipTime(): Promise<void> {
+    for (const log of this.logs()) if (log.config.cleanupCompact) await log.rollIfDue()
+    await this.#retention()
+    await this.#cleaner.runNow()
+  }
+
+  /** Flushes and closes every log, writes checkpoints and the marker of a clean stop, and releases the locks. */
+  async shutdown(brokerEpoch: number): Promise<void> {
+    this.#scheduler.stop()
+    await this.#movingLogs.stop()
+    await this.#cleaner.stop()
+    await this.#scrubber.stop()
+    await this.flushMarkers.whenIdle()
+    for (const dir of this.dirs) {
+      const logs = [...this.#logs.values()].filter((held) => held.dir === dir).map(({ log }) => log)
+      try {
+        await this.#close(dir, logs, brokerEpoch)
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        if (isNoSpace(error)) this.#warnOfLongStart(dir)
+        else this.#dirFailed(dir, error)
+      }
+      for (const log of logs) await log.abandon()
+      await dir.close()
+    }
+  }
+
+  /** Writes the marker only if every log of the directory was closed cleanly. */
+  async #close(dir: LogDir, logs: readonly PartitionLog[], brokerEpoch: number): Promise<void> {
+    const wal = this.#wals.get(dir)!
+    await wal.stop()
+    const closing = logs.map((log) => log.close())
+    await Promise.allSettled(closing)
+    if (!dir.online) return
+    if (!(await wal.delete())) {
+      const remedy = 'start the node again, or run `ottla storage recover`, once the disk has space'
+      this.#options.world.logger.log('warn', 'some records remain in the write-ahead log', { dir: dir.path, remedy })
+      return
+    }
+    const closed = await Promise.all(closing)
+    const isWritten = await this.#checkpoints.writeAll(dir)
+    if (!isWritten) this.#warnOfLongStart(dir)
+    else if (closed.every((isClean) => isClean)) await dir.writeCleanShutdown(brokerEpoch)
+  }
+
+  #warnOfLongStart(dir: LogDir): void {
+    const message = 'the disk is full: the next start has to read the logs of this directory, and may take longer'
+    this.#options.world.logger.log('warn', message, { dir: dir.path })
+  }
+
+  async #load(dir: LogDir): Promise<void> {
+    await recoverWal(this.#options.world, dir)
+    const { partitions, deleted, future } = await scanDir(this.#options.world.disk, dir)
+    for (const found of future) this.#interrupted.push({ ...found, dir })
+    for (const { name } of partitions) {
+      const other = (this.#logs.get(name) ?? this.#logs.unopened.get(name))?.dir
+      if (other === undefined) continue
+      throw new DuplicateLogError(
+        `${name} is in ${other.path} and in ${dir.path}: a replica was being moved from one to the other. Remove the one that has less, or the one whose disk had failed`,
+      )
+    }
+    for (const path of deleted) this.#goneLogs.removeLater(dir, path, 0)
+    await forEachConcurrently(partitions, CONCURRENT_LOADS, async (found) => {
+      this.#logs.names.add(found.name)
+      if (dir.cleanShutdown !== null && this.#options.mayOpenLater?.(found) === true) {
+        this.#logs.unopened.set(found.name, { ...found, dir })
+        this.#logs.count(dir, 1)
+      } else await this.#loadOne(dir, found)
+    })
+    await this.#checkpoints.forgetGone(dir)
+  }
+
+  async #openLater(name: string): Promise<void> {
+    const unopened = this.#logs.unopened.get(name)
+    if (unopened === undefined) return
+    const { dir } = unopened
+    try {
+      if (!dir.online) throw new DiskError('open', `${dir.path}/${name}`, 'EIO')
+      await this.#loadOne(dir, { ...unopened, name })
+      // The directory may have failed meanwhile, without this log.
+      if (dir.failure !== null) this.#logs.get(name)?.log.fail(dir.failure)
+    } catch (error) {
+      if (error instanceof DiskError) this.#dirFailed(dir, error)
+      throw error
+    } finally {
+      this.#logs.count(dir, -1)
+      this.#logs.unopened.delete(name)
+    }
+    // It had no segment. A new log must not get its offsets.
+    if (this.#logs.get(name) === undefined) await this.#checkpoints.forgetGone(dir)
+  }
+
+  async #loadOne(dir: LogDir, found: FoundPartition): Promise<void> {
+    if (await dropIfNoSegment(this.#options.world, dir, found)) {
+      this.#logs.names.delete(found.name)
+      return
+    }
+    const { offsets } = found
+    const highWatermark = offsets['replication-offset-checkpoint']
+    const logStartOffset = offsets['log-start-offset-checkpoint']
+    const cleanedOffset = offsets['cleaner-offset-checkpoint']
+    const log = await PartitionLog.open({
+      ...this.#openOptions(dir, found),
+      ...(this.#options.isTiered?.(found.topic) === true && { isTiered: true }),
+      cleanShutdown: dir.cleanShutdown !== null,
+      beforeDoubtfulLoss: () => dir.distrust(),
+      recoveryPoint: offsets['recovery-point-offset-checkpoint'] ?? 0,
+      ...(highWatermark === undefined ? {} : { highWatermark }),
+      ...(logStartOffset === undefined ? {} : { logStartOffset }),
+      ...(cleanedOffset === undefined ? {} : { cleanedOffset }),
+    })
+    if (log.state === 'corrupt') await dir.distrust()
+    await this.flushMarkers.admit(log.config)
+    this.#logs.count(dir, 1)
+    this.#logs.add({ log, dir, loaded: offsets })
+  }
+
+  async #make(dir: LogDir, options: OpenLogOptions): Promise<PartitionLog> {
+    const prepare = async (): Promise<void> => {
+      await this.#checkpoints.prepareNew(dir)
+      await options.world.disk.makeDir(options.dir)
+    }
+    try {
+      await prepare()
+      return await PartitionLog.open(options)
+    } catch (error) {
+      if (!isNoSpace(error)) throw error
+      return PartitionLog.withoutRoom(options, prepare)
+    }
+  }
+
+  #createWal(dir: LogDir): WriteAheadLog {
+    return new WriteAheadLog({
+      world: this.#options.world,
+      logDir: dir.path,
+      limits: { ...DEFAULT_WAL_LIMITS, ...this.#options.walLimits },
+      room: this.#rooms.get(dir)!,
+      tailBudget: this.limits.tailBudget,
+      onFailure: (error) => this.#dirFailed(dir, error),
+    })
+  }
+
+  #openOptions(dir: LogDir, { topic, partition }: PartitionName): OpenLogOptions {
+    return {
+      dir: `${dir.path}/${topic}-${partition}`,
+      topic,
+      partition,
+      config: this.#options.configFor(topic),
+      world: this.#options.world,
+      shared: this.limits,
+      room: this.#rooms.get(dir)!,
+      wal: this.#wals.get(dir)!,
+      onFailure: (error) => this.#dirFailed(dir, error),
+      onConditionChanged: () => this.#options.onChanged?.({ topic, partition }),
+      persistLogStart: () => this.#checkpoints.write(dir, 'log-start-offset-checkpoint'),
+      persistCleanedOffset: () => this.#checkpoints.write(dir, 'cleaner-offset-checkpoint'),
+      persistRecoveryPoint: () => this.#checkpoints.write(dir, 'recovery-point-offset-checkpoint'),
+    }
+  }
+
+  #placeOf(name: string): LogDir | null {
+    const dir = this.#places.get(name)
+    this.#places.delete(name)
+    return dir?.online === true ? dir : null
+  }
+
+  #emptiestDir(): LogDir {
+    const { isCordoned } = this.#options
+    const online = this.dirs.filter((dir) => dir.online)
+    const open = online.filter((dir) => isCordoned?.(dir) !== true)
+    let best: LogDir | null = null
+    // Normally the controller assigns no replica to a broker whose directories are all cordoned. This happens only if
+    // the cordon is newer than the replica.
+    for (const dir of open.length > 0 ? open : online) {
+      if (best === null || this.#logs.countIn(dir) < this.#logs.countIn(best)) best = dir
+    }
+    if (best === null) throw new DiskError('create', this.dirs.map((dir) => dir.path).join(','), 'EIO')
+    return best
+  }
+
+  async #retention(): Promise<void> {
+    if (this.#isRetaining) return
+    this.#isRetaining = true
+    try {
+      for (const log of this.logs()) {
+        log.expireProducers()
+        log.rollForCompaction()
+        // The log has already handled its disk error. Other logs may still free space.
+        await log.deleteOldSegments().catch((error: Error) => {
+          if (!(error instanceof DiskError)) throw error
+        })
+      }
+    } finally {
+      this.#isRetaining = false
+    }
+  }
+
+  #dirFailed(dir: LogDir, error: Error): void {
+    if (!dir.fail(error)) return
+    this.#options.world.logger.log('error', 'log directory is offline', { dir: dir.path, problem: error.message })
+    void this.#wals.get(dir)!.stop()
+    for (const { log, dir: home } of this.#logs.values()) if (home === dir) log.fail(error)
+    this.#options.onDirFailure?.(dir, error)
+  }
+}

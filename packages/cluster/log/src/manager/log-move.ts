@@ -1,0 +1,226 @@
+/**
+ * Moves a log to another log directory while it is used (KIP-113). The new copy grows in a directory of its own,
+ * `...-future`. When only a few bytes are missing, the writer pauses: the rest is copied, the new directory gets its
+ * final name, and the log continues there.
+ */
+import { DiskError, type DiskFile, parentOf, readWhole } from '@ottla/base'
+import type { LogWriter } from '../append/log-writer.ts'
+import type { LogCore } from '../log-core.ts'
+import {
+  CLEANED_SUFFIX,
+  DELETED_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  segmentFileName,
+  TIME_INDEX_SUFFIX,
+  TXN_INDEX_SUFFIX,
+} from '../segment/format.ts'
+import type { Segment } from '../segment/segment.ts'
+import { writeFlushed } from '../segment/segment-files.ts'
+import type { OpenLogOptions } from '../types.ts'
+
+const CHUNK_BYTES = 1024 * 1024
+/** When at most this number of bytes is missing, the writer pauses until they are copied. */
+const LAST_BYTES = 4 * CHUNK_BYTES
+const SEGMENT_SUFFIXES = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]
+
+export interface LogMoveOptions {
+  /** Replaces the options of the log. `dir` is the new place. */
+  readonly target: OpenLogOptions
+  /** The directory of the copy until it is complete. */
+  readonly futureDir: string
+  /** Called after each chunk. The move waits for it, so it can limit the speed. */
+  readonly copied: (bytes: number) => Promise<void>
+  /** Called when the log uses the new directory. The writer still pauses, and `oldDir` still exists. */
+  readonly arrived: (oldDir: string) => Promise<void>
+}
+
+export class LogMove {
+  readonly #log: LogCore
+  readonly #writer: LogWriter
+  readonly #options: LogMoveOptions
+  /** Copied bytes of each segment. */
+  readonly #sizes = new Map<Segment, number>()
+  /** Names of copied files that will not change any more. */
+  readonly #complete = new Set<string>()
+  #changes: number
+  #isCancelled = false
+  #finishing: Promise<void> | null = null
+
+  constructor(log: LogCore, writer: LogWriter, options: LogMoveOptions) {
+    this.#log = log
+    this.#writer = writer
+    this.#options = options
+    this.#changes = log.fileChanges
+  }
+
+  /** The size of the copy so far. */
+  get copiedBytes(): number {
+    let sum = 0
+    for (const size of this.#sizes.values()) sum += size
+    return sum
+  }
+
+  /** The copy has all records below this offset. */
+  get copiedOffset(): number {
+    const { segments, endOffset } = this.#log
+    const behind = segments.find((segment) => (this.#sizes.get(segment) ?? 0) < segment.size)
+    return behind?.baseOffset ?? endOffset
+  }
+
+  /** The last step, which may complete the move despite `cancel`. null until it begins. Never rejects. */
+  get finishing(): Promise<void> | null {
+    return this.#finishing
+  }
+
+  cancel(): void {
+    this.#isCancelled = true
+  }
+
+  /** Resolves to false if the move was cancelled or the log was closed. Throws DiskError. */
+  async run(): Promise<boolean> {
+    const log = this.#log
+    await log.disk.makeDir(this.#options.futureDir)
+    while (this.#isWanted && log.sizeInBytes - this.copiedBytes > LAST_BYTES) await this.#copySegments(true)
+    await this.#copySegments(true)
+    return await new Promise((resolve, reject) => {
+      // If the copy fails, the log still works. So the writer must not see the error. Otherwise it would take the old
+      // directory offline.
+      void this.#writer.exclusively(() => (this.#finishing = this.#finish().then(resolve, reject)))
+    })
+  }
+
+  async #finish(): Promise<boolean> {
+    if (!this.#isWanted) return false
+    await this.#log.journaled?.detach()
+    await this.#copySegments(false)
+    // A cancellation ends the copy early, so it may lack records.
+    if (!this.#isWanted) return false
+    await this.#copyOtherFiles()
+    await this.#switch()
+    return true
+  }
+
+  get #isWanted(): boolean {
+    return !this.#isCancelled && this.#log.state === 'online'
+  }
+
+  async #copySegments(isPaced: boolean): Promise<void> {
+    const log = this.#log
+    const gone = [...this.#sizes.keys()].filter((segment) => !log.segments.includes(segment))
+    for (const segment of gone) this.#forget(segment)
+    for (const segment of log.segments.slice()) {
+      if (!this.#isWanted) return
+      try {
+        await this.#copySegment(segment, isPaced)
+      } catch (error) {
+        const isMissing = error instanceof DiskError && error.code === 'ENOENT'
+        // Retention, a compaction or a truncation may have removed the file meanwhile.
+        if (log.segments.includes(segment) && !segment.replaced && !(log.truncating && isMissing)) throw error
+      }
+    }
+  }
+
+  #forget(segment: Segment): void {
+    this.#sizes.delete(segment)
+    for (const suffix of SEGMENT_SUFFIXES) this.#complete.delete(segmentFileName(segment.baseOffset, suffix))
+  }
+
+  async #copySegment(segment: Segment, isPaced: boolean): Promise<void> {
+    const { disk, dir } = this.#log
+    this.#startAgainAfterTruncation()
+    if (this.#complete.has(segmentFileName(segment.baseOffset, LOG_SUFFIX))) return
+    const path = segment.path(dir, LOG_SUFFIX)
+    // The active segment may have no file yet.
+    if ((await disk.stat(path)) === null) return
+    const isNew = !this.#sizes.has(segment)
+    const source = await disk.open(path, 'read')
+    try {
+      const target = await disk.open(segment.path(this.#options.futureDir, LOG_SUFFIX), isNew ? 'replace' : 'write')
+      try {
+        if (!(await this.#copyBytes(segment, source, target, isPaced))) return
+        await target.sync()
+      } finally {
+        await target.close()
+      }
+    } finally {
+      await source.close()
+    }
+    if (!segment.finished || this.#sizes.get(segment) !== segment.size) return
+    for (const suffix of SEGMENT_SUFFIXES)
+      if (suffix !== LOG_SUFFIX) await this.#copyFile(segmentFileName(segment.baseOffset, suffix))
+    if (this.#startAgainAfterTruncation()) return
+    for (const suffix of SEGMENT_SUFFIXES) this.#complete.add(segmentFileName(segment.baseOffset, suffix))
+  }
+
+  /** Returns false if the log was truncated meanwhile. Then the copy may contain removed records. */
+  async #copyBytes(segment: Segment, source: DiskFile, target: DiskFile, isPaced: boolean): Promise<boolean> {
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
+    for (let at = this.#sizes.get(segment) ?? 0; ; ) {
+      const wanted = Math.min(CHUNK_BYTES, segment.fileSize - at)
+      const read = wanted <= 0 ? 0 : await source.read(buffer.subarray(0, wanted), at)
+      if (read > 0) await target.write([buffer.subarray(0, read)], at)
+      if (this.#startAgainAfterTruncation()) return false
+      at += read
+      this.#sizes.set(segment, at)
+      if (read === 0 || (isPaced && !this.#isWanted)) return true
+      if (isPaced) await this.#options.copied(read)
+    }
+  }
+
+  #startAgainAfterTruncation(): boolean {
+    if (this.#changes === this.#log.fileChanges) return false
+    this.#changes = this.#log.fileChanges
+    this.#sizes.clear()
+    this.#complete.clear()
+    return true
+  }
+
+  /** Copies a small file. Does nothing if it is missing. */
+  async #copyFile(name: string): Promise<void> {
+    const { disk, dir } = this.#log
+    const content = await readWhole(disk, `${dir}/${name}`)
+    if (content !== null) await writeFlushed(disk, `${this.#options.futureDir}/${name}`, content)
+  }
+
+  /** Copies the checkpoints, snapshots and indexes, and removes the files of segments that are gone. */
+  async #copyOtherFiles(): Promise<void> {
+    const { disk, dir, segments } = this.#log
+    const { futureDir } = this.#options
+    const names = new Set(
+      (await disk.list(dir))
+        .map(({ name }) => name)
+        .filter((name) => !name.endsWith(DELETED_SUFFIX) && !name.endsWith(CLEANED_SUFFIX)),
+    )
+    const copied = new Set(segments.map(({ baseOffset }) => segmentFileName(baseOffset, LOG_SUFFIX)))
+    for (const name of names) if (!copied.has(name) && !this.#complete.has(name)) await this.#copyFile(name)
+    for (const { name } of await disk.list(futureDir)) if (!names.has(name)) await disk.remove(`${futureDir}/${name}`)
+    await disk.syncDir(futureDir)
+  }
+
+  async #switch(): Promise<void> {
+    const log = this.#log
+    const { target, futureDir, arrived } = this.#options
+    await log.disk.rename(futureDir, target.dir)
+    await log.disk.syncDir(parentOf(target.dir))
+    const files = new Map<Segment, DiskFile>()
+    for (const segment of log.segments) {
+      if (segment.file !== null) files.set(segment, await log.disk.open(segment.path(target.dir, LOG_SUFFIX), 'write'))
+    }
+    const oldDir = log.dir
+    log.dir = target.dir
+    log.options = target
+    // Other work may still use files of the old directory. A higher count ends that work, like a truncation does.
+    log.fileChanges++
+    const closed = log.segments.flatMap((segment) => {
+      const oldFile = segment.file
+      segment.file = files.get(segment) ?? null
+      // A read that uses one of these files now begins again.
+      const forgotten = log.reader.forget(segment)
+      return oldFile === null ? [forgotten] : [oldFile.close(), forgotten]
+    })
+    // From here on, an error of the old directory must not stop the move.
+    await Promise.allSettled(closed)
+    await arrived(oldDir)
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Moves partitions to other log directories of this broker, one after the other (AlterReplicaLogDirs). A move that the
+ * end of the process has interrupted begins again at the next start.
+ */
+import { DiskError, drained, Mutex, sleep } from '@ottla/base'
+import type { LogDir } from '../directory/log-dir.ts'
+import { isNoSpace } from '../directory/no-space.ts'
+import type { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import { DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, suffixedDirName } from '../segment/format.ts'
+import type { LogWorld, OpenLogOptions } from '../types.ts'
+import type { CurrentLog, CurrentLogs, PartitionName } from './current-logs.ts'
+import type { LogDeleter } from './log-deleter.ts'
+import type { LogMove } from './log-move.ts'
+
+export interface LogMoverOptions {
+  readonly world: LogWorld
+  readonly logs: CurrentLogs
+  readonly checkpoints: OffsetCheckpoints
+  readonly goneLogs: LogDeleter
+  readonly optionsIn: (dir: LogDir, partition: PartitionName) => OpenLogOptions
+  readonly onFailure: (dir: LogDir, error: Error) => void
+  /** The current value of `replica.alter.log.dirs.io.max.bytes.per.second`. */
+  readonly bytesPerSecond: () => number
+  readonly onMoved: (partition: PartitionName) => void
+}
+
+/** A partition on its way to `dir`. */
+export interface MovingLog extends PartitionName {
+  readonly dir: LogDir
+  /** The size of the new copy so far. */
+  readonly copiedBytes: number
+  /** The number of records that the new copy does not have yet. */
+  readonly lag: number
+}
+
+interface Moving {
+  readonly held: CurrentLog
+  readonly dir: LogDir
+  readonly move: LogMove
+}
+
+export class LogMover {
+  readonly #options: LogMoverOptions
+  readonly #moving = new Map<string, Moving>()
+  readonly #mutex = new Mutex()
+  #running: Moving | null = null
+  #isStopped = false
+
+  constructor(options: LogMoverOptions) {
+    this.#options = options
+  }
+
+  *values(): Generator<MovingLog> {
+    for (const { held, dir, move } of this.#moving.values()) {
+      const { topic, partition, endOffset } = held.log
+      const lag = Math.max(0, endOffset - move.copiedOffset)
+      yield { topic, partition, dir, copiedBytes: move.copiedBytes, lag }
+    }
+  }
+
+  /**
+   * Starts a move, and cancels an earlier move to another directory. If the partition is in `dir` already, no new move
+   * starts.
+   */
+  start(held: CurrentLog, dir: LogDir): void {
+    const { world, optionsIn, bytesPerSecond } = this.#options
+    const { log } = held
+    const name = `${log.topic}-${log.partition}`
+    const earlier = this.#moving.get(name)
+    if (earlier?.dir === dir) return
+    earlier?.move.cancel()
+    this.#moving.delete(name)
+    if (held.dir === dir) return
+    const unique = world.random.bytes(16).toString('hex')
+    const futureDir = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, FUTURE_DIR_SUFFIX)}`
+    const move = log.moveTo({
+      target: optionsIn(dir, log),
+      futureDir,
+      copied: async (bytes) => {
+        const pauseMs = Math.floor((bytes * 1000) / bytesPerSecond())
+        if (pauseMs > 0) await sleep(world.clock, pauseMs)
+      },
+      arrived: (oldDir) => this.#arrived(log, dir, oldDir),
+    })
+    const moving = { held, dir, move }
+    this.#moving.set(name, moving)
+    void this.#mutex.runExclusive(async () => {
+      this.#running = moving
+      // An earlier move may have brought the log here, because it was cancelled too late.
+      if (this.#options.logs.get(name)?.dir !== dir) await this.#run(moving, futureDir)
+      this.#running = null
+      if (this.#moving.get(name) === moving) this.#moving.delete(name)
+    })
+  }
+
+  /** Cancels the moves of these partitions. Returns a promise if one of them may still change its directory. */
+  cancel(partitions: readonly PartitionName[]): Promise<void> | null {
+    const names = partitions.map(({ topic, partition }) => `${topic}-${partition}`)
+    for (const name of names) this.#moving.get(name)?.move.cancel()
+    if (this.#running === null) return null
+    const { held, move } = this.#running
+    return names.includes(`${held.log.topic}-${held.log.partition}`) ? move.finishing : null
+  }
+
+  /** Resolves when nothing is copied any more. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    for (const { move } of this.#moving.values()) move.cancel()
+    await drained(this.#mutex)
+  }
+
+  async #run({ held, dir, move }: Moving, futureDir: string): Promise<void> {
+    const { world, onFailure, onMoved } = this.#options
+    const { log } = held
+    const fields = { log: `${log.topic}-${log.partition}`, from: held.dir.path, to: dir.path }
+    const leftovers = [futureDir]
+    try {
+      if (await move.run()) {
+        world.logger.log('info', 'a partition has moved to another log directory', fields)
+        onMoved(log)
+        return
+      }
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      // Only the last step gives the copy its final name. Otherwise that name may belong to a recreated partition.
+      if (move.finishing !== null) leftovers.push(`${dir.path}/${log.topic}-${log.partition}`)
+      // If the partition was deleted during the move, its files are missing.
+      if (log.state !== 'closed') {
+        world.logger.log('error', 'a partition could not be copied to another log directory; it stays where it is', {
+          ...fields,
+          problem: error.message,
+        })
+        const damaged = error.path.startsWith(`${dir.path}/`) ? dir : held.dir
+        if (!isNoSpace(error)) onFailure(damaged, error)
+      }
+    }
+    // The next start continues the move.
+    if (this.#isStopped || !dir.online) return
+    for (const path of leftovers) {
+      await world.disk.removeDir(path).catch((error: Error) => onFailure(dir, error))
+    }
+  }
+
+  /** The log is in `dir` now. The copy in the old directory is removed later. */
+  async #arrived(log: PartitionLog, dir: LogDir, oldDir: string): Promise<void> {
+    const { world, logs, checkpoints, goneLogs, onFailure } = this.#options
+    const from = logs.get(`${log.topic}-${log.partition}`)!.dir
+    logs.place(log, dir)
+    // `writeAll` has already reported the error. It takes `dir` offline, and this log with it.
+    await checkpoints.writeAll(dir).catch(() => false)
+    try {
+      const unique = world.random.bytes(16).toString('hex')
+      const path = `${from.path}/${suffixedDirName(log.topic, log.partition, unique, DELETE_DIR_SUFFIX)}`
+      await world.disk.rename(oldDir, path)
+      await world.disk.syncDir(from.path)
+      await checkpoints.forgetGone(from)
+      goneLogs.removeLater(from, path, log.config.fileDeleteDelayMs)
+    } catch (error) {
+      onFailure(from, error as Error)
+    }
+  }
+}

@@ -1,0 +1,334 @@
+/** Reads batches from the files, with one large read that ends between two batches. */
+import type { BufferPool, Disk, DiskFile } from '@ottla/base'
+import {
+  BATCH_HEADER_SIZE,
+  batchBaseOffset,
+  batchMagic,
+  batchSizeInBytes,
+  HEADER_SIZE_UP_TO_MAGIC,
+  isCrcValid,
+  isHeaderWhole,
+  lastOffsetOf,
+  maxTimestampOf,
+  smallestBatch,
+} from '@ottla/protocol'
+import type { Tail } from '../append/tail.ts'
+import type { ProducerState } from '../producer/producer-state.ts'
+import { applyBatch } from '../producer/replay.ts'
+import { LOG_SUFFIX } from '../segment/format.ts'
+import { type ReadableFile, scanBatches, scanOf } from '../segment/scan.ts'
+import type { Segment } from '../segment/segment.ts'
+import { type Indexes, isBatchOfEntry, type Latest, latestOf, SegmentIndexes } from '../segment/segment-indexes.ts'
+import type { TimeIndex } from '../segment/time-index.ts'
+import { ReadHold } from './read-buffers.ts'
+
+const EMPTY: Buffer = Buffer.alloc(0)
+
+export interface FoundBatches {
+  /** Complete batches. Empty if there is none within the limits. */
+  readonly bytes: Buffer
+  readonly baseOffset: number
+  readonly nextOffset: number
+  /** True if the next batch is allowed but did not fit. */
+  readonly cut: boolean
+  /** Retain this for as long as you use `bytes`. */
+  readonly hold: ReadHold
+}
+
+/** A batch has a wrong header. After a clean stop the segments are not checked, so a read can find this. */
+export class DamagedBatchError extends Error {
+  override name = 'DamagedBatchError'
+}
+
+/**
+ * True if the batch at `at` can have its stated length. `room` is the number of bytes from its beginning to the end.
+ */
+function isSizeSound(buffer: Buffer, at: number, room: number): boolean {
+  const magic = batchMagic(buffer, at)
+  const size = batchSizeInBytes(buffer, at)
+  return magic >= 0 && magic <= 2 && size >= smallestBatch(magic) && size <= room
+}
+
+/** For a batch that a read leaves out because of its last offset, which a flipped bit may have changed. */
+async function verifyBatch(file: ReadableFile, position: number, size: number): Promise<void> {
+  const batch = Buffer.allocUnsafe(size)
+  const isWhole = (await file.read(batch, position)) === size
+  if (isWhole && (batchMagic(batch, 0) < 2 || isCrcValid(batch, 0, size))) return
+  throw new DamagedBatchError(`the checksum of the batch at position ${position} is wrong`)
+}
+
+function withDeferredBytes(file: DiskFile, segment: Segment, tail: Tail): ReadableFile {
+  return {
+    async read(target, position) {
+      const from = Math.max(position, segment.fileSize)
+      const to = Math.min(position + target.length, segment.writtenSize)
+      if (from >= to) return await file.read(target, position)
+      // Copy from the tail first: during the file read, these bytes may be written back and evicted.
+      const fileBytes = from - position
+      let filled = fileBytes
+      for (const view of tail.range(segment, from, to)) {
+        target.set(view, filled)
+        filled += view.length
+      }
+      const read = fileBytes === 0 ? 0 : await file.read(target.subarray(0, fileBytes), position)
+      return read < fileBytes ? read : filled
+    },
+  }
+}
+
+/** Opens finished segments on demand. The writer has already opened the active one. */
+export class LogReader {
+  readonly #disk: Disk
+  readonly #dir: () => string
+  readonly #open = new Map<Segment, Promise<DiskFile>>()
+  readonly #indexes: SegmentIndexes
+  readonly #indexIntervalBytes: () => number
+  readonly #buffers: BufferPool
+  readonly #tail: Tail
+
+  constructor(disk: Disk, dir: () => string, indexIntervalBytes: () => number, buffers: BufferPool, tail: Tail) {
+    this.#disk = disk
+    this.#dir = dir
+    this.#indexIntervalBytes = indexIntervalBytes
+    this.#indexes = new SegmentIndexes(disk, dir, indexIntervalBytes)
+    this.#buffers = buffers
+    this.#tail = tail
+  }
+
+  /**
+   * Reads batches of `segment`, beginning with the one that contains `offset`, or the next one after a gap from
+   * compaction. Reads at most `maxBytes`, and only below `limitOffset`. Returns null if the segment has no batch at or
+   * after `offset`.
+   */
+  async read(
+    segment: Segment,
+    offset: number,
+    maxBytes: number,
+    limitOffset: number,
+    minOneBatch: boolean,
+  ): Promise<FoundBatches | null> {
+    const file = await this.fileOf(segment)
+    const size = segment.writtenSize
+    let { offsets } = await this.#indexes.load(segment, file)
+    let slot = offsets.slotOf(offset)
+    let position = offsets.positionAt(slot)
+    let unchecked = offsets.fromFile && slot >= 0
+    /** The size of the batch that ends at `position`, if the read has passed it. */
+    let passed = 0
+    const nothing = async (): Promise<null> => {
+      if (passed > 0) await verifyBatch(file, position - passed, passed)
+      return null
+    }
+    for (;;) {
+      // The index does not contain every batch, so the read may begin up to one index interval too early.
+      const wanted = Math.max(maxBytes + this.#indexIntervalBytes(), BATCH_HEADER_SIZE)
+      const length = Math.min(wanted, size - position)
+      if (length < HEADER_SIZE_UP_TO_MAGIC && !unchecked) return await nothing()
+      const memory = this.#buffers.take(length)
+      const buffer = memory.bytes.subarray(0, await file.read(memory.bytes.subarray(0, length), position))
+      if (unchecked && !isBatchOfEntry(buffer, offsets, slot, size - position)) {
+        memory.release()
+        ;({ offsets } = await this.#indexes.repair(segment, file))
+        slot = offsets.slotOf(offset)
+        position = offsets.positionAt(slot)
+        unchecked = false
+        continue
+      }
+      unchecked = false
+      let at = 0
+      let room = size - position
+      while (isHeaderWhole(buffer, at) && isSizeSound(buffer, at, room) && lastOffsetOf(buffer, at) < offset) {
+        passed = batchSizeInBytes(buffer, at)
+        at += passed
+        room -= passed
+      }
+      position += at
+      if (isHeaderWhole(buffer, at)) {
+        if (!isSizeSound(buffer, at, room)) {
+          memory.release()
+          throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${room} bytes at ${position}`)
+        }
+        const baseOffset = batchBaseOffset(buffer, at)
+        try {
+          if (passed > 0 && baseOffset > offset) await verifyBatch(file, position - passed, passed)
+          const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(buffer, at) >= limitOffset
+          if (isAcrossLimit) await verifyBatch(file, position, batchSizeInBytes(buffer, at))
+        } catch (error) {
+          memory.release()
+          throw error
+        }
+        const hold = new ReadHold(memory)
+        const cut = await this.#cut(file, buffer, hold, at, position, offset, maxBytes, limitOffset, minOneBatch)
+        return { ...cut, cut: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
+      }
+      memory.release()
+      if (position >= size || at === 0) return await nothing()
+    }
+  }
+
+  /** A position at or before the batch that contains `offset`. */
+  async #startOf(segment: Segment, file: ReadableFile, offset: number): Promise<number> {
+    const { offsets } = await this.#indexes.load(segment, file)
+    const slot = offsets.slotOf(offset)
+    const position = offsets.positionAt(slot)
+    if (slot < 0 || !offsets.fromFile) return position
+    const header = Buffer.allocUnsafe(Math.min(BATCH_HEADER_SIZE, segment.writtenSize - position))
+    const read = header.subarray(0, await file.read(header, position))
+    if (isBatchOfEntry(read, offsets, slot, segment.writtenSize - position)) return position
+    return (await this.#indexes.repair(segment, file)).offsets.lookup(offset)
+  }
+
+  /** An offset where a search for `timestamp` can begin. All records before it are older. */
+  async offsetBefore(segment: Segment, timestamp: number): Promise<number> {
+    const { times } = await this.indexes(segment)
+    const slot = times.slotBelow(timestamp)
+    if (slot < 0 || !times.fromFile) return times.offsetAt(slot)
+    const found = await this.read(segment, times.offsetAt(slot), 1, Number.POSITIVE_INFINITY, true).catch(
+      (error: Error) => {
+        if (error instanceof DamagedBatchError) return null
+        throw error
+      },
+    )
+    const isSound = found !== null && maxTimestampOf(found.bytes, 0) === times.timestampAt(slot)
+    found?.hold.drop()
+    if (isSound) return times.offsetAt(slot)
+    const repaired = (await this.#indexes.repair(segment, await this.fileOf(segment))).times
+    return repaired.offsetAt(repaired.slotBelow(timestamp))
+  }
+
+  async #cut(
+    file: ReadableFile,
+    buffer: Buffer,
+    hold: ReadHold,
+    at: number,
+    position: number,
+    offset: number,
+    maxBytes: number,
+    limitOffset: number,
+    minOneBatch: boolean,
+  ): Promise<Omit<FoundBatches, 'cut'>> {
+    const firstSize = batchSizeInBytes(buffer, at)
+    const baseOffset = batchBaseOffset(buffer, at)
+    if (lastOffsetOf(buffer, at) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {
+      hold.drop()
+      return { bytes: EMPTY, baseOffset: offset, nextOffset: offset, hold }
+    }
+    if (firstSize > buffer.length - at) {
+      hold.drop()
+      const memory = this.#buffers.take(firstSize)
+      const whole = memory.bytes.subarray(0, firstSize)
+      if ((await file.read(whole, position)) < firstSize) {
+        memory.release()
+        throw new DamagedBatchError(`the file ends within the batch at ${position}`)
+      }
+      return {
+        bytes: whole,
+        baseOffset,
+        nextOffset: lastOffsetOf(whole, 0) + 1,
+        hold: new ReadHold(memory),
+      }
+    }
+    const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))
+    let end = at
+    let nextOffset = offset
+    while (isHeaderWhole(buffer, end, limit) && isSizeSound(buffer, end, limit - end)) {
+      const next = end + batchSizeInBytes(buffer, end)
+      const lastOffset = lastOffsetOf(buffer, end)
+      if (next > limit || lastOffset >= limitOffset) break
+      nextOffset = lastOffset + 1
+      end = next
+    }
+    return { bytes: buffer.subarray(at, end), baseOffset, nextOffset, hold }
+  }
+
+  /** The largest timestamp of the segment. It is read once and kept. */
+  async maxTimestamp(segment: Segment): Promise<number> {
+    if (segment.maxTimestamp !== null) return segment.maxTimestamp
+    const file = await this.fileOf(segment)
+    let { times } = await this.#indexes.load(segment, file)
+    let latest = await this.#latestOf(segment, file, times)
+    if (!latest.isSound && times.fromFile) {
+      ;({ times } = await this.#indexes.repair(segment, file))
+      latest = await this.#latestOf(segment, file, times)
+    }
+    segment.maxTimestamp = latest.timestamp
+    segment.maxTimestampOffset = latest.offset
+    return latest.timestamp
+  }
+
+  async #latestOf(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<Latest> {
+    const from = times.entries === 0 ? 0 : await this.#startOf(segment, file, times.lastOffset)
+    return await latestOf(file, times, scanOf(segment, from))
+  }
+
+  /** The time of the last write to the file. Records without a timestamp use it. */
+  async modifiedMs(segment: Segment): Promise<number> {
+    return (await this.#disk.stat(segment.path(this.#dir(), LOG_SUFFIX)))?.modifiedMs ?? segment.createdMs
+  }
+
+  /** MaxTimestamp of the first batch. -1 if there is no batch. */
+  async firstTimestamp(segment: Segment): Promise<number> {
+    if (segment.firstTimestamp === null) {
+      const header = Buffer.allocUnsafe(BATCH_HEADER_SIZE)
+      const read = await (await this.fileOf(segment)).read(header, 0)
+      segment.firstTimestamp = isHeaderWhole(header, 0, read) ? maxTimestampOf(header, 0) : -1
+    }
+    return segment.firstTimestamp
+  }
+
+  /** The position and the first offset of the batch that contains `offset`, or the end of the written data. */
+  async cutOf(segment: Segment, offset: number): Promise<{ readonly position: number; readonly offset: number }> {
+    const file = await this.fileOf(segment)
+    let found = { position: segment.writtenSize, offset }
+    const scan = scanOf(segment, await this.#startOf(segment, file, offset))
+    await scanBatches(file, scan, (buffer, at, position) => {
+      if (lastOffsetOf(buffer, at) < offset || position >= found.position) return
+      found = { position, offset: Math.min(offset, batchBaseOffset(buffer, at)) }
+    })
+    return found
+  }
+
+  /** Updates the producer state with the written batches from `fromOffset` on. */
+  async replay(segment: Segment, fromOffset: number, producers: ProducerState): Promise<void> {
+    const file = await this.fileOf(segment)
+    await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
+      if (batchBaseOffset(buffer, at) >= fromOffset) applyBatch(producers, buffer, at)
+    })
+  }
+
+  /** Both indexes. Damaged ones are rebuilt from the batches. */
+  async indexes(segment: Segment): Promise<Indexes> {
+    // A new segment may have no file yet.
+    const { offsetIndex, timeIndex } = segment
+    if (offsetIndex !== null && timeIndex !== null) return { offsets: offsetIndex, times: timeIndex }
+    return await this.#indexes.load(segment, await this.fileOf(segment))
+  }
+
+  /** Takes over the open file of a segment that the writer has finished. */
+  adopt(segment: Segment, file: DiskFile): void {
+    this.#open.set(segment, Promise.resolve(file))
+  }
+
+  async forget(segment: Segment): Promise<void> {
+    const file = this.#open.get(segment)
+    this.#open.delete(segment)
+    this.#indexes.forget(segment)
+    if (file !== undefined) await (await file).close()
+  }
+
+  async close(): Promise<void> {
+    for (const segment of this.#open.keys()) await this.forget(segment)
+  }
+
+  /** The content of the segment up to `writtenSize`, including the bytes that are not in its file yet. */
+  async fileOf(segment: Segment): Promise<ReadableFile> {
+    if (segment.file !== null) return withDeferredBytes(segment.file, segment, this.#tail)
+    let file = this.#open.get(segment)
+    if (file === undefined) {
+      file = this.#disk.open(segment.path(this.#dir(), LOG_SUFFIX), 'read')
+      this.#open.set(segment, file)
+      file.catch(() => this.#open.delete(segment))
+    }
+    return await file
+  }
+}

@@ -1,0 +1,108 @@
+/** Reads all logs slowly, again and again, to find damage while other replicas can still repair it. */
+import type { DiskFile, Meter } from '@ottla/base'
+import { Throttler } from '../cleaner/throttler.ts'
+import type { LogCore } from '../log-core.ts'
+import type { Scheduler } from '../manager/scheduler.ts'
+import { LOG_SUFFIX } from '../segment/format.ts'
+import { scanBatches, scanOf } from '../segment/scan.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { LogWorld } from '../types.ts'
+
+/** The pause in ms before each pass over all logs. */
+const PAUSE_MS = 30_000
+/** A read counts as at least this many bytes, so that many small logs do not keep the disk busy. */
+const MIN_READ_BYTES: number = 64 * 1024
+
+/** Called before each read, with its size in bytes. Resolves to false if the scrub must end. */
+type Pause = (bytes: number) => Promise<boolean>
+
+export class Scrubber {
+  readonly #world: LogWorld
+  readonly #logs: () => Iterable<{ scrub(throttle: Pause): Promise<void> }>
+  readonly #bytesPerSecond: number
+  readonly #read: Meter
+  readonly #passes: Meter
+  #running: Promise<void> = Promise.resolve()
+  #stopped = false
+
+  constructor(
+    world: LogWorld,
+    logs: () => Iterable<{ scrub(throttle: Pause): Promise<void> }>,
+    bytesPerSecond: number,
+  ) {
+    this.#world = world
+    this.#logs = logs
+    this.#bytesPerSecond = bytesPerSecond
+    this.#read = world.metrics.meter({ group: 'ottla', type: 'Scrub', name: 'Bytes' })
+    this.#passes = world.metrics.meter({ group: 'ottla', type: 'Scrub', name: 'Passes' })
+  }
+
+  start(scheduler: Scheduler): void {
+    if (this.#bytesPerSecond > 0) scheduler.every(PAUSE_MS, () => (this.#running = this.#pass()))
+  }
+
+  /** Resolves when no file is open any more. */
+  async stop(): Promise<void> {
+    this.#stopped = true
+    await this.#running
+  }
+
+  async #pass(): Promise<void> {
+    const { clock, random } = this.#world
+    const throttler = new Throttler(clock, () => this.#bytesPerSecond)
+    const throttle: Pause = async (bytes) => {
+      await throttler.throttle(Math.max(bytes, MIN_READ_BYTES), () => this.#stopped)
+      this.#read.mark(bytes)
+      return !this.#stopped
+    }
+    const logs = [...this.#logs()]
+    // A pass may take longer than the process runs. Each pass begins somewhere else, so that every log gets its turn.
+    const first = random.bytes(4).readUInt32BE() % Math.max(1, logs.length)
+    for (const log of [...logs.slice(first), ...logs.slice(0, first)]) if (!this.#stopped) await log.scrub(throttle)
+    this.#passes.mark(1)
+  }
+}
+
+/** Checks the checksum and the offsets of every written batch, until the first damage. Throws DiskError. */
+export async function scrub(log: LogCore, throttle: Pause): Promise<void> {
+  for (const segment of log.segments.slice()) {
+    while (log.replacing !== null) await log.replacing
+    const { fileChanges } = log
+    const isCurrent = (): boolean =>
+      log.readable &&
+      !log.truncating &&
+      log.fileChanges === fileChanges &&
+      !segment.replaced &&
+      log.segments.includes(segment)
+    if (log.damage !== null || segment.fileSize === 0 || !isCurrent()) continue
+    let goesOn = true
+    const mayRead = async (bytes: number): Promise<boolean> => (goesOn = (await throttle(bytes)) && isCurrent())
+    try {
+      const problem = await problemOf(log, segment, mayRead)
+      if (!goesOn) return
+      if (problem !== null && isCurrent()) log.foundDamage(problem)
+    } catch (error) {
+      await whenReplaced(log)
+      if (isCurrent()) throw error
+    }
+  }
+}
+
+async function whenReplaced(log: LogCore): Promise<void> {
+  while (log.replacing !== null) await log.replacing
+}
+
+/** Opens the file itself, because the log's reader would keep it open and load its indexes. */
+async function problemOf(log: LogCore, segment: Segment, mayRead: Pause): Promise<string | null> {
+  const options = { ...scanOf(segment, 0), size: segment.fileSize, verifyCrc: true }
+  const file = await log.disk.open(segment.path(log.dir, LOG_SUFFIX), 'read')
+  try {
+    const read: DiskFile['read'] = async (target, position) =>
+      (await mayRead(target.length)) ? await file.read(target, position) : 0
+    const { end, fault, lastOffset } = await scanBatches({ read }, options, () => {})
+    if (fault === null && lastOffset < segment.nextOffset) return null
+    return `segment ${segment.baseOffset}, at position ${end} (${fault ?? 'offset'})`
+  } finally {
+    await file.close()
+  }
+}

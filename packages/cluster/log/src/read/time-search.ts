@@ -1,0 +1,158 @@
+/** Finds records by their time, for ListOffsets. */
+import type { LoopBudget } from '@ottla/base'
+import {
+  batchBaseOffset,
+  batchMagic,
+  batchSizeInBytes,
+  CompressionCodec,
+  ErrorCode,
+  leaderEpochOf,
+  maxTimestampOf,
+  messageCodec,
+  READ_LIMITS,
+  RecordCursor,
+  readLegacyRecords,
+} from '@ottla/protocol'
+import type { RemoteLog } from '../remote/remote-log.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { ReadResult, TimestampOffset } from '../types.ts'
+import type { LogReader } from './log-reader.ts'
+
+const cursor = new RecordCursor()
+
+/** The number of bytes per read of a search. */
+const SEARCH_READ_BYTES: number = 1024 * 1024
+
+/** The parts of a log that a search needs. */
+export interface TimeSearchView {
+  readonly segments: readonly Segment[]
+  readonly reader: LogReader
+  readonly budget: LoopBudget
+  /** The current value. It may change while the search waits. */
+  readonly logStartOffset: number
+  readonly endOffset: number
+  /** Also reads below the log start, if the segment still exists. */
+  read(offset: number, maxBytes: number, limitOffset: number): ReadResult | Promise<ReadResult>
+}
+
+type Batches = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
+
+/**
+ * The first record with a timestamp of at least `timestamp`, or null. Like Kafka, this searches only the first segment
+ * whose largest timestamp is late enough. If that record was deleted, nothing is found. For a segment without
+ * timestamps, the time of its file counts.
+ */
+export async function findByTimestamp(log: TimeSearchView, timestamp: number): Promise<TimestampOffset | null> {
+  for (const [at, segment] of log.segments.entries()) {
+    const latest = await log.reader.maxTimestamp(segment)
+    if ((latest >= 0 ? latest : await log.reader.modifiedMs(segment)) < timestamp) continue
+    const from = Math.max(await log.reader.offsetBefore(segment, timestamp), segment.baseOffset, log.logStartOffset)
+    return await findBetween(log, timestamp, from, log.segments[at + 1]?.baseOffset ?? log.endOffset)
+  }
+  return null
+}
+
+/** Like `findByTimestamp`, for the records that are only in the object store. Rejects with RemoteLogError. */
+export async function findRemoteByTimestamp(
+  local: TimeSearchView,
+  remote: RemoteLog,
+  timestamp: number,
+): Promise<TimestampOffset | null> {
+  const { budget, logStartOffset } = local
+  const log: Batches = { budget, logStartOffset, read: (offset, maxBytes) => remote.read(offset, maxBytes) }
+  let range = await remote.rangeOfTime(timestamp, logStartOffset)
+  for (; range !== null; range = await remote.rangeOfTime(timestamp, range.to)) {
+    const found = await findBetween(log, timestamp, range.from, range.to)
+    if (found !== null) return found
+  }
+  return null
+}
+
+function findBetween(log: Batches, timestamp: number, from: number, to: number): Promise<TimestampOffset | null> {
+  const isWanted = (record: FoundRecord): boolean =>
+    record.timestamp >= timestamp && record.offset >= log.logStartOffset
+  return search(log, from, to, (chunk, batch) =>
+    maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(log, chunk, batch, isWanted) ?? undefined),
+  )
+}
+
+/**
+ * The first record with the largest timestamp of all segments, or null. As in Kafka it may be a deleted record. If no
+ * record has a timestamp, it is the first record of magic 1 or later.
+ */
+export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOffset | null> {
+  let latest = Number.NEGATIVE_INFINITY
+  let holder = 0
+  for (const [at, segment] of log.segments.entries()) {
+    const timestamp = await log.reader.maxTimestamp(segment)
+    if (timestamp <= latest) continue
+    latest = timestamp
+    holder = at
+  }
+  const segment = log.segments[holder]!
+  const from = Math.max(segment.maxTimestampOffset, segment.baseOffset)
+  return await search(log, from, log.segments[holder + 1]?.baseOffset ?? log.endOffset, (chunk, batch) => {
+    if (maxTimestampOf(chunk, batch) !== latest) return undefined
+    return batchMagic(chunk, batch) === 0
+      ? null
+      : firstRecord(log, chunk, batch, (record) => record.timestamp === latest)
+  })
+}
+
+/** Calls `judge` for one batch after another until it returns a result. undefined means: continue. */
+async function search(
+  log: Batches,
+  from: number,
+  to: number,
+  judge: (chunk: Buffer, batch: number) => TimestampOffset | null | undefined,
+): Promise<TimestampOffset | null> {
+  for (let offset = from; offset < to; ) {
+    const reading = log.read(offset, SEARCH_READ_BYTES, to)
+    // Bytes from memory are valid only until the next await. So await the result only if it is a promise.
+    const result = reading instanceof Promise ? await reading : reading
+    if (result.sizeInBytes === 0) {
+      // DeleteRecords moved the log start during the search. Continue there.
+      if (result.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE || log.logStartOffset <= offset) return null
+      offset = log.logStartOffset
+      continue
+    }
+    // The search may have to wait for the budget, so it needs a copy.
+    for (const chunk of result.chunks.map((bytes) => Buffer.from(bytes))) {
+      for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
+        while (log.budget.isSpent) await log.budget.refilled()
+        const found = judge(chunk, at)
+        if (found !== undefined) return found
+      }
+    }
+    offset = result.nextOffset
+  }
+  return null
+}
+
+interface FoundRecord {
+  readonly timestamp: number
+  readonly offset: number
+}
+
+function firstRecord(
+  log: Batches,
+  chunk: Buffer,
+  at: number,
+  isWanted: (record: FoundRecord) => boolean,
+): TimestampOffset | null {
+  let found: FoundRecord | undefined
+  if (batchMagic(chunk, at) < 2) {
+    found = readLegacyRecords(chunk, at).records?.find(isWanted)
+    if (messageCodec(chunk, at) !== CompressionCodec.NONE) log.budget.spend(READ_LIMITS.bytes)
+  } else {
+    cursor.open(chunk, at)
+    while (found === undefined && cursor.next()) if (isWanted(cursor)) found = cursor
+    log.budget.spend(cursor.work)
+    // The record is in a batch that exceeds the limits. A consumer that starts at its first offset misses nothing.
+    if (cursor.tooLarge || cursor.hasTooManyHeaders) {
+      found = { timestamp: maxTimestampOf(chunk, at), offset: Math.max(batchBaseOffset(chunk, at), log.logStartOffset) }
+    }
+  }
+  if (found === undefined) return null
+  return { timestamp: found.timestamp, offset: found.offset, leaderEpoch: leaderEpochOf(chunk, at) }
+}

@@ -1,0 +1,108 @@
+/**
+ * Damages every bit of the files beside the segments, and cuts each at every byte. The log must find the damage, or
+ * README.md must name it.
+ */
+import { beforeAll, describe, expect, it } from 'vitest'
+import { parseOffsetCheckpoint } from '../directory/checkpoint-file.ts'
+import {
+  type Allowed,
+  damageFile,
+  damagesOf,
+  type Files,
+  makeSample,
+  observe,
+  START,
+  uncleanly,
+} from './damage-campaign.test-support.ts'
+
+/** The files with damage that can go unnoticed (see README.md), and the responses that it may change. */
+const UNDETECTABLE: readonly Allowed[] = [
+  { file: /leader-epoch-checkpoint$/, questions: /^(epoch of|end of epoch)/ },
+  { file: /\.txnindex$/, questions: /^aborted/ },
+  { file: /partition\.metadata$/, questions: /^ends$/ },
+]
+/** Ends a test that hangs. */
+const GUARD_MS = 600_000
+
+let clean: Files
+beforeAll(async () => {
+  clean = await makeSample()
+})
+
+/** Damages all files whose names match `ending`, and adds up the results. */
+async function damage(files: Files, ending: RegExp, stepOf: (path: string) => number) {
+  const sum = { cases: 0, same: 0, refused: 0, other: 0 }
+  for (const path of files.keys()) {
+    if (!ending.test(path)) continue
+    const tally = await damageFile(files, path, stepOf(path), UNDETECTABLE)
+    for (const key of ['cases', 'same', 'refused', 'other'] as const) sum[key] += tally[key]
+  }
+  return sum
+}
+
+describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
+  const files = (): Files => (stop === 'clean' ? clean : uncleanly(clean))
+  /** After a clean stop the files are trusted, so test all bits. After an unclean stop many files are rebuilt. */
+  const step = stop === 'clean' ? 1 : 5
+
+  it('damaged indexes change no response', { timeout: GUARD_MS }, async () => {
+    const tally = await damage(files(), /\.(index|timeindex)$/, () => step)
+    expect(tally.cases).toBeGreaterThan(600)
+    expect(tally).toMatchObject({ same: tally.cases })
+  })
+
+  it('damaged producer snapshots change no response', { timeout: GUARD_MS }, async () => {
+    const newest = [...clean.keys()]
+      .filter((path) => path.endsWith('.snapshot'))
+      .sort()
+      .at(-1)
+    const tally = await damage(files(), /\.snapshot$/, (path) => (path === newest ? step : 32))
+    expect(tally.cases).toBeGreaterThan(300)
+    expect(tally).toMatchObject({ same: tally.cases })
+  })
+
+  it('damaged checkpoints change no response, and a recovery point beyond the end is refused', {
+    timeout: GUARD_MS,
+  }, async () => {
+    const tally = await damage(files(), /(recovery-point|replication)-offset-checkpoint$|cleanshutdown$/, () => 1)
+    expect(tally.other).toBe(0)
+    expect(tally.refused).toBeLessThan(stop === 'clean' ? 1 : 12)
+  })
+
+  it('damaged meta.properties are refused, or used as they are', { timeout: GUARD_MS }, async () => {
+    const tally = await damage(files(), /meta\.properties$/, () => step)
+    expect(tally.other).toBe(0)
+    expect(tally.refused).toBeGreaterThan(tally.cases / 5)
+  })
+
+  it('damage that nobody can see changes only the responses that come from that file', {
+    timeout: GUARD_MS,
+  }, async () => {
+    const epochs = await damage(files(), /leader-epoch-checkpoint$/, () => 1)
+    expect(epochs.other).toBeLessThan(epochs.cases / 8)
+    const aborted = await damage(files(), /\.txnindex$/, () => step)
+    expect(aborted.other).toBeLessThan(aborted.cases / 3)
+    const ids = await damage(files(), /partition\.metadata$/, () => step)
+    expect(ids.refused).toBeGreaterThan(ids.cases / 3)
+  })
+
+  it('a damaged checkpoint of log starts is used if it can be read, else the first segment counts', {
+    timeout: GUARD_MS,
+  }, async () => {
+    const path = [...files().keys()].find((name) => name.endsWith('log-start-offset-checkpoint'))!
+    const whole = files().get(path)!
+    const all = (await observe(new Map([...files()].filter(([name]) => name !== path))))!
+    const right = (await observe(files()))!
+    const end = Number(right['ends']!.split(' ')[1])
+    for (const damaged of damagesOf(whole)) {
+      const said = parseOffsetCheckpoint(damaged.toString())?.find(({ topic }) => topic === 't')
+      const start = said?.partition === 0 ? said.offset : 0
+      const seen = await observe(new Map([...files(), [path, damaged]]))
+      if (start > end && stop === 'clean') expect(seen).toBeNull()
+      else expect(Number(seen!['ends']!.split(' ')[0])).toBe(start)
+      if (start > end) continue
+      expect(all['records']!.endsWith(seen!['records']!)).toBe(true)
+      if (start <= START) expect(seen!['records']!.endsWith(right['records']!)).toBe(true)
+    }
+  })
+})

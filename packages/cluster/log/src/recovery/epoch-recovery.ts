@@ -1,0 +1,90 @@
+/** Loads the leader epochs at a start, and checks the checkpoint against every batch that the start reads. */
+import { replaceWhole } from '@ottla/base'
+import { batchBaseOffset, batchLeaderEpoch, batchMagic } from '@ottla/protocol'
+import { type EpochEntry, parseEpochCheckpoint } from '../directory/checkpoint-file.ts'
+import { isNoSpace } from '../directory/no-space.ts'
+import { LeaderEpochs } from '../leader-epochs.ts'
+import { LEADER_EPOCH_FILE, LOG_SUFFIX } from '../segment/format.ts'
+import { scanBatches, scanOf } from '../segment/scan.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { PartitionFiles } from './partition-files.ts'
+
+export class EpochRecovery {
+  epochs: LeaderEpochs
+  /** The checkpoint could be read. Otherwise the start has to read every batch. */
+  readonly isKnown: boolean
+  readonly #logStartOffset: number
+  #isWrong = false
+
+  private constructor(epochs: LeaderEpochs | null, logStartOffset: number) {
+    this.epochs = epochs ?? new LeaderEpochs([])
+    this.isKnown = epochs !== null
+    this.#logStartOffset = logStartOffset
+  }
+
+  static async load(files: PartitionFiles, logStartOffset: number): Promise<EpochRecovery> {
+    // A log without a segment needs no checkpoint.
+    const isNew = files.offsetsOf(LOG_SUFFIX).length === 0
+    const bytes = await files.read(LEADER_EPOCH_FILE)
+    const entries = bytes === null ? null : parseEpochCheckpoint(bytes.toString('utf8'))
+    const epochs = entries === null ? (isNew ? new LeaderEpochs([]) : null) : new LeaderEpochs(entries)
+    return new EpochRecovery(epochs, logStartOffset)
+  }
+
+  /**
+   * Checks a batch. It must have the epoch from the checkpoint, or begin a new one. Batches below the log start are
+   * ignored.
+   */
+  see(buffer: Buffer, at: number): void {
+    if (batchMagic(buffer, at) < 2) return
+    const [epoch, offset] = [batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at)]
+    this.epochs.assign(epoch, offset)
+    if (offset >= this.#logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#isWrong = true
+  }
+
+  /** False if the checkpoint could be read, and has another epoch for this batch. */
+  agreesWith(buffer: Buffer, at: number): boolean {
+    const offset = batchBaseOffset(buffer, at)
+    if (!this.isKnown || batchMagic(buffer, at) < 2 || offset < this.#logStartOffset) return true
+    return this.epochs.epochForOffset(offset) === batchLeaderEpoch(buffer, at)
+  }
+
+  /** Rebuilds the epochs from all batches if a batch contradicted the checkpoint. Returns true if it did. */
+  async repair({ disk, dir }: PartitionFiles, segments: readonly Segment[], isTiered: boolean): Promise<boolean> {
+    if (!this.#isWrong) return false
+    // No batch can correct the epochs of records that are only in an object store.
+    const first = segments[0]?.baseOffset ?? 0
+    const isRemote = ({ startOffset }: EpochEntry): boolean => isTiered && startOffset < first
+    this.epochs = new LeaderEpochs(this.epochs.entries.filter(isRemote))
+    for (const segment of segments) {
+      const file = await disk.open(segment.path(dir, LOG_SUFFIX), 'read')
+      try {
+        await scanBatches(file, scanOf(segment, 0), (buffer, at) => {
+          if (batchMagic(buffer, at) === 2)
+            this.epochs.assign(batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at))
+        })
+      } finally {
+        await file.close()
+      }
+    }
+    this.epochs.dirty = true
+    return true
+  }
+
+  /**
+   * Limits the epochs to the range of the log and writes them if they changed. On a full disk the log writes them
+   * later, with its next records.
+   */
+  async finish(files: PartitionFiles, logStartOffset: number, endOffset: number): Promise<void> {
+    const { epochs } = this
+    epochs.truncateFromEnd(endOffset + 1)
+    epochs.truncateFromStart(logStartOffset)
+    if (!epochs.dirty) return
+    try {
+      await replaceWhole(files.disk, files.path(LEADER_EPOCH_FILE), epochs.content())
+      epochs.dirty = false
+    } catch (error) {
+      if (!isNoSpace(error)) throw error
+    }
+  }
+}

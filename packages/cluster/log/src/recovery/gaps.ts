@@ -1,0 +1,113 @@
+/**
+ * Finds records that are missing between valid batches: a segment was deleted or cut, or a base offset has changed.
+ * Compaction leaves gaps too, and a follower copies them. So a gap is damage only if another file knows a record in it,
+ * or if it is at a place where a copy has none. A repair does not bring such a gap back.
+ */
+import { readInt64 } from '@ottla/protocol'
+import type { LeaderEpochs } from '../leader-epochs.ts'
+import {
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  OFFSET_INDEX_ENTRY_SIZE,
+  segmentFileName,
+  TIME_INDEX_ENTRY_SIZE,
+  TIME_INDEX_SUFFIX,
+} from '../segment/format.ts'
+import { scanBatches, scanOf } from '../segment/scan.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { OpenLogOptions } from '../types.ts'
+import type { PartitionFiles } from './partition-files.ts'
+
+/** The largest gap at the beginning of a new segment, in offsets. Its indexes can hold twice as many. */
+export const MAX_LEADING_GAP: number = 2 ** 30
+
+/** Damage that a start has found in a log that can still be used. */
+export interface Finding {
+  readonly problem: string
+  /** True if it is no damage in a compacted topic. The start does not know the settings of the topic yet. */
+  readonly mayBeCompaction: boolean
+  /** The segment whose indexes prove the damage. They must not be rebuilt, so that the next start finds it again. */
+  readonly witness?: Segment
+}
+
+/**
+ * The leader epochs begin where the log begins, and retention writes them before it removes a segment. If they begin
+ * before the first segment, an empty one takes the place of the lost one. Otherwise the log start would move, and the
+ * followers would delete their copies.
+ */
+export async function restoreStart(
+  files: PartitionFiles,
+  epochs: LeaderEpochs,
+  checkpointStart: number,
+): Promise<Finding | null> {
+  const first = files.offsetsOf(LOG_SUFFIX)[0] ?? 0
+  const start = Math.max(checkpointStart, epochs.entries[0]?.startOffset ?? first)
+  if (start >= first) return null
+  await files.addEmpty(segmentFileName(start, LOG_SUFFIX))
+  return { problem: `the segments from offset ${start} to ${first} are missing`, mayBeCompaction: false }
+}
+
+/**
+ * Checks that each sealed segment ends where the next one begins. Ottla starts a segment at the end of the log, so this
+ * also holds for the copy of a compacted log. Reads the last batches of each segment.
+ */
+export async function findGap(
+  files: PartitionFiles,
+  segments: readonly Segment[],
+  { logStartOffset = 0, cleanedOffset = 0 }: OpenLogOptions,
+): Promise<Finding | null> {
+  const indexed = files.offsetsOf(TIME_INDEX_SUFFIX)
+  let doubtful: Finding | null = null
+  for (const segment of segments.slice(0, -1)) {
+    const { baseOffset, nextOffset } = segment
+    const end = nextOffset <= logStartOffset ? null : await endOf(files, segment)
+    if (end === null || end >= nextOffset) continue
+    const problem = `the records from offset ${end} to ${nextOffset} are missing after segment ${baseOffset}`
+    for (const base of new Set([baseOffset, ...indexed.filter((at) => at > baseOffset && at < nextOffset)])) {
+      const isProven = (await indexedOffsets(files, base)).some((offset) => offset >= end && offset < nextOffset)
+      if (isProven) return { problem, mayBeCompaction: false, witness: segment }
+    }
+    if (baseOffset >= cleanedOffset && nextOffset - end <= MAX_LEADING_GAP)
+      doubtful ??= { problem, mayBeCompaction: true }
+  }
+  return doubtful
+}
+
+/** The offset after the last batch. null if there is a bad batch, which is for the scan or the scrub to report. */
+async function endOf(files: PartitionFiles, segment: Segment): Promise<number | null> {
+  const entry = await lastEntry(files, segment.baseOffset, INDEX_SUFFIX, OFFSET_INDEX_ENTRY_SIZE)
+  const position = entry?.readInt32BE(4) ?? 0
+  const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
+  try {
+    for (const from of position > 0 && position < segment.size ? [position, 0] : [0]) {
+      const { fault, lastOffset } = await scanBatches(file, scanOf(segment, from), () => {})
+      if (fault === null) return lastOffset + 1
+    }
+    return null
+  } finally {
+    await file.close()
+  }
+}
+
+/** The offsets in the last entries of both indexes. Kafka fills the files of an open index with zeros. */
+async function indexedOffsets(files: PartitionFiles, base: number): Promise<number[]> {
+  const byOffset = await lastEntry(files, base, INDEX_SUFFIX, OFFSET_INDEX_ENTRY_SIZE)
+  const byTime = await lastEntry(files, base, TIME_INDEX_SUFFIX, TIME_INDEX_ENTRY_SIZE)
+  return [
+    ...(byOffset !== null && byOffset.readInt32BE(4) > 0 ? [base + byOffset.readInt32BE(0)] : []),
+    ...(byTime !== null && readInt64(byTime, 0) > 0 ? [base + byTime.readInt32BE(8)] : []),
+  ]
+}
+
+async function lastEntry(files: PartitionFiles, base: number, suffix: string, size: number): Promise<Buffer | null> {
+  if (!files.has(base, suffix)) return null
+  const file = await files.disk.open(files.path(segmentFileName(base, suffix)), 'read')
+  try {
+    if (file.openedSize === 0 || file.openedSize % size !== 0) return null
+    const entry = Buffer.alloc(size)
+    await file.read(entry, file.openedSize - size)
+    return entry
+  } finally {
+    await file.close()
+  }
+}

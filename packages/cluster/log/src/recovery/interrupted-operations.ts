@@ -1,0 +1,87 @@
+/** Finishes or undoes the work of an earlier process with whole files: compaction and deletion. */
+import { lastOffsetOf } from '@ottla/protocol'
+import {
+  CLEANED_SUFFIX,
+  DELETED_SUFFIX,
+  INDEX_SUFFIX,
+  LEADER_EPOCH_FILE,
+  LOG_SUFFIX,
+  OFFSET_DIGITS,
+  offsetOfFileName,
+  PARTITION_METADATA_FILE,
+  SWAP_SUFFIX,
+  TEMPORARY_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  TXN_INDEX_SUFFIX,
+} from '../segment/format.ts'
+import { scanBatches, scanOf } from '../segment/scan.ts'
+import { Segment } from '../segment/segment.ts'
+import type { PartitionFiles } from './partition-files.ts'
+
+/**
+ * Compaction renames its finished output to `.swap`. From then on it replaces the segments that it covers. If a file
+ * with the same or an earlier offset is still called `.cleaned`, the output is not finished, and the original segments
+ * exist.
+ */
+export async function finishSwaps(files: PartitionFiles): Promise<void> {
+  const unfinished = Math.min(...[...files.names].filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetIn))
+  for (const swap of swapsIn(files)) if (offsetIn(swap) >= unfinished) await files.remove(swap)
+  for (const swap of swapsIn(files)) {
+    const base = offsetOfFileName(targetOf(swap), LOG_SUFFIX)
+    if (base !== null) await removeCovered(files, swap, base)
+  }
+  // The indexes of replaced segments would look like those of lost ones.
+  if (swapsIn(files).length > 0) await removeOrphanedIndexes(files)
+  // Flush the removals first. Otherwise a power cut could bring back an old segment beside the one that replaces it.
+  await files.flushNames()
+  for (const swap of swapsIn(files)) await files.rename(swap, targetOf(swap))
+}
+
+/** The offset in the name of any file of a segment. */
+function offsetIn(name: string): number {
+  return offsetOfFileName(name, name.slice(OFFSET_DIGITS)) ?? Infinity
+}
+
+function swapsIn({ names }: PartitionFiles): string[] {
+  return [...names].filter((name) => name.endsWith(SWAP_SUFFIX))
+}
+
+function targetOf(swap: string): string {
+  return swap.slice(0, -SWAP_SUFFIX.length)
+}
+
+async function removeCovered(files: PartitionFiles, swap: string, base: number): Promise<void> {
+  const file = await files.disk.open(files.path(swap), 'read')
+  let end = base
+  try {
+    const whole = { ...scanOf(new Segment(base, 0), 0), size: file.openedSize }
+    await scanBatches(file, whole, (buffer, at) => {
+      end = lastOffsetOf(buffer, at) + 1
+    })
+  } finally {
+    await file.close()
+  }
+  for (const other of files.offsetsOf(LOG_SUFFIX)) if (other >= base && other < end) await files.removeSegment(other)
+}
+
+/** Removes files that were marked for deletion, and unfinished files. */
+export async function removeLeftovers(files: PartitionFiles): Promise<void> {
+  for (const name of files.names) {
+    if (name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || isOurTemporary(name)) await files.remove(name)
+  }
+}
+
+/** Removes the indexes without a segment. */
+export async function removeOrphanedIndexes(files: PartitionFiles): Promise<void> {
+  for (const name of files.names) {
+    for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]) {
+      const base = offsetOfFileName(name, suffix)
+      if (base === null || files.has(base, LOG_SUFFIX) || files.has(base, LOG_SUFFIX + SWAP_SUFFIX)) continue
+      await files.remove(name)
+    }
+  }
+}
+
+function isOurTemporary(name: string): boolean {
+  return name === LEADER_EPOCH_FILE + TEMPORARY_SUFFIX || name === PARTITION_METADATA_FILE + TEMPORARY_SUFFIX
+}

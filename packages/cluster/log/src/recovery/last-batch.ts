@@ -1,0 +1,44 @@
+/**
+ * Checks the base offset and the leader epoch of the last batch of a log. The checksum does not cover them. In other
+ * batches, a value that has grown contradicts the next batch.
+ */
+import { batchBaseOffset, batchLeaderEpoch, batchMagic, lastOffsetOf } from '@ottla/protocol'
+import { LeaderEpochs } from '../leader-epochs.ts'
+import type { Segment } from '../segment/segment.ts'
+import type { Finding } from './gaps.ts'
+
+export class LastBatch {
+  readonly #checkpoint: LeaderEpochs
+  #baseOffset = -1
+  #endOffset = -1
+  #epoch = -1
+  #previousEnd = -1
+
+  /** `checkpoint` has the epochs as they were stored. */
+  constructor(checkpoint: LeaderEpochs) {
+    this.#checkpoint = new LeaderEpochs(checkpoint.entries)
+  }
+
+  see(buffer: Buffer, at: number): void {
+    const isCurrent = batchMagic(buffer, at) === 2
+    this.#previousEnd = this.#endOffset
+    this.#baseOffset = isCurrent ? batchBaseOffset(buffer, at) : -1
+    this.#endOffset = lastOffsetOf(buffer, at) + 1
+    this.#epoch = isCurrent ? batchLeaderEpoch(buffer, at) : -1
+  }
+
+  /** Call it after the active segment was scanned. `highWatermark` is from the checkpoint. */
+  judge(active: Segment, highWatermark: number): Finding | null {
+    const offset = this.#baseOffset
+    if (offset < active.baseOffset) return null
+    const expected = Math.max(this.#previousEnd, active.baseOffset)
+    // If the end is the high watermark, the offset is right and the gap was copied from a compacted log.
+    if (offset > expected && this.#endOffset > highWatermark) {
+      return { problem: `the last batch begins at offset ${offset} instead of ${expected}`, mayBeCompaction: true }
+    }
+    const epoch = this.#checkpoint.epochForOffset(offset)
+    if (epoch < 0 || epoch === this.#epoch) return null
+    const problem = `the last batch has leader epoch ${this.#epoch}, but leader-epoch-checkpoint says ${epoch}`
+    return { problem, mayBeCompaction: false }
+  }
+}

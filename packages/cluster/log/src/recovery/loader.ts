@@ -1,0 +1,229 @@
+/**
+ * Opens a partition's directory. `loadLog` shows all steps in order. A crash may interrupt any step: the next start
+ * repeats it with the same result.
+ */
+import type { Uuid } from '@ottla/base'
+import { formatPartitionMetadata, parsePartitionMetadata } from '../directory/partition-metadata.ts'
+import { LeaderEpochs } from '../leader-epochs.ts'
+import { ProducerState } from '../producer/producer-state.ts'
+import {
+  CORRUPT_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  PARTITION_METADATA_FILE,
+  segmentFileName,
+  TIME_INDEX_SUFFIX,
+} from '../segment/format.ts'
+import { scanBatches, scanOf } from '../segment/scan.ts'
+import { Segment } from '../segment/segment.ts'
+import type { OpenLogOptions } from '../types.ts'
+import { EpochRecovery } from './epoch-recovery.ts'
+import { type FoundSegments, findSegments } from './find-segments.ts'
+import { type Finding, findGap, restoreStart } from './gaps.ts'
+import { finishSwaps, removeLeftovers, removeOrphanedIndexes } from './interrupted-operations.ts'
+import { LastBatch } from './last-batch.ts'
+import { CorruptLogError, PartitionFiles } from './partition-files.ts'
+import { ProducerRecovery } from './producer-recovery.ts'
+import { recoverSegment } from './recover-segment.ts'
+import { resumeSegment } from './resume-segment.ts'
+
+export interface LoadedLog {
+  /** At least one. The last one is active and open for writing. */
+  readonly segments: Segment[]
+  readonly producers: ProducerState
+  readonly epochs: LeaderEpochs
+  readonly topicId: Uuid | null
+  readonly logStartOffset: number
+  readonly endOffset: number
+  /** All records below this offset are flushed. */
+  readonly recoveryPoint: number
+  /** The newest producer snapshot on disk. -1 if there is none. */
+  readonly lastSnapshotOffset: number
+  readonly finding: Finding | null
+}
+
+/** Throws CorruptLogError and DiskError. */
+export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
+  const { disk, clock, logger } = options.world
+  const checkpointStart = options.logStartOffset ?? 0
+  const files = await PartitionFiles.in(disk, options.dir)
+  refuseIfSetAside(files)
+  await finishSwaps(files)
+  await removeLeftovers(files)
+  const topicId = await loadTopicId(files, options.topicId ?? null)
+
+  const epochs = await EpochRecovery.load(files, checkpointStart)
+  // The metadata log has no checkpoints. Raft compares it with its snapshots.
+  const hasCheckpoints = options.persistLogStart != null
+  const isTiered = options.isTiered ?? options.config.remoteStorage
+  const lostStart = hasCheckpoints && !isTiered ? await restoreStart(files, epochs.epochs, checkpointStart) : null
+  const found = await findSegments(files, clock.now())
+  const gap = hasCheckpoints ? await findGap(files, found.segments, options) : null
+  // Indexes are created after their segment and removed before it. So the last segment was lost.
+  if (files.offsetsOf(INDEX_SUFFIX).some((base) => base > (found.segments.at(-1)?.baseOffset ?? -1))) {
+    await options.beforeDoubtfulLoss?.()
+  }
+  if (gap?.witness === undefined) await removeOrphanedIndexes(files)
+  const producers = new ProducerRecovery(files)
+  const badEnd = await readSegments(options, files, found, gap?.witness, epochs, producers)
+  const findings = [lostStart, gap, badEnd].filter((finding) => finding !== null)
+  if (await epochs.repair(files, found.segments, isTiered)) {
+    logger.log('warn', 'leader-epoch-checkpoint was wrong and is rebuilt from the batches', { dir: files.dir })
+  }
+
+  const segments = await startAtCheckpoint(options, files, found.segments)
+  const isNew = segments !== found.segments
+  if (isNew) {
+    producers.producers.clear()
+    epochs.epochs.clear()
+  }
+  const active = segments.at(-1)!
+  const endOffset = active.nextOffset
+  const first = segments[0]!.baseOffset
+  // A tiered log gets its line in the checkpoint before it removes a segment. Until then its epochs know the start.
+  const logStartOffset = isTiered
+    ? (options.logStartOffset ?? Math.min(first, epochs.epochs.entries[0]?.startOffset ?? first))
+    : Math.max(checkpointStart, first)
+  const lastSnapshotOffset = await producers.finish(endOffset)
+  await epochs.finish(files, logStartOffset, endOffset)
+  await files.flushNames()
+  if (isNew) await files.emptyIndexes(active.baseOffset)
+  active.file ??= await disk.open(active.path(files.dir, LOG_SUFFIX), 'write')
+  return {
+    segments,
+    producers: producers.producers,
+    epochs: epochs.epochs,
+    topicId,
+    logStartOffset,
+    endOffset,
+    recoveryPoint: endOffset,
+    lastSnapshotOffset,
+    finding: findings.find(({ mayBeCompaction }) => !mayBeCompaction) ?? findings[0] ?? null,
+  }
+}
+
+function refuseIfSetAside(files: PartitionFiles): void {
+  const corrupt = [...files.names].find((name) => name.endsWith(CORRUPT_SUFFIX))
+  if (corrupt !== undefined) throw new CorruptLogError(`${files.path(corrupt)} was set aside by an earlier start`)
+}
+
+async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promise<Uuid | null> {
+  const path = files.path(PARTITION_METADATA_FILE)
+  const bytes = await files.read(PARTITION_METADATA_FILE)
+  if (bytes !== null) {
+    const known = parsePartitionMetadata(bytes.toString('utf8'))
+    if (known !== null) return known
+    if (expected === null) throw new CorruptLogError(`${path} is damaged`)
+  }
+  if (expected !== null) await files.add(PARTITION_METADATA_FILE, Buffer.from(formatPartitionMetadata(expected)))
+  return expected
+}
+
+/**
+ * Reads as little as is safe. A segment is scanned if it may contain unflushed bytes or if an index is missing. Others
+ * are read only if their batches are needed for the producer state or the epochs. Afterwards the active segment is
+ * ready for appends. Resolves to what is wrong with the last batch.
+ */
+async function readSegments(
+  options: OpenLogOptions,
+  files: PartitionFiles,
+  { segments, damaged }: FoundSegments,
+  witness: Segment | undefined,
+  epochs: EpochRecovery,
+  producers: ProducerRecovery,
+): Promise<Finding | null> {
+  const { cleanShutdown: isClean = false, recoveryPoint = 0, config, world, beforeDoubtfulLoss } = options
+  const active = segments.at(-1)
+  if (active === undefined) return null
+  const last = new LastBatch(epochs.epochs)
+  const scanned = new Set(damaged)
+  for (const segment of segments) {
+    const isIndexed = files.has(segment.baseOffset, INDEX_SUFFIX) && files.has(segment.baseOffset, TIME_INDEX_SUFFIX)
+    const isFlushed = isClean || segment === witness || (segment !== active && segment.nextOffset <= recoveryPoint)
+    if (!isIndexed || !isFlushed) scanned.add(segment)
+  }
+  if (!scanned.has(active) && !(await resumeSegment(files, active, epochs, recoveryPoint))) scanned.add(active)
+  await producers.load(segments.find((segment) => scanned.has(segment))?.baseOffset ?? active.nextOffset, options)
+
+  const see = (buffer: Buffer, at: number): ReturnType<typeof producers.see> => {
+    epochs.see(buffer, at)
+    last.see(buffer, at)
+    return producers.see(buffer, at)
+  }
+  let previousEpoch = -1
+  for (const segment of segments) {
+    if (scanned.has(segment)) {
+      const { logger } = world
+      const { indexIntervalBytes } = config
+      const isActive = segment === active
+      const scan = { files, logger, segment, isActive, recoveryPoint, previousEpoch, indexIntervalBytes, see }
+      previousEpoch = await recoverSegment({ ...scan, beforeDoubtfulLoss })
+    } else if (segment.nextOffset > producers.replayFrom || !epochs.isKnown) {
+      await replaySegment(files, segment, see)
+    }
+  }
+  if (!isClean && recoveryPoint > active.nextOffset) {
+    throw new CorruptLogError(
+      `${files.dir} ends at offset ${active.nextOffset}, but was flushed up to offset ${recoveryPoint}: records are missing`,
+    )
+  }
+  const { highWatermark = 0 } = options
+  if (Math.max(highWatermark, recoveryPoint) > active.nextOffset) await beforeDoubtfulLoss?.()
+  return scanned.has(active) ? last.judge(active, highWatermark) : null
+}
+
+async function replaySegment(
+  files: PartitionFiles,
+  segment: Segment,
+  see: (buffer: Buffer, at: number) => unknown,
+): Promise<void> {
+  const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
+  try {
+    const end = await scanBatches(file, scanOf(segment, 0), see)
+    if (end.fault !== null) await files.setAside(segment.baseOffset, end.end, end.fault)
+  } finally {
+    await file.close()
+  }
+}
+
+/**
+ * Returns the same segments. If there are none, or all records are below the log start, it creates an empty segment at
+ * the log start.
+ */
+async function startAtCheckpoint(
+  { logStartOffset = 0, cleanShutdown, world }: OpenLogOptions,
+  files: PartitionFiles,
+  segments: Segment[],
+): Promise<Segment[]> {
+  const endOffset = segments.at(-1)?.nextOffset ?? -1
+  if (endOffset >= logStartOffset) return segments
+  if (segments.length > 0 && cleanShutdown === true) {
+    throw new CorruptLogError(
+      `${files.dir} ends at offset ${endOffset} after a clean stop, but log-start-offset-checkpoint says that it begins at ${logStartOffset}`,
+    )
+  }
+  const segment = new Segment(logStartOffset, world.clock.now())
+  await files.addEmpty(segmentFileName(logStartOffset, LOG_SUFFIX))
+  // A crash may have lost unflushed records after the log start. Another one must not leave the log without a segment.
+  if (segments.length > 0) await files.flushNames()
+  for (const old of segments) {
+    await old.file?.close()
+    await files.removeSegment(old.baseOffset)
+  }
+  return [segment]
+}
+
+/** An empty log without a file, used in place of a log that cannot be opened. */
+export function emptyLog(offset: number, topicId: Uuid | null): LoadedLog {
+  return {
+    segments: [new Segment(offset, 0)],
+    producers: new ProducerState(),
+    epochs: new LeaderEpochs([]),
+    topicId,
+    logStartOffset: offset,
+    endOffset: offset,
+    recoveryPoint: offset,
+    lastSnapshotOffset: -1,
+    finding: null,
+  }
+}

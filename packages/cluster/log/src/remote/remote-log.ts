@@ -1,0 +1,71 @@
+/** What a log needs from tiered storage (KIP-405). `@ottla/tiering` implements it. */
+import type { EpochEntry } from '../directory/checkpoint-file.ts'
+import type { ProducerSnapshotEntry } from '../producer/producer-snapshot.ts'
+import type { AbortedTransaction, ReadResult } from '../types.ts'
+
+/** The part of a log that is in the object store. Only segments with the history of this replica count. */
+export interface RemoteLog {
+  /** The first offset from `from` on that is not in the store. `from` while that is unknown. */
+  uploadedEnd(from: number): number
+  /** Reads what is in the cache, and never waits. Otherwise it begins the download, and returns null. */
+  tryRead(wanted: RemoteFetch): RemoteRecords | null
+  /**
+   * At least one batch. If there is none between `offset` and the local start, `nextOffset` is the local start. Rejects
+   * with RemoteLogError.
+   */
+  read(offset: number, maxBytes: number): Promise<ReadResult>
+  /**
+   * The first range of offsets from `from` to the local start that may have a record with at least this timestamp.
+   * Rejects with RemoteLogError.
+   */
+  rangeOfTime(timestamp: number, from: number): Promise<{ readonly from: number; readonly to: number } | null>
+  /** The largest timestamp below the local start, or -1. Throws RemoteLogError. */
+  maxTimestamp(): number
+  /** The ends of segments from `minOffset` on, in ascending order. They may belong to another history. */
+  startsFrom(minOffset: number): RemoteStart[]
+}
+
+export interface RemoteFetch {
+  readonly offset: number
+  readonly maxBytes: number
+  readonly limitOffset: number
+  readonly minOneBatch: boolean
+  readonly readCommitted: boolean
+  /** Each client has a share of the downloads. */
+  readonly client: string
+  /** True if the request has no other partition. */
+  readonly isAlone: boolean
+}
+
+export interface RemoteRecords {
+  readonly records: ReadResult
+  /** Empty without `readCommitted`. */
+  readonly aborted: readonly AbortedTransaction[]
+}
+
+/** A place where a follower can begin without the older records. */
+export interface RemoteStart {
+  readonly offset: number
+  /** The leader epoch of the record before `offset`. */
+  readonly epoch: number
+  /** Rejects with RemoteLogError. */
+  load(): Promise<Omit<RemoteHistory, 'logStartOffset'>>
+}
+
+/** What a log knows about the records before its first local one. */
+export interface RemoteHistory {
+  readonly logStartOffset: number
+  readonly epochs: readonly EpochEntry[]
+  readonly producers: readonly ProducerSnapshotEntry[]
+}
+
+export class RemoteLogError extends Error {
+  override name = 'RemoteLogError'
+  /** For the response to the client. */
+  readonly errorCode: number
+
+  constructor(errorCode: number, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.errorCode = errorCode
+  }
+}
