@@ -1,6 +1,6 @@
 import type { Connector } from '../connector.ts'
-import { mariaDbChanges, mySqlChanges } from './debezium/mysql.ts'
-import { postgresChanges } from './debezium/postgres.ts'
+import { mariaDbChanges, mySqlChanges } from './debezium/mysql/connector.ts'
+import { postgresChanges } from './debezium/postgres/connector.ts'
 import { elasticsearchSink } from './elasticsearch/sink.ts'
 import { fileSink, fileSource } from './file.ts'
 import { generated } from './generated.ts'

@@ -1,7 +1,7 @@
 /** Settings for a connector that follows the log of a database, so that it also sees deleted rows. */
 import { crc32 } from 'node:zlib'
 import type { Props } from '../config/read.ts'
-import { serverOf } from '../connectors/debezium/mysql-server.ts'
+import { serverOf } from '../connectors/debezium/mysql/server.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
 import type { Place } from './place.ts'

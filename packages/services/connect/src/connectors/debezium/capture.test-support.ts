@@ -1,9 +1,9 @@
 import { type Logger, silentLogger } from '@ottla/base'
 import { type ConfigDefOf, type Props, readConfig } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
-import { ChosenTables } from './chosen-tables.ts'
 import { type CaptureConfig, type CaptureContext, captureConfig } from './config.ts'
 import type { CapturedColumn, CapturedTable } from './envelope.ts'
+import { TableFilter } from './table-filter.ts'
 
 const REQUIRED = {
   'topic.prefix': 'shop',
@@ -38,5 +38,5 @@ export function goodsOf(
   columns: readonly CapturedColumn[] = [columnOf('id')],
   context: CaptureContext = contextOf(captureConfig),
 ): CapturedTable {
-  return new ChosenTables(context, source, [], []).capture(['shop', 'goods'], columns, [columns[0]!.name], (one) => one)
+  return new TableFilter(context, source, [], []).capture(['shop', 'goods'], columns, [columns[0]!.name], (one) => one)
 }

@@ -2,10 +2,10 @@
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
-import type { SnapshotDatabase } from './chunks.ts'
 import type { CaptureContext } from './config.ts'
 import type { Logged } from './envelope.ts'
-import { IncrementalSnapshots } from './incremental-snapshots.ts'
+import type { SnapshotDatabase } from './snapshot/chunks.ts'
+import { IncrementalSnapshots } from './snapshot/incremental.ts'
 
 export type Records = readonly (SourceRecord | SourceProgress)[]
 

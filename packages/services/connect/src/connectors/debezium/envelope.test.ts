@@ -6,7 +6,7 @@ import { columnOf, contextOf, goodsOf } from './capture.test-support.ts'
 import { captureConfig, problemsOfCapture } from './config.ts'
 import type { CapturedColumn, Change, TextRow } from './envelope.ts'
 import { fieldName, schemaName } from './names.ts'
-import { arranging } from './snapshot.ts'
+import { arranging } from './snapshot/plan.ts'
 import { NotFiniteError } from './types.ts'
 
 const SOURCE = { type: 'struct', fields: [] } as const

@@ -4,10 +4,10 @@ import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { optional, type Schema, struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import type { Name } from './chosen-tables.ts'
 import type { CaptureContext } from './config.ts'
 import { schemaName, topicName } from './names.ts'
 import { RowReader } from './row-reader.ts'
+import type { Name } from './table-filter.ts'
 
 const TEXT: Schema = { type: 'string' }
 const LONG: Schema = { type: 'int64' }

@@ -2,10 +2,10 @@
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError, DataError } from '../../errors.ts'
-import type { Name } from './chosen-tables.ts'
 import type { CaptureContext } from './config.ts'
 import type { CapturedColumn, TextRow } from './envelope.ts'
 import { fieldName } from './names.ts'
+import type { Name } from './table-filter.ts'
 import { NotFiniteError } from './types.ts'
 
 export class RowReader {

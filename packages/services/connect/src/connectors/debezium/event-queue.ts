@@ -1,0 +1,73 @@
+/** Messages of a database that wait until the connector has time for them. */
+
+/** The connection pauses if more messages wait. */
+const MAX_WAITING = 2000
+/** Without messages, an empty batch comes after this time, so that the connector can send heartbeats. */
+const IDLE_MS = 200
+
+export interface FlowControl {
+  pause(): void
+  resume(): void
+}
+
+export class EventQueue<T> {
+  #waiting: T[] = []
+  #wake: () => void = () => {}
+  #error: Error | null = null
+  #isBusy = false
+  #isPaused = false
+
+  /** True if all messages were processed. */
+  get isIdle(): boolean {
+    return !this.#isBusy && this.#waiting.length === 0
+  }
+
+  push(message: T, flow: FlowControl): void {
+    this.#waiting.push(message)
+    if (this.#waiting.length > MAX_WAITING && !this.#isPaused) {
+      this.#isPaused = true
+      flow.pause()
+    }
+    this.#wake()
+  }
+
+  /** No more messages come. */
+  fail(error: Error): void {
+    this.#error ??= error
+    this.#wake()
+  }
+
+  /** Ends after `signal`. Throws the error of the connection after the last message. */
+  async *batches(flow: FlowControl, signal: AbortSignal): AsyncIterable<readonly T[]> {
+    const stop = (): void => this.#wake()
+    signal.addEventListener('abort', stop)
+    try {
+      while (!signal.aborted) {
+        const messages = this.#waiting
+        this.#waiting = []
+        if (this.#isPaused) {
+          this.#isPaused = false
+          flow.resume()
+        }
+        if (messages.length > 0) {
+          this.#isBusy = true
+          yield messages
+          this.#isBusy = false
+        } else if (this.#error !== null) throw this.#error
+        else if (!(await this.#isWoken())) yield []
+      }
+    } finally {
+      signal.removeEventListener('abort', stop)
+    }
+  }
+
+  #isWoken(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, IDLE_MS, false)
+      this.#wake = () => {
+        clearTimeout(timer)
+        resolve(true)
+      }
+    })
+  }
+}

@@ -1,0 +1,152 @@
+/** What the binary log itself says about the columns of a table. */
+import { DataError } from '../../../../errors.ts'
+import { decoderOf } from '../charsets.ts'
+import { withCharset } from '../ddl/column.ts'
+import { isSameName, type MySqlColumn, PRIMARY, type TableDefinition } from '../ddl/table.ts'
+import type { Server } from '../server.ts'
+import { GEOMETRIES } from '../types.ts'
+import { BinlogCursor } from './cursor.ts'
+import type { TableMap } from './events.ts'
+import { BINARY_TEXTS } from './mariadb-types.ts'
+import { type ColumnFormat, Type } from './values.ts'
+
+const NAMES: Readonly<Record<number, string>> = {
+  [Type.tiny]: 'tinyint',
+  [Type.short]: 'smallint',
+  [Type.int24]: 'mediumint',
+  [Type.long]: 'int',
+  [Type.longLong]: 'bigint',
+  [Type.float]: 'float',
+  [Type.double]: 'double',
+  [Type.decimal]: 'decimal',
+  [Type.year]: 'year',
+  [Type.date]: 'date',
+  [Type.time2]: 'time',
+  [Type.dateTime2]: 'datetime',
+  [Type.timestamp2]: 'timestamp',
+  [Type.bit]: 'bit',
+  [Type.json]: 'json',
+  [Type.enum]: 'enum',
+  [Type.set]: 'set',
+  [Type.varchar]: 'varchar',
+  [Type.varString]: 'varchar',
+  [Type.string]: 'char',
+  [Type.geometry]: 'geometry',
+  [Type.vector]: 'vector',
+}
+const TEXTS = ['tinytext', 'text', 'mediumtext', 'longtext']
+
+/** Without a character set, strings and bytes look the same. */
+function typeOf({ type, meta }: ColumnFormat): Omit<MySqlColumn, 'name'> {
+  const name = NAMES[type] ?? (type === Type.blob ? TEXTS[meta - 1]! : `type ${type}`)
+  if (name === 'decimal') return { type: name, length: meta & 0xff, scale: meta >> 8 }
+  if (name === 'bit') return { type: name, length: (meta >> 8) * 8 + (meta & 0xff) }
+  return /time|char/.test(name) ? { type: name, length: meta } : { type: name }
+}
+
+function fits(column: MySqlColumn, format: ColumnFormat): boolean {
+  const { type, length, scale } = typeOf(format)
+  if (type === 'decimal') return column.type === type && column.length === length && column.scale === scale
+  if (/^bit|time/.test(type)) return column.type === type && (column.length ?? 0) === length
+  // The server may choose a larger type for long strings.
+  if (type.endsWith('text')) return /text$|blob$|^json$|^var/.test(column.type)
+  if (type === 'char') return ['char', 'binary'].includes(column.type) || column.type in BINARY_TEXTS
+  if (type === 'varchar') return ['varchar', 'varbinary', 'vector'].includes(column.type)
+  if (type === 'geometry') return GEOMETRIES.includes(column.type)
+  return column.type === type || (type === 'tinyint' && column.type === 'boolean')
+}
+
+/** MariaDB keeps the hashes of long unique keys in hidden columns at the end. */
+function fitsAll({ columns, indexes }: TableDefinition, formats: readonly ColumnFormat[], server: Server): boolean {
+  const hidden = formats.slice(columns.length)
+  const hashes = server.isMariaDb ? indexes.filter(({ isUnique }) => isUnique).length : 0
+  if (formats.length < columns.length || hidden.length > hashes) return false
+  return hidden.every(({ type }) => type === Type.longLong) && columns.every((one, at) => fits(one, formats[at]!))
+}
+
+/**
+ * The definition with which the rows after `map` are read. `known` is that of the schema history, and the log overrules
+ * it. null: neither can tell.
+ */
+export function definitionAt(map: TableMap, known: TableDefinition | null, server: Server): TableDefinition | null {
+  const logged = loggedTable(map, server)
+  const isRequired = (at: number): boolean => ((map.metadata[at >> 3]! >> (at & 7)) & 1) === 0
+  const hasNames = known?.columns.every(({ name }, at) => isSameName(name, logged?.columns[at]?.name ?? name))
+  const table = known !== null && hasNames === true && fitsAll(known, map.formats, server) ? known : logged
+  if (table === null) return null
+  const columns = table.columns.map((column, at) => {
+    const { labels, isUnsigned, charset } = logged?.columns[at] ?? column
+    return { ...column, labels, isUnsigned, charset, isRequired: isRequired(at) }
+  })
+  return { ...table, columns }
+}
+
+const Field = {
+  signs: 1,
+  defaultCharset: 2,
+  charsets: 3,
+  names: 4,
+  sets: 5,
+  enums: 6,
+  geometries: 7,
+  key: 8,
+  keyWithPrefixes: 9,
+  defaultLabelCharset: 10,
+  labelCharsets: 11,
+} as const
+
+/** null: the server has not logged the names of the columns, which it does with `binlog_row_metadata=FULL`. */
+function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefinition | null {
+  const fields = new Map<number, Buffer>()
+  const from = new BinlogCursor(metadata.subarray(Math.ceil(formats.length / 8)))
+  while (!from.isAtEnd) fields.set(from.uint(1), from.bytes(from.length()))
+  if (!fields.has(Field.names)) return null
+  const listOf = <T>(field: number, read: (cursor: BinlogCursor) => T): T[] => {
+    const [cursor, all] = [new BinlogCursor(fields.get(field) ?? Buffer.alloc(0)), [] as T[]]
+    while (!cursor.isAtEnd) all.push(read(cursor))
+    return all
+  }
+  const numbers = (field: number): number[] => listOf(field, (cursor) => cursor.length())
+  const strings = (cursor: BinlogCursor): Buffer[] =>
+    Array.from({ length: cursor.length() }, () => cursor.bytes(cursor.length()))
+  // Each field has entries only for the columns of some types.
+  const [textCharset, labelCharset] = [
+    charsetReader(numbers(Field.defaultCharset), numbers(Field.charsets), server),
+    charsetReader(numbers(Field.defaultLabelCharset), numbers(Field.labelCharsets), server),
+  ]
+  const labels = { enum: listOf(Field.enums, strings), set: listOf(Field.sets, strings) }
+  const shapes = numbers(Field.geometries)
+  let numeric = 0
+  const columns = listOf(Field.names, (cursor) => cursor.bytes(cursor.length()).toString()).map((name, at) => {
+    const column: MySqlColumn = { name, ...typeOf(formats[at]!) }
+    const { type } = column
+    if (/int$|float|double|decimal|year/.test(type)) {
+      const place = numeric++
+      return { ...column, isUnsigned: ((fields.get(Field.signs)![place >> 3]! << (place & 7)) & 0x80) !== 0 }
+    }
+    if (type === 'enum' || type === 'set') {
+      const decode = decoderOf(labelCharset()) ?? String
+      return { ...column, labels: labels[type].shift()!.map((label) => decode(label)) }
+    }
+    if (/char$|text$/.test(type)) return withCharset(column, textCharset())
+    if (type === 'vector' || (type === 'geometry' && server.isMariaDb)) textCharset()
+    return type === 'geometry' ? { ...column, type: GEOMETRIES[shapes.shift()!]! } : column
+  })
+  const key = [...numbers(Field.key), ...numbers(Field.keyWithPrefixes).filter((_one, at) => at % 2 === 0)]
+  const index = { name: PRIMARY, columns: key.map((at) => columns[at]!.name), isUnique: true }
+  const shown = server.isMariaDb ? columns.filter(({ name }) => !/^DB_ROW_HASH_\d+$/.test(name)) : columns
+  return { charset: 'binary', columns: shown, indexes: key.length === 0 ? [] : [index] }
+}
+
+/** The log has all collations, or a default and pairs of a place and its exception. Each call returns the next. */
+function charsetReader([usual, ...pairs]: number[], all: readonly number[], { charsets }: Server): () => string {
+  let place = -1
+  return () => {
+    place++
+    const exception = pairs.findIndex((one, at) => at % 2 === 0 && one === place)
+    const id = all[place] ?? (exception < 0 ? usual : pairs[exception + 1])
+    const charset = charsets.get(id ?? -1)
+    if (charset === undefined) throw new DataError(`the binary log has the unknown collation ${id}`)
+    return charset
+  }
+}

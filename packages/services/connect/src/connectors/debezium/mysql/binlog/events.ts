@@ -1,0 +1,237 @@
+/** Reads the events of the binary log of MySQL and MariaDB. */
+
+import { inflateSync } from 'node:zlib'
+import { ConfigError } from '../../../../errors.ts'
+import type { TextRow } from '../../envelope.ts'
+import type { Name } from '../../table-filter.ts'
+import { NO_TAGS } from '../gtids.ts'
+import { BinlogCursor } from './cursor.ts'
+import { type ColumnFormat, readFormats, readValue } from './values.ts'
+
+export interface TableMap {
+  readonly kind: 'table'
+  readonly id: number
+  readonly schema: string
+  readonly table: string
+  readonly formats: readonly ColumnFormat[]
+  /** A bit for each column that allows NULL, and then what `binlog_row_metadata` asks for. */
+  readonly metadata: Buffer
+}
+
+export interface QueryEvent {
+  readonly kind: 'statement'
+  readonly thread: number
+  readonly database: string
+  /** In the character set of the client. */
+  readonly sql: Buffer
+  /** The bits of `sql_mode`. */
+  readonly mode: number
+  /** The ids of the collations of the session. */
+  readonly collations: { readonly client: number; readonly server: number } | null
+  readonly hasFailed: boolean
+}
+
+export interface RowsEvent {
+  readonly kind: 'insert' | 'update' | 'delete'
+  readonly table: number
+  readonly changes: readonly { readonly before: TextRow | null; readonly after: TextRow | null }[]
+}
+
+export type BinlogBody =
+  /** The next events are in this file. */
+  | { readonly kind: 'rotate'; readonly file: string }
+  /** `micros` is the time of the commit, in microseconds since 1970. */
+  | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
+  /** In MySQL, the statement BEGIN follows. */
+  | { readonly kind: 'thread'; readonly thread: number }
+  /** The statement that has caused the next rows. */
+  | { readonly kind: 'cause'; readonly sql: string }
+  | QueryEvent
+  | TableMap
+  | RowsEvent
+
+export interface BinlogEvent {
+  /** In seconds since 1970. */
+  readonly second: number
+  readonly server: number
+  /** Where this event begins. */
+  readonly position: number
+  readonly body: BinlogBody | null
+}
+
+const ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
+  23: 'insert',
+  24: 'update',
+  25: 'delete',
+  30: 'insert',
+  31: 'update',
+  32: 'delete',
+}
+/** From this type on, the rows follow data that the connector does not need. MySQL uses these types. */
+const FIRST_WITH_EXTRA = 30
+
+/**
+ * A session can ask for these events of MySQL, although the server does not. They have changes, so they must not be
+ * skipped.
+ */
+const UNREADABLE: Readonly<Record<number, string>> = {
+  39: 'the log has only a part of a JSON value, because a client has set binlog_row_value_options',
+  40: 'the log has a compressed transaction, because a client has set binlog_transaction_compression',
+  42: NO_TAGS,
+}
+
+/** With `log_bin_compress`, large events have these types. */
+const COMPRESSED_ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
+  166: 'insert',
+  167: 'update',
+  168: 'delete',
+}
+
+const CHECKSUM_SIZE = 4
+/** The event that begins each file. */
+const FORMAT = 15
+
+export class BinlogReader {
+  /** null: the rows are not needed. */
+  readonly #formats = new Map<number, readonly ColumnFormat[] | null>()
+  readonly #isRead: (name: Name) => boolean
+  #hasChecksums: boolean
+
+  /** The events of other tables than those of `isRead` have no rows, so these tables may have any type. */
+  constructor(hasChecksums: boolean, isRead: (name: Name) => boolean = () => true) {
+    this.#isRead = isRead
+    this.#hasChecksums = hasChecksums
+  }
+
+  read(event: Buffer): BinlogEvent {
+    // The first event of a file always has a checksum, and says before it whether the others have one.
+    if (event[4] === FORMAT) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
+    const from = new BinlogCursor(event.subarray(0, event.length - (this.#hasChecksums ? CHECKSUM_SIZE : 0)))
+    const [second, type, server, size, next] = [from.uint(4), from.uint(1), from.uint(4), from.uint(4), from.uint(4)]
+    from.skip(2)
+    return { second, server, position: next - size, body: this.#body(type, server, from) }
+  }
+
+  #body(type: number, server: number, from: BinlogCursor): BinlogBody | null {
+    const kind = ROWS[type]
+    if (kind !== undefined) return this.#rows(kind, from, type >= FIRST_WITH_EXTRA ? 'extra' : 'plain')
+    const compressed = COMPRESSED_ROWS[type]
+    if (compressed !== undefined) return this.#rows(compressed, from, 'compressed')
+    if (type in UNREADABLE) throw new ConfigError(UNREADABLE[type])
+    switch (type) {
+      case 2:
+      case 165:
+        return query(from, type === 165)
+      case 29:
+      case 160:
+        from.skip(type === 29 ? 1 : 0)
+        return { kind: 'cause', sql: from.rest().toString() }
+      case 33:
+        return mySqlGtid(from)
+      case 34:
+        return { kind: 'begin', gtid: null }
+      case 4:
+        from.skip(8)
+        return { kind: 'rotate', file: from.rest().toString() }
+      case 19:
+        return this.#table(from)
+      case 162: {
+        const [sequence, domain] = [from.uint(8), from.uint(4)]
+        return { kind: 'begin', gtid: `${domain}-${server}-${sequence}` }
+      }
+      default:
+        return null
+    }
+  }
+
+  #table(from: BinlogCursor): TableMap {
+    const id = from.uint(6)
+    from.skip(2)
+    const [schema, table] = [from.name(), from.name()]
+    const types = from.bytes(from.length())
+    const formats = readFormats(types, new BinlogCursor(from.bytes(from.length())))
+    this.#formats.set(id, this.#isRead([schema, table]) ? formats : null)
+    return { kind: 'table', id, schema, table, formats, metadata: Buffer.from(from.rest()) }
+  }
+
+  #rows(kind: RowsEvent['kind'], from: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
+    const table = from.uint(6)
+    from.skip(2)
+    if (form === 'extra') from.skip(from.uint(2) - 2)
+    const formats = this.#formats.get(table)
+    if (formats === undefined) throw new Error('the binary log has a change of an unknown table')
+    if (formats === null) return { kind, table, changes: [] }
+    const mask = Math.ceil(from.length() / 8)
+    const present = from.bytes(mask)
+    const presentAfter = kind === 'update' ? from.bytes(mask) : present
+    const changes: RowsEvent['changes'][number][] = []
+    const rows = form === 'compressed' ? new BinlogCursor(decompressed(from)) : from
+    while (!rows.isAtEnd) {
+      const first = row(formats, present, rows)
+      if (kind === 'update') changes.push({ before: first, after: row(formats, presentAfter, rows) })
+      else changes.push(kind === 'insert' ? { before: null, after: first } : { before: first, after: null })
+    }
+    return { kind, table, changes }
+  }
+}
+
+/** The sizes of the variables of a session that come before its collations. */
+const STATUS_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
+const [SQL_MODE, COLLATIONS, CATALOG] = [1, 4, 6]
+
+function query(from: BinlogCursor, isCompressed: boolean): BinlogBody {
+  const [thread, , nameSize, error] = [from.uint(4), from.uint(4), from.uint(1), from.uint(2)]
+  const status = new BinlogCursor(from.bytes(from.uint(2)))
+  const database = from.bytes(nameSize).toString()
+  from.skip(1)
+  const sql = isCompressed ? decompressed(from) : Buffer.from(from.rest())
+  if (sql.length === 5 && sql.toString() === 'BEGIN') return { kind: 'thread', thread }
+  let mode = 0
+  let collations: QueryEvent['collations'] = null
+  while (!status.isAtEnd && collations === null) {
+    const code = status.uint(1)
+    if (code === SQL_MODE) mode = status.bytes(8).readUInt32LE()
+    else if (code === CATALOG) status.skip(status.uint(1))
+    else if (code === COLLATIONS) {
+      const [client, , server] = [status.uint(2), status.uint(2), status.uint(2)]
+      collations = { client, server }
+    } else status.skip(STATUS_SIZES[code] ?? Number.POSITIVE_INFINITY)
+  }
+  return { kind: 'statement', thread, database, sql, mode, collations, hasFailed: error !== 0 }
+}
+
+function mySqlGtid(from: BinlogCursor): BinlogBody {
+  from.skip(1)
+  const server = from
+    .bytes(16)
+    .toString('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  const gtid = `${server}:${from.uint(8)}`
+  from.skip(17)
+  // MySQL 5.7 does not log the time. The highest bit says that the time on the first server follows.
+  if (from.isAtEnd) return { kind: 'begin', gtid }
+  const time = (): bigint => BigInt(from.uint(6)) + (BigInt(from.uint(1)) << 48n)
+  const here = time()
+  return { kind: 'begin', gtid, micros: here >> 55n === 0n ? here : time() }
+}
+
+/** The largest `max_allowed_packet` of a server. */
+const MAX_EVENT_BYTES = 1024 ** 3
+
+/** The lowest three bits of the first byte say how many bytes the length has. zlib does not need the length. */
+function decompressed(from: BinlogCursor): Buffer {
+  from.skip(from.uint(1) & 7)
+  return inflateSync(from.rest(), { maxOutputLength: MAX_EVENT_BYTES })
+}
+
+/** Columns that are not in the log are undefined. */
+function row(formats: readonly ColumnFormat[], present: Buffer, from: BinlogCursor): TextRow {
+  const isSet = (bits: Buffer, at: number): boolean => ((bits[at >> 3]! >> (at & 7)) & 1) === 1
+  const places = formats.map((_format, at) => isSet(present, at))
+  const nulls = from.bytes(Math.ceil(places.filter(Boolean).length / 8))
+  let place = 0
+  return formats.map((format, at) => {
+    if (!places[at]) return undefined
+    return isSet(nulls, place++) ? null : readValue(format, from)
+  })
+}

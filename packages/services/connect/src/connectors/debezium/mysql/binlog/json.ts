@@ -1,0 +1,77 @@
+/** MySQL has a binary form of JSON in its log. The texts have no spaces, as with Debezium. */
+import { DataError } from '../../../../errors.ts'
+import { BinlogCursor } from './cursor.ts'
+
+/** Returns the text of a value with a type of SQL, for example a date. null: the value is only bytes. */
+export type Opaque = (type: number, bytes: Buffer) => string | null
+
+const [OBJECT, LARGE_OBJECT, ARRAY, LARGE_ARRAY, LITERAL, INT16, UINT16, INT32, UINT32] = [0, 1, 2, 3, 4, 5, 6, 7, 8]
+const [INT64, UINT64, DOUBLE, STRING, OPAQUE] = [9, 10, 11, 12, 15]
+const LITERALS = ['null', 'true', 'false']
+
+export function binaryJsonText(bytes: Buffer, opaque: Opaque): string {
+  // The server stores no bytes if a statement has not given a value to a required column.
+  return bytes.length === 0 ? 'null' : textOf(bytes[0]!, bytes.subarray(1), opaque)
+}
+
+function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
+  switch (type) {
+    case OBJECT:
+    case LARGE_OBJECT:
+      return `{${members(bytes, type === OBJECT ? 2 : 4, true, opaque)}}`
+    case ARRAY:
+    case LARGE_ARRAY:
+      return `[${members(bytes, type === ARRAY ? 2 : 4, false, opaque)}]`
+    case LITERAL:
+      return LITERALS[bytes[0]!]!
+    case INT16:
+    case INT32:
+      return String(bytes.readIntLE(0, type === INT16 ? 2 : 4))
+    case UINT16:
+    case UINT32:
+      return String(bytes.readUIntLE(0, type === UINT16 ? 2 : 4))
+    case INT64:
+      return String(bytes.readBigInt64LE())
+    case UINT64:
+      return String(bytes.readBigUInt64LE())
+    case DOUBLE:
+      return Object.is(bytes.readDoubleLE(), -0) ? '-0.0' : String(bytes.readDoubleLE()).replace(/^-?\d+$/, '$&.0')
+    case STRING:
+      return JSON.stringify(sized(bytes).toString())
+    case OPAQUE: {
+      const data = sized(bytes.subarray(1))
+      return opaque(bytes[0]!, data) ?? `"${data.toString('base64')}"`
+    }
+    default:
+      throw new DataError(`the binary log has JSON with the unknown type ${type}`)
+  }
+}
+
+/**
+ * First come the places of all keys, and then those of all values. A small value stands there in place of its place.
+ */
+function members(bytes: Buffer, size: number, hasKeys: boolean, opaque: Opaque): string {
+  const from = new BinlogCursor(bytes)
+  const count = from.uint(size)
+  from.skip(size)
+  const keys = Array.from({ length: count }, () => {
+    if (!hasKeys) return ''
+    const [start, length] = [from.uint(size), from.uint(2)]
+    return `${JSON.stringify(bytes.toString('utf8', start, start + length))}:`
+  })
+  const texts = keys.map((key) => {
+    const [type, place] = [from.uint(1), from.bytes(size)]
+    const isSmall = type >= LITERAL && type <= (size === 2 ? UINT16 : UINT32)
+    return key + textOf(type, isSmall ? place : bytes.subarray(place.readUIntLE(0, size)), opaque)
+  })
+  return texts.join(',')
+}
+
+/** The length comes first, with seven bits in each byte. */
+function sized(bytes: Buffer): Buffer {
+  let length = 0
+  for (let at = 0; ; at++) {
+    length += (bytes[at]! & 0x7f) * 2 ** (7 * at)
+    if ((bytes[at]! & 0x80) === 0) return bytes.subarray(at + 1, at + 1 + length)
+  }
+}

@@ -1,0 +1,157 @@
+/** Follows the binary log of MySQL or MariaDB. */
+import type { Socket } from 'node:net'
+import { RetriableError } from '../../../../errors.ts'
+import type { MySql } from '../../../jdbc/mysql.ts'
+import { EventQueue, type FlowControl } from '../../event-queue.ts'
+import type { Name } from '../../table-filter.ts'
+import { Gtids } from '../gtids.ts'
+import { type BinlogEvent, BinlogReader } from './events.ts'
+
+const BINLOG_DUMP = 0x12
+const BINLOG_DUMP_GTID = 0x1e
+/** The flags of a request. MariaDB sends the statements of rows only with the second one. */
+const [UNTIL_END, WITH_CAUSES, THROUGH_GTID] = [1, 2, 4]
+const END = 0xfe
+
+export interface BinlogPosition {
+  readonly file: string
+  readonly position: number
+  /** If it is not empty, MySQL sends all other transactions, and the file does not count. */
+  readonly gtids: string
+}
+
+/** What `mysql2` gives to a command that reads the messages of the server itself. */
+interface Wire extends FlowControl {
+  readonly stream: Socket
+  addCommand(command: object): void
+  writePacket(packet: object): void
+  _resetSequenceId(): void
+}
+
+interface Packet {
+  readonly buffer: Buffer
+  readonly offset: number
+  readonly end: number
+  isError(): boolean
+  asError(encoding: string): Error
+}
+
+export interface BinlogRequest {
+  readonly start: BinlogPosition
+  /** The server must not know another client with this number. With 0, the events end where the log ends now. */
+  readonly server: number
+  readonly isRead: (name: Name) => boolean
+  readonly wantsCauses: boolean
+}
+
+/** Uses up the connection of `database`. Batches may be empty. */
+export async function* binlogEvents(
+  database: MySql,
+  request: BinlogRequest,
+  signal: AbortSignal,
+): AsyncIterable<readonly BinlogEvent[]> {
+  try {
+    // The server sends checksums and the numbers of transactions only to clients that know them.
+    await database.query(
+      'SET @master_binlog_checksum = @@global.binlog_checksum, @source_binlog_checksum = @@global.binlog_checksum, @mariadb_slave_capability = 4',
+    )
+    const [row] = await database.query('SELECT @master_binlog_checksum AS checksum')
+    yield* new BinlogStream(request, row!['checksum'] !== 'NONE').events(database, signal)
+  } catch (error) {
+    if (error !== AT_END) throw error
+  } finally {
+    await database.close()
+  }
+}
+
+const AT_END = new Error('the log has no more events')
+
+class BinlogStream {
+  readonly #inbox = new EventQueue<BinlogEvent>()
+  readonly #reader: BinlogReader
+  readonly #start: BinlogPosition
+  readonly #server: number
+  readonly #flags: number
+  #isSent = false
+
+  constructor({ start, server, isRead, wantsCauses }: BinlogRequest, hasChecksums: boolean) {
+    this.#flags = (server === 0 ? UNTIL_END : 0) | (wantsCauses ? WITH_CAUSES : 0)
+    this.#start = start
+    this.#reader = new BinlogReader(hasChecksums, isRead)
+    this.#server = server
+  }
+
+  async *events(database: MySql, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
+    const connection = await database.connected()
+    const wire = connection as unknown as Wire
+    connection.on('error', (error: Error) => this.#inbox.fail(new RetriableError(error.message, { cause: error })))
+    connection.on('end', () => this.#inbox.fail(new RetriableError('the database has closed the connection')))
+    wire.addCommand(this)
+    try {
+      yield* this.#inbox.batches(wire, signal)
+    } finally {
+      // The server does not listen while it sends its log, so it must lose the connection.
+      wire.stream.destroy()
+      connection.destroy()
+    }
+  }
+
+  /** `mysql2` calls this first without a packet, and then with each packet. The command ends when it returns true. */
+  execute(packet: Packet | undefined, wire: Wire): boolean {
+    if (!this.#isSent) {
+      this.#isSent = true
+      wire._resetSequenceId()
+      wire.writePacket(this.#request())
+      return false
+    }
+    if (packet === undefined) return false
+    if (packet.isError()) {
+      this.#inbox.fail(packet.asError('utf8'))
+      return true
+    }
+    if (packet.buffer[packet.offset] === END) {
+      this.#inbox.fail(this.#server === 0 ? AT_END : new RetriableError('the database has ended its log'))
+      return true
+    }
+    try {
+      // `mysql2` uses the buffer again after this call.
+      this.#inbox.push(this.#reader.read(packet.buffer.subarray(packet.offset + 1, packet.end)), wire)
+    } catch (error) {
+      this.#inbox.fail(error as Error)
+    }
+    return false
+  }
+
+  #request(): object {
+    const buffer = this.#start.gtids === '' ? this.#fromFile() : this.#afterGtids()
+    return {
+      buffer,
+      length: () => buffer.length,
+      writeHeader: (sequence: number) => {
+        buffer.writeUIntLE(buffer.length - 4, 0, 3)
+        buffer.writeUInt8(sequence, 3)
+      },
+    }
+  }
+
+  #fromFile(): Buffer {
+    const head = Buffer.alloc(15)
+    head.writeUInt8(BINLOG_DUMP, 4)
+    head.writeUInt32LE(this.#start.position, 5)
+    head.writeUInt16LE(this.#flags, 9)
+    head.writeUInt32LE(this.#server, 11)
+    return Buffer.concat([head, Buffer.from(this.#start.file)])
+  }
+
+  /** The request has no file, and the first position. */
+  #afterGtids(): Buffer {
+    const { bytes } = new Gtids(this.#start.gtids)
+    const head = Buffer.alloc(27)
+    head.writeUInt8(BINLOG_DUMP_GTID, 4)
+    head.writeUInt16LE(THROUGH_GTID | this.#flags, 5)
+    head.writeUInt32LE(this.#server, 7)
+    head.writeUInt32LE(4, 15)
+    head.writeUInt32LE(bytes.length, 23)
+    return Buffer.concat([head, bytes])
+  }
+}

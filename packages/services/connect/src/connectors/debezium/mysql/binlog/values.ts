@@ -1,0 +1,199 @@
+/**
+ * The values of rows in the binary log. They become the texts that a SELECT returns. Bytes become texts with one
+ * character for each byte (latin1).
+ */
+import { DataError } from '../../../../errors.ts'
+import { BinlogCursor } from './cursor.ts'
+import { binaryJsonText } from './json.ts'
+
+export interface ColumnFormat {
+  readonly type: number
+  /** Its meaning depends on the type: a length, a precision or the number of digits after the second. */
+  readonly meta: number
+}
+
+export const Type = {
+  tiny: 1,
+  short: 2,
+  long: 3,
+  float: 4,
+  double: 5,
+  timestamp: 7,
+  longLong: 8,
+  int24: 9,
+  date: 10,
+  time: 11,
+  dateTime: 12,
+  year: 13,
+  varchar: 15,
+  bit: 16,
+  timestamp2: 17,
+  dateTime2: 18,
+  time2: 19,
+  compressedBlob: 140,
+  compressedVarchar: 141,
+  vector: 242,
+  json: 245,
+  decimal: 246,
+  enum: 247,
+  set: 248,
+  blob: 252,
+  varString: 253,
+  string: 254,
+  geometry: 255,
+} as const
+
+const META_SIZES: Readonly<Record<number, number>> = {
+  [Type.float]: 1,
+  [Type.double]: 1,
+  [Type.varchar]: 2,
+  [Type.bit]: 2,
+  [Type.timestamp2]: 1,
+  [Type.dateTime2]: 1,
+  [Type.time2]: 1,
+  [Type.compressedBlob]: 1,
+  [Type.compressedVarchar]: 2,
+  [Type.vector]: 1,
+  [Type.json]: 1,
+  [Type.decimal]: 2,
+  [Type.blob]: 1,
+  [Type.varString]: 2,
+  [Type.string]: 2,
+  [Type.geometry]: 1,
+}
+
+export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnFormat[] {
+  return Array.from(types, (type) => {
+    const size = META_SIZES[type] ?? 0
+    if (type !== Type.string) return { type, meta: from.uint(size) }
+    // Enums, sets and short texts share a type. The first byte says which it is, and some of its bits belong to the
+    // length.
+    const [first, length] = [from.uint(1), from.uint(1)]
+    if ((first & 0x30) === 0x30) return { type: first, meta: length }
+    return { type: first | 0x30, meta: length | (((first & 0x30) ^ 0x30) << 4) }
+  })
+}
+
+const INTEGERS: Readonly<Record<number, number>> = { [Type.tiny]: 1, [Type.short]: 2, [Type.int24]: 3, [Type.long]: 4 }
+
+/** Integers are unsigned here, because only the table knows it. `signed` converts them. */
+export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): string {
+  const size = INTEGERS[type]
+  if (size !== undefined) return String(from.uint(size))
+  switch (type) {
+    case Type.longLong:
+      return String(from.bytes(8).readBigUInt64LE())
+    case Type.float:
+      return String(from.bytes(4).readFloatLE())
+    case Type.double:
+      return String(from.bytes(8).readDoubleLE())
+    case Type.year: {
+      const year = from.uint(1)
+      return year === 0 ? '0000' : String(year + 1900)
+    }
+    case Type.date: {
+      const bits = from.uint(3)
+      return dateText(bits >> 9, (bits >> 5) & 15, bits & 31)
+    }
+    case Type.time2:
+      return time(meta, from)
+    case Type.dateTime2:
+      return dateTime(meta, from)
+    case Type.timestamp2: {
+      const ms = from.uintBE(4) * 1000
+      const second = ms === 0 ? '0000-00-00 00:00:00' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ')
+      return second + fraction(meta, from)
+    }
+    case Type.decimal:
+      return decimal(meta & 0xff, meta >> 8, from)
+    case Type.enum:
+      return String(from.uint(meta))
+    case Type.set:
+      return meta === 8 ? String(from.bytes(meta).readBigUInt64LE()) : String(from.uint(meta))
+    case Type.bit:
+      return from.bytes((meta >> 8) + ((meta & 0xff) === 0 ? 0 : 1)).toString('latin1')
+    case Type.varchar:
+    case Type.varString:
+    case Type.string:
+      return from.bytes(from.uint(meta > 255 ? 2 : 1)).toString('latin1')
+    case Type.blob:
+    case Type.vector:
+    case Type.geometry:
+      return from.bytes(from.uint(meta)).toString('latin1')
+    case Type.json:
+      return Buffer.from(binaryJsonText(from.bytes(from.uint(meta)), opaque)).toString('latin1')
+    default:
+      throw new DataError(
+        `the binary log has a column of the type ${type}, which this connector cannot read: a compressed column, or a time in the format of MySQL 5.5`,
+      )
+  }
+}
+
+/** Decimals and times inside JSON. A time is one number, with the microseconds in its lowest 24 bits. */
+function opaque(type: number, bytes: Buffer): string | null {
+  if (type === Type.decimal) return decimal(bytes[0]!, bytes[1]!, new BinlogCursor(bytes.subarray(2)))
+  if (type !== Type.date && type !== Type.time && type !== Type.dateTime && type !== Type.timestamp) return null
+  const packed = bytes.readBigInt64LE()
+  const size = packed < 0n ? -packed : packed
+  const [bits, micros] = [Number(size >> 24n), Number(size & 0xff_ffffn)]
+  const rest = micros === 0 ? '' : `.${pad(micros, 6).replace(/0+$/, '')}`
+  if (type === Type.time) return `"${packed < 0n ? '-' : ''}${clock(bits)}${rest}"`
+  return `"${type === Type.date ? dateTimeText(bits).slice(0, 10) : dateTimeText(bits) + rest}"`
+}
+
+const pad = (number: number, digits: number = 2): string => String(number).padStart(digits, '0')
+const dateText = (year: number, month: number, day: number): string => `${pad(year, 4)}-${pad(month)}-${pad(day)}`
+
+/** The digits after the second, in one byte for each two. */
+function fraction(digits: number, from: BinlogCursor): string {
+  if (digits === 0) return ''
+  const size = Math.ceil(digits / 2)
+  return `.${pad(from.uintBE(size), size * 2).slice(0, digits)}`
+}
+
+function dateTime(digits: number, from: BinlogCursor): string {
+  return dateTimeText(from.uintBE(5) - 0x80_0000_0000) + fraction(digits, from)
+}
+
+function dateTimeText(bits: number): string {
+  const [days, seconds] = [Math.floor(bits / 2 ** 17), bits % 2 ** 17]
+  const months = days >> 5
+  const date = dateText(Math.floor(months / 13), months % 13, days & 31)
+  return `${date} ${clock(seconds)}`
+}
+
+/** A negative time is stored as a complement, together with its fraction. */
+function time(digits: number, from: BinlogCursor): string {
+  const size = Math.ceil(digits / 2)
+  const bits = from.uintBE(3 + size) - 2 ** (23 + size * 8)
+  const [whole, rest] = [Math.floor(Math.abs(bits) / 2 ** (size * 8)), Math.abs(bits) % 2 ** (size * 8)]
+  const shown = digits === 0 ? '' : `.${pad(rest, size * 2).slice(0, digits)}`
+  return `${bits < 0 ? '-' : ''}${clock(whole)}${shown}`
+}
+
+const clock = (bits: number): string => `${pad(bits >> 12)}:${pad((bits >> 6) & 63)}:${pad(bits & 63)}`
+
+const DIGITS = 9
+/** The bytes for 0 to 9 digits. */
+const DECIMAL_SIZES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4]
+
+/** Groups of nine digits in four bytes. The first bit is the sign, and a negative number is inverted. */
+function decimal(precision: number, scale: number, from: BinlogCursor): string {
+  const groupsOf = (digits: number): number[] => Array.from({ length: Math.floor(digits / DIGITS) }, () => DIGITS)
+  const whole = precision - scale
+  const groups = [whole % DIGITS, ...groupsOf(whole), ...groupsOf(scale), scale % DIGITS]
+  const bytes = Buffer.from(from.bytes(groups.reduce((size, digits) => size + DECIMAL_SIZES[digits]!, 0)))
+  const isNegative = bytes[0]! < 0x80
+  bytes[0]! ^= 0x80
+  if (isNegative) for (const [at, byte] of bytes.entries()) bytes[at] = byte ^ 0xff
+  let at = 0
+  const digits = groups.map((count) => {
+    const size = DECIMAL_SIZES[count]!
+    const value = size === 0 ? 0 : bytes.readUIntBE(at, size)
+    at += size
+    return count === 0 ? '' : pad(value, count)
+  })
+  const all = digits.join('')
+  const text = `${all.slice(0, whole).replace(/^0+(?=\d)/, '') || '0'}${scale === 0 ? '' : `.${all.slice(whole)}`}`
+  return isNegative ? `-${text}` : text
+}

@@ -1,0 +1,127 @@
+/** Asks MySQL or MariaDB for its tables as they are now. */
+import { ConfigError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import type { MySql } from '../../jdbc/mysql.ts'
+import type { Name, TableFilter } from '../table-filter.ts'
+import type { QueryEvent } from './binlog/events.ts'
+import { binlogEvents } from './binlog/stream.ts'
+import { decoderOf } from './charsets.ts'
+import { SchemaHistory, SEQUENCE, type Statement } from './ddl/history.ts'
+import type { TableDefinition } from './ddl/table.ts'
+import { SqlMode } from './ddl/tokens.ts'
+import type { MySqlPosition } from './position.ts'
+import { endOfLog, type Server } from './server.ts'
+
+const BUILT_IN = ['mysql', 'information_schema', 'performance_schema', 'sys']
+const TABLES = `
+SELECT table_schema AS "database", table_name AS "table", table_type AS "type" FROM information_schema.tables
+WHERE table_type <> 'VIEW' AND table_schema NOT IN ('${BUILT_IN.join("', '")}') ORDER BY 1, 2`
+const DATABASES =
+  'SELECT schema_name AS "name", default_character_set_name AS "charset" FROM information_schema.schemata'
+const [NO_DATABASE, NO_TABLE] = [1049, 1146]
+
+export interface CurrentTable {
+  readonly name: Name
+  readonly definition: TableDefinition
+  /** Its CREATE TABLE. */
+  readonly sql: string
+}
+
+export class MySqlCatalog {
+  readonly server: Server
+  readonly #database: MySql
+  readonly #chosen: TableFilter
+  readonly #open: () => MySql
+  readonly #signal: AbortSignal
+
+  /** `open` returns another connection. */
+  constructor(database: MySql, server: Server, chosen: TableFilter, open: () => MySql, signal: AbortSignal) {
+    this.server = server
+    this.#database = database
+    this.#chosen = chosen
+    this.#open = open
+    this.#signal = signal
+  }
+
+  isChosen(name: Name): boolean {
+    return !BUILT_IN.includes(name[0]) && this.#chosen.has(name)
+  }
+
+  /** The chosen tables, in the order of `table.include.list`. */
+  async names(): Promise<readonly Name[]> {
+    const tables = (await this.#all()).filter(({ type }) => type === 'BASE TABLE')
+    return this.#chosen.among(tables, ({ name }) => name).map(({ name }) => name)
+  }
+
+  async #all(): Promise<readonly { readonly name: Name; readonly type: unknown }[]> {
+    const rows = await this.#database.query(TABLES)
+    return rows.map(({ database, table, type }) => ({ name: [String(database), String(table)], type }))
+  }
+
+  /** null: it was just dropped. */
+  async table(name: Name): Promise<CurrentTable | null> {
+    const rows = await this.#database
+      .query(`SHOW CREATE TABLE ${name.map(quoted).join('.')}`)
+      .catch((error: unknown) => {
+        if ([NO_DATABASE, NO_TABLE].includes((error as { errno: number }).errno)) return []
+        throw error
+      })
+    if (rows.length === 0) return null
+    const sql = String(rows[0]!['Create Table'])
+    const parsed = new SchemaHistory(this.server)
+    parsed.apply({ sql, database: name[0], mode: SqlMode.ansiQuotes })
+    const definition = parsed.get(name) ?? null
+    if (definition !== null) return { name, definition, sql }
+    throw new ConfigError(`the definition of ${name.join('.')} cannot be read. Leave it out with table.exclude.list`)
+  }
+
+  /** The chosen tables. */
+  async tables(): Promise<readonly CurrentTable[]> {
+    const tables: (CurrentTable | null)[] = []
+    for (const name of await this.names()) tables.push(await this.table(name))
+    return tables.filter((table) => table !== null)
+  }
+
+  /**
+   * Gives the history the definitions that it lacks. A table is now as it was at `position` if the log has no statement
+   * about it after that. The others stay unknown.
+   */
+  async complete(history: SchemaHistory, position: MySqlPosition, current?: readonly CurrentTable[]): Promise<void> {
+    const isNew = history.isEmpty
+    const found: (readonly [Name, TableDefinition | null])[] = []
+    for (const { name, charset } of await this.#database.query(DATABASES)) {
+      found.push([[String(name), ''], { ...SEQUENCE, charset: String(charset) }])
+    }
+    for (const { name, type } of await this.#all()) found.push([name, type === 'SEQUENCE' ? SEQUENCE : null])
+    for (const { name, definition } of current ?? (await this.tables())) found.push([name, definition])
+    const changed = await this.#changedAfter(position)
+    for (const [name, definition] of found) {
+      if (!changed.has(history.keyOf(name)) && (history.get(name) ?? null) === null) history.set(name, definition)
+    }
+    if (isNew) for (const name of changed.values()) history.set(name, null)
+  }
+
+  async #changedAfter(position: MySqlPosition): Promise<ReadonlyMap<string, Name>> {
+    const changed = new Map<string, Name>()
+    const end = await endOfLog(this.#database, this.server)
+    if (end.file === position.file && end.position === position.position && end.gtids === position.gtids) return changed
+    const scratch = new SchemaHistory(this.server)
+    const start = this.server.findsGtids ? position : { ...position, gtids: '' }
+    const request = { start, server: 0, isRead: () => false, wantsCauses: false }
+    for await (const events of binlogEvents(this.#open(), request, this.#signal)) {
+      for (const { body } of events) {
+        const changes = body?.kind === 'statement' ? scratch.apply(statementOf(body, this.server)) : []
+        for (const { type, name, oldName = name } of changes) {
+          if (type !== 'TRUNCATE') for (const one of [name, oldName]) changed.set(scratch.keyOf(one), one)
+        }
+      }
+    }
+    this.#signal.throwIfAborted()
+    return changed
+  }
+}
+
+export function statementOf({ sql, collations, ...rest }: QueryEvent, { charsets }: Server): Statement {
+  const decode = decoderOf(charsets.get(collations?.client ?? 0) ?? '') ?? String
+  return { ...rest, sql: decode(sql), serverCharset: charsets.get(collations?.server ?? 0) }
+}

@@ -1,0 +1,106 @@
+/** The columns of MySQL and MariaDB in records and in queries. */
+import type { Schema } from '../../../data/schema.ts'
+import { quoted } from '../../jdbc/database.ts'
+import type { CapturedColumn } from '../envelope.ts'
+import type { ColumnType } from '../types.ts'
+import { BINARY_TEXTS } from './binlog/mariadb-types.ts'
+import type { Literal, MySqlColumn } from './ddl/table.ts'
+import { type MySqlModes, typeOf } from './types.ts'
+
+export function capturedColumn(column: MySqlColumn, modes: MySqlModes): CapturedColumn {
+  const type = typeOf(column, modes)
+  const isRequired = column.isRequired === true
+  const fallback = column.default === undefined ? null : defaultOf(column, column.default, type)
+  const schema: Schema = {
+    ...type.schema,
+    ...(isRequired ? {} : { optional: true }),
+    ...(fallback === null ? {} : { default: fallback }),
+  }
+  const read = isRequired ? (text: string): unknown => type.read(text) ?? fallback ?? type.empty : type.read
+  const declared = { type: declaredType(column), length: column.length ?? null, scale: column.scale ?? null }
+  return { name: column.name, schema, declared, read, unavailable: null, empty: null }
+}
+
+export function declaredType({ type, isUnsigned }: MySqlColumn): string {
+  return isUnsigned === true && type !== 'year' ? `${type} unsigned` : type
+}
+
+const NUMBERS = /int$|^(?:boolean|float|double|decimal|year|enum|set)$/
+const DATES = /^(?:date|datetime|timestamp)$/
+
+/** null: no default. A default that the connector does not understand is left out, because it could replace NULL. */
+function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: ColumnType): unknown {
+  const { type, labels, charset } = column
+  const { kind, text } = literal
+  try {
+    if (labels !== undefined)
+      return kind === 'string' ? (labels.find((one) => one.toLowerCase() === text.toLowerCase()) ?? text) : null
+    if (charset !== undefined && kind !== 'bytes') return kind === 'now' ? null : text
+    if (type in BINARY_TEXTS) return kind === 'string' ? text : null
+    const stored = storedText(column, literal)
+    if (stored === null) return null
+    return read(stored) ?? (column.isRequired === true ? empty : null)
+  } catch {
+    return null
+  }
+}
+
+/** The literal as the log has such a value. */
+function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }: Literal): string | null {
+  if (DATES.test(type)) {
+    // The time of the change counts as zero, as in Debezium.
+    const given = kind === 'now' ? '1970-01-01' : text === '0' ? '0000-00-00' : text
+    const [, day, clock = '00:00:00', digits = ''] =
+      /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d+))?)?$/.exec(given) ?? []
+    if (day === undefined || type === 'date') return day ?? null
+    return `${day} ${clock}${kind === 'now' || length === 0 ? '' : `.${digits.padEnd(length, '0').slice(0, length)}`}`
+  }
+  if (kind === 'now') return null
+  if (type === 'time') return /^-?\d+:\d\d(?::[\d.]+)?$/.test(text) ? text : null
+  if (type === 'bit' && kind === 'number')
+    return Buffer.from(
+      BigInt(text)
+        .toString(16)
+        .padStart(length === 1 ? 2 : 16, '0'),
+      'hex',
+    ).toString('latin1')
+  if (!NUMBERS.test(type)) return kind === 'bytes' ? text : Buffer.from(text).toString('latin1')
+  const number = kind === 'bytes' ? String(BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)) : text.trim()
+  return type === 'float' || type === 'double' ? number : rounded(number, type === 'decimal' ? scale : 0)
+}
+
+/** The servers round a half away from zero. */
+function rounded(text: string, scale: number): string | null {
+  const [, sign, whole, fraction = ''] = /^([+-]?)(\d*)(?:\.(\d*))?$/.exec(text) ?? []
+  if (whole === undefined) return null
+  const size = (BigInt(`${whole}${fraction.padEnd(scale + 1, '0').slice(0, scale + 1)}`) + 5n) / 10n
+  const digits = String(size).padStart(scale + 1, '0')
+  const point = digits.length - scale
+  return `${sign === '-' && size > 0n ? '-' : ''}${digits.slice(0, point)}${scale === 0 ? '' : '.'}${digits.slice(point)}`
+}
+
+/** What a SELECT must ask for to get the same string as from the log. */
+export function selected({ name, type, charset }: MySqlColumn): string {
+  const column = quoted(name)
+  const size = BINARY_TEXTS[type]?.size
+  // The log has no zeros at the end of a value with a fixed size.
+  if (size !== undefined) return `TRIM(TRAILING x'00' FROM CAST(${column} AS BINARY(${size})))`
+  if (type === 'binary') return `TRIM(TRAILING x'00' FROM ${column})`
+  if (charset !== undefined) return `CAST(${column} AS BINARY)`
+  // The server shows only six digits of a float, and zeros in front for ZEROFILL.
+  if (type === 'float' || type === 'double') return `${column} + 0e0`
+  if (type === 'set') return `CAST(${column} AS UNSIGNED)`
+  return type === 'enum' || type === 'decimal' ? `${column} + 0` : column
+}
+
+/** How SQL writes a value that a SELECT has returned. */
+export function literalOf({ type, charset, length = 0 }: MySqlColumn, text: string): string {
+  const hex = (bytes: string): string => `x'${Buffer.from(bytes, 'latin1').toString('hex')}'`
+  const binary = BINARY_TEXTS[type]
+  if (binary !== undefined) return `'${binary.read(Buffer.from(text.padEnd(binary.size, '\0'), 'latin1'))}'`
+  if (charset !== undefined) return `_${charset} ${hex(text)}`
+  if (type === 'bit') return String(BigInt(`0x0${hex(text).slice(2, -1)}`))
+  if (NUMBERS.test(type) && /^[\d.e+-]+$/.test(text)) return text
+  if (/date|time/.test(type) && /^[\d.: -]+$/.test(text)) return `'${text}'`
+  return hex(type === 'binary' ? text.padEnd(length, '\0') : text)
+}

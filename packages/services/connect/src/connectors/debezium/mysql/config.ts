@@ -1,0 +1,84 @@
+import { boolean, int, long, password, string } from '../../../config/key.ts'
+import type { ConfigDefOf, Props } from '../../../config/read.ts'
+import { type CaptureConfig, captureConfig, mode, patterns, problemsOfCapture, SNAPSHOT_MODES } from '../config.ts'
+
+export interface MySqlConfig extends CaptureConfig {
+  readonly 'database.hostname': string
+  readonly 'database.port': number
+  readonly 'database.user': string
+  readonly 'database.password': string | null
+  readonly 'database.server.id': number
+  readonly 'database.ssl.mode': string
+  readonly 'database.initial.statements': string
+  readonly 'database.include.list': readonly string[]
+  readonly 'database.exclude.list': readonly string[]
+  readonly 'snapshot.locking.mode': string
+  readonly 'bigint.unsigned.handling.mode': string
+  readonly 'inconsistent.schema.handling.mode': string
+  readonly 'enable.time.adjuster': boolean
+  readonly 'include.query': boolean
+  readonly 'include.schema.changes': boolean
+}
+
+const RECOVERY = ['recovery', 'schema_only_recovery'] as const
+
+export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
+  ...captureConfig,
+  'database.hostname': string('The address of the server.'),
+  'database.port': int('The port of the server.', { default: 3306 }),
+  'database.user': string('The name of a user who may read the tables and the binary log.'),
+  'database.password': password('The password of the user.', { default: null }),
+  'database.server.id': long('A number that no other server and no other client of the binary log has.', {
+    check: (id: number) => (id > 0 && id < 2 ** 32 ? null : 'Value must be from 1 to 4294967295'),
+  }),
+  'database.ssl.mode': mode('Whether the connector uses TLS. Only the modes with verify check the certificate.', [
+    'preferred',
+    'disabled',
+    'required',
+    'verify_ca',
+    'verify_identity',
+    'disable',
+    'trust',
+    'verify-ca',
+    'verify-full',
+  ]),
+  'database.initial.statements': string('Statements for each new connection, with `;` between them.', { default: '' }),
+  'database.include.list': patterns('databases to read'),
+  'database.exclude.list': patterns('databases to leave out'),
+  'snapshot.mode': mode(
+    `${captureConfig['snapshot.mode'].doc} recovery: it takes the schema history from the server again.`,
+    [...SNAPSHOT_MODES, ...RECOVERY],
+  ),
+  'snapshot.locking.mode': mode(
+    'How long a snapshot blocks writers. minimal: while it reads the definitions. extended: until its end. none: never, so it may have changes that the log repeats.',
+    ['minimal', 'minimal_percona', 'minimal_percona_no_table_locks', 'extended', 'none'],
+  ),
+  'bigint.unsigned.handling.mode': mode(
+    'BIGINT UNSIGNED as int64, where values from 2^63 on are negative, or as a decimal.',
+    ['long', 'precise'],
+  ),
+  'inconsistent.schema.handling.mode': mode(
+    'For a change whose columns are unknown. fail stops the task. The others leave the change out.',
+    ['fail', 'warn', 'skip', 'ignore'],
+  ),
+  'enable.time.adjuster': boolean('Whether the years 0 to 99 of dates become 1970 to 2069.', { default: true }),
+  'include.query': boolean('Whether `source.query` has the statement of a change, if the server logs it.', {
+    default: false,
+  }),
+  'include.schema.changes': boolean('Whether statements that change tables are sent to the topic `topic.prefix`.', {
+    default: true,
+  }),
+}
+
+export function isRecovery(config: MySqlConfig): boolean {
+  return RECOVERY.some((name) => name === config['snapshot.mode'])
+}
+
+export function problemsOfMySql(config: MySqlConfig, props: Props): Readonly<Record<string, string>> {
+  const problems = problemsOfCapture(config, props, 'database')
+  if (config['snapshot.mode'] !== 'never') return problems
+  return {
+    ...problems,
+    'snapshot.mode': 'The connector cannot begin at the start of the log. With no_data, it begins at the end',
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Changes of the tables of MySQL and MariaDB. The settings, the records and the stored offsets are those of Debezium's
+ * connectors.
+ */
+import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
+import { ConfigError } from '../../../errors.ts'
+import { MySql } from '../../jdbc/mysql.ts'
+import { reconnecting } from '../../reconnect.ts'
+import { ChangeStream, type Records } from '../change-stream.ts'
+import type { Logged } from '../envelope.ts'
+import { snapshotPlan } from '../snapshot/plan.ts'
+import { TableFilter } from '../table-filter.ts'
+import { binlogEvents } from './binlog/stream.ts'
+import { MySqlCatalog } from './catalog.ts'
+import { isRecovery, type MySqlConfig, mySqlConfig, problemsOfMySql } from './config.ts'
+import { MySqlLog } from './log.ts'
+import { otherMySqlSettings } from './other-settings.ts'
+import { type MySqlPosition, mySqlOffsetOf, mySqlPositionOf } from './position.ts'
+import { hasLogFrom, type Server, serverOf } from './server.ts'
+import { readMySqlSnapshot, snapshotDatabase } from './snapshot.ts'
+import { type ConnectorName, MYSQL_VERSION, sourceSchemaOf } from './source-info.ts'
+import { MySqlTables } from './tables.ts'
+
+export const mySqlChanges: Connector = changes('mysql', 'MySqlConnector')
+export const mariaDbChanges: Connector = changes('mariadb', 'MariaDbConnector')
+
+function changes(connector: ConnectorName, name: string): Connector {
+  return sourceConnector({
+    class: `io.debezium.connector.${connector}.${name}`,
+    version: MYSQL_VERSION,
+    config: mySqlConfig,
+    otherSettings: otherMySqlSettings,
+    validate: problemsOfMySql,
+    read: (context) => {
+      const capture = new Capture(connector, context)
+      return reconnecting(
+        context,
+        () => capture.read(),
+        (error) => capture.isRetriable(error),
+      )
+    },
+  })
+}
+
+class Capture {
+  readonly #connector: ConnectorName
+  readonly #signal: AbortSignal
+  readonly #config: MySqlConfig
+  readonly #database: MySql
+  readonly #chosen: TableFilter
+  readonly #stream: ChangeStream
+  /** Where a new connection goes on. null: it begins with a snapshot. */
+  #position: MySqlPosition | null
+
+  constructor(connector: ConnectorName, context: SourceContext<typeof mySqlConfig>) {
+    const { config } = context
+    this.#connector = connector
+    this.#signal = context.signal
+    this.#config = config
+    this.#database = open(config)
+    const databases = [config['database.include.list'], config['database.exclude.list']] as const
+    this.#chosen = new TableFilter(context, sourceSchemaOf(connector), ...databases)
+    const stored = context.offsetOf({ server: config['topic.prefix'] })
+    this.#stream = new ChangeStream(context, stored)
+    this.#position = snapshotPlan(config).isRepeated ? null : mySqlPositionOf(stored)
+    if (!isRecovery(config)) return
+    if (this.#position === null)
+      throw new ConfigError('snapshot.mode=recovery needs a stored offset. Use initial or no_data')
+    this.#position = { ...this.#position, history: '' }
+  }
+
+  isRetriable(error: unknown): boolean {
+    return this.#database.failure(error) === 'passing'
+  }
+
+  /** Reads until the worker stops, or the connection fails. */
+  async *read(): AsyncIterable<Records> {
+    const [database, config] = [this.#database, this.#config]
+    try {
+      const server = await serverOf(database)
+      const isLost = await this.#checkPosition(server)
+      const catalog = new MySqlCatalog(database, server, this.#chosen, () => open(config), this.#signal)
+      const tables = new MySqlTables(config, this.#connector, this.#chosen, catalog, this.#position?.history ?? '')
+      const { readsRows, followsLog } = snapshotPlan(config)
+      this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
+      if (!followsLog) return
+      // The offset is Debezium's, or a user has changed it.
+      if (tables.history.isEmpty) await catalog.complete(tables.history, this.#position)
+      const start = { ...this.#position, history: tables.history.text }
+      const offset = mySqlOffsetOf(start, Math.floor(Date.now() / 1000))
+      if (start.history !== this.#position.history) yield [{ source: { server: config['topic.prefix'] }, offset }]
+      yield* this.#stream.follow(this.#changes(tables, start), offset, snapshotDatabase(database, catalog, tables))
+    } finally {
+      await database.close()
+    }
+  }
+
+  /** Returns true if the log is lost, and the tables must be read again. */
+  async #checkPosition(server: Server): Promise<boolean> {
+    if (this.#position === null || (await hasLogFrom(this.#database, server, this.#position))) return false
+    const { file } = this.#position
+    if (!snapshotPlan(this.#config).recovers) {
+      throw new ConfigError(
+        `the server has removed ${file}, so changes are missing. With snapshot.mode=when_needed, the connector reads the tables again`,
+      )
+    }
+    this.#position = null
+    return true
+  }
+
+  async *#changes(tables: MySqlTables, start: MySqlPosition): AsyncIterable<readonly Logged[]> {
+    const { catalog } = tables
+    const log = new MySqlLog(this.#config, tables, start)
+    const request = {
+      start: catalog.server.findsGtids ? start : { ...start, gtids: '' },
+      server: this.#config['database.server.id'],
+      isRead: catalog.isChosen.bind(catalog),
+      wantsCauses: this.#config['include.query'] && catalog.server.isMariaDb,
+    }
+    for await (const events of binlogEvents(open(this.#config), request, this.#signal)) {
+      const records: Logged[] = []
+      try {
+        for (const event of events) for (const record of await log.records(event)) records.push(record)
+      } catch (error) {
+        // The changes before the one that cannot be read are still sent.
+        if (!this.isRetriable(error)) yield records
+        throw error
+      }
+      this.#position = log.position
+      yield records
+    }
+  }
+}
+
+function open(config: MySqlConfig): MySql {
+  const url = new URL(`mysql://${config['database.hostname']}:${config['database.port']}/`)
+  url.searchParams.set('sslMode', config['database.ssl.mode'])
+  const statements = config['database.initial.statements'].split(/(?<!;);(?!;)/).map((one) => one.replaceAll(';;', ';'))
+  // Some modes change the results of SELECT and SHOW CREATE TABLE.
+  const first = [`SET sql_mode = ''`, ...statements.filter((one) => one.trim() !== '')]
+  return new MySql(url, config['database.user'], config['database.password'], first)
+}

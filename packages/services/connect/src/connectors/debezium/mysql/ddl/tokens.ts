@@ -1,0 +1,133 @@
+/** Splits a statement of MySQL or MariaDB into tokens. The server has accepted it, so nothing here checks it. */
+import { DataError } from '../../../../errors.ts'
+
+export interface Token {
+  /** `name` had quotes. `bytes` has one character for each byte. `group` is a list in parentheses. */
+  readonly kind: 'word' | 'name' | 'string' | 'number' | 'bytes' | 'symbol' | 'group'
+  readonly text: string
+  readonly items?: readonly (readonly Token[])[]
+}
+
+/** The bits of `sql_mode` that change the meaning of a statement. */
+export const SqlMode = { realAsFloat: 1, ansiQuotes: 0x4, oracle: 0x200, noBackslashEscapes: 0x10_0000 } as const
+
+/** The first pattern that matches counts. `null` is skipped. */
+const PATTERNS: readonly (readonly [Token['kind'] | null, RegExp])[] = [
+  // The content of a comment with `!` counts. In its log, a server removes the `!` of those that it has skipped.
+  [null, /\s+|\/\*M?!\d*|\*\/|\/\*.*?\*\/|(?:#|--(?=\s|$))[^\n]*/sy],
+  ['bytes', /[xX]'[\da-fA-F]*'|[bB]'[01]*'|(?:0x[\da-fA-F]+|0b[01]+)(?![\w$\u0080-\uffff])/y],
+  ['number', /(?:\d+(?:\.\d*)?|(?<![\w$\u0080-\uffff"`])\.\d+)(?:[eE][+-]?\d+)?(?![\w$\u0080-\uffff])/y],
+  ['word', /[\w$\u0080-\uffff]+/y],
+  ['symbol', /./sy],
+]
+const ESCAPES: Readonly<Record<string, string>> = {
+  0: '\0',
+  b: '\b',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  Z: '\x1a',
+  '%': '\\%',
+  _: '\\_',
+}
+
+export function* flatTokens(sql: string, mode: number): Iterable<Token> {
+  for (let at = 0; at < sql.length; ) {
+    const [kind, text, end] = `'"\``.includes(sql[at]!) ? quotedAt(sql, at, mode) : plainAt(sql, at)
+    if (kind !== null) yield { kind, text: kind === 'bytes' ? bytesOf(text) : text }
+    at = end
+  }
+}
+
+type Found = readonly [kind: Token['kind'] | null, text: string, end: number]
+
+function plainAt(sql: string, start: number): Found {
+  const [kind, { lastIndex: end }] = PATTERNS.find(([, pattern]) => {
+    pattern.lastIndex = start
+    return pattern.test(sql)
+  })!
+  return [kind, sql.slice(start, end), end]
+}
+
+function quotedAt(sql: string, start: number, mode: number): Found {
+  const quote = sql[start]
+  const isName = quote === '`' || (quote === '"' && (mode & SqlMode.ansiQuotes) !== 0)
+  const hasEscapes = !isName && (mode & SqlMode.noBackslashEscapes) === 0
+  let [text, at] = ['', start + 1]
+  for (; at < sql.length && (sql[at] !== quote || sql[at + 1] === quote); at++) {
+    if (sql[at] === quote || (sql[at] === '\\' && hasEscapes)) text += ESCAPES[sql[++at]!] ?? sql[at]
+    else text += sql[at]
+  }
+  return [isName ? 'name' : 'string', text, at + 1]
+}
+
+function bytesOf(literal: string): string {
+  const digits = literal.slice(2).replace("'", '')
+  const hex = /^0?x/i.test(literal) ? digits : BigInt(`0b0${digits}`).toString(16)
+  return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex').toString('latin1')
+}
+
+/** Reads a list of tokens from the front. */
+export class Tokens {
+  readonly #all: readonly Token[]
+  #at = 0
+
+  constructor(all: readonly Token[]) {
+    this.#all = all
+  }
+
+  /** The parts of a statement between its outermost commas. */
+  static partsOf(sql: string, mode: number): Tokens[] {
+    const open: Token[][][] = [[[]]]
+    for (const token of flatTokens(sql, mode)) {
+      const symbol = token.kind === 'symbol' ? token.text : ''
+      if (symbol === '(') open.push([[]])
+      else if (symbol === ',') open.at(-1)!.push([])
+      else if (symbol !== ';') {
+        const one: Token = symbol === ')' && open.length > 1 ? { kind: 'group', text: '', items: open.pop()! } : token
+        open.at(-1)!.at(-1)!.push(one)
+      }
+    }
+    return open[0]!.map((part) => new Tokens(part))
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at >= this.#all.length
+  }
+
+  peek(): Token | undefined {
+    return this.#all[this.#at]
+  }
+
+  next(): Token | undefined {
+    return this.#all[this.#at++]
+  }
+
+  /** A phrase has keywords or symbols in upper case, with spaces between them. */
+  isAt(...phrases: readonly string[]): boolean {
+    return phrases.some((phrase) =>
+      phrase.split(' ').every((word, at) => {
+        const token = this.#all[this.#at + at]
+        return (token?.kind === 'word' || token?.kind === 'symbol') && token.text.toUpperCase() === word
+      }),
+    )
+  }
+
+  /** Moves behind the first of the phrases that comes next. */
+  take(...phrases: readonly string[]): boolean {
+    const found = phrases.find((phrase) => this.isAt(phrase))
+    this.#at += found?.split(' ').length ?? 0
+    return found !== undefined
+  }
+
+  name(): string {
+    const token = this.next()
+    if (token?.kind === 'word' || token?.kind === 'name' || token?.kind === 'string') return token.text
+    throw new DataError('a name is missing in the statement')
+  }
+
+  /** The items of the list in parentheses that comes next. null: something else comes. */
+  group(): Tokens[] | null {
+    return this.peek()?.kind === 'group' ? this.next()!.items!.map((item) => new Tokens(item)) : null
+  }
+}

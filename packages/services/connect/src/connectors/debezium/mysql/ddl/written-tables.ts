@@ -1,0 +1,31 @@
+import type { Name } from '../../table-filter.ts'
+import type { Statement } from './history.ts'
+import { flatTokens } from './tokens.ts'
+
+/** By the first word of a statement: the token that ends the list of its tables. */
+const ENDS: ReadonlyMap<string, RegExp> = new Map([
+  ['INSERT', /^(?:\(|VALUES?|SELECT|SET)$/],
+  ['REPLACE', /^(?:\(|VALUES?|SELECT|SET)$/],
+  ['UPDATE', /^SET$/],
+  ['DELETE', /^WHERE$/],
+])
+const KEYWORDS = new Set(['INTO', 'FROM', 'IGNORE', 'LOW_PRIORITY', 'HIGH_PRIORITY', 'DELAYED'])
+
+/** The tables whose rows a statement may change by their names. The aliases and columns of a join are among them. */
+export function writtenTables({ sql, mode, database }: Statement): readonly Name[] {
+  const names: Name[] = []
+  let end: RegExp | undefined
+  let isQualified = false
+  for (const { kind, text } of flatTokens(sql, mode)) {
+    const keyword = kind === 'name' || isQualified ? '' : text.toUpperCase()
+    if (end === undefined) {
+      end = ENDS.get(keyword)
+      if (end === undefined) break
+    } else if (end.test(keyword)) break
+    else if ((kind === 'word' || kind === 'name') && !KEYWORDS.has(keyword)) {
+      names.push([(isQualified ? names.pop()?.[1] : undefined) ?? database, text])
+    }
+    isQualified = kind === 'symbol' && text === '.'
+  }
+  return names
+}

@@ -1,0 +1,168 @@
+/** Turns the events of the binary log into records. */
+import type { Fields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import type { CapturedTable, Logged, Place } from '../envelope.ts'
+import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog/events.ts'
+import { statementOf } from './catalog.ts'
+import type { MySqlConfig } from './config.ts'
+import { SEQUENCE, type Statement } from './ddl/history.ts'
+import { writtenTables } from './ddl/written-tables.ts'
+import { Gtids } from './gtids.ts'
+import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
+import type { MySqlOrigin } from './source-info.ts'
+import type { MySqlTables } from './tables.ts'
+
+/** Each file begins with four bytes that say what it is. The server refuses to begin before them. */
+const FIRST_POSITION = 4
+
+const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
+
+export class MySqlLog {
+  readonly #config: MySqlConfig
+  readonly #tables: MySqlTables
+  readonly #source: Fields
+  /** By the ids of the current transaction. null: the connector does not read this table. */
+  readonly #known = new Map<number, CapturedTable | null>()
+  /** The transactions before the current one. */
+  readonly #gtids: Gtids
+  #gtid: string | null = null
+  #micros: bigint | null = null
+  #thread: number | null = null
+  #query: string | null = null
+  /** The number of the event in its transaction. */
+  #event = 0
+  #position: MySqlPosition
+
+  /** The history of `tables` must be that of `start`. */
+  constructor(config: MySqlConfig, tables: MySqlTables, start: MySqlPosition) {
+    this.#config = config
+    this.#tables = tables
+    this.#source = { server: config['topic.prefix'] }
+    this.#position = start
+    this.#gtids = new Gtids(start.gtids)
+  }
+
+  /** Where a new connection must go on. */
+  get position(): MySqlPosition {
+    return this.#position
+  }
+
+  async records(event: BinlogEvent): Promise<readonly Logged[]> {
+    const { body, position, second } = event
+    // MariaDB sends the statement of rows only on request, so it must not change the numbers of the other events.
+    if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#event++
+    switch (body?.kind) {
+      case undefined:
+        return []
+      case 'rotate':
+        if (body.file === this.#position.file) return []
+        this.#end()
+        this.#moveTo(body.file, FIRST_POSITION)
+        // The server may remove the earlier file before one of the chosen tables changes.
+        return [this.#place(second)]
+      case 'begin':
+        this.#begin(position, body.gtid)
+        this.#micros = body.micros ?? null
+        return this.#config['heartbeat.interval.ms'] > 0 ? [this.#place(second)] : []
+      case 'thread':
+        this.#thread = body.thread
+        // Debezium counts the events from here.
+        this.#event = 0
+        return []
+      case 'cause':
+        if (this.#config['include.query']) this.#query = body.sql
+        return []
+      case 'statement':
+        return this.#statement(event, body)
+      case 'table':
+        this.#known.set(body.id, await this.#tables.mapped(body, this.#position))
+        return []
+      case 'insert':
+      case 'update':
+      case 'delete':
+        return this.#changed(event, body)
+    }
+  }
+
+  #begin(position: number, gtid: string | null): void {
+    this.#end()
+    this.#gtid = gtid
+    this.#event = 0
+    // After a new start, the first transaction is the one that was read before, and its sent rows are left out.
+    if (position === this.#position.position) return
+    this.#moveTo(this.#position.file, position)
+  }
+
+  /** The last transaction has ended. */
+  #end(): void {
+    if (this.#gtid !== null) this.#gtids.add(this.#gtid)
+    this.#gtid = null
+    this.#query = null
+    this.#known.clear()
+  }
+
+  /** A restart reads the whole transaction again, so its offsets have the history from before its statements. */
+  #moveTo(file: string, position: number): void {
+    this.#position = { file, position, gtids: this.#gtids.text, event: 0, row: 0, history: this.#tables.history.text }
+  }
+
+  #place(second: number): Place {
+    return { source: this.#source, offset: mySqlOffsetOf(this.#position, second) }
+  }
+
+  /** Calls `records` for each part of the event that was not sent before a restart. */
+  #unsent<T>(
+    { second, server, position }: BinlogEvent,
+    parts: readonly T[],
+    records: (part: T, origin: MySqlOrigin, place: Place) => readonly Logged[],
+  ): readonly Logged[] {
+    if (this.#event < this.#position.event) return []
+    const sent = this.#event === this.#position.event ? this.#position.row : 0
+    const micros = this.#micros ?? BigInt(second) * 1_000_000n
+    const common = { snapshot: 'false', micros, server, thread: this.#thread, gtid: this.#gtid, query: this.#query }
+    return parts.slice(sent).flatMap((part, at) => {
+      const row = sent + at
+      this.#position = { ...this.#position, event: this.#event, row: row + 1 }
+      return records(part, { ...common, file: this.#position.file, position, row }, this.#place(second))
+    })
+  }
+
+  #changed(event: BinlogEvent, { kind, table: id, changes }: RowsEvent): readonly Logged[] {
+    const table = this.#known.get(id)
+    if (table === undefined) throw new Error('the binary log has a change of an unknown table')
+    if (table === null) return []
+    return this.#unsent(event, changes, ({ before, after }, origin, place) => {
+      const source = this.#tables.source(table.layout.name, origin)
+      return table.logged({ op: OPERATIONS[kind], before, after, source }, place)
+    })
+  }
+
+  /** Tools and hosted servers log statements for their own tables, so only a chosen table stops the task. */
+  #checkFormat(statement: Statement): void {
+    const { catalog, chosen } = this.#tables
+    const names = writtenTables(statement)
+    if (names.length === 0) return
+    const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
+    const name = names.find((one) => catalog.isChosen(one))
+    if (name !== undefined && this.#config['event.processing.failure.handling.mode'] === 'fail') {
+      throw new ConfigError(
+        `${reason} of ${name.join('.')}. To leave out these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
+      )
+    }
+    // A trigger or a view of another table can still change a chosen one.
+    chosen.warnOnce('changes may be missing', { reason, database: statement.database })
+  }
+
+  #statement(event: BinlogEvent, body: QueryEvent): readonly Logged[] {
+    const tables = this.#tables
+    const statement = statementOf(body, tables.catalog.server)
+    this.#checkFormat(statement)
+    return this.#unsent(event, tables.apply(statement), (change, origin, place) => {
+      const announced = tables.announced(change, statement.sql, origin, place)
+      if (change.type !== 'TRUNCATE') return [...announced, place]
+      const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE)
+      const source = tables.source(change.name, origin)
+      return [...announced, ...table.logged({ op: 't', before: null, after: null, source }, place)]
+    })
+  }
+}

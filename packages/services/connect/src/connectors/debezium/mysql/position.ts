@@ -1,0 +1,49 @@
+/** The stored offsets of Debezium's connector: how far the binary log was read. */
+import type { Fields } from '../../../data/values.ts'
+
+export interface MySqlPosition {
+  readonly file: string
+  /** Where the transaction begins. */
+  readonly position: number
+  /** The earlier transactions, as a string for `Gtids`. */
+  readonly gtids: string
+  /** The number of the last event of the transaction whose rows were sent, and how many of its rows. */
+  readonly event: number
+  readonly row: number
+  /** The schema history where the transaction begins. Empty: there is none yet. */
+  readonly history: string
+}
+
+/**
+ * The history is a part of the offset, so both are always stored together. It names its place in the log, because users
+ * can edit offsets. Debezium ignores the field.
+ */
+const HISTORY = 'ottla_schema_history'
+
+/** null: no snapshot was completed. */
+export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
+  if (offset === null || (offset['snapshot'] ?? null) !== null) return null
+  const [place, history] = [
+    `${String(offset['file'])}:${Number(offset['pos'])}:`,
+    (offset[HISTORY] as string | undefined) ?? '',
+  ]
+  return {
+    history: history.startsWith(place) ? history.slice(place.length) : '',
+    file: String(offset['file']),
+    position: Number(offset['pos']),
+    gtids: (offset['gtids'] as string | undefined) ?? '',
+    event: Number(offset['event'] ?? 0),
+    row: Number(offset['row'] ?? 0),
+  }
+}
+
+export function mySqlOffsetOf({ file, position, gtids, event, row, history }: MySqlPosition, second: number): Fields {
+  return {
+    ts_sec: second,
+    file,
+    pos: position,
+    ...(gtids === '' ? {} : { gtids }),
+    ...(event === 0 ? {} : { event, row }),
+    ...(history === '' ? {} : { [HISTORY]: `${file}:${position}:${history}` }),
+  }
+}

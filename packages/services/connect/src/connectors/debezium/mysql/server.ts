@@ -1,0 +1,78 @@
+/** What MySQL and MariaDB do in different ways. */
+import { ConfigError } from '../../../errors.ts'
+import type { MySql } from '../../jdbc/mysql.ts'
+import type { HistoryOptions } from './ddl/history.ts'
+import type { MySqlPosition } from './position.ts'
+
+export interface Server extends HistoryOptions {
+  /** The character set of each collation, by its id. */
+  readonly charsets: ReadonlyMap<number, string>
+  /**
+   * True if the connector goes on after the transactions that it has read, and not at a place in a file. This also
+   * works with another server.
+   */
+  readonly findsGtids: boolean
+  /** The statement that shows the end of the log. */
+  readonly showsEnd: string
+}
+
+/** Throws a ConfigError if the log of the server does not have what the connector needs. */
+export async function serverOf(database: Pick<MySql, 'query'>): Promise<Server> {
+  const names =
+    'version log_bin binlog_format binlog_row_image binlog_row_value_options binlog_transaction_compression gtid_mode lower_case_table_names binlog_alter_two_phase'
+  const rows = await database.query(`SHOW GLOBAL VARIABLES WHERE Variable_name IN ('${names.replaceAll(' ', "', '")}')`)
+  const settings = Object.fromEntries(rows.map((row) => [String(row['Variable_name']), String(row['Value'])]))
+  const { version = '', log_bin: log, binlog_format: format, binlog_row_image: image } = settings
+  if (log !== 'ON' || format !== 'ROW' || image !== 'FULL') {
+    throw new ConfigError(
+      'the server does not log whole rows. It needs the settings log_bin, binlog_format=ROW and binlog_row_image=FULL',
+    )
+  }
+  if ((settings['binlog_row_value_options'] ?? '') !== '' || settings['binlog_transaction_compression'] === 'ON') {
+    throw new ConfigError(
+      `the connector cannot read this log. The server needs binlog_row_value_options='' and binlog_transaction_compression=OFF`,
+    )
+  }
+  if (settings['binlog_alter_two_phase'] === 'ON') {
+    throw new ConfigError(
+      'the connector cannot follow the changes of tables. The server needs binlog_alter_two_phase=OFF',
+    )
+  }
+  const isMariaDb = version.includes('MariaDB')
+  const hasNewNames = !isMariaDb && Number.parseFloat(version) >= 8.2
+  return {
+    isMariaDb,
+    ignoresCase: (settings['lower_case_table_names'] ?? '0') !== '0',
+    charsets: await charsetsOf(database),
+    findsGtids: settings['gtid_mode'] === 'ON',
+    showsEnd: hasNewNames ? 'SHOW BINARY LOG STATUS' : 'SHOW MASTER STATUS',
+  }
+}
+
+/** Newer collations of MariaDB have their ids only in the second table. */
+async function charsetsOf(database: Pick<MySql, 'query'>): Promise<ReadonlyMap<number, string>> {
+  const rows = [
+    ...(await database.query('SELECT * FROM information_schema.collations')),
+    ...(await database.query('SELECT * FROM information_schema.collation_character_set_applicability')),
+  ]
+  return new Map(rows.filter((row) => row['ID']).map((row) => [Number(row['ID']), String(row['CHARACTER_SET_NAME'])]))
+}
+
+export async function endOfLog(database: MySql, { isMariaDb, showsEnd }: Server): Promise<MySqlPosition> {
+  const [status] = await database.query(showsEnd)
+  const [found] = await database.query(`SELECT @@global.${isMariaDb ? 'gtid_binlog_pos' : 'gtid_executed'} AS gtids`)
+  const gtids = String(found!['gtids']).replaceAll('\n', '')
+  return { file: String(status!['File']), position: Number(status!['Position']), gtids, event: 0, row: 0, history: '' }
+}
+
+/** False if the server has removed changes after this position. */
+export async function hasLogFrom(
+  database: MySql,
+  { findsGtids }: Server,
+  { file, gtids }: MySqlPosition,
+): Promise<boolean> {
+  if (!findsGtids || gtids === '')
+    return (await database.query('SHOW BINARY LOGS')).some((one) => one['Log_name'] === file)
+  const [row] = await database.query('SELECT gtid_subset(@@global.gtid_purged, $1) AS known', [gtids])
+  return Number(row!['known']) === 1
+}

@@ -1,0 +1,142 @@
+/** Reads whole tables of MySQL or MariaDB, as they were at one moment. */
+import { ConfigError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import type { MySql } from '../../jdbc/mysql.ts'
+import type { Records } from '../change-stream.ts'
+import type { CapturedTable, TextRow } from '../envelope.ts'
+import type { SnapshotDatabase } from '../snapshot/chunks.ts'
+import { arranging, marked } from '../snapshot/plan.ts'
+import type { CurrentTable, MySqlCatalog } from './catalog.ts'
+import { literalOf, selected } from './columns.ts'
+import type { MySqlConfig } from './config.ts'
+import type { MySqlColumn } from './ddl/table.ts'
+import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
+import { endOfLog } from './server.ts'
+import type { MySqlTables } from './tables.ts'
+
+/**
+ * Returns the place in the log that belongs to the snapshot. Later changes are in the log, and earlier ones in the
+ * tables. It fills the history of `tables`.
+ */
+export async function* readMySqlSnapshot(
+  database: MySql,
+  catalog: MySqlCatalog,
+  config: MySqlConfig,
+  tables: MySqlTables,
+  isRead: boolean,
+): AsyncGenerator<Records, MySqlPosition> {
+  const locking = isRead ? config['snapshot.locking.mode'] : 'none'
+  // For a moment nobody can write, so the position in the log is exact.
+  if (locking !== 'none') await lock(database)
+  const end = await endOfLog(database, catalog.server)
+  await database.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ')
+  await database.query('START TRANSACTION WITH CONSISTENT SNAPSHOT')
+  const current = await catalog.tables()
+  await catalog.complete(tables.history, end, current)
+  const [now] = await database.query('SELECT unix_timestamp() AS second')
+  if (locking !== 'extended') await database.query('UNLOCK TABLES')
+  const [second, position] = [Number(now!['second']), { ...end, history: tables.history.text }]
+  const origin = { ...end, micros: BigInt(second) * 1_000_000n, server: 0, thread: null, gtid: null, query: null }
+  const source = { server: config['topic.prefix'] }
+  const during = { source, offset: { ...mySqlOffsetOf(end, second), snapshot: 'INITIAL' } }
+  const after = { source, offset: mySqlOffsetOf(position, second) }
+  yield current.flatMap(({ name, sql }) =>
+    tables.announced({ type: 'CREATE', name }, sql, { ...origin, snapshot: 'true' }, during),
+  )
+  for await (const rows of marked(readRows(database, config, tables, isRead ? current : []))) {
+    yield rows.flatMap(({ row: { table, values }, mark }) => {
+      const from = tables.source(table.layout.name, { ...origin, snapshot: mark })
+      return table.records({ op: 'r', before: null, after: values, source: from }, mark === 'last' ? after : during)
+    })
+  }
+  await database.query('COMMIT')
+  await database.query('UNLOCK TABLES')
+  // Also without rows, a restart must go on here.
+  yield [after]
+  return position
+}
+
+const ACCESS_DENIED = [1045, 1227]
+
+async function lock(database: MySql): Promise<void> {
+  try {
+    await database.query('FLUSH TABLES WITH READ LOCK')
+  } catch (error) {
+    if (!ACCESS_DENIED.includes((error as { errno: number }).errno)) throw error
+    throw new ConfigError('the user may not lock the tables. Grant RELOAD, or set snapshot.locking.mode=none', {
+      cause: error,
+    })
+  }
+}
+
+async function* readRows(
+  database: MySql,
+  config: MySqlConfig,
+  tables: MySqlTables,
+  current: readonly CurrentTable[],
+): AsyncIterable<readonly { readonly table: CapturedTable; readonly values: TextRow }[]> {
+  for (const { name, definition } of current) {
+    if (!tables.chosen.isInSnapshot(name)) continue
+    const table = tables.captured(name, definition)
+    const own = tables.chosen.snapshotQuery(name)
+    const from = own === null ? name.map(quoted).join('.') : `(${own}) AS chosen`
+    const names = own === null ? table.layout.names : await namesIn(database, from)
+    const wanted = arranging(
+      table,
+      names,
+    )(names).map((one, at) => (one === null ? 'NULL' : selected(definition.columns[at]!)))
+    for await (const { rows } of database.pages(
+      `SELECT ${wanted.join(', ')} FROM ${from}`,
+      config['snapshot.fetch.size'],
+    )) {
+      yield rows.map((row) => ({ table, values: textsOf(row) }))
+    }
+  }
+}
+
+function textsOf(row: readonly unknown[]): TextRow {
+  return row.map((value) => (value === null ? null : (value as Buffer).toString('latin1')))
+}
+
+/** A user's query may have only some of the columns. */
+async function namesIn(database: MySql, from: string): Promise<string[]> {
+  // The join gives one row with all columns, also if the query has no rows.
+  const [row] = await database.query(`SELECT chosen.* FROM (SELECT 1) AS one LEFT JOIN ${from} ON false`)
+  return Object.keys(row!)
+}
+
+/** The server shows these types under other names than those of the statement in the log. */
+const SHOWN_AS: Readonly<Record<string, string>> = { boolean: 'tinyint', json: 'longtext' }
+
+export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables: MySqlTables): SnapshotDatabase {
+  return {
+    comparesRows: false,
+    names: () => catalog.names(),
+    table: async (name) => {
+      const current = await catalog.table(name)
+      if (current === null) throw new ConfigError('the table is gone')
+      const asLogged = (column: MySqlColumn): MySqlColumn => {
+        const type = tables.history.get(name)?.columns.find((one) => one.name === column.name)?.type ?? ''
+        return SHOWN_AS[type] === column.type ? { ...column, type } : column
+      }
+      const columns = current.definition.columns.map(asLogged)
+      return {
+        captured: tables.captured(name, { ...current.definition, columns }),
+        from: name.map(quoted).join('.'),
+        source: { db: name[0], table: name[1], query: null },
+        columns: columns.map((one) => ({
+          name: one.name,
+          selected: selected(one),
+          literal: (text) => literalOf(one, text),
+        })),
+      }
+    },
+    rows: async (sql) => {
+      const all: TextRow[] = []
+      for await (const { rows } of database.pages(sql, 1000)) all.push(...rows.map(textsOf))
+      return all
+    },
+    execute: async (sql) => void (await database.query(sql)),
+    isRetriable: (error) => database.failure(error) === 'passing',
+  }
+}

@@ -1,0 +1,92 @@
+/** The tables of MySQL or MariaDB as they were at the position of the log that the connector reads. */
+import { isDeepStrictEqual } from 'node:util'
+import type { SourceRecord } from '../../../connector.ts'
+import type { Fields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import type { CapturedTable, Place } from '../envelope.ts'
+import type { Name, TableFilter } from '../table-filter.ts'
+import { definitionAt } from './binlog/columns.ts'
+import type { TableMap } from './binlog/events.ts'
+import type { MySqlCatalog } from './catalog.ts'
+import { capturedColumn } from './columns.ts'
+import type { MySqlConfig } from './config.ts'
+import { type SchemaChange, SchemaHistory, type Statement } from './ddl/history.ts'
+import { keyOf, type TableDefinition } from './ddl/table.ts'
+import type { MySqlPosition } from './position.ts'
+import { schemaChangeContent } from './schema-changes.ts'
+import { type ConnectorName, type MySqlOrigin, mySqlSource } from './source-info.ts'
+
+export type Catalog = Pick<MySqlCatalog, 'server' | 'isChosen' | 'complete'>
+
+const CANNOT_TELL =
+  'To leave out these changes, set inconsistent.schema.handling.mode=warn, or read the tables again with snapshot.mode=always. With binlog_row_metadata=FULL, the server logs the columns with each change'
+
+export class MySqlTables {
+  readonly catalog: Catalog
+  readonly chosen: TableFilter
+  readonly history: SchemaHistory
+  readonly #config: MySqlConfig
+  readonly #connector: ConnectorName
+  /** The last table map of each table since its last statement. */
+  readonly #mapped = new Map<string, { readonly map: TableMap; readonly table: CapturedTable | null }>()
+
+  /** `history` is that of an offset, or empty. */
+  constructor(config: MySqlConfig, connector: ConnectorName, chosen: TableFilter, catalog: Catalog, history: string) {
+    this.catalog = catalog
+    this.chosen = chosen
+    this.history = new SchemaHistory(catalog.server, history)
+    this.#config = config
+    this.#connector = connector
+  }
+
+  source(name: Name, origin: MySqlOrigin): Fields {
+    return mySqlSource(this.#config, this.#connector, name, origin)
+  }
+
+  captured(name: Name, table: TableDefinition): CapturedTable {
+    return this.chosen.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
+  }
+
+  /** Returns the changes of the chosen tables and their databases. */
+  apply(statement: Statement): readonly SchemaChange[] {
+    const changes = this.history.apply(statement)
+    for (const { name } of changes) this.#mapped.delete(this.history.keyOf(name))
+    return changes.filter(({ name, oldName = name }) =>
+      name[1] === '' ? this.chosen.hasOwner(name[0]) : this.catalog.isChosen(name) || this.catalog.isChosen(oldName),
+    )
+  }
+
+  /** The record for the topic of schema changes, if the settings ask for it. */
+  announced(change: SchemaChange, ddl: string, origin: MySqlOrigin, place: Place): SourceRecord[] {
+    if (!this.#config['include.schema.changes']) return []
+    const [table, source] = [this.history.get(change.name) ?? null, this.source(change.name, origin)]
+    const content = schemaChangeContent(this.#connector, change, table, ddl, source)
+    return [{ topic: this.#config['topic.prefix'], partition: 0, ...content, ...place }]
+  }
+
+  /** null: the rows after this table map get no records. `position` is where its transaction begins. */
+  async mapped(map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
+    const name: Name = [map.schema, map.table]
+    const last = this.#mapped.get(this.history.keyOf(name))
+    if (last?.map.metadata.equals(map.metadata) && isDeepStrictEqual(last.map.formats, map.formats)) return last.table
+    const table = this.catalog.isChosen(name) ? await this.#describe(name, map, position) : null
+    this.#mapped.set(this.history.keyOf(name), { map, table })
+    return table
+  }
+
+  async #describe(name: Name, map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
+    if ((this.history.get(name) ?? null) === null) await this.catalog.complete(this.history, position)
+    const known = this.history.get(name) ?? null
+    if (known?.columns.length === 0) return null
+    const definition = definitionAt(map, known, this.catalog.server)
+    if (definition !== null) return this.captured(name, definition)
+    const problem =
+      known === null
+        ? `the columns that ${name.join('.')} had at ${position.file}:${position.position} are unknown. The schema history does not have them, and the table was changed later, or it has hidden columns`
+        : `the binary log at ${position.file}:${position.position} has other columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
+    const mode = this.#config['inconsistent.schema.handling.mode']
+    if (mode === 'fail') throw new ConfigError(`${problem}. ${CANNOT_TELL}`)
+    if (mode === 'warn') this.chosen.warnOnce('changes are left out', { reason: problem })
+    return null
+  }
+}

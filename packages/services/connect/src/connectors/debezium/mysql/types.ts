@@ -1,0 +1,219 @@
+/** The types of MySQL and MariaDB, with the schemas and values that Debezium gives them. */
+import { exactNumber } from '../../../converters/simple.ts'
+import { decimalSchema, type Schema } from '../../../data/schema.ts'
+import { ConfigError, DataError } from '../../../errors.ts'
+import { GEOMETRY, POINT } from '../postgres/geometry.ts'
+import { DAY_US, microsOf, timeUs } from '../times.ts'
+import { binaryType, type ColumnType, type TypeModes, temporalType } from '../types.ts'
+import { BINARY_TEXTS } from './binlog/mariadb-types.ts'
+import { decoderOf } from './charsets.ts'
+import type { MySqlColumn } from './ddl/table.ts'
+
+export interface MySqlModes extends TypeModes {
+  readonly 'bigint.unsigned.handling.mode': string
+  readonly 'enable.time.adjuster': boolean
+}
+
+/** The type of each size, and the one for unsigned numbers. */
+const INTEGERS: Readonly<Record<string, readonly [bits: number, Schema['type'], unsigned: Schema['type']]>> = {
+  tinyint: [8, 'int8', 'int16'],
+  smallint: [16, 'int16', 'int32'],
+  mediumint: [24, 'int32', 'int32'],
+  int: [32, 'int32', 'int64'],
+  bigint: [64, 'int64', 'int64'],
+}
+
+/** In the order of their numbers in the log. */
+export const GEOMETRIES: readonly string[] = [
+  'geometry',
+  'point',
+  'linestring',
+  'polygon',
+  'multipoint',
+  'multilinestring',
+  'multipolygon',
+  'geometrycollection',
+]
+
+const named = (type: Schema['type'], name: string): Schema => ({ type, name, version: 1 })
+const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
+
+/** Values are strings with one character for each byte. A date with zeros is read as null. */
+export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
+  const { type, length, labels = [] } = column
+  const integer = INTEGERS[type]
+  if (type === 'bigint' && column.isUnsigned === true && modes['bigint.unsigned.handling.mode'] === 'precise') {
+    return decimal({ ...column, length: 20, scale: 0 }, 'precise')
+  }
+  if (integer !== undefined) return integerOf(integer, column.isUnsigned === true)
+  if (GEOMETRIES.includes(type)) return geometry(type === 'point')
+  switch (type) {
+    case 'boolean':
+      return { schema: { type }, read: (text) => Number(text) !== 0 }
+    case 'float':
+      if (column.scale !== undefined) return { schema: { type: 'double' }, read: (text) => Math.fround(Number(text)) }
+      return { schema: { type }, read: (text) => shortest(Number(text)) }
+    case 'double':
+      return { schema: { type }, read: Number }
+    case 'decimal':
+      return decimal(column, modes['decimal.handling.mode'])
+    case 'year':
+      return { schema: named('int32', 'io.debezium.time.Year'), read: Number, empty: 0 }
+    case 'date':
+    case 'time':
+    case 'datetime':
+      return time(type, length ?? 0, modes)
+    case 'timestamp':
+      return {
+        schema: named('string', 'io.debezium.time.ZonedTimestamp'),
+        read: (text) => (hasZeros(text) ? null : `${text.replace(' ', 'T')}Z`),
+        empty: '1970-01-01T00:00:00Z',
+      }
+    case 'enum':
+      return labelled('io.debezium.data.Enum', labels, (text) => (Number(text) === 0 ? [] : [Number(text) - 1]))
+    case 'set':
+      return labelled('io.debezium.data.EnumSet', labels, (text) =>
+        BigInt(text)
+          .toString(2)
+          .split('')
+          .reverse()
+          .flatMap((bit, at) => (bit === '1' ? [at] : [])),
+      )
+    case 'json':
+      return { ...characters(column, column.charset ?? 'utf8mb4'), schema: named('string', 'io.debezium.data.Json') }
+    case 'bit':
+      return bits(length ?? 1)
+    case 'vector':
+      return { schema: { ...named('array', 'io.debezium.data.FloatVector'), items: { type: 'float' } }, read: vector }
+    default:
+      return stringOrBytes(column, modes)
+  }
+}
+
+function stringOrBytes(column: MySqlColumn, modes: TypeModes): ColumnType {
+  const { type, length = 0, charset } = column
+  const binary = BINARY_TEXTS[type]
+  if (binary !== undefined)
+    return { schema: { type: 'string' }, read: (text) => binary.read(padded(binary.size)(text)) }
+  if (charset !== undefined) return characters(column, charset)
+  if (!/binary$|blob$/.test(type)) throw unreadable(column, `the type ${type}`)
+  return binaryType(type === 'binary' ? padded(length) : bytesOf, modes)
+}
+
+function characters(column: MySqlColumn, charset: string): ColumnType {
+  const decode = decoderOf(charset)
+  if (decode === null) throw unreadable(column, `the character set ${charset}`)
+  return { schema: { type: 'string' }, read: (text) => decode(bytesOf(text)) }
+}
+
+function unreadable({ name }: MySqlColumn, what: string): Error {
+  return new ConfigError(
+    `the column ${name} has ${what}, which the connector cannot read. Leave it out with column.exclude.list`,
+  )
+}
+
+/** The log has all numbers without a sign. Numbers beyond 2^63 become negative, as in Debezium. */
+function integerOf([bits, signed, unsigned]: (typeof INTEGERS)[string], isUnsigned: boolean): ColumnType {
+  const isWide = bits === 64
+  const read = (text: string): number | bigint => {
+    const value = BigInt(text)
+    return exactNumber(isUnsigned && !isWide ? value : BigInt.asIntN(bits, value))
+  }
+  return { schema: { type: isUnsigned ? unsigned : signed }, read }
+}
+
+/** The shortest number that gives the same float. */
+function shortest(value: number): number {
+  const float = Math.fround(value)
+  for (let digits = 2; digits < 9; digits++) {
+    const short = Number(float.toPrecision(digits))
+    if (Math.fround(short) === float) return short
+  }
+  return Number(float.toPrecision(9))
+}
+
+function decimal({ length, scale = 0 }: MySqlColumn, mode: string): ColumnType {
+  if (mode === 'string') return { schema: { type: 'string' }, read: String }
+  if (mode === 'double') return { schema: { type: 'double' }, read: Number }
+  const parameters = { scale: String(scale), 'connect.decimal.precision': String(length) }
+  return { schema: { ...decimalSchema(scale), parameters }, read: String }
+}
+
+/** The servers allow 0 as a month or a day. */
+const hasZeros = (text: string): boolean => /^\d{4}-(?:00|\d\d-00)/.test(text)
+
+function time(type: 'date' | 'time' | 'datetime', digits: number, modes: MySqlModes): ColumnType {
+  const mode = modes['time.precision.mode']
+  // A time of MySQL can be too long for an int32 in ms.
+  const wide = mode === 'adaptive' ? 'adaptive_time_microseconds' : mode
+  if (type === 'time') return temporalType(type, digits, wide, (text) => clockUs(text, mode === 'connect'))
+  const micros = (text: string): bigint => dateUs(text, modes['enable.time.adjuster'])
+  const plain = temporalType(type === 'date' ? type : 'timestamp', digits, wide, micros)
+  return { ...plain, read: (text) => (hasZeros(text) ? null : plain.read(text)) }
+}
+
+function clockUs(text: string, isTimeOfDay: boolean): bigint {
+  const us = text.startsWith('-') ? -timeUs(text.slice(1)) : timeUs(text)
+  if (isTimeOfDay && (us < 0n || us > DAY_US)) {
+    throw new DataError('the value is not a time of day. Set another time.precision.mode')
+  }
+  return us
+}
+
+/** With `adjusts`, the years up to 99 stand for 1970 to 2069. */
+function dateUs(text: string, adjusts: boolean): bigint {
+  const [given, month, day] = text.slice(0, 10).split('-').map(Number) as [number, number, number]
+  const year = adjusts && given < 100 ? given + (given < 70 ? 2000 : 1900) : given
+  // The mode ALLOW_INVALID_DATES lets the server store 31 February.
+  if (day > 28 && new Date(Date.UTC(2000 + (year % 400), month - 1, day)).getUTCDate() !== day) {
+    throw new DataError('the calendar does not have this date')
+  }
+  return microsOf(`${year}${text.slice(4)}`)
+}
+
+function labelled(name: string, labels: readonly string[], placesOf: (text: string) => readonly number[]): ColumnType {
+  const allowed = labels.map((label) => label.replaceAll(',', '\\,')).join(',')
+  const labelAt = (at: number): string => {
+    if (at < labels.length) return labels[at]!
+    throw new DataError(`the value is not one of the ${labels.length} that the schema history has`)
+  }
+  return {
+    schema: { ...named('string', name), parameters: { allowed } },
+    read: (text) => placesOf(text).map(labelAt).join(','),
+  }
+}
+
+/** The last bit is in the first byte. */
+function bits(length: number): ColumnType {
+  if (length === 1) return { schema: { type: 'boolean' }, read: (text) => text !== '\0' }
+  const schema = { ...named('bytes', 'io.debezium.data.Bits'), parameters: { length: String(length) } }
+  return {
+    schema,
+    read: (text) =>
+      bytesOf(text.padStart(8, '\0'))
+        .reverse()
+        .subarray(0, Math.ceil(length / 8)),
+  }
+}
+
+/** The SRID comes first, and then WKB (well-known binary). The servers write both with the lowest byte first. */
+function geometry(isPoint: boolean): ColumnType {
+  const read = (text: string): unknown => {
+    const bytes = bytesOf(text)
+    // A new column that is required has no bytes in the old rows.
+    if (bytes.length === 0) return null
+    const [srid, wkb] = [bytes.readInt32LE() || null, bytes.subarray(4)]
+    return isPoint ? { x: wkb.readDoubleLE(5), y: wkb.readDoubleLE(13), wkb, srid } : { wkb, srid, extensions: null }
+  }
+  const nothing = `\0\0\0\0\x01${isPoint ? '\x01'.padEnd(20, '\0') : '\x07'.padEnd(8, '\0')}`
+  return { schema: isPoint ? POINT : GEOMETRY, read, empty: read(nothing) }
+}
+
+function vector(text: string): number[] {
+  const bytes = bytesOf(text)
+  return Array.from({ length: bytes.length / 4 }, (_none, at) => shortest(bytes.readFloatLE(at * 4)))
+}
+
+function padded(size: number): (text: string) => Buffer {
+  return (text) => bytesOf(text.padEnd(size, '\0'))
+}

@@ -1,0 +1,160 @@
+/** The schema of a column of PostgreSQL: its type, its default, and the values that stand for missing ones. */
+import { createHash } from 'node:crypto'
+import { decimalToBytes, decimalToText, scaleOf } from '../../../data/decimal.ts'
+import { LogicalType, optional, type Schema, type SchemaType } from '../../../data/schema.ts'
+import { MS_PER_DAY } from '../../../data/values.ts'
+import type { CapturedColumn } from '../envelope.ts'
+import type { ColumnType } from '../types.ts'
+import { digitsOfNumeric, type TypeName } from './types.ts'
+
+export interface PostgresColumn {
+  readonly name: string
+  readonly type: TypeName
+  /** The name of the column's own type, which may be a domain. */
+  readonly typeName: string
+  readonly isRequired: boolean
+  /** An expression. */
+  readonly default: string | null
+  readonly lacksOldValue: boolean
+}
+
+export function capturedColumn(column: PostgresColumn, type: ColumnType, placeholder: string): CapturedColumn {
+  const schema = column.isRequired ? type.schema : optional(type.schema)
+  const fallback = defaultOf(column, type)
+  const marker = markerOf(schema, placeholder)
+  const isHstore = (column.type.element ?? column.type).name === 'hstore'
+  const pair = `${JSON.stringify(placeholder)}=>${JSON.stringify(placeholder)}`
+  return {
+    name: column.name,
+    schema: fallback === undefined ? schema : { ...schema, default: fallback },
+    declared: declaredOf(column),
+    read: type.read,
+    unavailable: isHstore ? type.read(column.type.element === null ? pair : `{${JSON.stringify(pair)}}`) : marker,
+    empty: 'empty' in type ? type.empty : EMPTY[schema.type],
+    lacksOldValue: column.lacksOldValue,
+  }
+}
+
+const EMPTY: Readonly<Partial<Record<SchemaType, unknown>>> = {
+  string: '',
+  boolean: false,
+  bytes: Buffer.alloc(0),
+  array: [],
+  int16: 0,
+  int32: 0,
+  int64: 0,
+  float: 0,
+  double: 0,
+}
+
+/** Only the database can compute a function, so it counts as zero. Debezium has no defaults for other types. */
+const ZEROS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    '': 'bpchar varchar text xml',
+    '0': 'int2 int4 int8 float4 float8 numeric bit varbit',
+    f: 'bool',
+    '{}': 'json jsonb',
+    '00000000-0000-0000-0000-000000000000': 'uuid',
+    '1970-01-01': 'date timestamp timestamptz',
+    '00:00:00': 'time',
+    PT0S: 'interval',
+  }).flatMap(([zero, types]) => types.split(' ').map((type) => [type, zero] as const)),
+)
+
+const LITERAL = /^(?:'((?:[^']|'')*)'|\(?(-?[\d.]+)\)?|(true|false))(?:::[^']*)?$/s
+const FUNCTION = /^(?:\(?[\w.]+\(|(?:current_(?:date|time|timestamp)|localtime|localtimestamp)$)/i
+
+/** The value of an expression such as `'none'::text`. undefined: no default. */
+function defaultOf({ default: expression, type, typeName }: PostgresColumn, { schema, read }: ColumnType): unknown {
+  const zero = ZEROS.get(typeName)
+  if (expression === null || schema.type === 'struct' || (zero === undefined && type.labels === null)) return undefined
+  const [, quoted, number, boolean] = LITERAL.exec(expression) ?? []
+  const literal = quoted?.replaceAll("''", "'") ?? number ?? boolean?.charAt(0)
+  const text = literal ?? (FUNCTION.test(expression) ? zero : undefined)
+  if (text === undefined || (typeName.startsWith('int') && text.includes('.') && schema.name === undefined))
+    return undefined
+  const scale = typeName === 'numeric' ? digitsOfNumeric(type.modifier)?.scale : undefined
+  try {
+    return read(scale === undefined ? text : decimalToText(decimalToBytes(text, scale), scale))
+  } catch {
+    // A default such as NaN has no value in the schema. Rows that have it are read as all others.
+    return undefined
+  }
+}
+
+/**
+ * Stands for a large value that is not in the log. null would look like a real value, so each type has the placeholder
+ * in a form that it can hold.
+ */
+function markerOf(schema: Schema, placeholder: string): unknown {
+  const bytes = Buffer.from(placeholder)
+  const { type, name } = schema
+  if (type === 'string') return name === 'io.debezium.data.Uuid' ? uuidOf(bytes) : placeholder
+  if (type === 'bytes') return name === LogicalType.decimal ? decimalToText(bytes, scaleOf(schema)) : bytes
+  if (type === 'array') return itemMarkers(schema.items!, placeholder)
+  if (type !== 'struct') return type === 'double' ? Number.NaN : 0
+  const of = (field: Schema): unknown =>
+    field.optional === true && field.type !== 'bytes' ? null : markerOf(field, placeholder)
+  return Object.fromEntries(schema.fields!.map((field) => [field.name, of(field.schema)]))
+}
+
+function itemMarkers(item: Schema, placeholder: string): unknown[] {
+  if (!/^(?:int|float|double|boolean)/.test(item.type)) return [markerOf(item, placeholder)]
+  const bytes = [...Buffer.from(placeholder)]
+  if (item.type === 'boolean')
+    return bytes.flatMap((byte) => [7, 6, 5, 4, 3, 2, 1, 0].map((bit) => ((byte >> bit) & 1) === 1))
+  if (item.name === LogicalType.date) return bytes.map((byte) => new Date(byte * MS_PER_DAY))
+  return item.name === LogicalType.time || item.name === LogicalType.timestamp
+    ? bytes.map((byte) => new Date(byte))
+    : bytes
+}
+
+/** A UUID of version 3. */
+function uuidOf(name: Buffer): string {
+  const hash = createHash('md5').update(name).digest()
+  hash[6] = (hash[6]! & 0x0f) | 0x30
+  hash[8] = (hash[8]! & 0x3f) | 0x80
+  return hash.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+/** The length and scale that PostgreSQL's JDBC driver reports. */
+const SIZES: ReadonlyMap<string | null, readonly [length: number, scale: number]> = new Map([
+  ['bool', [1, 0]],
+  ['char', [1, 0]],
+  ['int2', [5, 0]],
+  ['int4', [10, 0]],
+  ['oid', [10, 0]],
+  ['int8', [19, 0]],
+  ['float4', [8, 8]],
+  ['float8', [17, 17]],
+  ['date', [13, 0]],
+])
+/** Without the digits after the second. */
+const TIME_LENGTHS: ReadonlyMap<string | null, number> = new Map([
+  ['time', 8],
+  ['timetz', 14],
+  ['timestamp', 22],
+  ['timestamptz', 28],
+])
+const SERIALS: ReadonlyMap<string, string> = new Map([
+  ['int2', 'smallserial'],
+  ['int4', 'serial'],
+  ['int8', 'bigserial'],
+])
+
+function declaredOf({ type, typeName, default: expression }: PostgresColumn): CapturedColumn['declared'] {
+  const [length, scale] = sizeOf(type.element ?? type)
+  const serial = expression?.startsWith('nextval(') === true ? SERIALS.get(typeName) : undefined
+  return { type: serial ?? typeName, length, scale }
+}
+
+function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: number] {
+  const [time, digits] = [TIME_LENGTHS.get(name), modifier < 0 ? 6 : modifier]
+  if (time !== undefined) return [time + (digits === 0 ? 0 : digits + 1), digits]
+  if (name === 'interval') return [49, modifier < 0 ? 6 : modifier & 0xffff]
+  if (name === 'numeric')
+    return [digitsOfNumeric(modifier)?.precision ?? 131_089, digitsOfNumeric(modifier)?.scale ?? 0]
+  if (modifier >= 0 && (name === 'varchar' || name === 'bpchar')) return [modifier - 4, 0]
+  if (modifier >= 0 && (name === 'bit' || name === 'varbit')) return [modifier, 0]
+  return SIZES.get(name) ?? [2 ** 31 - 1, 0]
+}

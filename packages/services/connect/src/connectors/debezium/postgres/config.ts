@@ -1,0 +1,116 @@
+import { boolean, int, password, string } from '../../../config/key.ts'
+import type { ConfigDefOf, Props } from '../../../config/read.ts'
+import { type CaptureConfig, captureConfig, mode, patterns, problemsOfCapture } from '../config.ts'
+import { problemOfPatterns } from '../patterns.ts'
+
+export interface PostgresConfig extends CaptureConfig {
+  readonly 'database.hostname': string
+  readonly 'database.port': number
+  readonly 'database.user': string
+  readonly 'database.password': string | null
+  readonly 'database.dbname': string
+  readonly 'database.sslmode': string
+  readonly 'database.sslrootcert': string
+  readonly 'database.sslcert': string
+  readonly 'database.sslkey': string
+  readonly 'database.sslpassword': string | null
+  readonly 'database.initial.statements': string
+  readonly 'plugin.name': string
+  readonly 'slot.drop.on.stop': boolean
+  readonly 'publish.via.partition.root': boolean
+  readonly 'replica.identity.autoset.values': string
+  readonly 'hstore.handling.mode': string
+  readonly 'interval.handling.mode': string
+  readonly 'money.fraction.digits': number
+  readonly 'include.unknown.datatypes': boolean
+  readonly 'message.prefix.include.list': readonly string[]
+  readonly 'message.prefix.exclude.list': readonly string[]
+  readonly 'slot.name': string
+  readonly 'publication.name': string
+  readonly 'publication.autocreate.mode': string
+  readonly 'schema.include.list': readonly string[]
+  readonly 'schema.exclude.list': readonly string[]
+  readonly 'unavailable.value.placeholder': string
+  readonly 'status.update.interval.ms': number
+}
+
+export const postgresConfig: ConfigDefOf<PostgresConfig> = {
+  ...captureConfig,
+  'database.hostname': string('The address of the server.'),
+  'database.port': int('The port of the server.', { default: 5432 }),
+  'database.user': string('The name of a user with the right to replicate.'),
+  'database.password': password('The password of the user.', { default: null }),
+  'database.dbname': string('The database.'),
+  'database.sslmode': string('Whether connections are encrypted, and what is checked.', {
+    default: 'prefer',
+    oneOf: ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'],
+  }),
+  'database.sslrootcert': string('A file with the certificates that the server may use.', { default: '' }),
+  'database.sslcert': string('A file with the certificate of the client, in PEM.', { default: '' }),
+  'database.sslkey': string('A file with its private key, in PEM or in PKCS #8 DER.', { default: '' }),
+  'database.sslpassword': password('The password of this key.', { default: null }),
+  'database.initial.statements': string('Statements that each new connection runs. `;;` is a semicolon in one.', {
+    default: '',
+  }),
+  'plugin.name': string('The form of the log. Ottla reads only pgoutput.', {
+    default: 'pgoutput',
+    oneOf: ['pgoutput'],
+  }),
+  'slot.name': string('The replication slot. The database keeps its log until this connector has read it.', {
+    default: 'debezium',
+    check: (name: string) => (/^[a-z0-9_]{1,63}$/.test(name) ? null : 'Use only a-z, 0-9 and _'),
+  }),
+  'slot.drop.on.stop': boolean('Whether a task that stops drops the slot. Later changes are lost.', { default: false }),
+  'publication.name': string('The publication. It says which tables are in the log.', { default: 'dbz_publication' }),
+  'publication.autocreate.mode': string('Which tables a new publication has. disabled: it must exist.', {
+    default: 'all_tables',
+    oneOf: ['all_tables', 'filtered', 'no_tables', 'disabled'],
+  }),
+  'publish.via.partition.root': boolean('Whether the rows of all partitions go to the topic of their table.', {
+    default: false,
+  }),
+  'replica.identity.autoset.values': string('Replica identities to set, such as `public.a:FULL,public.b:INDEX name`.', {
+    default: '',
+    check: (text: string) => {
+      const rules = identitiesIn(text)
+      if (rules === null) return 'Write TABLE:IDENTITY, with DEFAULT, FULL, NOTHING or INDEX and its name'
+      return problemOfPatterns(rules.map(({ pattern }) => pattern))
+    },
+  }),
+  'hstore.handling.mode': mode('hstore as a string with JSON, or as a map.', ['json', 'map']),
+  'interval.handling.mode': mode('Intervals in µs, with 30.4375 days in a month, or as strings.', [
+    'numeric',
+    'string',
+  ]),
+  'money.fraction.digits': int('The scale of the decimals for money.', { default: 2 }),
+  'include.unknown.datatypes': boolean('Whether columns of unknown types are sent as the bytes of their strings.', {
+    default: false,
+  }),
+  'message.prefix.include.list': patterns('prefixes of `pg_logical_emit_message` to read'),
+  'message.prefix.exclude.list': patterns('prefixes of `pg_logical_emit_message` to leave out'),
+  'schema.include.list': patterns('schemas to read'),
+  'schema.exclude.list': patterns('schemas to leave out'),
+  'unavailable.value.placeholder': string('Stands for a large value that has not changed and is not in the log.', {
+    default: '__debezium_unavailable_value',
+  }),
+  'status.update.interval.ms': int('How often the database hears how far the connector is.', { default: 10_000 }),
+}
+
+export interface IdentityRule {
+  readonly pattern: string
+  /** In lower case. */
+  readonly identity: string
+  readonly index: string | null
+}
+
+/** Reads `replica.identity.autoset.values`. null: the string has another form. */
+export function identitiesIn(text: string): readonly IdentityRule[] | null {
+  const parts = text.split(',').filter((part) => part.trim() !== '')
+  const found = parts.map((part) => /^([^\s:]+):(default|full|nothing|index (\w+))$/i.exec(part.trim()))
+  if (found.includes(null)) return null
+  return found.map((one) => ({ pattern: one![1]!, identity: one![2]!.toLowerCase(), index: one![3] ?? null }))
+}
+
+export function problemsOfPostgres(config: PostgresConfig, props: Props): Readonly<Record<string, string>> {
+  return problemsOfCapture(config, props, 'schema')
+}

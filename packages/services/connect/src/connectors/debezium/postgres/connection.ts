@@ -1,0 +1,119 @@
+import { createPrivateKey } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import pg from 'pg'
+import { ConfigError } from '../../../errors.ts'
+import { allowedPath } from '../../../worker/reach.ts'
+import { wrapped } from '../../jdbc/postgres-errors.ts'
+import type { PostgresConfig } from './config.ts'
+
+const CONNECT_LIMIT_MS = 10_000
+const TEXTS = { getTypeParser: () => (text: string) => text }
+/** Values in the log have the same form as those of queries. */
+const SETTINGS = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on`
+
+export interface TextResult {
+  readonly columns: readonly string[]
+  readonly rows: readonly (readonly (string | null)[])[]
+}
+
+export class PostgresConnection {
+  readonly client: pg.Client
+
+  private constructor(client: pg.Client) {
+    this.client = client
+  }
+
+  /** With `replication`, the connection also understands the commands of replication. */
+  static async open(config: PostgresConfig, replication: boolean = false): Promise<PostgresConnection> {
+    const [mode, tls] = [config['database.sslmode'], tlsOf(config)]
+    try {
+      return await PostgresConnection.#open(config, replication, tls)
+    } catch (error) {
+      if ((mode !== 'prefer' && mode !== 'allow') || !String(error).includes('does not support SSL'))
+        throw wrapped(error)
+    }
+    return await PostgresConnection.#open(config, replication, false).catch((error: unknown) => {
+      throw wrapped(error)
+    })
+  }
+
+  static async #open(
+    config: PostgresConfig,
+    replication: boolean,
+    ssl: pg.ClientConfig['ssl'],
+  ): Promise<PostgresConnection> {
+    const options = {
+      host: config['database.hostname'],
+      port: config['database.port'],
+      user: config['database.user'],
+      password: config['database.password'] ?? undefined,
+      database: config['database.dbname'],
+      connectionTimeoutMillis: CONNECT_LIMIT_MS,
+      keepAlive: true,
+      application_name: 'ottla connect',
+      ssl,
+      ...(replication ? { replication: 'database' } : {}),
+    }
+    const client = new pg.Client(options)
+    // Without a listener, a lost connection would end the worker. The next statement fails.
+    client.on('error', () => {})
+    await client.connect()
+    const initial = config['database.initial.statements'].match(/(?:[^;]|;;)+/g) ?? []
+    try {
+      for (const sql of [...initial, SETTINGS]) await client.query(sql.replaceAll(';;', ';'))
+    } catch (error) {
+      await client.end().catch(() => {})
+      throw error
+    }
+    return new PostgresConnection(client)
+  }
+
+  async query<T>(sql: string, values: readonly unknown[] = []): Promise<readonly T[]> {
+    try {
+      const { rows } = await this.client.query(sql, values.length === 0 ? undefined : [...values])
+      return rows as T[]
+    } catch (error) {
+      throw wrapped(error)
+    }
+  }
+
+  /** All values are strings. */
+  async texts(sql: string): Promise<TextResult> {
+    try {
+      const { fields, rows } = await this.client.query({ text: sql, rowMode: 'array', types: TEXTS })
+      return { columns: fields.map(({ name }) => name), rows: rows as unknown as (string | null)[][] }
+    } catch (error) {
+      throw wrapped(error)
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.client.end().catch(() => {})
+  }
+}
+
+function tlsOf(config: PostgresConfig): pg.ClientConfig['ssl'] {
+  const file = config['database.sslrootcert']
+  const files = { ...(file === '' ? {} : { ca: readFileSync(allowedPath(file), 'utf8') }), ...identityOf(config) }
+  switch (config['database.sslmode']) {
+    case 'disable':
+      return false
+    case 'verify-full':
+      return files
+    case 'verify-ca':
+      return { ...files, checkServerIdentity: () => undefined }
+    default:
+      return { ...files, rejectUnauthorized: false }
+  }
+}
+
+/** The JDBC driver takes keys in DER, so many users have such a file. */
+function identityOf(config: PostgresConfig): { readonly cert?: Buffer; readonly key?: string } {
+  const { 'database.sslcert': cert, 'database.sslkey': keyFile, 'database.sslpassword': passphrase } = config
+  if (cert === '' && keyFile === '') return {}
+  if (cert === '' || keyFile === '') throw new ConfigError('set both database.sslcert and database.sslkey')
+  const bytes = readFileSync(allowedPath(keyFile))
+  const format = bytes.includes('-----BEGIN') ? 'pem' : 'der'
+  const key = createPrivateKey({ key: bytes, format, type: 'pkcs8', ...(passphrase === null ? {} : { passphrase }) })
+  return { cert: readFileSync(allowedPath(cert)), key: String(key.export({ format: 'pem', type: 'pkcs8' })) }
+}

@@ -1,0 +1,146 @@
+/**
+ * Changes of PostgreSQL's tables. The settings, the records and the stored offsets are those of Debezium's connector.
+ */
+import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
+import type { Fields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import { failureOf } from '../../jdbc/postgres-errors.ts'
+import { reconnecting } from '../../reconnect.ts'
+import { ChangeStream, type Records } from '../change-stream.ts'
+import type { Logged } from '../envelope.ts'
+import { snapshotPlan } from '../snapshot/plan.ts'
+import { type PostgresConfig, postgresConfig, problemsOfPostgres } from './config.ts'
+import { PostgresConnection } from './connection.ts'
+import { PostgresLog } from './log.ts'
+import { otherPostgresSettings } from './other-settings.ts'
+import { offsetOf, type Position, positionOf } from './position.ts'
+import { preparePublication } from './publication.ts'
+import { Replication } from './replication.ts'
+import { createSlot, dropSlot, dropTemporarySlot, slotState, temporarySlot } from './slot.ts'
+import { readSnapshot, snapshotDatabase } from './snapshot.ts'
+import { VERSION } from './source-info.ts'
+import { PostgresTables } from './tables.ts'
+
+type Context = SourceContext<typeof postgresConfig>
+
+export const postgresChanges: Connector = sourceConnector({
+  class: 'io.debezium.connector.postgresql.PostgresConnector',
+  version: VERSION,
+  config: postgresConfig,
+  otherSettings: otherPostgresSettings,
+  validate: problemsOfPostgres,
+  read: (context) => {
+    const capture = new Capture(context)
+    return reconnecting(
+      context,
+      () => capture.read(),
+      (error) => failureOf(error) === 'passing',
+    )
+  },
+})
+
+class Capture {
+  readonly #context: Context
+  readonly #config: PostgresConfig
+  readonly #stream: ChangeStream
+  /** Where a new connection goes on. null: it begins with a snapshot. */
+  #position: Position | null
+  /** The last offset that the worker got, and the last one that it has stored. */
+  #sent: Fields | null = null
+  #stored: Fields | null = null
+  #replication: Replication | null = null
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#config = context.config
+    const stored = context.offsetOf({ server: context.config['topic.prefix'] })
+    this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(stored)
+    this.#stream = new ChangeStream(context, stored)
+    context.onStored((_source, offset) => {
+      this.#stored = offset
+      const position = positionOf(offset)
+      if (position !== null) this.#replication?.confirm(position.commit)
+    })
+  }
+
+  /** Reads until the worker stops, or the connection fails. */
+  async *read(): AsyncIterable<Records> {
+    const connection = await PostgresConnection.open(this.#config)
+    try {
+      const replication = await PostgresConnection.open(this.#config, true)
+      try {
+        for await (const records of this.#records(connection, replication)) {
+          if (records.length === 0) continue
+          this.#sent = records.at(-1)!.offset
+          yield records
+        }
+      } finally {
+        this.#replication = null
+        await replication.close()
+        if (this.#context.signal.aborted && this.#config['slot.drop.on.stop']) await dropSlot(connection, this.#config)
+      }
+    } finally {
+      await connection.close()
+    }
+  }
+
+  async *#records(connection: PostgresConnection, replication: PostgresConnection): AsyncIterable<Records> {
+    const config = this.#config
+    const tables = new PostgresTables(connection, this.#context)
+    const { readsRows, recovers, followsLog } = snapshotPlan(config)
+    if (!followsLog) {
+      if (this.#position === null && readsRows)
+        yield* readSnapshot(connection, config, tables, await temporarySlot(replication, config))
+      return
+    }
+    await preparePublication(connection, config, tables)
+    const state = await slotState(connection, config)
+    const isLost = this.#position !== null && state !== 'ready'
+    if (isLost) {
+      if (!recovers) throw new ConfigError(lostText(config['slot.name']))
+      this.#position = null
+    }
+    if (this.#position === null) {
+      if (state === 'lost') await dropSlot(connection, config)
+      const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
+      if (!readsRows && !isLost) this.#position = { commit: slot?.lsn ?? 0n, change: null }
+      else {
+        const start = slot ?? (await temporarySlot(replication, config))
+        yield* readSnapshot(connection, config, tables, start)
+        if (slot === null) await dropTemporarySlot(replication, config)
+        this.#position = { commit: start.lsn, change: null }
+      }
+    }
+    const changes = this.#changes(tables, replication, this.#position)
+    const start = offsetOf(this.#position, BigInt(Date.now()) * 1000n)
+    yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables))
+  }
+
+  async *#changes(
+    tables: PostgresTables,
+    connection: PostgresConnection,
+    start: Position,
+  ): AsyncIterable<readonly Logged[]> {
+    const { 'slot.name': slot, 'publication.name': publication, 'status.update.interval.ms': intervalMs } = this.#config
+    const log = new PostgresLog(this.#config, tables, start)
+    const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
+    const hasMessages = Number(server!.server_version_num) >= 140_000
+    this.#replication = new Replication(slot, publication, start.commit, hasMessages, () => this.#stored === this.#sent)
+    for await (const entries of this.#replication.entries(connection.client, intervalMs, this.#context.signal)) {
+      const records: Logged[] = []
+      try {
+        for (const entry of entries) records.push(...(await log.records(entry)))
+      } catch (error) {
+        // The changes before the one that cannot be read are still sent.
+        if (failureOf(error) !== 'passing') yield records
+        throw error
+      }
+      this.#position = log.position
+      yield records
+    }
+  }
+}
+
+function lostText(slot: string): string {
+  return `the database has no log any more for the slot ${slot}, so changes are missing. With snapshot.mode=when_needed, the connector reads the tables again`
+}

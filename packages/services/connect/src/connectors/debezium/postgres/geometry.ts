@@ -1,0 +1,80 @@
+/** The geometric types of PostgreSQL and PostGIS. Most of them become WKB (well-known binary). */
+import { optional, type Schema, struct } from '../../../data/schema.ts'
+import type { ColumnType } from '../types.ts'
+
+const DOUBLE: Schema = { type: 'double' }
+const BYTES: Schema = { type: 'bytes' }
+const TEXT: Schema = { type: 'string' }
+const SRID: Schema = { type: 'int32', optional: true }
+
+const shape = (name: string, doc: string, fields: Readonly<Record<string, Schema>>, version: number = 1): Schema =>
+  struct(fields, { name: `io.debezium.data.geometry.${name}`, version, doc })
+
+export const POINT: Schema = shape('Point', 'Geometry (POINT)', {
+  x: DOUBLE,
+  y: DOUBLE,
+  wkb: optional(BYTES),
+  srid: SRID,
+})
+const CIRCLE = optional(shape('Circle', 'Geometry (CIRCLE)', { center: POINT, radius: DOUBLE }))
+const LINE = optional(shape('Line', 'Geometry (LINE)', { a: DOUBLE, b: DOUBLE, c: DOUBLE }))
+const GEOGRAPHY = shape('Geography', 'Geography', { wkb: BYTES, srid: SRID })
+const EXTENSIONS: Schema = { type: 'map', keys: TEXT, values: TEXT, optional: true }
+export const GEOMETRY: Schema = optional(
+  shape('Geometry', 'Geometry', { wkb: BYTES, srid: SRID, extensions: EXTENSIONS }, 2),
+)
+
+/** `read` gets the numbers of a string such as `((1,2),(3,4))`. */
+function ofNumbers(schema: Schema, read: (numbers: number[], text: string) => unknown): ColumnType {
+  return { schema, read: (text) => read((text.match(/[^()[\]{}<>,]+/g) ?? []).map(Number), text) }
+}
+
+const geometry = (wkb: Buffer, extensions: object): unknown => ({ wkb, srid: null, extensions })
+
+export const GEOMETRIES: Readonly<Record<string, ColumnType>> = {
+  point: { ...ofNumbers(POINT, point), empty: point([0, 0]) },
+  circle: ofNumbers(CIRCLE, ([x, y, radius]) => ({ center: point([x!, y!]), radius })),
+  line: ofNumbers(LINE, ([a, b, c]) => ({ a, b, c })),
+  lseg: ofNumbers(GEOMETRY, (ends) => geometry(lineString(ends), { type: 'lseg' })),
+  path: ofNumbers(GEOMETRY, (points, text) =>
+    geometry(lineString(points), { type: 'path', closed: String(text.startsWith('(')) }),
+  ),
+  box: ofNumbers(GEOMETRY, ([x1, y1, x2, y2]) =>
+    geometry(polygon([x1!, y1!, x1!, y2!, x2!, y2!, x2!, y1!, x1!, y1!]), { type: 'box' }),
+  ),
+  polygon: ofNumbers(GEOMETRY, (ring) => {
+    const isClosed = ring[0] === ring.at(-2) && ring[1] === ring.at(-1)
+    return geometry(polygon(isClosed ? ring : [...ring, ring[0]!, ring[1]!]), { type: 'polygon' })
+  }),
+  geometry: { schema: GEOMETRY, read: (text) => ({ ...extended(text), extensions: null }) },
+  // An empty collection.
+  geography: { schema: GEOGRAPHY, read: extended, empty: extended('010700000000000000') },
+}
+
+function point([x, y]: number[]): unknown {
+  return { x, y, wkb: wkbOf([1], [x!, y!]), srid: null }
+}
+
+function lineString(coordinates: readonly number[]): Buffer {
+  return wkbOf([2, coordinates.length / 2], coordinates)
+}
+
+function polygon(ring: readonly number[]): Buffer {
+  return wkbOf([3, 1, ring.length / 2], ring)
+}
+
+/** The first byte says little-endian. `header` has the type and the counts. */
+function wkbOf(header: readonly number[], coordinates: readonly number[]): Buffer {
+  const wkb = Buffer.alloc(1 + header.length * 4 + coordinates.length * 8)
+  let at = wkb.writeUInt8(1)
+  for (const count of header) at = wkb.writeUInt32LE(count, at)
+  for (const coordinate of coordinates) at = wkb.writeDoubleLE(coordinate, at)
+  return wkb
+}
+
+/** PostGIS writes WKB in hex. A flag in the type says whether the SRID follows. */
+function extended(hex: string): object {
+  const wkb = Buffer.from(hex, 'hex')
+  const int = (at: number): number => (wkb[0] === 1 ? wkb.readInt32LE(at) : wkb.readInt32BE(at))
+  return { wkb, srid: (int(1) & 0x2000_0000) === 0 ? null : int(5) }
+}

@@ -1,0 +1,146 @@
+/** Turns the messages of the log into records. */
+import type { Fields } from '../../../data/values.ts'
+import type { Logged, Place } from '../envelope.ts'
+import type { PostgresConfig } from './config.ts'
+import { type MessageRecords, messageRecords } from './messages.ts'
+import type { EmittedMessage, Relation, RowChange } from './pgoutput.ts'
+import { isSent, offsetOf, type Position } from './position.ts'
+import type { LogEntry } from './replication.ts'
+import { type Origin, sourceOf } from './source-info.ts'
+import type { PostgresTable, PostgresTables, TableName } from './tables.ts'
+
+const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
+const NO_TABLE: TableName = { schema: '', table: '' }
+
+interface Known {
+  readonly relation: Relation
+  /** null: the connector does not read this table. */
+  readonly table: PostgresTable | null
+  /** Columns that are required today, but have NULL in the log. */
+  readonly nullable: readonly string[]
+}
+
+export class PostgresLog {
+  readonly #config: PostgresConfig
+  readonly #tables: PostgresTables
+  readonly #messageRecords: MessageRecords
+  readonly #known = new Map<number, Known>()
+  #transaction = 0
+  #commitUs = 0n
+  #origin: Origin['replicated'] = null
+  /** The end of the last transaction that this connection has read. */
+  #lastCommit: bigint | null = null
+  /** The number of the change among those with the same place in the log. */
+  #row = 0
+  #lsn = 0n
+  #position: Position
+
+  constructor(config: PostgresConfig, tables: PostgresTables, start: Position) {
+    this.#config = config
+    this.#tables = tables
+    this.#messageRecords = messageRecords(config)
+    this.#position = start
+    // After a snapshot, there is no earlier transaction.
+    if (start.change !== null) this.#lastCommit = start.commit
+  }
+
+  /** Where a new connection must go on. */
+  get position(): Position {
+    return this.#position
+  }
+
+  async records({ lsn, message }: LogEntry): Promise<readonly Logged[]> {
+    switch (message.kind) {
+      case 'begin':
+        this.#transaction = message.transaction
+        this.#commitUs = message.commitUs
+        this.#origin = null
+        return []
+      case 'origin':
+        this.#origin = message
+        return []
+      case 'commit':
+        this.#lastCommit = message.end
+        this.#position = { ...this.#position, commit: message.end }
+        return []
+      case 'relation':
+        await this.#describe(message, [])
+        return []
+      case 'message':
+        return this.#emitted(lsn, message)
+      case 'truncate':
+        return message.relations.flatMap((id) => this.#truncated(lsn, this.#knownAs(id).table))
+      case 'insert':
+      case 'update':
+      case 'delete':
+        return await this.#changed(lsn, message)
+    }
+  }
+
+  async #describe(relation: Relation, nullable: readonly string[]): Promise<void> {
+    const table = await this.#tables.logged(relation, this.#transaction, nullable)
+    this.#known.set(relation.id, { relation, table, nullable })
+  }
+
+  #knownAs(id: number): Known {
+    const known = this.#known.get(id)
+    if (known === undefined) throw new Error('the log has a change of an unknown table')
+    return known
+  }
+
+  async #changed(lsn: bigint, { kind, relation: id, before, after }: RowChange): Promise<readonly Logged[]> {
+    const { relation, table, nullable } = this.#knownAs(id)
+    const place = this.#next(lsn, kind)
+    if (table === null || place === null) return []
+    // A column may have become NOT NULL after this change. Its NULL must not turn into a zero.
+    const nulls = table.captured.layout.columns.flatMap((column, at) =>
+      column !== null && column.schema.optional !== true && after?.[at] === null ? column.name : [],
+    )
+    if (nulls.length > 0) await this.#describe(relation, [...nullable, ...nulls])
+    const change = { op: OPERATIONS[kind], before, after, source: this.#source(table, lsn) }
+    return this.#knownAs(id).table!.captured.logged(change, place)
+  }
+
+  #truncated(lsn: bigint, table: PostgresTable | null): readonly Logged[] {
+    const place = this.#next(lsn, 'truncate')
+    if (table === null || place === null) return []
+    return table.captured.logged({ op: 't', before: null, after: null, source: this.#source(table, lsn) }, place)
+  }
+
+  #emitted(lsn: bigint, message: EmittedMessage): readonly Logged[] {
+    if (message.isTransactional) {
+      const place = this.#next(lsn, 'message')
+      return place === null ? [] : this.#messageRecords(message, this.#source(NO_TABLE, lsn), place)
+    }
+    // It comes between transactions. One that was sent in part may still follow, so `change` stays.
+    this.#lastCommit = lsn
+    this.#commitUs = BigInt(Date.now()) * 1000n
+    this.#position = { ...this.#position, commit: lsn }
+    return this.#messageRecords(message, { ...this.#source(NO_TABLE, lsn), txId: null }, this.#place('message'))
+  }
+
+  /** Counts a change. null: it was sent before the connector started again. */
+  #next(lsn: bigint, kind: string): Place | null {
+    this.#row = lsn === this.#lsn ? this.#row + 1 : 0
+    this.#lsn = lsn
+    if (isSent(this.#position, this.#transaction, lsn, this.#row)) return null
+    this.#position = { commit: this.#position.commit, change: { transaction: this.#transaction, lsn, row: this.#row } }
+    return this.#place(kind)
+  }
+
+  #place(kind: string): Place {
+    const offset = { ...offsetOf(this.#position, this.#commitUs), messageType: kind.toUpperCase() }
+    return { source: { server: this.#config['topic.prefix'] }, offset }
+  }
+
+  #source(table: TableName, lsn: bigint): Fields {
+    return sourceOf(this.#config, table, {
+      snapshot: 'false',
+      lastCommit: this.#lastCommit,
+      lsn,
+      transaction: this.#transaction,
+      commitUs: this.#commitUs,
+      replicated: this.#origin,
+    })
+  }
+}

@@ -1,0 +1,54 @@
+/** The stored offsets of Debezium's connector: how far the log was read. */
+import { exactNumber } from '../../../converters/simple.ts'
+import type { Fields } from '../../../data/values.ts'
+
+export interface Position {
+  /** Transactions that ended before this place are done. */
+  readonly commit: bigint
+  /** The last change that was sent, in the next transaction. */
+  readonly change: {
+    readonly transaction: number
+    readonly lsn: bigint
+    /** Several rows may have the same place in the log. This is the number of the row there. */
+    readonly row: number
+  } | null
+}
+
+/** null: no snapshot was completed. */
+export function positionOf(offset: Fields | null): Position | null {
+  if (offset === null) return null
+  const {
+    snapshot,
+    snapshot_completed: isDone,
+    lsn,
+    lsn_commit: commit,
+    lsn_proc: processed,
+    txId,
+    lsn_row: row,
+  } = offset
+  const isInSnapshot = (snapshot ?? null) !== null
+  if (isInSnapshot && isDone !== true) return null
+  const end = BigInt((commit ?? lsn) as number | bigint)
+  if (isInSnapshot || (processed ?? null) === null || (txId ?? null) === null) return { commit: end, change: null }
+  return {
+    commit: end,
+    change: { transaction: Number(txId), lsn: BigInt(processed as number | bigint), row: Number(row ?? 0) },
+  }
+}
+
+export function offsetOf({ commit, change }: Position, commitUs: bigint): Fields {
+  const common = {
+    lsn_commit: exactNumber(commit),
+    lsn: exactNumber(change?.lsn ?? commit),
+    ts_usec: exactNumber(commitUs),
+  }
+  if (change === null) return common
+  const { transaction, lsn, row } = change
+  return { ...common, lsn_proc: exactNumber(lsn), txId: transaction, ...(row === 0 ? {} : { lsn_row: row }) }
+}
+
+/** True if a change was sent before the connector started again. */
+export function isSent({ change }: Position, transaction: number, lsn: bigint, row: number): boolean {
+  if (change === null || change.transaction !== transaction) return false
+  return lsn < change.lsn || (lsn === change.lsn && row <= change.row)
+}

@@ -1,0 +1,94 @@
+/** The publication of a connector, and the replica identities of its tables. They decide what is in the log. */
+import { ConfigError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import { anyOf } from '../patterns.ts'
+import { identitiesIn, type PostgresConfig } from './config.ts'
+import type { PostgresConnection } from './connection.ts'
+import { type ListedTable, type PostgresTables, sqlName } from './tables.ts'
+
+export async function preparePublication(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  tables: PostgresTables,
+): Promise<void> {
+  const chosen = await tables.list()
+  await setIdentities(connection, config, chosen)
+  await publish(connection, config, chosen)
+  const listed = await tables.list()
+  const published = listed.filter(({ isPublished }) => isPublished)
+  const isCovered = ({ id, ancestors, isPublished }: ListedTable): boolean =>
+    isPublished || published.some((other) => other.ancestors.includes(id) || ancestors.includes(other.id))
+  for (const { schema, table, isPartitioned } of listed.filter((one) => !isCovered(one))) {
+    const advice = isPartitioned ? '. Set publish.via.partition.root=true, or choose its partitions' : ''
+    tables.chosen.warnOnce(`a chosen table is not read, because the publication does not have it${advice}`, {
+      table: `${schema}.${table}`,
+    })
+  }
+}
+
+/** The tables that hold each chosen row once: either partitioned tables or their partitions. */
+export function distinctTables(chosen: readonly ListedTable[], viaRoot: boolean): readonly ListedTable[] {
+  if (viaRoot) return chosen.filter(({ ancestors }) => !chosen.some(({ id }) => ancestors.includes(id)))
+  return chosen.filter(({ id }) => !chosen.some(({ ancestors }) => ancestors.includes(id)))
+}
+
+async function publish(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  chosen: readonly ListedTable[],
+): Promise<void> {
+  const { 'publication.autocreate.mode': mode, 'publish.via.partition.root': viaRoot } = config
+  const name = quoted(config['publication.name'])
+  const [found] = await connection.query<{ pubviaroot?: boolean }>('SELECT * FROM pg_publication WHERE pubname = $1', [
+    config['publication.name'],
+  ])
+  const distinct = distinctTables(chosen, viaRoot)
+  if (!viaRoot && found?.pubviaroot !== true) await checkPartitions(connection, distinct)
+  const tables = `TABLE ${distinct.map(sqlName).join(', ')}`
+  if (mode === 'filtered' && distinct.length === 0)
+    throw new ConfigError('no table of the database fits table.include.list')
+  const option = '(publish_via_partition_root = true)'
+  if (found === undefined) {
+    if (mode === 'disabled') {
+      throw new ConfigError(`there is no publication ${name}. Create it, or set publication.autocreate.mode=all_tables`)
+    }
+    const members = { all_tables: 'FOR ALL TABLES', filtered: `FOR ${tables}` }[mode] ?? ''
+    await connection.query(`CREATE PUBLICATION ${name} ${members} ${viaRoot ? `WITH ${option}` : ''}`)
+    return
+  }
+  if (mode === 'filtered') await connection.query(`ALTER PUBLICATION ${name} SET ${tables}`)
+  if (!viaRoot || found.pubviaroot === true) return
+  // Others may read a publication that the connector does not manage.
+  const change = `ALTER PUBLICATION ${name} SET ${option}`
+  if (mode !== 'filtered')
+    throw new ConfigError(`publish.via.partition.root needs a change of the publication: ${change}`)
+  await connection.query(change)
+}
+
+/** The log names the partition of a row. If only its table is chosen, no row would ever arrive. */
+async function checkPartitions(connection: PostgresConnection, tables: readonly ListedTable[]): Promise<void> {
+  for (const { id, schema, table } of tables.filter(({ isPartitioned }) => isPartitioned)) {
+    if ((await connection.query('SELECT 1 FROM pg_inherits WHERE inhparent = $1', [id])).length === 0) continue
+    throw new ConfigError(
+      `${schema}.${table} is partitioned, and none of its partitions is chosen. Set publish.via.partition.root=true, choose its partitions too, or leave the table out`,
+    )
+  }
+}
+
+async function setIdentities(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  tables: readonly ListedTable[],
+): Promise<void> {
+  const rules = identitiesIn(config['replica.identity.autoset.values'])!
+  const matchers = rules.map(({ pattern }) => anyOf([pattern]))
+  for (const table of tables) {
+    const name = `${table.schema}.${table.table}`
+    const [rule, other] = rules.filter((_rule, at) => matchers[at]!(name))
+    if (other !== undefined) throw new ConfigError(`two patterns of replica.identity.autoset.values match ${name}`)
+    // The statement waits for all other users of the table, so it runs only if it changes something.
+    if (rule === undefined || (rule.index === null && rule.identity.startsWith(table.identity))) continue
+    const identity = rule.index === null ? rule.identity : `USING INDEX ${rule.index}`
+    await connection.query(`ALTER TABLE ${sqlName(table)} REPLICA IDENTITY ${identity}`)
+  }
+}

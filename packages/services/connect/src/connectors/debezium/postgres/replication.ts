@@ -1,0 +1,119 @@
+/** Follows the log of PostgreSQL through a replication slot. */
+import type pg from 'pg'
+import { RetriableError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import { wrapped } from '../../jdbc/postgres-errors.ts'
+import { EventQueue, type FlowControl } from '../event-queue.ts'
+import { type LogMessage, readMessage } from './pgoutput.ts'
+
+/** 2000-01-01 in ms since 1970. */
+const EPOCH_MS = 946_684_800_000
+/** The first letters of the two kinds of messages. */
+const DATA = 0x77
+
+export interface LogEntry {
+  /** The position of the message in the log. */
+  readonly lsn: bigint
+  readonly message: LogMessage
+}
+
+/** What `pg` gives to a query that reads the messages of the server itself. */
+interface Wire {
+  query(text: string): void
+  sendCopyFromChunk(chunk: Buffer): void
+  readonly stream: FlowControl
+}
+
+export class Replication {
+  readonly #inbox = new EventQueue<LogEntry>()
+  #wire: Wire | null = null
+  /** The server has sent everything before this position. */
+  #received = 0n
+  /** The database may forget its log up to here. */
+  #confirmed: bigint
+  readonly #command: string
+  readonly #isStored: () => boolean
+
+  /**
+   * `hasMessages` asks for those of `pg_logical_emit_message`.
+   * `isStored` tells whether all records of the processed messages are stored.
+   */
+  constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
+    this.#confirmed = start
+    this.#isStored = isStored
+    const names = `proto_version '1', publication_names '${quoted(publication).replaceAll("'", "''")}'`
+    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${lsnText(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
+  }
+
+  /** Sends how far this program is every `intervalMs`. The server closes a connection that says nothing. */
+  async *entries(client: pg.Client, intervalMs: number, signal: AbortSignal): AsyncIterable<readonly LogEntry[]> {
+    client.query(this as unknown as pg.Submittable)
+    client.on('end', () => this.#inbox.fail(new RetriableError('the database has closed the connection')))
+    const timer = setInterval(() => this.#report(), intervalMs)
+    const flow: FlowControl = { pause: () => this.#wire?.stream.pause(), resume: () => this.#wire?.stream.resume() }
+    try {
+      yield* this.#inbox.batches(flow, signal)
+    } finally {
+      clearInterval(timer)
+      this.#report()
+    }
+  }
+
+  /** The next report tells the database that it may forget its log up to here. */
+  confirm(lsn: bigint): void {
+    if (lsn > this.#confirmed) this.#confirmed = lsn
+  }
+
+  #report(): void {
+    // The log also has changes of other tables. Without this, it would grow while the tables of this connector do not
+    // change.
+    if (this.#inbox.isIdle && this.#isStored()) this.confirm(this.#received)
+    const status = Buffer.alloc(34)
+    status.write('r')
+    status.writeBigInt64BE(this.#confirmed, 1)
+    status.writeBigInt64BE(this.#confirmed, 9)
+    status.writeBigInt64BE(this.#confirmed, 17)
+    status.writeBigInt64BE(BigInt(Date.now() - EPOCH_MS) * 1000n, 25)
+    this.#wire?.sendCopyFromChunk(status)
+  }
+
+  // `pg` calls the following methods.
+
+  submit(wire: Wire): void {
+    this.#wire = wire
+    wire.query(this.#command)
+  }
+
+  handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
+    const lsn = chunk.readBigInt64BE(1)
+    if (chunk[0] === DATA) {
+      // `pg` uses the buffer again after this call.
+      const message = readMessage(chunk.subarray(25))
+      if (message !== null) this.#inbox.push({ lsn, message }, this.#wire!.stream)
+      return
+    }
+    // A sign of life. The last byte asks for a response.
+    this.#received = lsn
+    if (chunk[17] === 1) this.#report()
+  }
+
+  handleError(error: Error): void {
+    this.#inbox.fail(wrapped(error) as Error)
+  }
+
+  handleReadyForQuery(): void {
+    this.#inbox.fail(new RetriableError('the database has ended the replication'))
+  }
+
+  handleCommandComplete(): void {}
+}
+
+/** `0/16B3748` */
+export function lsnText(lsn: bigint): string {
+  return `${(lsn >> 32n).toString(16)}/${(lsn & 0xffff_ffffn).toString(16)}`.toUpperCase()
+}
+
+export function lsnOf(text: string): bigint {
+  const [high, low] = text.split('/').map((part) => BigInt(`0x${part}`)) as [bigint, bigint]
+  return (high << 32n) | low
+}

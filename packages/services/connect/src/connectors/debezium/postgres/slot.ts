@@ -1,0 +1,61 @@
+/** The replication slot of a connector. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { PostgresConfig } from './config.ts'
+import type { PostgresConnection } from './connection.ts'
+import { lsnOf } from './replication.ts'
+
+/** The place in the log that belongs to a snapshot. Later changes are in the log, and earlier ones in the tables. */
+export interface SlotSnapshot {
+  readonly lsn: bigint
+  /** Another connection can import it until this one runs its next command. */
+  readonly snapshot: string
+}
+
+/** `lost`: the database has removed the log that the slot needs. */
+export async function slotState(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+): Promise<'ready' | 'missing' | 'lost'> {
+  const rows = await connection.query<{ lost: boolean }>(
+    `SELECT restart_lsn IS NULL AS lost FROM pg_replication_slots WHERE slot_name = $1`,
+    [config['slot.name']],
+  )
+  if (rows.length === 0) return 'missing'
+  return rows[0]!.lost ? 'lost' : 'ready'
+}
+
+/** The slot stays when the connection ends. From then on, the database keeps its log. */
+export async function createSlot(replication: PostgresConnection, name: string): Promise<SlotSnapshot> {
+  return await create(replication, `"${name}"`)
+}
+
+const DROP = 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT active'
+
+/** The server needs a moment to release the slot of a closed connection. */
+export async function dropSlot(connection: PostgresConnection, config: PostgresConfig): Promise<void> {
+  for (let tries = 0; (await slotState(connection, config)) !== 'missing'; tries++) {
+    if (tries === 100) throw new Error(`the slot ${config['slot.name']} is in use, and cannot be dropped`)
+    if ((await connection.query(DROP, [config['slot.name']])).length === 0) await sleep(50)
+  }
+}
+
+/** Only gives a snapshot for a slot that is there already. */
+export async function temporarySlot(replication: PostgresConnection, config: PostgresConfig): Promise<SlotSnapshot> {
+  return await create(replication, `"${temporaryName(config)}" TEMPORARY`)
+}
+
+/** The database would keep its log for this slot too. */
+export async function dropTemporarySlot(replication: PostgresConnection, config: PostgresConfig): Promise<void> {
+  await replication.query(`DROP_REPLICATION_SLOT "${temporaryName(config)}"`)
+}
+
+function temporaryName(config: PostgresConfig): string {
+  return `${config['slot.name'].slice(0, 50)}_snapshot`
+}
+
+async function create(replication: PostgresConnection, slot: string): Promise<SlotSnapshot> {
+  const [made] = await replication.query<{ consistent_point: string; snapshot_name: string }>(
+    `CREATE_REPLICATION_SLOT ${slot} LOGICAL pgoutput EXPORT_SNAPSHOT`,
+  )
+  return { lsn: lsnOf(made!.consistent_point), snapshot: made!.snapshot_name }
+}

@@ -1,0 +1,121 @@
+/** Reads whole tables, as they were at one moment. */
+import type { SourceRecord } from '../../../connector.ts'
+import { exactNumber } from '../../../converters/simple.ts'
+import { quoted } from '../../jdbc/database.ts'
+import { failureOf } from '../../jdbc/postgres-errors.ts'
+import type { TextRow } from '../envelope.ts'
+import type { SnapshotDatabase } from '../snapshot/chunks.ts'
+import { arranging, marked, snapshotPlan } from '../snapshot/plan.ts'
+import type { PostgresConfig } from './config.ts'
+import type { PostgresConnection } from './connection.ts'
+import { distinctTables } from './publication.ts'
+import type { SlotSnapshot } from './slot.ts'
+import { sourceOf } from './source-info.ts'
+import { type ListedTable, type PostgresTable, type PostgresTables, sqlName } from './tables.ts'
+
+interface Row {
+  readonly table: PostgresTable
+  readonly values: TextRow
+}
+
+/**
+ * The offset of the last record says that the snapshot is complete. Without it, the next start reads everything again.
+ */
+export async function* readSnapshot(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  tables: PostgresTables,
+  { lsn, snapshot }: SlotSnapshot,
+): AsyncIterable<readonly SourceRecord[]> {
+  await connection.query('BEGIN ISOLATION LEVEL REPEATABLE READ')
+  await connection.query(`SET TRANSACTION SNAPSHOT '${snapshot}'`)
+  const [now] = await connection.query<{ id: string; us: string }>(
+    'SELECT txid_current() AS id, (extract(epoch FROM now()) * 1000000)::bigint AS us',
+  )
+  const commitUs = BigInt(now!.us)
+  const transaction = Number(BigInt(now!.id) & 0xffff_ffffn)
+  const recordsOf = ({ table, values }: Row, mark: string): SourceRecord[] => {
+    const source = sourceOf(config, table, {
+      snapshot: mark,
+      lastCommit: null,
+      lsn,
+      transaction,
+      commitUs,
+      replicated: null,
+    })
+    const isLast = mark === 'last'
+    const offset = {
+      snapshot: 'INITIAL',
+      snapshot_completed: isLast,
+      last_snapshot_record: isLast,
+      lsn: exactNumber(lsn),
+      txId: transaction,
+      ts_usec: exactNumber(commitUs),
+    }
+    const place = { source: { server: config['topic.prefix'] }, offset }
+    return table.captured.records({ op: 'r', before: null, after: values, source }, place)
+  }
+  for await (const rows of marked(readRows(connection, config, tables))) {
+    yield rows.flatMap(({ row, mark }) => recordsOf(row, mark))
+  }
+  await connection.query('COMMIT')
+}
+
+async function* readRows(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  tables: PostgresTables,
+): AsyncIterable<readonly Row[]> {
+  const size = config['snapshot.fetch.size']
+  const chosen = await tables.list()
+  const read = snapshotPlan(config).followsLog
+    ? chosen.filter(({ isPublished }) => isPublished)
+    : distinctTables(chosen, config['publish.via.partition.root'])
+  for (const listed of read.filter(({ schema, table }) => tables.chosen.isInSnapshot([schema, table]))) {
+    const table = await tables.current(listed)
+    const { columns } = table.captured.layout
+    // The user may have no right to read a column that is left out.
+    const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoted(name)))
+    const own = tables.chosen.snapshotQuery([table.schema, table.table])
+    await connection.query(
+      `DECLARE page NO SCROLL CURSOR FOR ${own ?? `SELECT ${selected.join(', ')} FROM ${rowsOf(listed)}`}`,
+    )
+    for (let count = size; count === size; ) {
+      const page = await connection.texts(`FETCH ${size} FROM page`)
+      const arranged = own === null ? (row: TextRow): TextRow => row : arranging(table.captured, page.columns)
+      count = page.rows.length
+      if (count > 0) yield page.rows.map((row) => ({ table, values: arranged(row) }))
+    }
+    await connection.query('CLOSE page')
+  }
+}
+
+/** The log has the rows of a child table under its own name. A partitioned table has no rows of its own. */
+function rowsOf(table: ListedTable): string {
+  return `${table.isPartitioned ? '' : 'ONLY '}${sqlName(table)}`
+}
+
+export function snapshotDatabase(connection: PostgresConnection, tables: PostgresTables): SnapshotDatabase {
+  const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
+  let listed: readonly ListedTable[] = []
+  return {
+    names: async () => {
+      listed = (await tables.list()).filter(({ isPublished }) => isPublished)
+      return listed.map(({ schema, table }) => [schema, table])
+    },
+    table: async ([schema, table]) => {
+      const { captured, columns } = await tables.current({ schema, table })
+      const from = rowsOf(listed.find((one) => one.schema === schema && one.table === table)!)
+      return {
+        captured,
+        from,
+        source: { schema, table },
+        columns: columns.map((name) => ({ name, selected: quoted(name), literal })),
+      }
+    },
+    rows: async (sql) => (await connection.texts(sql)).rows,
+    execute: async (sql) => void (await connection.query(sql)),
+    isRetriable: (error) => failureOf(error) === 'passing',
+    comparesRows: true,
+  }
+}

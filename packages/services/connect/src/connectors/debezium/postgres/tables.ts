@@ -1,0 +1,208 @@
+/** Asks PostgreSQL for its tables. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ConfigError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import type { CaptureContext } from '../config.ts'
+import type { CapturedColumn, CapturedTable } from '../envelope.ts'
+import { TableFilter } from '../table-filter.ts'
+import { capturedColumn, type PostgresColumn } from './columns.ts'
+import type { PostgresConfig } from './config.ts'
+import type { PostgresConnection } from './connection.ts'
+import type { Relation, RelationColumn } from './pgoutput.ts'
+import { SOURCE_SCHEMA } from './source-info.ts'
+import { type TypeName, typeOf } from './types.ts'
+
+interface ColumnRow {
+  readonly name: string
+  readonly type: number
+  readonly modifier: number
+  readonly isRequired: boolean
+  readonly default: string | null
+  /** The place in the key, from 0 on. */
+  readonly key: number | null
+}
+
+/** Without a primary key, a unique index takes its place. */
+const COLUMNS = `
+SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired",
+  pg_get_expr(d.adbin, d.adrelid) AS default, array_position(k.columns, a.attnum) AS key
+FROM pg_attribute a
+LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum AND a.attgenerated = ''
+LEFT JOIN LATERAL (
+  SELECT (indkey::int2[])[0:indnkeyatts - 1] AS columns FROM pg_index JOIN pg_class i ON i.oid = indexrelid
+  WHERE indrelid = a.attrelid AND indisunique AND indpred IS NULL AND indexprs IS NULL
+  ORDER BY indisprimary DESC, indisreplident DESC, relname LIMIT 1
+) k ON true
+WHERE attrelid = coalesce($2::oid, to_regclass($1)) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
+
+interface TypeRow {
+  readonly id: number
+  readonly name: string
+  /** False for types of users, which may have the name of a known one. */
+  readonly isBase: boolean
+  /** For a domain: the type behind it, and its modifier. 0: no domain. */
+  readonly base: number
+  readonly modifier: number
+  /** 0: no array. */
+  readonly element: number
+  readonly labels: string[] | null
+  readonly moneyScale: number
+}
+
+/** Also the types behind domains and in arrays. */
+const TYPES = `
+WITH RECURSIVE used (id) AS (
+  SELECT unnest($1::oid[]) UNION SELECT unnest(ARRAY[typbasetype, typelem]) FROM used JOIN pg_type ON oid = id
+)
+SELECT id, typname AS name, typtype = 'b' OR typnamespace = 'pg_catalog'::regnamespace AS "isBase", typbasetype AS base,
+  typtypmod AS modifier, CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END AS element,
+  (SELECT array_agg(enumlabel::text ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = id) AS labels,
+  scale(0::money::numeric) AS "moneyScale"
+FROM used JOIN pg_type ON oid = id`
+
+const TABLES = `
+SELECT nspname AS schema, relname AS table, relkind = 'p' AS "isPartitioned", relreplident AS identity,
+  (nspname, relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1) AS "isPublished",
+  ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid) WHERE relid <> c.oid) AS ancestors, c.oid AS id
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`
+
+/** A transaction holds this lock until other connections see its changes. */
+const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
+const LOOK_MS = 20
+/** With synchronous replication, the transaction may wait for this connector. So the connector gives up. */
+const MAX_LOOKS = 250
+
+export interface TableName {
+  readonly schema: string
+  readonly table: string
+}
+
+export interface ListedTable extends TableName {
+  readonly id: number
+  readonly isPartitioned: boolean
+  /** The tables of which this one is a partition. */
+  readonly ancestors: readonly number[]
+  /** Whether the connector's publication sends changes under this name. */
+  readonly isPublished: boolean
+  /** The first letter of its replica identity. */
+  readonly identity: string
+}
+
+export interface PostgresTable extends TableName {
+  readonly captured: CapturedTable
+  /** The names of all values of a row. */
+  readonly columns: readonly string[]
+}
+
+export class PostgresTables {
+  readonly chosen: TableFilter
+  readonly #connection: PostgresConnection
+  readonly #config: PostgresConfig
+
+  constructor(connection: PostgresConnection, context: CaptureContext<PostgresConfig>) {
+    const { config } = context
+    this.#connection = connection
+    this.#config = config
+    this.chosen = new TableFilter(context, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
+  }
+
+  /** The chosen tables, in the order of `table.include.list`. */
+  async list(): Promise<readonly ListedTable[]> {
+    const all = await this.#connection.query<ListedTable>(TABLES, [this.#config['publication.name']])
+    return this.chosen.among(all, ({ schema, table }) => [schema, table])
+  }
+
+  /** A chosen table as it is now. */
+  async current(name: TableName): Promise<PostgresTable> {
+    const columns = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
+    return await this.#described(name, columns, keyOf(columns))
+  }
+
+  /**
+   * A table as the log describes it in `transaction`. null: the connector does not read it. The log does not say which
+   * columns were required at that time. Those in `nullable` were not.
+   */
+  async logged(relation: Relation, transaction: number, nullable: readonly string[]): Promise<PostgresTable | null> {
+    if (!this.chosen.has([relation.schema, relation.table])) return null
+    await this.#untilVisible(transaction)
+    const now = await this.#connection.query<ColumnRow>(COLUMNS, [null, relation.id])
+    const columns = relation.columns.map((column) => {
+      const found = now.find(({ name }) => name === column.name)
+      const isRequired = found?.isRequired ?? (column.isIdentity && relation.identity !== 'f')
+      return {
+        ...column,
+        isRequired: isRequired && !nullable.includes(column.name),
+        default: found?.type === column.type ? found.default : null,
+        lacksOldValue: !column.isIdentity,
+      }
+    })
+    return await this.#described(relation, columns, loggedKey(relation, keyOf(now)))
+  }
+
+  async #described(
+    { schema, table }: TableName,
+    columns: readonly (Omit<ColumnRow, 'key'> & { readonly lacksOldValue?: boolean })[],
+    key: readonly string[],
+  ): Promise<PostgresTable> {
+    const rows = await this.#connection.query<TypeRow>(TYPES, [columns.map(({ type }) => type)])
+    const types = new Map(rows.map((row) => [row.id, row]))
+    const captured = this.chosen.capture([schema, table], columns, key, (column, isKey) => {
+      const typeName = types.get(column.type)?.name ?? 'dropped'
+      const whole = { lacksOldValue: false, ...column, typeName, type: resolved(types, column.type, column.modifier) }
+      return this.#captured(`${schema}.${table}.${column.name}`, whole, isKey, rows[0]?.moneyScale ?? 2)
+    })
+    return { schema, table, captured, columns: columns.map(({ name }) => name) }
+  }
+
+  #captured(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
+    const config = this.#config
+    const type = typeOf(column.type, { ...config, moneyScale })
+    if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
+    const advice = 'With include.unknown.datatypes=true, the connector sends the bytes of its string'
+    if (isKey) throw new ConfigError(`the key column ${name} has the unknown type ${column.typeName}. ${advice}`)
+    this.chosen.warnOnce(`a column of an unknown type is left out. ${advice}`, { column: name, type: column.typeName })
+    return null
+  }
+
+  /**
+   * The log has a transaction a moment before queries see it. Until then, they would miss its new tables, keys and
+   * defaults.
+   */
+  async #untilVisible(transaction: number): Promise<void> {
+    for (let looks = 0; looks < MAX_LOOKS; looks++) {
+      if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
+      await sleep(LOOK_MS)
+    }
+  }
+}
+
+function keyOf(columns: readonly ColumnRow[]): string[] {
+  const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
+  return keys.map(({ name }) => name)
+}
+
+/**
+ * `now` is the key that the table has today. With the default replica identity, the log marks the primary key of its
+ * own time. So a row keeps its key if the table was changed or dropped since.
+ */
+function loggedKey({ columns, identity }: Relation, now: readonly string[]): readonly string[] {
+  const names = (some: readonly RelationColumn[]): string[] => some.map(({ name }) => name)
+  const marked = identity === 'f' ? [] : names(columns.filter(({ isIdentity }) => isIdentity))
+  const isUsable = now.length > 0 && now.every((key) => names(columns).includes(key))
+  const isSame = marked.length === now.length && now.every((key) => marked.includes(key))
+  return isUsable && (isSame || identity !== 'd' || marked.length === 0) ? now : marked
+}
+
+function resolved(types: ReadonlyMap<number, TypeRow>, id: number, modifier: number): TypeName {
+  const row = types.get(id)
+  // The type was dropped after the change, as when an enum is replaced. Only the string in the log is left of it.
+  if (row === undefined) return { name: 'text', modifier, labels: null, element: null }
+  if (row.base !== 0) return resolved(types, row.base, modifier === -1 ? row.modifier : modifier)
+  const element = row.element === 0 ? null : resolved(types, row.element, modifier)
+  return { name: row.isBase ? row.name : null, modifier, labels: row.labels, element }
+}
+
+export function sqlName({ schema, table }: TableName): string {
+  return `${quoted(schema)}.${quoted(table)}`
+}

@@ -1,0 +1,252 @@
+/** The types of PostgreSQL, with the schemas and values that Debezium gives them. */
+import { exactNumber } from '../../../converters/simple.ts'
+import { decimalToBytes, decimalToText } from '../../../data/decimal.ts'
+import { decimalSchema, optional, type Schema, struct } from '../../../data/schema.ts'
+import { DataError } from '../../../errors.ts'
+import { DAY_US, dayOf, durationUs, isoDuration, isoTime, isoTimestamp, microsOf, timeUs } from '../times.ts'
+import { binaryType, type ColumnType, integerOf, NotFiniteError, type TypeModes, temporalType } from '../types.ts'
+import { GEOMETRIES } from './geometry.ts'
+
+/** A type without its domains. */
+export interface TypeName {
+  /** The name in `pg_type`, such as `int4`. null: a type that a user has defined. */
+  readonly name: string | null
+  /** Such as the length of a varchar. -1: none. */
+  readonly modifier: number
+  /** The values of an enum. */
+  readonly labels: readonly string[] | null
+  /** The type of the elements of an array. */
+  readonly element: TypeName | null
+}
+
+export interface PostgresModes extends TypeModes {
+  readonly 'hstore.handling.mode': string
+  readonly 'interval.handling.mode': string
+  readonly 'money.fraction.digits': number
+  readonly 'include.unknown.datatypes': boolean
+  /** The digits after the point that the server's locale gives to `money`. */
+  readonly moneyScale: number
+}
+
+const STRING: ColumnType = { schema: { type: 'string' }, read: (text) => text }
+const number = (type: 'int16' | 'int32' | 'float' | 'double'): ColumnType => ({ schema: { type }, read: Number })
+const named = (schema: Schema, name: string): Schema => ({ ...schema, name: `io.debezium.${name}`, version: 1 })
+const text = (name: string, read = (value: string): unknown => value, empty: string = ''): ColumnType => ({
+  schema: named({ type: 'string' }, name),
+  read,
+  empty,
+})
+const LONG: ColumnType = { schema: { type: 'int64' }, read: (value) => exactNumber(BigInt(value)) }
+/** `[1,2.5]` of the extension pgvector. */
+const vector = (type: 'float' | 'double', name: string): ColumnType => ({
+  schema: named({ type: 'array', items: { type } }, name),
+  read: (value) => value.slice(1, -1).split(',').map(Number),
+})
+
+const STRINGS = `text varchar bpchar char name citext isbn inet cidr macaddr macaddr8
+  int4range int8range numrange tsrange tstzrange daterange`.split(/\s+/)
+
+const TYPES: ReadonlyMap<string, ColumnType> = new Map(
+  Object.entries({
+    ...Object.fromEntries(STRINGS.map((name) => [name, STRING])),
+    ...GEOMETRIES,
+    bool: { schema: { type: 'boolean' }, read: (value) => value === 't' },
+    int2: number('int16'),
+    int4: number('int32'),
+    int8: LONG,
+    oid: LONG,
+    float4: number('float'),
+    float8: number('double'),
+    uuid: text('data.Uuid'),
+    json: text('data.Json'),
+    jsonb: text('data.Json'),
+    xml: text('data.Xml'),
+    ltree: text('data.Ltree'),
+    tsvector: text('data.Tsvector'),
+    timetz: text('time.ZonedTime', isoTime, '00:00:00Z'),
+    vector: vector('double', 'data.DoubleVector'),
+    halfvec: vector('float', 'data.FloatVector'),
+  } satisfies Record<string, ColumnType>),
+)
+
+/** null: the connector does not know this type, and leaves it out. */
+export function typeOf(type: TypeName, modes: PostgresModes): ColumnType | null {
+  const { element } = type
+  if (element !== null) return arrayOf(typeOf(element, modes), element.name === 'box' ? ';' : ',')
+  const unknown = modes['include.unknown.datatypes'] ? binaryType((value) => Buffer.from(value), modes) : null
+  return knownType(type, modes) ?? unknown
+}
+
+function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): ColumnType | null {
+  if (labels !== null) {
+    return { ...STRING, schema: { ...text('data.Enum').schema, parameters: { allowed: labels.join(',') } } }
+  }
+  const digits = modifier < 0 ? 6 : modifier
+  switch (name) {
+    case null:
+      return null
+    case 'numeric':
+      return numeric(modifier, modes['decimal.handling.mode'])
+    case 'money':
+      return money(modes)
+    case 'date':
+      return temporalType(name, 0, modes['time.precision.mode'], (value) => dayOf(value) * DAY_US)
+    case 'time':
+      return temporalType(name, digits, modes['time.precision.mode'], timeUs)
+    case 'timestamp':
+      return timestamp(digits, modes['time.precision.mode'])
+    case 'timestamptz':
+      return text('time.ZonedTimestamp', (value) => isoTimestamp(value, digits), '1970-01-01T00:00:00Z')
+    case 'interval':
+      return interval(modes['interval.handling.mode'])
+    case 'bit':
+    case 'varbit':
+      return bits(modifier)
+    case 'bytea':
+      return binaryType((value) => Buffer.from(value.slice(2), 'hex'), modes)
+    case 'hstore':
+      return hstore(modes['hstore.handling.mode'])
+    default:
+      return TYPES.get(name) ?? null
+  }
+}
+
+/** The scale has 11 bits and a sign. null: the column takes any number. */
+export function digitsOfNumeric(modifier: number): { precision: number; scale: number } | null {
+  return modifier < 4 ? null : { precision: (modifier - 4) >> 16, scale: ((modifier - 4) << 21) >> 21 }
+}
+
+const NOT_FINITE: ReadonlyMap<string, string> = new Map([
+  ['NaN', 'NAN'],
+  ['Infinity', 'POSITIVE_INFINITY'],
+  ['-Infinity', 'NEGATIVE_INFINITY'],
+])
+
+function finite(value: string): string {
+  if (NOT_FINITE.has(value)) throw new NotFiniteError(`${value} needs decimal.handling.mode=string or double`)
+  return value
+}
+
+const VARIABLE_DECIMAL: ColumnType = {
+  schema: struct(
+    { scale: { type: 'int32' }, value: { type: 'bytes' } },
+    { name: 'io.debezium.data.VariableScaleDecimal', version: 1, doc: 'Variable scaled decimal' },
+  ),
+  read: (value) => {
+    const [whole, fraction = ''] = finite(value).split('.')
+    let scale = fraction.length
+    while (fraction[scale - 1] === '0') scale--
+    return { scale, value: decimalToBytes(whole! + fraction.slice(0, scale), 0) }
+  },
+  empty: { scale: 0, value: Buffer.alloc(1) },
+}
+
+function numeric(modifier: number, mode: string): ColumnType {
+  const digits = digitsOfNumeric(modifier)
+  const empty = decimalToText(Buffer.alloc(1), digits?.scale ?? 0)
+  if (mode === 'string') return { ...STRING, read: (value) => NOT_FINITE.get(value) ?? value, empty }
+  if (mode === 'double') return number('double')
+  if (digits === null) return VARIABLE_DECIMAL
+  const parameters = { scale: String(digits.scale), 'connect.decimal.precision': String(digits.precision) }
+  return { schema: { ...decimalSchema(digits.scale), parameters }, read: finite, empty }
+}
+
+/** The locale chooses the symbols, so only the digits and the sign of `-$1,234.50` or `(1.234,50 €)` count. */
+function money({
+  moneyScale,
+  'money.fraction.digits': scale,
+  'decimal.handling.mode': mode,
+}: PostgresModes): ColumnType {
+  const read = (value: string): string => {
+    const units = `${/[-(−]/.test(value) ? '-' : ''}${value.replaceAll(/\D/g, '')}`
+    return decimalToText(decimalToBytes(units, 0), moneyScale)
+  }
+  if (mode === 'double') return { schema: { type: 'double' }, read: (value) => Number(read(value)) }
+  return { schema: mode === 'string' ? STRING.schema : decimalSchema(scale), read, empty: read('0') }
+}
+
+/** Debezium's values for infinity and -infinity. In ms and µs, they are the numbers of PostgreSQL's JDBC driver. */
+const ENDS_OF_TIME: Readonly<Record<string, readonly [unknown, unknown]>> = {
+  'io.debezium.time.Timestamp': [microsOf('infinity'), microsOf('-infinity')],
+  'io.debezium.time.NanoTimestamp': [2n ** 63n - 1n, -(2n ** 63n)],
+  'io.debezium.time.IsoTimestamp': ['+292278994-08-16T23:00:00Z', '-292275055-05-16T23:00:00Z'],
+}
+
+function timestamp(digits: number, mode: string): ColumnType {
+  const type = temporalType('timestamp', digits, mode, microsOf)
+  const ends = ENDS_OF_TIME[type.schema.name!]
+  return { ...type, read: (value) => ends?.[['infinity', '-infinity'].indexOf(value)] ?? type.read(value) }
+}
+
+function interval(mode: string): ColumnType {
+  if (mode === 'string') return text('time.Interval', isoDuration, isoDuration('P'))
+  return { schema: named({ type: 'int64' }, 'time.MicroDuration'), read: (value) => integerOf(durationUs(value), 64) }
+}
+
+/** The last bit is in the first byte. Zeros before the first 1 have no bytes. */
+function bits(length: number): ColumnType {
+  if (length === 1) return { schema: { type: 'boolean' }, read: (value) => value === '1' }
+  const schema = named({ type: 'bytes' }, 'data.Bits')
+  const read = (value: string): Buffer => {
+    const hex = value.includes('1') ? BigInt(`0b${value}`).toString(16) : ''
+    return Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex').reverse()
+  }
+  return { schema: { ...schema, parameters: { length: String(length < 0 ? 2 ** 31 - 1 : length) } }, read }
+}
+
+/** `"a"=>"1", "b"=>NULL` */
+function hstore(mode: string): ColumnType {
+  const pairs = (value: string): (readonly [string, string | null])[] => {
+    const parts = wordsOf(value, '=>, ')
+    return parts.flatMap((key, at) => (at % 2 === 0 ? [[key!, parts[at + 1] ?? null] as const] : []))
+  }
+  const json = (value: string): string => {
+    const members = inJavaOrder(pairs(value)).map((pair) => pair.map((part) => JSON.stringify(part)).join(':'))
+    return `{${members.join(',')}}`
+  }
+  if (mode === 'json') return text('data.Json', json, '{}')
+  const schema: Schema = { type: 'map', keys: STRING.schema, values: optional(STRING.schema) }
+  return { schema, read: (value) => Object.fromEntries(pairs(value)), empty: {} }
+}
+
+/** The order of a HashMap, so that the string is the same as Debezium's. */
+function inJavaOrder<P extends readonly [string, unknown]>(pairs: readonly P[]): P[] {
+  const buckets = Math.max(16, 2 ** Math.ceil(Math.log2(pairs.length / 0.75)))
+  const placed = pairs.map((pair) => {
+    const hash = pair[0].split('').reduce((sum, unit) => (Math.imul(sum, 31) + unit.charCodeAt(0)) | 0, 0)
+    return { pair, bucket: (hash ^ (hash >>> 16)) & (buckets - 1) }
+  })
+  return placed.sort((a, b) => a.bucket - b.bucket).map(({ pair }) => pair)
+}
+
+/** `{1,NULL,"a \"b\""}` */
+function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | null {
+  if (element === null) return null
+  const read = (array: string): unknown[] => {
+    const inside = array.slice(array.indexOf('{') + 1, -1)
+    if (inside.startsWith('{')) {
+      throw new DataError(
+        'an array has more than one dimension, which the connector cannot read. Leave the column out with column.exclude.list',
+      )
+    }
+    return wordsOf(inside, delimiter).map((one) => (one === null ? null : element.read(one)))
+  }
+  return { schema: { type: 'array', items: optional(element.schema) }, read }
+}
+
+/** A word may be in quotes, with `\` before special characters. Without quotes, NULL is null. */
+function wordsOf(list: string, separators: string): (string | null)[] {
+  const words: (string | null)[] = []
+  for (let at = 0; at < list.length; at++) {
+    const start = at
+    if (list[at] === '"') {
+      for (at++; at < list.length && list[at] !== '"'; at++) if (list[at] === '\\') at++
+      words.push(list.slice(start + 1, at).replaceAll(/\\(.)/gs, '$1'))
+    } else if (!separators.includes(list[at]!)) {
+      while (at < list.length && !separators.includes(list[at]!)) at++
+      const word = list.slice(start, at)
+      words.push(word === 'NULL' ? null : word)
+    }
+  }
+  return words
+}

@@ -1,0 +1,172 @@
+/** Reads a table in chunks, in the order of its key, while others change it. */
+import type { SourceRecord } from '../../../connector.ts'
+import type { Fields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import type { CapturedTable, SeenChange, TextRow } from '../envelope.ts'
+import type { Name } from '../table-filter.ts'
+
+/** What incremental snapshots and heartbeats need of a database. Names in SQL have double quotes. */
+export interface SnapshotDatabase {
+  /** The chosen tables. */
+  names(): Promise<readonly Name[]>
+  /** One of the tables that `names` has returned last, as it is now. */
+  table(name: Name): Promise<SnapshotTable>
+  /** The values have the same form as in the log. */
+  rows(sql: string): Promise<readonly TextRow[]>
+  execute(sql: string): Promise<void>
+  isRetriable(error: unknown): boolean
+  /** True if `(a, b) > (1, 2)` uses an index. */
+  readonly comparesRows: boolean
+}
+
+export interface SnapshotTable {
+  readonly captured: CapturedTable
+  /** What FROM must name. */
+  readonly from: string
+  /** The fields of `source` that name the table. */
+  readonly source: Fields
+  /** Each value of a row: its column, what SELECT must ask for, and how SQL writes such a value. */
+  readonly columns: readonly {
+    readonly name: string
+    readonly selected: string
+    readonly literal: (text: string) => string
+  }[]
+}
+
+/** The values of the columns that order the rows. */
+export type Key = readonly string[]
+
+export class Chunks {
+  readonly #database: SnapshotDatabase
+  readonly #table: SnapshotTable
+  /** The columns that tell rows apart, and the indexes of those that order them. */
+  readonly #identity: readonly string[]
+  readonly #order: readonly number[]
+  readonly #filter: string
+
+  /** `filter` is a condition in SQL, and `surrogateKey` is the column that orders the rows. Both may be empty. */
+  constructor(database: SnapshotDatabase, table: SnapshotTable, filter: string, surrogateKey: string) {
+    const { primaryKey, keys } = table.captured.layout
+    const own = surrogateKey === '' ? [] : [surrogateKey]
+    const identity = [primaryKey, own, keys].find((columns) => columns.length > 0)
+    if (identity === undefined) throw new ConfigError('the table has no key. Name a unique column in surrogate-key')
+    this.#database = database
+    this.#table = table
+    this.#identity = identity
+    this.#filter = filter === '' ? 'true' : `(${filter})`
+    this.#order = [...new Set([...own, ...identity])].map((key) => {
+      const at = table.columns.findIndex(({ name }) => name === key)
+      if (at < 0) throw new ConfigError(`the table has no column ${key}`)
+      return at
+    })
+  }
+
+  /** Later rows are new, so the log has them. null: there are no rows. */
+  async lastKey(): Promise<Key | null> {
+    const { columns } = this.#table.captured.layout
+    for (const at of this.#order.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
+      const nulls = await this.#select(`${this.#name(at)} IS NULL`, '', 1)
+      if (nulls.length > 0)
+        throw new ConfigError(`the key column ${this.#name(at)} has NULL. Name another in surrogate-key`)
+    }
+    const [row] = await this.#select('true', ' DESC', 1)
+    return row === undefined ? null : this.#keyOf(row)
+  }
+
+  async read(after: Key | null, last: Key, size: number): Promise<Chunk> {
+    const range = `${after === null ? 'true' : this.#compared(after, '>', '>')} AND ${this.#compared(last, '<', '<=')}`
+    // One more row shows whether the table goes on, and whether the last key is unique.
+    const rows = await this.#select(range, '', size + 1)
+    const byIdentity = new Map(rows.map((row) => [identityOf(this.#table.captured, this.#identity, row), row]))
+    if (byIdentity.size < rows.length) throw new ConfigError(`two rows have the same ${this.#identity.join(', ')}`)
+    const end = rows.length > size ? this.#keyOf(rows[size - 1]!) : null
+    return new Chunk(this.#table, this.#identity, new Map([...byIdentity].slice(0, size)), end)
+  }
+
+  async #select(condition: string, direction: string, limit: number): Promise<readonly TextRow[]> {
+    const { columns, captured, from } = this.#table
+    const isNeeded = (at: number): boolean => captured.layout.columns[at] !== null || this.#order.includes(at)
+    const selected = columns.map((column, at) => (isNeeded(at) ? column.selected : 'NULL')).join(', ')
+    const order = this.#order.map((at) => this.#name(at) + direction).join(', ')
+    return await this.#database.rows(
+      `SELECT ${selected} FROM ${from} WHERE ${this.#filter} AND ${condition} ORDER BY ${order} LIMIT ${limit}`,
+    )
+  }
+
+  /** `strict` compares all columns but the last one. */
+  #compared(key: Key, strict: string, operator: string): string {
+    if (key.length !== this.#order.length) throw new ConfigError('the key of the table has changed')
+    const names = this.#order.map((at) => this.#name(at))
+    const values = this.#order.map((at, place) => this.#table.columns[at]!.literal(key[place]!))
+    if (this.#database.comparesRows) return `(${names.join(', ')}) ${operator} (${values.join(', ')})`
+    const from = (at: number): string =>
+      at === names.length - 1
+        ? `${names[at]} ${operator} ${values[at]}`
+        : `(${names[at]} ${strict} ${values[at]} OR ${names[at]} = ${values[at]} AND ${from(at + 1)})`
+    return from(0)
+  }
+
+  #name(at: number): string {
+    return quoted(this.#table.columns[at]!.name)
+  }
+
+  #keyOf(row: TextRow): Key {
+    return this.#order.map((at) => row[at]!)
+  }
+}
+
+/**
+ * Rows that were read, and wait for their watermark in the log. Until it comes, the log may have newer states of them.
+ */
+export class Chunk {
+  /** The key of the last row. null: this is the last chunk. */
+  readonly end: Key | null
+  readonly #table: SnapshotTable
+  readonly #identity: readonly string[]
+  readonly #rows: Map<string, TextRow>
+
+  constructor(table: SnapshotTable, identity: readonly string[], rows: Map<string, TextRow>, end: Key | null) {
+    this.#table = table
+    this.#identity = identity
+    this.#rows = rows
+    this.end = end
+  }
+
+  /** A row leaves the chunk if a record had all of it. Otherwise it takes the values that the log has. */
+  apply({ table, change: { op, before, after }, isSent }: SeenChange): void {
+    const { name, names } = table.layout
+    if (name.join('.') !== this.#table.captured.layout.name.join('.')) return
+    if (op === 't') return this.#rows.clear()
+    const known = after?.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text)) ?? null
+    const [from, to] = [before, known].map((row) => (row === null ? null : identityOf(table, this.#identity, row)))
+    const row = this.#rows.get(to ?? '') ?? this.#rows.get(from ?? '')
+    if (from !== to) this.#rows.delete(from ?? '')
+    if (row === undefined || known === null) return
+    if (isSent && !known.includes(undefined)) return void this.#rows.delete(to!)
+    const values = this.#table.columns.map((column) => known[names.indexOf(column.name)])
+    this.#rows.set(
+      to!,
+      values.map((text, at) => (text === undefined ? row[at] : text)),
+    )
+  }
+
+  /** The rows are as they were at the watermark, so they get its place in the log. */
+  records({ change, source, offset }: SeenChange): SourceRecord[] {
+    const origin = { ...change.source, ...this.#table.source, snapshot: 'incremental' }
+    return [...this.#rows.values()].flatMap((after) =>
+      this.#table.captured.records({ op: 'r', before: null, after, source: origin }, { source, offset }),
+    )
+  }
+}
+
+function identityOf({ layout }: CapturedTable, identity: readonly string[], row: TextRow): string {
+  const values = identity.map((name) => {
+    const at = layout.names.indexOf(name)
+    const [column, text = null] = [layout.columns[at] ?? null, row[at]]
+    // MySQL's log and its queries write integers differently. Other conversions may lose digits.
+    const isInteger = column?.schema.name === undefined && column?.schema.type.startsWith('int') === true
+    return text !== null && isInteger ? String(column.read(text)) : text
+  })
+  return JSON.stringify(values)
+}

@@ -1,0 +1,193 @@
+/**
+ * Copies tables while the connector follows the log. It reads a chunk, and then writes a watermark into the signal
+ * table. The changes before the watermark are applied to the chunk, so its rows are current when they are sent.
+ */
+import { randomUUID } from 'node:crypto'
+import type { SourceRecord } from '../../../connector.ts'
+import type { Fields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import { quoted } from '../../jdbc/database.ts'
+import type { CaptureContext } from '../config.ts'
+import type { SeenChange } from '../envelope.ts'
+import { isSignalTable } from '../table-filter.ts'
+import { type Chunk, Chunks, type Key, type SnapshotDatabase } from './chunks.ts'
+import { requestOf, type Signal } from './signals.ts'
+
+/** The field of the offset with the tables that wait. It is Debezium's, so either program can go on with them. */
+const TABLES = 'incremental_snapshot_collections'
+/** Debezium stores keys in Java's serialization. After a change of the program, the current table begins again. */
+const PROGRESS = 'ottla_incremental_snapshot'
+
+interface Job {
+  readonly table: string
+  readonly filter: string
+  readonly surrogateKey: string
+}
+
+interface State {
+  readonly jobs: readonly Job[]
+  /** Signals that are read, but not carried out yet. */
+  readonly signals: readonly Signal[]
+  /** For the first job: the last key that was sent, and the one at which it ends. */
+  readonly after: Key | null
+  readonly last: Key | null
+  readonly isPaused: boolean
+}
+
+const IDLE: State = { jobs: [], signals: [], after: null, last: null, isPaused: false }
+
+export class IncrementalSnapshots {
+  readonly #context: CaptureContext
+  #state: State = IDLE
+  #stored: Fields = {}
+  /** `watermark` is the id of the row in the signal table that ends the wait. */
+  #waiting: { readonly chunk: Chunk; readonly watermark: string } | null = null
+
+  constructor(context: CaptureContext, offset: Fields | null) {
+    this.#context = context
+    if (offset !== null && context.config['signal.data.collection'] !== '') this.#set(stateOf(offset))
+  }
+
+  /** The part of each offset from which a new task goes on. */
+  get stored(): Fields {
+    return this.#stored
+  }
+
+  /** A new connection may not see the watermark, so it reads the chunk again. */
+  forgetChunk(): void {
+    this.#waiting = null
+  }
+
+  /** Takes each change of the log. Returns the rows of the chunk if the change is its watermark. */
+  observe(seen: SeenChange): SourceRecord[] {
+    const { config } = this.#context
+    const { name, columns } = seen.table.layout
+    this.#waiting?.chunk.apply(seen)
+    const { op, before, after } = seen.change
+    if (!isSignalTable(config, name) || (op !== 'c' && op !== 'd')) return []
+    const [id = null, type = null, data = null] = (after ?? before!).map((text, at) =>
+      typeof text === 'string' ? String(columns[at]?.read(text)) : null,
+    )
+    if (id === this.#waiting?.watermark && (op === 'd') === this.#deletesWatermarks) {
+      const { chunk } = this.#waiting
+      this.#waiting = null
+      if (chunk.end === null) this.#endJob('an incremental snapshot is complete')
+      else this.#set({ after: chunk.end })
+      return chunk.records(seen)
+    }
+    if (op === 'c' && type?.startsWith('snapshot-window-') !== true) {
+      this.#set({ signals: [...this.#state.signals, { id: String(id), type: String(type), data }] })
+    }
+    return []
+  }
+
+  /** Carries out signals, and reads the next chunk if none waits. Returns true if `stored` has changed. */
+  async advance(database: SnapshotDatabase): Promise<boolean> {
+    const before = this.#state
+    // Only a user can repair a wrong signal, with a new one. A failed task would meet the old one again and again.
+    const reasonOf = (error: unknown): string => {
+      if (database.isRetriable(error)) throw error
+      return (error as Error).message
+    }
+    for (const signal of before.signals) {
+      await this.#carryOut(signal, database).catch((error: unknown) =>
+        this.#context.logger.log('error', 'a signal is ignored', { id: signal.id, reason: reasonOf(error) }),
+      )
+      this.#set({ signals: this.#state.signals.slice(1) })
+    }
+    while (this.#waiting === null && this.#state.jobs.length > 0 && !this.#state.isPaused) {
+      await this.#readChunk(this.#state.jobs[0]!, database).catch((error: unknown) =>
+        this.#endJob('an incremental snapshot has failed', reasonOf(error)),
+      )
+    }
+    return this.#state !== before
+  }
+
+  async #carryOut(signal: Signal, database: SnapshotDatabase): Promise<void> {
+    switch (signal.type) {
+      case 'execute-snapshot': {
+        const { has, filterOf, surrogateKey } = requestOf(signal)
+        const names = (await database.names()).filter((name) => !isSignalTable(this.#context.config, name))
+        const tables = names.map((name) => name.join('.')).filter(has)
+        if (tables.length === 0) throw new ConfigError('data-collections matches no table that the connector reads')
+        const jobs = tables.map((table) => ({ table, filter: filterOf(table), surrogateKey }))
+        return this.#set({ jobs: [...this.#state.jobs, ...jobs] })
+      }
+      case 'stop-snapshot': {
+        const { isEmpty, has } = requestOf(signal)
+        const [first, ...later] = this.#state.jobs
+        if (first === undefined) return
+        this.#set({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !has(table))] })
+        if (isEmpty || has(first.table)) this.#endJob('an incremental snapshot is stopped')
+        return
+      }
+      case 'pause-snapshot':
+      case 'resume-snapshot':
+        return this.#set({ isPaused: signal.type === 'pause-snapshot' && this.#state.jobs.length > 0 })
+      case 'log':
+        return this.#context.logger.log('info', 'a signal has arrived', { id: signal.id, data: signal.data })
+      default:
+        throw new ConfigError(`the type ${signal.type} is unknown`)
+    }
+  }
+
+  async #readChunk({ table, filter, surrogateKey }: Job, database: SnapshotDatabase): Promise<void> {
+    const { config } = this.#context
+    const names = await database.names()
+    const [name, signals] = [
+      names.find((one) => one.join('.') === table),
+      names.find((one) => isSignalTable(config, one)),
+    ]
+    if (name === undefined || signals === undefined) throw new ConfigError('the table or the signal table is gone')
+    const chunks = new Chunks(database, await database.table(name), filter, surrogateKey)
+    const [id, into] = [randomUUID(), signals.map(quoted).join('.')]
+    const mark = (edge: string): Promise<void> =>
+      database.execute(`INSERT INTO ${into} VALUES ('${id}-${edge}', 'snapshot-window-${edge}', '{}')`)
+    const last = this.#state.last ?? (await chunks.lastKey())
+    if (last === null) return this.#endJob('an incremental snapshot is complete')
+    if (last !== this.#state.last) this.#set({ last })
+    // Queries see a commit a moment after the log has it. This later commit gives it that moment.
+    await mark('open')
+    const chunk = await chunks.read(this.#state.after, last, config['incremental.snapshot.chunk.size'])
+    if (this.#deletesWatermarks) await database.execute(`DELETE FROM ${into} WHERE id = '${id}-open'`)
+    else await mark('close')
+    this.#waiting = { chunk, watermark: this.#deletesWatermarks ? `${id}-open` : `${id}-close` }
+  }
+
+  get #deletesWatermarks(): boolean {
+    return this.#context.config['incremental.snapshot.watermarking.strategy'] === 'insert_delete'
+  }
+
+  #endJob(message: string, reason?: string): void {
+    const [job, ...jobs] = this.#state.jobs
+    const failure = reason === undefined ? {} : { reason }
+    this.#context.logger.log(reason === undefined ? 'info' : 'error', message, { table: job!.table, ...failure })
+    this.#waiting = null
+    this.#set({ jobs, after: null, last: null, isPaused: this.#state.isPaused && jobs.length > 0 })
+  }
+
+  #set(change: Partial<State>): void {
+    this.#state = { ...this.#state, ...change }
+    this.#stored = storedOf(this.#state)
+  }
+}
+
+function storedOf({ jobs, ...progress }: State): Fields {
+  if (jobs.length === 0 && progress.signals.length === 0) return {}
+  const tables = jobs.map(({ table, filter, surrogateKey }) => ({
+    [`${TABLES}_id`]: table,
+    [`${TABLES}_additional_condition`]: filter,
+    [`${TABLES}_surrogate_key`]: surrogateKey,
+  }))
+  return { [TABLES]: JSON.stringify(tables), [PROGRESS]: JSON.stringify(progress) }
+}
+
+function stateOf(offset: Fields): State {
+  const tables = JSON.parse((offset[TABLES] as string | undefined) ?? '[]') as Record<string, string | null>[]
+  const jobs = tables.map((one) => ({
+    table: one[`${TABLES}_id`]!,
+    filter: one[`${TABLES}_additional_condition`] ?? '',
+    surrogateKey: one[`${TABLES}_surrogate_key`] ?? '',
+  }))
+  return { ...IDLE, ...(JSON.parse((offset[PROGRESS] as string | undefined) ?? '{}') as Partial<State>), jobs }
+}

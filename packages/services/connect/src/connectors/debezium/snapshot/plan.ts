@@ -1,0 +1,80 @@
+/** What the snapshots of all databases share. */
+import { ConfigError } from '../../../errors.ts'
+import type { CaptureConfig } from '../config.ts'
+import type { CapturedTable, TextRow } from '../envelope.ts'
+
+/** What `snapshot.mode` asks for. */
+export interface SnapshotPlan {
+  /** Whether a stored offset is ignored. */
+  readonly isRepeated: boolean
+  /** Whether the connector reads the tables if it has no offset. */
+  readonly readsRows: boolean
+  /** Whether it reads the tables again if the log is lost. */
+  readonly recovers: boolean
+  readonly followsLog: boolean
+}
+
+export function snapshotPlan(config: CaptureConfig): SnapshotPlan {
+  const mode = config['snapshot.mode']
+  if (mode === 'configuration_based') {
+    const readsRows = config['snapshot.mode.configuration.based.snapshot.data']
+    return {
+      isRepeated: readsRows,
+      readsRows,
+      recovers: config['snapshot.mode.configuration.based.snapshot.on.data.error'],
+      followsLog: config['snapshot.mode.configuration.based.start.stream'],
+    }
+  }
+  return {
+    isRepeated: mode === 'always',
+    readsRows: ['initial', 'always', 'initial_only', 'when_needed'].includes(mode),
+    recovers: mode === 'when_needed',
+    followsLog: mode !== 'initial_only',
+  }
+}
+
+/**
+ * For a user's query, whose columns are `selected`. Returns a function that puts its values into the order of the
+ * table. Columns that the query does not have are NULL.
+ */
+export function arranging({ layout }: CapturedTable, selected: readonly string[]): (row: TextRow) => TextRow {
+  const missing = layout.keys.find((key) => !selected.includes(key))
+  if (missing !== undefined) {
+    throw new ConfigError(
+      `the query for the snapshot of ${layout.name.join('.')} must select the key column ${missing}`,
+    )
+  }
+  const places = layout.columns.map((column) => (column === null ? -1 : selected.indexOf(column.name)))
+  return (row) => places.map((at) => row[at] ?? null)
+}
+
+interface Row {
+  readonly table: object
+}
+
+/**
+ * Says of each row where it is in the snapshot, as Debezium does. Rows of a table must have the same object `table`.
+ */
+export async function* marked<R extends Row>(
+  pages: AsyncIterable<readonly R[]>,
+): AsyncIterable<readonly { readonly row: R; readonly mark: string }[]> {
+  let earlier: R | null = null
+  // Only the next row shows whether this one is the last.
+  let held: R | null = null
+  for await (const page of pages) {
+    const done: { row: R; mark: string }[] = []
+    for (const next of page) {
+      if (held !== null) done.push({ row: held, mark: markOf(earlier, held, next) })
+      earlier = held
+      held = next
+    }
+    yield done
+  }
+  if (held !== null) yield [{ row: held, mark: 'last' }]
+}
+
+function markOf(earlier: Row | null, row: Row, next: Row): string {
+  if (earlier === null) return 'first'
+  if (next.table !== row.table) return 'last_in_data_collection'
+  return earlier.table === row.table ? 'true' : 'first_in_data_collection'
+}

@@ -1,0 +1,64 @@
+/** The rows that users insert into the signal table. */
+import { isFields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import { anyOf, problemOfPatterns } from '../patterns.ts'
+
+export interface Signal {
+  readonly id: string
+  readonly type: string
+  /** JSON. */
+  readonly data: string | null
+}
+
+/** The data of `execute-snapshot` and `stop-snapshot`. Tables are named as `schema.table`. */
+export interface SnapshotRequest {
+  readonly isEmpty: boolean
+  readonly has: (table: string) => boolean
+  /** A condition in SQL, or an empty string. */
+  readonly filterOf: (table: string) => string
+  readonly surrogateKey: string
+}
+
+const FIELDS = ['type', 'data-collections', 'additional-conditions', 'additional-condition', 'surrogate-key']
+
+export function requestOf({ data }: Signal): SnapshotRequest {
+  const fields: unknown = JSON.parse(data === null || data.trim() === '' ? '{}' : data)
+  if (!isFields(fields)) throw new ConfigError('the data must be a JSON object')
+  // A misspelled condition would copy too many rows.
+  const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name))
+  if (unknown !== undefined) throw new ConfigError(`${unknown} is unknown. The fields are ${FIELDS.join(', ')}`)
+  if (textOf(fields['type'] ?? 'incremental', 'type').toLowerCase() !== 'incremental') {
+    throw new ConfigError('Ottla supports only the type incremental')
+  }
+  const tables = listOf(fields['data-collections'], 'data-collections').map((one) => matcherOf(one, 'data-collections'))
+  const conditions = listOf(fields['additional-conditions'], 'additional-conditions').map((one) => {
+    const { 'data-collection': table, filter } = isFields(one) ? one : {}
+    return { matches: matcherOf(table, 'data-collection'), filter: textOf(filter, 'filter') }
+  })
+  const common = textOf(fields['additional-condition'] ?? '', 'additional-condition')
+  return {
+    isEmpty: tables.length === 0,
+    has: (table) => tables.some((matches) => matches(table)),
+    filterOf: (table) => conditions.find(({ matches }) => matches(table))?.filter ?? common,
+    surrogateKey: textOf(fields['surrogate-key'] ?? '', 'surrogate-key'),
+  }
+}
+
+function textOf(value: unknown, name: string): string {
+  if (typeof value !== 'string') throw new ConfigError(`${name} needs a string`)
+  return value.trim()
+}
+
+function listOf(value: unknown, name: string): readonly unknown[] {
+  if (!Array.isArray(value ?? [])) throw new ConfigError(`${name} needs an array`)
+  return (value ?? []) as unknown[]
+}
+
+/** A pattern, or a name with quotes such as `"public"."My Table"`. */
+function matcherOf(value: unknown, name: string): (table: string) => boolean {
+  const text = textOf(value, name)
+  if (/["`]/.test(text)) return (table) => table === text.replaceAll(/["`]/g, '')
+  const problem = problemOfPatterns([text])
+  if (problem !== null) throw new ConfigError(problem)
+  return anyOf([text])
+}

@@ -1,0 +1,118 @@
+/** The tables and columns that the settings of a connector choose, and the topics for them. */
+import type { Schema } from '../../data/schema.ts'
+import type { Fields } from '../../data/values.ts'
+import { ColumnRules } from './column-rules.ts'
+import type { CaptureConfig, CaptureContext } from './config.ts'
+import { type CapturedColumn, CapturedTable } from './envelope.ts'
+import { anyOf, keyPatternsOf, patternOf } from './patterns.ts'
+
+type Chooser = (name: string) => boolean
+
+/** The owner of a table is its schema in PostgreSQL, and its database in MySQL. */
+export type Name = readonly [owner: string, table: string]
+
+export class TableFilter {
+  readonly #context: CaptureContext
+  readonly #source: Schema
+  readonly #rules: ColumnRules
+  readonly #hasOwner: Chooser
+  readonly #hasTable: Chooser
+  readonly #hasColumn: Chooser
+  readonly #isInSnapshot: Chooser
+  readonly #keys: readonly Chooser[]
+  readonly #warnings = new Set<string>()
+
+  /** `source` is the schema of the field `source` in the records. */
+  constructor(context: CaptureContext, source: Schema, owners: readonly string[], excludedOwners: readonly string[]) {
+    const { config } = context
+    this.#context = context
+    this.#source = source
+    this.#rules = new ColumnRules(context, (message, fields) => this.warnOnce(message, fields))
+    this.#hasOwner = chooser(owners, excludedOwners)
+    this.#hasTable = chooser(config['table.include.list'], config['table.exclude.list'])
+    this.#hasColumn = chooser(config['column.include.list'], config['column.exclude.list'])
+    this.#isInSnapshot = chooser(config['snapshot.include.collection.list'], [])
+    this.#keys = keyPatternsOf(config['message.key.columns'])!.map((pattern) => anyOf([pattern]))
+  }
+
+  has(name: Name): boolean {
+    return isSignalTable(this.#context.config, name) || (this.#hasOwner(name[0]) && this.#hasTable(name.join('.')))
+  }
+
+  hasOwner(owner: string): boolean {
+    return this.#hasOwner(owner)
+  }
+
+  /** For a fact about a table, which the connector may describe many times. */
+  warnOnce(message: string, fields: Fields): void {
+    const warning = JSON.stringify([message, fields])
+    if (!this.#warnings.has(warning)) this.#context.logger.log('warn', message, fields)
+    this.#warnings.add(warning)
+  }
+
+  /** The chosen tables, in the order of `table.include.list`. */
+  among<T>(tables: readonly T[], nameOf: (table: T) => Name): T[] {
+    const patterns = this.#context.config['table.include.list'].map(patternOf)
+    const place = (table: T): number => patterns.findIndex((pattern) => pattern.matches(nameOf(table).join('.')))
+    return tables.filter((table) => this.has(nameOf(table))).sort((a, b) => place(a) - place(b))
+  }
+
+  isInSnapshot(name: Name): boolean {
+    return this.#isInSnapshot(name.join('.'))
+  }
+
+  /** The user's own query for the snapshot of a table. */
+  snapshotQuery(name: Name): string | null {
+    const { config, props } = this.#context
+    const listed = config['snapshot.select.statement.overrides'].find((one) => plain(one) === plain(name.join('.')))
+    return listed === undefined ? null : props[`snapshot.select.statement.overrides.${listed}`]!.replace(/;\s*$/, '')
+  }
+
+  /**
+   * `describe` gets only the chosen columns and those of a key, so the others may have a type that the connector cannot
+   * read. It returns null for a column that records do not have.
+   */
+  capture<C extends { readonly name: string }>(
+    name: Name,
+    columns: readonly C[],
+    primaryKey: readonly string[],
+    describe: (column: C, isKey: boolean) => CapturedColumn | null,
+  ): CapturedTable {
+    const table = name.join('.')
+    const names = columns.map((column) => column.name)
+    const own = this.#keys.flatMap((matches) => names.filter((column) => matches(`${table}.${column}`)))
+    const keys = own.length === 0 ? primaryKey : [...new Set(own)]
+    const isChosen = (column: string): boolean => this.#hasColumn(`${table}.${column}`)
+    const isSignals = isSignalTable(this.#context.config, name)
+    const described = columns.map((column) => {
+      const isKey = keys.includes(column.name) || primaryKey.includes(column.name)
+      return isKey || isSignals || isChosen(column.name) ? describe(column, isKey) : null
+    })
+    const values = described.map((column) =>
+      column !== null && isChosen(column.name) ? this.#rules.apply(table, column, keys.includes(column.name)) : null,
+    )
+    return new CapturedTable(this.#context, {
+      name,
+      names,
+      columns: described,
+      values,
+      primaryKey,
+      keys,
+      source: this.#source,
+    })
+  }
+}
+
+export function isSignalTable(config: CaptureConfig, name: Name): boolean {
+  return plain(config['signal.data.collection']) === plain(name.join('.'))
+}
+
+function plain(table: string): string {
+  return table.replaceAll(/["`]/g, '').trim().toLowerCase()
+}
+
+/** Tells whether a setting `X.include.list` or `X.exclude.list` chooses a name. */
+function chooser(included: readonly string[], excluded: readonly string[]): Chooser {
+  const [isWanted, isUnwanted] = [anyOf(included), anyOf(excluded)]
+  return (name) => (included.length === 0 || isWanted(name)) && !isUnwanted(name)
+}
