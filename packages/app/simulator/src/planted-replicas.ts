@@ -73,9 +73,9 @@ export function shrinksIsrAlone(): () => void {
   return wrapMethod(
     InSyncReplicas.prototype,
     'waitsFor',
-    (waitsFor) =>
+    (isInMaximalIsr) =>
       function (this: InSyncReplicas, brokerId) {
-        return this.proposed?.includes(brokerId) ?? waitsFor.call(this, brokerId)
+        return this.proposed?.includes(brokerId) ?? isInMaximalIsr.call(this, brokerId)
       },
   )
 }

@@ -28,8 +28,8 @@ import type { Coordinators } from './coordinators/coordinators.ts'
 import { createCoordinators } from './coordinators/create.ts'
 import type { FetchKey } from './fetch/context.ts'
 import { FetchMemory } from './fetch/memory.ts'
+import { Purgatory } from './fetch/purgatory.ts'
 import { FetchSessionCache } from './fetch/session.ts'
-import { Waiters } from './fetch/waiters.ts'
 import { AppendOrder } from './produce/append-order.ts'
 import { BatchSummaries } from './produce/batch-summaries.ts'
 import { ClientQuotas } from './quotas/client-quotas.ts'
@@ -47,7 +47,7 @@ import { ClientTelemetry } from './telemetry/client-telemetry.ts'
 import { ConsumerLag } from './telemetry/consumer-lag.ts'
 import type { BrokerEvents } from './telemetry/events.ts'
 import { TopicMetrics } from './telemetry/topic-metrics.ts'
-import { TransactionGate } from './transactions/gate.ts'
+import { AddPartitionsToTxnManager } from './transactions/add-partitions-to-txn-manager.ts'
 import { ProducerIds } from './transactions/producer-ids.ts'
 
 export interface BrokerOptions {
@@ -100,16 +100,16 @@ export class Broker implements MetadataPublisher {
   readonly fetchSessions: FetchSessionCache
   /** For what followers copy from this broker. */
   readonly replicationQuota: ReplicationQuota
-  readonly fetchWaiters: Waiters<FetchKey>
+  readonly fetchWaiters: Purgatory<FetchKey>
   readonly fetchMemory: FetchMemory = new FetchMemory()
   /** DeleteRecords waits until the followers have deleted the records, too. */
-  readonly deleteWaiters: Waiters<Partition>
+  readonly deleteWaiters: Purgatory<Partition>
   /** Share groups that read partitions of this broker. */
   readonly shares: SharePartitionManager
   readonly producerIds: ProducerIds
   readonly autoTopics: AutoTopics
   readonly peers: BrokerPeers
-  readonly transactionGate: TransactionGate
+  readonly transactionGate: AddPartitionsToTxnManager
   readonly topicMetrics: TopicMetrics
   readonly clientQuotas: ClientQuotas
   readonly recordChecks: RecordChecks
@@ -173,12 +173,12 @@ export class Broker implements MetadataPublisher {
       () => parseProducerIdFloor(metadata.configLayers().dynamicDefault.get(PRODUCER_ID_FLOOR)),
     )
     this.coordinators = createCoordinators({ ...parts, random, autoTopics, producerIds: this.producerIds })
-    this.transactionGate = new TransactionGate({ ...parts, transactions: this.coordinators.transactions })
+    this.transactionGate = new AddPartitionsToTxnManager({ ...parts, transactions: this.coordinators.transactions })
     this.shares = new SharePartitionManager({ ...parts, autoTopics, shareCoordinator: this.coordinators.shares })
     const slots = config.number('max.incremental.fetch.session.cache.slots')
-    this.fetchWaiters = new Waiters(clock, metrics, 'Fetch')
+    this.fetchWaiters = new Purgatory(clock, metrics, 'Fetch')
     this.fetchSessions = new FetchSessionCache(slots, this.fetchWaiters, random.fork('fetch-sessions'), metrics)
-    this.deleteWaiters = new Waiters(clock, metrics, 'DeleteRecords')
+    this.deleteWaiters = new Purgatory(clock, metrics, 'DeleteRecords')
     this.topicMetrics = new TopicMetrics(metrics)
     this.recordChecks = new RecordChecks(parts, options.recordRules ?? null, options.checkedTopics ?? null)
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
@@ -242,7 +242,7 @@ export class Broker implements MetadataPublisher {
     this.recordChecks.close()
     this.fetchWaiters.expireAll()
     this.deleteWaiters.expireAll()
-    this.shares.waiters.expireAll()
+    this.shares.purgatory.expireAll()
   }
 
   /** Answers all waiting requests and closes the partitions. The owner of the logs closes the logs. */

@@ -34,7 +34,7 @@ import type { Decision } from '@ottla/state-machine'
 import { Broker } from './broker.ts'
 import { BrokerLifecycle } from './cluster/broker-lifecycle.ts'
 import { MetadataView } from './cluster/metadata-view.ts'
-import { factsOf } from './cluster/node-facts.ts'
+import { nodeInfoOf } from './cluster/node-info.ts'
 import { brokerHandlers } from './handlers/index.ts'
 import { batch } from './replication/partition.test-support.ts'
 import type { Partition } from './replication/partition.ts'
@@ -388,7 +388,7 @@ export class TestCluster {
       logger: silentLogger,
       metrics,
       handler: new Dispatcher({
-        node: factsOf(broker),
+        node: nodeInfoOf(broker),
         listenerKind: 'broker',
         authorizer: allowEverything,
         clock,

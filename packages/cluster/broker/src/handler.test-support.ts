@@ -37,7 +37,7 @@ import {
 import type { Decision } from '@ottla/state-machine'
 import { Broker } from './broker.ts'
 import { MetadataView } from './cluster/metadata-view.ts'
-import { factsOf } from './cluster/node-facts.ts'
+import { nodeInfoOf } from './cluster/node-info.ts'
 import type { AnyHandler, BrokerServices, Call } from './handler.ts'
 import { brokerHandlers } from './handlers/index.ts'
 
@@ -249,7 +249,7 @@ export class TestNode {
     const context = isComplete(connection) ? connection : { ...CONNECTION, ...connection }
     return {
       broker: this.broker,
-      node: factsOf(this.broker),
+      node: nodeInfoOf(this.broker),
       clock: this.clock,
       connection: context,
       principal: context.principal,

@@ -9,7 +9,7 @@ export interface BrokerServices {
 
 export type Call = dispatch.Call<BrokerServices>
 export type AnyHandler = dispatch.AnyHandler<BrokerServices>
-export type { Answered } from '@ottla/dispatch'
+export type { HandlerResult } from '@ottla/dispatch'
 
 /** Every handler file ends in one call of this function. It checks the types of the handler. */
 export function handler<Q, S extends object>(entry: dispatch.Handler<Q, S, BrokerServices>): AnyHandler {
@@ -23,8 +23,8 @@ export function handler<Q, S extends object>(entry: dispatch.Handler<Q, S, Broke
  */
 export function withOpenLogs<Q, S>(
   topicsOf: (request: Q) => readonly { readonly name: string; readonly topicId?: string }[] | null,
-  handle: (request: Q, call: Call) => dispatch.Answered<S>,
-): (request: Q, call: Call) => dispatch.Answered<S> {
+  handle: (request: Q, call: Call) => dispatch.HandlerResult<S>,
+): (request: Q, call: Call) => dispatch.HandlerResult<S> {
   return (request, call) => {
     const { replicas, metadata } = call.broker
     if (replicas.waiting.isEmpty) return handle(request, call)

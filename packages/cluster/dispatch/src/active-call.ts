@@ -8,11 +8,11 @@ import { type AllowedNames, type Authorizer, CLUSTER_NAME, type Operation, type 
 import type { ClientEvents, NotServed } from './client-events.ts'
 import { type ConnectionContext, clientOf } from './connection-context.ts'
 import type { BaseCall } from './handler.ts'
-import type { NodeFacts } from './node-facts.ts'
+import type { NodeInfo } from './node-info.ts'
 
 /** The parts that all calls of one listener share. */
-export interface CallSurroundings {
-  readonly node: NodeFacts
+export interface ListenerContext {
+  readonly node: NodeInfo
   readonly clock: Clock
   readonly authorizer: Authorizer
   readonly events: ClientEvents
@@ -25,7 +25,7 @@ const NONE: Denial[] = []
 
 /** The call of a request that came in over a connection of this node. */
 export class ActiveCall implements BaseCall {
-  readonly node: NodeFacts
+  readonly node: NodeInfo
   readonly clock: Clock
   readonly apis: readonly ApiVersionsResponseApiVersion[]
   readonly connection: ConnectionContext
@@ -34,7 +34,7 @@ export class ActiveCall implements BaseCall {
   readonly apiVersion: number
   readonly clientId: string
   readonly frame: RequestFrame<ConnectionContext>
-  readonly #surroundings: CallSurroundings
+  readonly #surroundings: ListenerContext
   readonly #close: (detail: string) => void
   #releases: (() => void)[] | null = null
   #refused = false
@@ -42,7 +42,7 @@ export class ActiveCall implements BaseCall {
 
   /** `close` closes the connection without a response and gets the reason. */
   constructor(
-    surroundings: CallSurroundings,
+    surroundings: ListenerContext,
     frame: RequestFrame<ConnectionContext>,
     clientId: string,
     close: (detail: string) => void,

@@ -22,7 +22,7 @@ import {
   Writer,
   writeResponseFrame,
 } from '@ottla/protocol'
-import { ActiveCall, type CallSurroundings } from './active-call.ts'
+import { ActiveCall, type ListenerContext } from './active-call.ts'
 import type { AuditLog } from './audit/audit-log.ts'
 import { auditCall, FAILED } from './audit/call.ts'
 import { type Authentication, noAuthentication } from './authentication.ts'
@@ -31,7 +31,7 @@ import type { ClientEvents } from './client-events.ts'
 import { type ConnectionContext, clientOf, type ListenerKind } from './connection-context.ts'
 import type { AnyHandler, HandlerTable, RequestContext } from './handler.ts'
 import { unsupportedApiVersions } from './handlers/018-api-versions.ts'
-import type { NodeFacts } from './node-facts.ts'
+import type { NodeInfo } from './node-info.ts'
 import { adviceFor } from './not-served.ts'
 import { offeredApis } from './offered-apis.ts'
 import type { RequestCost } from './request-cost.ts'
@@ -39,7 +39,7 @@ import { HEADERLESS_POLICY, headerlessResponse } from './sasl/headerless.ts'
 import { SaslSession } from './sasl/session.ts'
 
 export interface DispatcherOptions<Services extends object> {
-  readonly node: NodeFacts
+  readonly node: NodeInfo
   readonly listenerKind: ListenerKind
   readonly handlers: HandlerTable<Services>
   /** The services for the handlers. They are part of each `Call`. */
@@ -80,7 +80,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   readonly #options: DispatcherOptions<Services>
   readonly #idleWriters: Writer[] = []
   readonly #rows = new Map<number, Row<Services>>()
-  readonly #surroundings: CallSurroundings
+  readonly #surroundings: ListenerContext
 
   constructor(options: DispatcherOptions<Services>) {
     this.#options = options

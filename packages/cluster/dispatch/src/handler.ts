@@ -9,7 +9,7 @@ import type { Transfer } from './audit/transfers.ts'
 import type { Access, Requester } from './authorization.ts'
 import type { NotServed } from './client-events.ts'
 import type { ConnectionContext } from './connection-context.ts'
-import type { NodeFacts } from './node-facts.ts'
+import type { NodeInfo } from './node-info.ts'
 
 /** The client, the version of its request, and its permissions. Requests that another node forwards have this too. */
 export interface RequestContext extends Requester, Access {
@@ -20,7 +20,7 @@ export interface RequestContext extends Requester, Access {
 
 /** One request and its surroundings, without the parts that the node adds for its own handlers. */
 export interface BaseCall extends RequestContext {
-  readonly node: NodeFacts
+  readonly node: NodeInfo
   readonly clock: Clock
   readonly connection: ConnectionContext
   /** The APIs that this listener serves, as ApiVersions lists them. */
@@ -55,7 +55,7 @@ export interface BaseCall extends RequestContext {
 export type Call<Services = unknown> = BaseCall & Services
 
 /** A response, or null if the request gets none (acks=0). */
-export type Answered<S> = S | null | Promise<S | null>
+export type HandlerResult<S> = S | null | Promise<S | null>
 
 export interface Handler<Q, S, Services = unknown> {
   readonly request: MessageType<Q>
@@ -66,7 +66,7 @@ export interface Handler<Q, S, Services = unknown> {
    * connection.
    */
   readonly asked?: (request: Q) => readonly string[]
-  handle(request: Q, call: Call<Services>): Answered<S>
+  handle(request: Q, call: Call<Services>): HandlerResult<S>
 }
 
 /** A handler of any API. */

@@ -1,5 +1,5 @@
 export { AuditLog } from './audit/audit-log.ts'
-export { type AuditEvent, type AuditFacts, senderOf } from './audit/event.ts'
+export { type AuditEvent, type AuditEventInit, senderOf } from './audit/event.ts'
 export { ANONYMOUS, type Authentication, noAuthentication } from './authentication.ts'
 export {
   type Access,
@@ -21,17 +21,17 @@ export { type ConnectionContext, type ListenerKind, whileConnected } from './con
 export { mayManageTokens } from './delegation-tokens.ts'
 export { Dispatcher, type DispatcherOptions } from './dispatcher.ts'
 export {
-  type Answered,
   type AnyHandler,
   type BaseCall,
   type Call,
   type Handler,
+  type HandlerResult,
   type HandlerTable,
   handler,
   type RequestContext,
 } from './handler.ts'
 export { commonHandlers } from './handlers/index.ts'
-export type { FinalizedFeatures, NodeFacts } from './node-facts.ts'
+export type { FinalizedFeatures, NodeInfo } from './node-info.ts'
 export { offeredApis } from './offered-apis.ts'
 export { parsePrincipalRules } from './principal-rules.ts'
 export type { RequestCost } from './request-cost.ts'

@@ -13,7 +13,7 @@
  * 6. The broker's listeners answer.
  */
 import type { Address } from '@ottla/base'
-import { type Broker, factsOf } from '@ottla/broker'
+import { type Broker, nodeInfoOf } from '@ottla/broker'
 import type { AuditLog, SaslServer } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 import type { Tiering } from '@ottla/tiering'
@@ -26,11 +26,11 @@ import { NodeListeners } from './listeners/listeners.ts'
 import type { KafkaNodeOptions } from './node-options.ts'
 import { addControllerMetrics } from './observability/controller-metrics.ts'
 import { NodeBroker } from './roles/broker.ts'
-import { NodeCluster } from './roles/cluster-link.ts'
 import { openController } from './roles/controller.ts'
 import { registerController } from './roles/controller-registration.ts'
 import { hangOf, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
+import { NodeCluster } from './roles/node-cluster.ts'
 import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
 import { authorizerOf } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
@@ -245,13 +245,13 @@ async function open(context: NodeContext): Promise<Opened> {
   const { remoteStorage } = context
   if (remoteStorage !== null) await checkStore(world, remoteStorage, hasRemoteSegments(metadata.loader.image))
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
-  const standing = await broker.join(listeners, metadata)
+  const selfFencing = await broker.join(listeners, metadata)
   await listeners.serve('broker', {
     ...common,
-    node: factsOf(broker.broker),
+    node: nodeInfoOf(broker.broker),
     broker: broker.broker,
     controller: null,
-    refusal: (clientId) => standing.refusal(clientId),
+    refusal: (clientId) => selfFencing.refusal(clientId),
   })
   closers.add('clients', async () => {
     await broker.handOver()

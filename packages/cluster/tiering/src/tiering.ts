@@ -7,9 +7,9 @@ import { MetadataTopic } from './metadata/metadata-topic.ts'
 import { SegmentState } from './metadata/remote-segments.ts'
 import { type PartitionGauges, TieringMetrics } from './metrics.ts'
 import { StoreQuota } from './quota.ts'
+import { AdmissionControl } from './read/admission-control.ts'
 import { DownloadCache } from './read/download-cache.ts'
 import { RemotePart } from './read/remote-part.ts'
-import { Turns } from './read/turns.ts'
 import { SegmentStore } from './store/segment-store.ts'
 import { DeletedTopics } from './write/deleted-topics.ts'
 import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
@@ -32,7 +32,7 @@ export interface TieringOptions {
 export class Tiering {
   readonly #context: TieringContext
   readonly #cache: DownloadCache
-  readonly #turns: Turns
+  readonly #admissionControl: AdmissionControl
   readonly #quota: StoreQuota
   readonly #deletedTopics: DeletedTopics
   readonly #uploads = new WeakMap<Partition, Uploads>()
@@ -52,7 +52,7 @@ export class Tiering {
       metrics: new TieringMetrics(broker.metrics, () => this.#gauges()),
     }
     this.#cache = new DownloadCache(broker, settings.cacheBytes)
-    this.#turns = new Turns(broker.clock, settings.cacheBytes)
+    this.#admissionControl = new AdmissionControl(broker.clock, settings.cacheBytes)
     this.#quota = new StoreQuota(broker, 'copy', settings.uploadBytesPerSecond)
     this.#deletedTopics = new DeletedTopics(this.#context)
     const jobs = (failure: string, most: () => number): Jobs => new Jobs(broker.clock, logger, failure, most)
@@ -74,7 +74,8 @@ export class Tiering {
     topic.update()
     this.#partitions = [...broker.replicas.all()].filter((partition) => {
       const { log } = partition
-      if (log?.isTiered === true) log.remote ??= new RemotePart(this.#context, this.#cache, this.#turns, partition)
+      if (log?.isTiered === true)
+        log.remote ??= new RemotePart(this.#context, this.#cache, this.#admissionControl, partition)
       if (log?.remote == null) return false
       this.#deletedTopics.setLeader(topic.segments.of(partition), partition.isLeader)
       return true
@@ -130,7 +131,7 @@ export class Tiering {
       const partition = broker.replicas.get(topicId, index)
       // Tiering was switched off before this broker started, and the segments are still there.
       if (partition?.log != null && segments.all.length > 0)
-        partition.log.remote ??= new RemotePart(context, this.#cache, this.#turns, partition)
+        partition.log.remote ??= new RemotePart(context, this.#cache, this.#admissionControl, partition)
       if (!this.#deletedTopics.isDue(segments)) continue
       const choose = (): typeof segments.all => (this.#deletedTopics.isDue(segments) ? segments.all : [])
       deletion.add(`${name}-${topicId}-${index}`, () => deleteSegments(context, choose))

@@ -7,7 +7,7 @@ import type { ServerResponse } from 'node:http'
 import type { Clock, Logger, MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
-import { type AuditFacts, senderOf } from '@ottla/dispatch'
+import { type AuditEventInit, senderOf } from '@ottla/dispatch'
 import type { App } from '@ottla/http'
 import type { Exchange } from '@ottla/http/light'
 import {
@@ -117,7 +117,7 @@ export class LazyConsole {
       facts: () => ({ connections: this.#clients.list(), inFlight: node()!.broker.shares.partitions.deliveries() }),
       history: (spanMs: number) => this.#history.last(spanMs),
       audit: () => this.#audit.entries(),
-      record: (facts: AuditFacts) => node()!.audit?.record(facts),
+      record: (facts: AuditEventInit) => node()!.audit?.record(facts),
       log: (...line: Parameters<Logger['log']>) => logger.log(...line),
     }
     const settings = (): ConsolesSettings => settingsOf(node()!)

@@ -3,7 +3,7 @@ import { formatAddress, type Logger, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { Console, type ConsoleOptions, type OwnBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
-import type { AuditFacts } from '@ottla/dispatch'
+import type { AuditEventInit } from '@ottla/dispatch'
 import { createApp } from '@ottla/http'
 import { NodeClock } from '@ottla/io-node'
 import type { KnownUser, OwnListener } from '@ottla/server'
@@ -52,7 +52,7 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
       const who = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
       const event = error?.endsWith('AUTHORIZATION_FAILED') === true ? 'refused' : 'export'
       const what = { api: 'Export', resource: { type: 'TOPIC', name }, errors: error === null ? [] : [error], details }
-      parent('record', { event, ...who, ...what } satisfies AuditFacts).catch(() => {})
+      parent('record', { event, ...who, ...what } satisfies AuditEventInit).catch(() => {})
     }
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
   })

@@ -3,7 +3,7 @@
  * This process has their ports, and passes the requests to a child process for each of them.
  */
 import type { Clock, Logger } from '@ottla/base'
-import type { AuditFacts, AuditLog } from '@ottla/dispatch'
+import type { AuditEventInit, AuditLog } from '@ottla/dispatch'
 import type { DevChildSettings } from '../children/dev-children.ts'
 import { errorText } from '../process/cli-error.ts'
 import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT, SQL_PORT_OPTIONS } from './addresses.ts'
@@ -52,7 +52,7 @@ export async function startDevServices(
   brokers: () => readonly string[],
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
-  const functions = { record: (facts: AuditFacts) => services.audit?.record(facts) }
+  const functions = { record: (facts: AuditEventInit) => services.audit?.record(facts) }
   const ofGateway = portOfGateway(allowOrigin)
   const start = (name: keyof typeof ERROR_CODES, port: number, more = {}): Promise<LazyService> =>
     LazyService.start({ ...more, host: HOST, port, errorCode: ERROR_CODES[name] }, async (address) => {

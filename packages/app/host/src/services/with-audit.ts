@@ -1,14 +1,14 @@
 /** Records the changes at the registry and at Connect, and the requests that they refuse. */
-import type { AuditFacts } from '@ottla/dispatch'
+import type { AuditEventInit } from '@ottla/dispatch'
 import type { Served } from '../http/server.ts'
 
 export interface Auditor {
   readonly principal: string
   readonly host: string
-  readonly record: (facts: AuditFacts) => void
+  readonly record: (facts: AuditEventInit) => void
 }
 
-type Change = Pick<AuditFacts, 'api' | 'resource'>
+type Change = Pick<AuditEventInit, 'api' | 'resource'>
 
 /**
  * Passes a request to `app`. Only the app knows which requests change something, so it calls `onChange`. Bodies are

@@ -139,7 +139,7 @@ export class RoleChecks {
     committed.add(log, end)
     for (const id of registration.isr) {
       if (id === node.id) continue
-      const isAwaited = partition.leaderRole!.isr.waitsFor(id)
+      const isAwaited = partition.leaderRole!.isr.isInMaximalIsr(id)
       this.#rules.must('I5', isAwaited, () => `${nameOf(partition)}: the leader ${node.id} does not wait for ${id}`)
       const copy = this.#copyOn(id, partition)
       if (copy === null) continue

@@ -6,7 +6,7 @@ import { ApiKey, type RequestType } from '@ottla/protocol'
 import type { MetadataView } from './metadata-view.ts'
 
 /** The start of the client id with which a broker asks others whether it is fenced. */
-export const STANDING_CLIENT_ID = 'broker-standing-'
+export const PEER_CLIENT_ID_PREFIX = 'broker-standing-'
 
 export interface BrokerPeersOptions {
   readonly config: BrokerConfig
@@ -54,7 +54,7 @@ export class BrokerPeers {
     const channel = new Channel({
       ...this.#options,
       address: { host, port },
-      clientId: apiKey === ApiKey.Metadata ? `${STANDING_CLIENT_ID}${config.nodeId}` : `broker-${config.nodeId}`,
+      clientId: apiKey === ApiKey.Metadata ? `${PEER_CLIENT_ID_PREFIX}${config.nodeId}` : `broker-${config.nodeId}`,
       softwareName: 'ottla',
       softwareVersion: '0',
       isWrongNode: () => true,

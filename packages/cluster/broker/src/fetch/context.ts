@@ -5,8 +5,8 @@
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import type { Partition } from '../replication/partition.ts'
+import type { DelayedOperation, ParkedOperation, Purgatory } from './purgatory.ts'
 import type { FetchTarget, PartitionOutcome } from './read.ts'
-import type { Parked, Waiter, Waiters } from './waiters.ts'
 import { Watchlist, type WatchlistEntry } from './watchlist.ts'
 
 /** Consumers watch a partition. Followers watch its log, which also signals records above the high watermark. */
@@ -37,7 +37,7 @@ export interface FetchContext {
    */
   caughtUp(index: number, outcome: PartitionOutcome, onIdleEnd?: (lastFetchMs: number) => void): void
   /** Call this at most once, and cancel the result when the request ends, with or without a response. */
-  park(delayMs: number, waiter: Waiter): Parked
+  park(delayMs: number, waiter: DelayedOperation): ParkedOperation
   /** Selects the partitions of the response. Fails if another request has used the session in the meantime. */
   complete(outcomes: readonly PartitionOutcome[], now: number): FetchResult
   /** Replaces `complete` for a client above its quota. Its next request finds the same news. */
@@ -62,17 +62,17 @@ type CreateSession = (partitions: readonly FetchedPartition[], now: number) => n
  */
 export class FullFetchContext implements FetchContext {
   readonly #partitions: readonly RequestedPartition[]
-  readonly #waiters: Waiters<FetchKey>
+  readonly #purgatory: Purgatory<FetchKey>
   readonly #wakeCountAtStart: number
   readonly #createSession: CreateSession
   #watchlist: Watchlist<FetchKey, RequestedPartition> | null = null
   #reading: readonly RequestedPartition[]
 
-  constructor(targets: readonly FetchTarget[], waiters: Waiters<FetchKey>, createSession: CreateSession = () => 0) {
+  constructor(targets: readonly FetchTarget[], purgatory: Purgatory<FetchKey>, createSession: CreateSession = () => 0) {
     this.#partitions = targets.map((target) => ({ target, outcome: null, key: null, entry: null }))
     this.#reading = this.#partitions
-    this.#waiters = waiters
-    this.#wakeCountAtStart = waiters.wakeCount
+    this.#purgatory = purgatory
+    this.#wakeCountAtStart = purgatory.wakeCount
     this.#createSession = createSession
   }
 
@@ -97,11 +97,11 @@ export class FullFetchContext implements FetchContext {
     this.#watchlist?.markIdle(partition.entry!)
   }
 
-  park(delayMs: number, waiter: Waiter): Parked {
-    const watchlist = new Watchlist<FetchKey, RequestedPartition>(this.#waiters)
+  park(delayMs: number, waiter: DelayedOperation): ParkedOperation {
+    const watchlist = new Watchlist<FetchKey, RequestedPartition>(this.#purgatory)
     this.#watchlist = watchlist
     // Nothing was subscribed during the first read. If that waited for files, any partition may have changed.
-    const mustReadAgain = this.#waiters.wakeCount !== this.#wakeCountAtStart
+    const mustReadAgain = this.#purgatory.wakeCount !== this.#wakeCountAtStart
     for (const partition of this.#partitions) {
       const entry = watchlist.add(partition)
       partition.entry = entry

@@ -72,6 +72,6 @@ describe.each([10, 1000])('with %i partitions', (partitions) => {
     await member.fetch({ topics: [] })
     expect(visits).toHaveBeenCalledTimes(2)
     await member.disconnect()
-    expect(node.broker.shares.waiters.subscriptionCount).toBe(0)
+    expect(node.broker.shares.purgatory.subscriptionCount).toBe(0)
   })
 })

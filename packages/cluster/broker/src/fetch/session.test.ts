@@ -3,9 +3,9 @@ import { SimClock, SimRandom } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import type { FetchContext, FetchResult } from './context.ts'
+import { Purgatory } from './purgatory.ts'
 import type { FetchTarget, PartitionOutcome } from './read.ts'
 import { FetchSessionCache, nextEpoch, type SessionRequest } from './session.ts'
-import { Waiters } from './waiters.ts'
 
 const ME = 'User:me'
 const IDLE: PartitionOutcome = {
@@ -52,7 +52,7 @@ function request(sessionId: number, sessionEpoch: number, changes: Partial<Sessi
 }
 
 function makeCache(maxSessions = 10, metrics = new MetricRegistry()): FetchSessionCache {
-  return new FetchSessionCache(maxSessions, new Waiters(new SimClock(), metrics, 'Fetch'), new SimRandom(1), metrics)
+  return new FetchSessionCache(maxSessions, new Purgatory(new SimClock(), metrics, 'Fetch'), new SimRandom(1), metrics)
 }
 
 function open(cache: FetchSessionCache, ...args: Parameters<typeof request>): FetchContext {

@@ -17,9 +17,9 @@ import {
   type FetchResult,
   FullFetchContext,
 } from './context.ts'
+import type { DelayedOperation, ParkedOperation, Purgatory } from './purgatory.ts'
 import type { FetchTarget, PartitionOutcome } from './read.ts'
 import { TopicPartitionMap } from './topic-partition-map.ts'
-import type { Parked, Waiter, Waiters } from './waiters.ts'
 import { Watchlist, type WatchlistEntry } from './watchlist.ts'
 
 export const FINAL_EPOCH = -1
@@ -50,12 +50,12 @@ class FetchSession {
   lastUsedMs: number
   readonly createdMs: number
 
-  constructor(id: number, request: SessionRequest, waiters: Waiters<FetchKey>, now: number) {
+  constructor(id: number, request: SessionRequest, purgatory: Purgatory<FetchKey>, now: number) {
     this.id = id
     this.usesTopicIds = request.usesTopicIds
     this.privileged = request.isFollower
     this.principal = request.principal
-    this.watchlist = new Watchlist(waiters)
+    this.watchlist = new Watchlist(purgatory)
     this.createdMs = now
     this.lastUsedMs = now
   }
@@ -142,7 +142,7 @@ class IncrementalFetchContext implements FetchContext {
     session.watchlist.markIdle(entry, onIdleEnd === undefined ? null : () => onIdleEnd(session.lastUsedMs))
   }
 
-  park(delayMs: number, waiter: Waiter): Parked {
+  park(delayMs: number, waiter: DelayedOperation): ParkedOperation {
     return this.#session.watchlist.park(delayMs, waiter)
   }
 
@@ -189,13 +189,13 @@ export class FetchSessionCache {
   #cachedPartitions = 0
   readonly #sessions = new Map<number, FetchSession>()
   readonly #maxSessions: number
-  readonly #waiters: Waiters<FetchKey>
+  readonly #purgatory: Purgatory<FetchKey>
   readonly #random: Random
   readonly #evictions: { mark(count: number): void }
 
-  constructor(maxSessions: number, waiters: Waiters<FetchKey>, random: Random, metrics: Metrics) {
+  constructor(maxSessions: number, purgatory: Purgatory<FetchKey>, random: Random, metrics: Metrics) {
     this.#maxSessions = maxSessions
-    this.#waiters = waiters
+    this.#purgatory = purgatory
     this.#random = random
     const id = (name: string): { group: string; type: string; name: string } => ({
       group: 'kafka.server',
@@ -212,8 +212,8 @@ export class FetchSessionCache {
     if (!isInShards(request.sessionId)) return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
     if (request.sessionEpoch === FINAL_EPOCH || request.sessionEpoch === INITIAL_EPOCH) {
       if (request.sessionId !== 0) this.#removeOwned(request.sessionId, request.principal)
-      if (request.sessionEpoch === FINAL_EPOCH) return new FullFetchContext(request.targets, this.#waiters)
-      return new FullFetchContext(request.targets, this.#waiters, (partitions, completedMs) =>
+      if (request.sessionEpoch === FINAL_EPOCH) return new FullFetchContext(request.targets, this.#purgatory)
+      return new FullFetchContext(request.targets, this.#purgatory, (partitions, completedMs) =>
         this.#maybeCreate(request, partitions, completedMs),
       )
     }
@@ -233,7 +233,7 @@ export class FetchSessionCache {
     this.#cachedPartitions += session.partitions.size - before
     if (session.partitions.size === 0) {
       this.#remove(session)
-      return new FullFetchContext([], this.#waiters)
+      return new FullFetchContext([], this.#purgatory)
     }
     session.epoch = nextEpoch(session.epoch)
     session.lastUsedMs = now
@@ -244,7 +244,7 @@ export class FetchSessionCache {
   #maybeCreate(request: SessionRequest, partitions: readonly FetchedPartition[], now: number): number {
     if (this.#cachedPartitions + request.targets.length > MAX_CACHED_PARTITIONS) return 0
     if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(request, now)) return 0
-    const session = new FetchSession(this.#freshId(), request, this.#waiters, now)
+    const session = new FetchSession(this.#freshId(), request, this.#purgatory, now)
     for (const { target, outcome } of partitions) remember(session.set(target), outcome)
     this.#sessions.set(session.id, session)
     this.#cachedPartitions += session.partitions.size

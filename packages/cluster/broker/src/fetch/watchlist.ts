@@ -10,7 +10,7 @@
  */
 
 import { LinkedList, type ListNode } from '@ottla/base'
-import type { Parked, Subscriber, Subscription, Waiter, Waiters } from './waiters.ts'
+import type { DelayedOperation, ParkedOperation, Purgatory, Subscriber, Subscription } from './purgatory.ts'
 
 /** One partition of a `Watchlist`. All fields but `value` belong to the list. */
 export class WatchlistEntry<K extends object, V> implements Subscriber {
@@ -36,15 +36,15 @@ export class WatchlistEntry<K extends object, V> implements Subscriber {
 }
 
 export class Watchlist<K extends object, V> {
-  readonly #waiters: Waiters<K>
+  readonly #purgatory: Purgatory<K>
   readonly #entries = new Set<WatchlistEntry<K, V>>()
   readonly #pending = new LinkedList<WatchlistEntry<K, V>>()
   #assumptions: readonly unknown[] = []
   #nextPosition = 0
   #changedSinceRead = false
 
-  constructor(waiters: Waiters<K>) {
-    this.#waiters = waiters
+  constructor(purgatory: Purgatory<K>) {
+    this.#purgatory = purgatory
   }
 
   get size(): number {
@@ -96,7 +96,7 @@ export class Watchlist<K extends object, V> {
   watch(entry: WatchlistEntry<K, V>, key: K): void {
     if (entry.subscription?.key === key) return
     this.#unwatch(entry)
-    entry.subscription = this.#waiters.subscribe(key, entry)
+    entry.subscription = this.#purgatory.subscribe(key, entry)
   }
 
   /**
@@ -122,16 +122,16 @@ export class Watchlist<K extends object, V> {
   }
 
   /** Parks a request until an entry changes. A change since `beginRead` counts too. */
-  park(delayMs: number, waiter: Waiter): Parked {
-    const parked = this.#waiters.park([this], delayMs, waiter)
-    if (this.#changedSinceRead) this.#waiters.wake(this)
+  park(delayMs: number, waiter: DelayedOperation): ParkedOperation {
+    const parked = this.#purgatory.park([this], delayMs, waiter)
+    if (this.#changedSinceRead) this.#purgatory.wake(this)
     return parked
   }
 
   #wake(): void {
     if (this.#changedSinceRead) return
     this.#changedSinceRead = true
-    this.#waiters.wake(this)
+    this.#purgatory.wake(this)
   }
 
   #removePending(entry: WatchlistEntry<K, V>): void {
@@ -140,7 +140,7 @@ export class Watchlist<K extends object, V> {
   }
 
   #unwatch(entry: WatchlistEntry<K, V>): void {
-    if (entry.subscription !== null) this.#waiters.unsubscribe(entry.subscription)
+    if (entry.subscription !== null) this.#purgatory.unsubscribe(entry.subscription)
     entry.subscription = null
     this.#endIdle(entry)
   }

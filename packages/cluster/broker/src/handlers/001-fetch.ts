@@ -37,7 +37,9 @@ import {
 } from '@ottla/protocol'
 import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import type { FetchContext } from '../fetch/context.ts'
+import { DelayedFetch, type FetchWork } from '../fetch/delayed-fetch.ts'
 import { preferredReplica, RACK_AWARE_SELECTOR } from '../fetch/preferred-replica.ts'
+import type { DelayedOperation, ParkedOperation } from '../fetch/purgatory.ts'
 import {
   type FetchLimits,
   type FetchRead,
@@ -49,9 +51,7 @@ import {
 } from '../fetch/read.ts'
 import { ReadableTopics } from '../fetch/readable-topics.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
-import { FetchWait, type FetchWork } from '../fetch/wait.ts'
-import type { Parked, Waiter } from '../fetch/waiters.ts'
-import { type Answered, type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
+import { type AnyHandler, type Call, type HandlerResult, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 
 const FROM_FOLLOWERS = 11
@@ -74,7 +74,7 @@ export const fetchHandler: AnyHandler = handler<FetchRequest, FetchResponse>({
   handle: withOpenLogs(({ topics }) => topics.map(({ topic, topicId }) => ({ name: topic, topicId })), fetch),
 })
 
-function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {
+function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> {
   const { broker, connection } = call
   const context = broker.fetchSessions.open(
     {
@@ -101,7 +101,7 @@ function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {
   if (!isIsolationLevel(request.isolationLevel) && operation.hasExistingPartition()) {
     return failedWhole(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
   }
-  const wait = new FetchWait(operation)
+  const wait = new DelayedFetch(operation)
   const response = wait.run()
   return response instanceof Promise ? whileConnected(connection, response, () => wait.cancel()) : response
 }
@@ -208,7 +208,7 @@ function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTa
   return targets
 }
 
-/** Reads the partitions and builds the response. `FetchWait` decides when. */
+/** Reads the partitions and builds the response. `DelayedFetch` decides when. */
 class FetchOperation implements FetchWork<FetchResponse> {
   readonly #request: FetchRequest
   readonly #call: Call
@@ -324,7 +324,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     return Number(this.#call.broker.metadata.configs.brokerValue('remote.fetch.max.wait.ms'))
   }
 
-  park(waiter: Waiter): Parked {
+  park(waiter: DelayedOperation): ParkedOperation {
     // The time for reading files also counts.
     const waited = this.#call.clock.monotonic() - this.#beganMs
     const delayMs = Math.max(0, Math.min(this.#maxWaitMs, MAX_WAIT_MS) - waited)

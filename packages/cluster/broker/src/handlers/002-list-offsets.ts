@@ -34,7 +34,7 @@ import {
   type ListOffsetsResponseListOffsetsTopicResponse,
   ListOffsetsResponseType,
 } from '@ottla/protocol'
-import { type Answered, type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
+import { type AnyHandler, type Call, type HandlerResult, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 
 const LATEST = -1n
@@ -71,7 +71,7 @@ export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOf
 type Wanted = ListOffsetsRequestListOffsetsPartition
 type PartitionResponse = ListOffsetsResponseListOffsetsPartitionResponse
 
-function listOffsets(request: ListOffsetsRequest, call: Call): Answered<ListOffsetsResponse> {
+function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<ListOffsetsResponse> {
   const { isolationLevel } = request
   if (isolationLevel !== READ_UNCOMMITTED && isolationLevel !== READ_COMMITTED) return failedWhole(request)
   const topics: ListOffsetsResponseListOffsetsTopicResponse[] = []

@@ -29,8 +29,8 @@ import {
   type ShareFetchResponsePartitionData,
   ShareFetchResponseType,
 } from '@ottla/protocol'
+import { DelayedFetch } from '../fetch/delayed-fetch.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
-import { FetchWait } from '../fetch/wait.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { type Acknowledged, acknowledgeAll } from '../share/acknowledging.ts'
 import { CurrentLeaders, checkMember, type FindPartition, findPartitionFor } from '../share/member-request.ts'
@@ -101,7 +101,7 @@ async function recordsFor(
   find: FindPartition,
   call: Call,
 ): Promise<readonly SharedRecords[] | null> {
-  const wait = new FetchWait(new ShareFetching(request, call, session, find))
+  const wait = new DelayedFetch(new ShareFetching(request, call, session, find))
   return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
 }
 

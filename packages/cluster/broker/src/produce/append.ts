@@ -21,12 +21,12 @@ import {
 } from '@ottla/protocol'
 import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
-import type { Answered } from '../handler.ts'
+import type { HandlerResult } from '../handler.ts'
 import type { Refusal } from '../record-rules/batch-check.ts'
 import { ACKS_ALL, ACKS_NONE } from '../replication/partition.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import { recordsError } from './checks.ts'
-import { partitionsOnce, topicsOnce } from './duplicates.ts'
+import { mergeRepeatedPartitions, mergeRepeatedTopics } from './repeated-partitions.ts'
 import { endedError } from './transaction.ts'
 import { BY_ID, type JoinedTransaction, type ProduceWork } from './work.ts'
 
@@ -44,7 +44,7 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
 /** Kafka's admin tools have this client id. Only they may write internal topics. */
 const ADMIN_CLIENT = '__admin_client'
 
-export function append(work: ProduceWork): Answered<ProduceResponse> {
+export function append(work: ProduceWork): HandlerResult<ProduceResponse> {
   const { request, call } = work
   const results = new Appends(work)
   results.appendAll()
@@ -81,7 +81,7 @@ class Appends {
   appendAll(): void {
     const { request, call, problem, summaries } = this.#work
     const { topicData } = request
-    for (const topic of topicsOnce(topicData, call.apiVersion >= BY_ID)) {
+    for (const topic of mergeRepeatedTopics(topicData, call.apiVersion >= BY_ID)) {
       if (topic.partitionData.length === 0) continue
       const { name, topicId, partitionData } = topic
       const response = createProduceResponseTopicProduceResponse({ name, topicId })
@@ -89,7 +89,7 @@ class Appends {
       const known = this.#work.knownTopic(topic)
       const appendTo = (data: ProduceRequestPartitionProduceData): ProduceResponsePartitionProduceResponse =>
         typeof known === 'number' ? failed(data.index, known) : this.#appendOne(known, data, summaries?.get(data))
-      for (const { answered, silent } of partitionsOnce(partitionData, call.apiVersion)) {
+      for (const { answered, silent } of mergeRepeatedPartitions(partitionData, call.apiVersion)) {
         if (silent !== null && problem === null) appendTo(silent)
         const result =
           problem === null ? appendTo(answered) : failed(answered.index, problem.errorCode, problem.errorMessage)

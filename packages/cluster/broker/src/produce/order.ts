@@ -42,7 +42,7 @@ export const summarizeInOrder: Stage = (work) => {
 
 /**
  * The batch that each log gets. Nobody reads the others, or a client without any rights could keep the threads busy. If
- * a request repeats a partition, the last readable batch counts (`duplicates.ts`).
+ * a request repeats a partition, the last readable batch counts (`repeated-partitions.ts`).
  */
 function batchesToStore(work: ProduceWork): Map<PartitionLog, ProduceRequestPartitionProduceData> {
   const batches = new Map<PartitionLog, ProduceRequestPartitionProduceData>()

@@ -1,6 +1,6 @@
 /** The way of a Produce request from the handler to the logs. If no stage has to wait, all of it is synchronous. */
 import { type ProduceRequest, type ProduceResponse, RESTORE_TAG } from '@ottla/protocol'
-import type { Answered, Call } from '../handler.ts'
+import type { Call, HandlerResult } from '../handler.ts'
 import { append } from './append.ts'
 import { summarizeInOrder } from './order.ts'
 import { checkRecordRules } from './record-rules.ts'
@@ -25,13 +25,13 @@ function openLogs(work: ProduceWork): ReturnType<Stage> {
   return (next) => waiting.openTopics(ids).then(next)
 }
 
-export function produce(request: ProduceRequest, call: Call): Answered<ProduceResponse> {
+export function produce(request: ProduceRequest, call: Call): HandlerResult<ProduceResponse> {
   const order = request.unknownTags?.find(({ tag }) => tag === RESTORE_TAG)
   if (order !== undefined) return restore(request, order.data, call)
   return continueAt(0, new ProduceWork(request, call))
 }
 
-function continueAt(first: number, work: ProduceWork): Answered<ProduceResponse> {
+function continueAt(first: number, work: ProduceWork): HandlerResult<ProduceResponse> {
   for (let at = first; at < STAGES.length; at++) {
     const wait = STAGES[at]!(work)
     if (wait === null) continue

@@ -42,9 +42,9 @@ export function* checkBatch(
   cursor.open(batch, 0, produceLimits(batch.length, maxRecordBytes))
   budget.spend(cursor.work)
   const errors: RecordError[] = []
-  let turns = 0
+  let queue = 0
   while (errors.length < MAX_ERRORS && cursor.next()) {
-    if (budget.isSpent && ++turns > MAX_TURNS) return TOO_SLOW
+    if (budget.isSpent && ++queue > MAX_TURNS) return TOO_SLOW
     while (budget.isSpent) yield
     const batchIndex = cursor.recordsRead - 1
     const message = budget.timed(() =>

@@ -14,9 +14,9 @@ import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { checkBatch, type Refusal, refusalOf } from './batch-check.ts'
 import type { CheckedTopics } from './checked-topics.ts'
+import { FairQueue } from './fair-queue.ts'
 import type { BatchCheck, RecordRules, RecordRulesSource } from './rules.ts'
 import { EARLIEST, LATEST, offsetOf, type ReadResult, readFrom } from './topic-reader.ts'
-import { Turns } from './turns.ts'
 
 /** The maximum time in ms that records wait after the start of a broker. */
 const FIRST_READ_MS = 5_000
@@ -62,7 +62,7 @@ export class RecordChecks {
   readonly #source: RecordRulesSource | null
   readonly #budget: LoopBudget
   readonly #checked: CheckedTopics | null
-  readonly #turns = new Turns()
+  readonly #fairQueue = new FairQueue()
   /** null: no topic has a rule. */
   #rules: RecordRules | null = null
   /** The rules that get the records. They replace `#rules` when they have read the whole topic. */
@@ -161,7 +161,7 @@ export class RecordChecks {
       const check = this.#checkOf(batch)
       if (check === null) continue
       const path = [check.rest === null ? 'loop' : 'thread', batch.principal, batch.topic]
-      const refusal = await this.#turns.run(path, () => this.#refusalOf(batch, check))
+      const refusal = await this.#fairQueue.run(path, () => this.#refusalOf(batch, check))
       if (refusal !== null) refusals.set(batch.records, refusal)
     }
     return refusals

@@ -1,6 +1,6 @@
 /**
  * Reports the directory of each replica to the controller (KIP-858). If a directory fails later, the controller knows
- * which partitions are affected. A replica that cannot work is withdrawn in the same way: see `replica-standing.ts`.
+ * which partitions are affected. A replica that cannot work is withdrawn in the same way: see `replica-health.ts`.
  */
 import type { Uuid } from '@ottla/base'
 import type { LogDir, PartitionLog } from '@ottla/log'
@@ -24,8 +24,8 @@ import {
 import type { Broker } from '../broker.ts'
 import { ControllerReport, type Reporter } from './controller-report.ts'
 import type { Partition } from './partition.ts'
+import { healthOf, type LocalReplica } from './replica-health.ts'
 import { ReplicaRepairs } from './replica-repairs.ts'
-import { type ReplicaFacts, standingOf } from './replica-standing.ts'
 
 /** 3.7-IV2: partition records contain directories. */
 const DIRECTORY_ASSIGNMENTS = 17
@@ -109,11 +109,11 @@ export class DirectoryAssignments implements MetadataPublisher {
     const known = directoryOf(registration, id)
     const looksJoined = this.#looksJoined(replica)
     if (known === DIRECTORY_INCOMPLETE && !looksJoined) this.#missing.delete(nameOf(replica))
-    const standing = standingOf(this.#factsOf(replica, log))
-    this.#repairs.see(replica, standing, () => this.changed({ topic, partition: index }))
-    const wanted = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[standing]
+    const health = healthOf(this.#factsOf(replica, log))
+    this.#repairs.see(replica, health, () => this.changed({ topic, partition: index }))
+    const wanted = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[health]
     // The leader may have added the replica to the ISR again, before it knew the report.
-    const isBackInIsr = standing === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
+    const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
     const isLostAgain = looksJoined && this.#missing.has(nameOf(replica))
     return wanted !== known || isBackInIsr || isLostAgain ? wanted : null
   }
@@ -125,7 +125,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     return registration.isr.includes(id) || registration.elr.includes(id)
   }
 
-  #factsOf(replica: Partition, log: PartitionLog): ReplicaFacts {
+  #factsOf(replica: Partition, log: PartitionLog): LocalReplica {
     const { topic, registration } = replica
     const { id, metadata } = this.#broker
     return {
@@ -158,7 +158,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 }
 
-function conditionOf({ state, damage }: PartitionLog): ReplicaFacts['condition'] {
+function conditionOf({ state, damage }: PartitionLog): LocalReplica['condition'] {
   if (state === 'corrupt') return 'unreadable'
   if (damage !== null) return 'damaged'
   return state === 'full' ? 'full' : 'good'

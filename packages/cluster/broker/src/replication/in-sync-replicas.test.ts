@@ -22,9 +22,9 @@ describe('the ISR of a leader', () => {
     isr.fetched(2, 10, 5, 10)
     isr.fetched(3, 4, 5, 10)
     world.nowMs = LAG_MS
-    expect(isr.proposeLeave(10)).toBe(false)
+    expect(isr.maybeShrinkIsr(10)).toBe(false)
     world.nowMs = LAG_MS + 1
-    expect(isr.proposeLeave(10)).toBe(true)
+    expect(isr.maybeShrinkIsr(10)).toBe(true)
     // Broker 2 has all records. So it stays in the ISR, although it has sent no further request.
     expect(isr.proposed).toEqual([1, 2])
   })
@@ -35,53 +35,53 @@ describe('the ISR of a leader', () => {
       world.nowMs += LAG_MS / 2
       isr.fetched(2, end - 10, 5, end)
     }
-    expect(isr.proposeLeave(200)).toBe(false)
+    expect(isr.maybeShrinkIsr(200)).toBe(false)
   })
 
   it('a record must be on the old and the new ISR until the metadata shows which one is valid', () => {
     const { world, isr, known } = leading([1, 2])
     isr.fetched(2, 10, 5, 10)
     isr.fetched(3, 8, 5, 10)
-    expect(isr.proposeJoin(3, 8, false)).toBe(true)
-    expect(isr.committedEnd(10, 10)).toBe(8)
+    expect(isr.maybeExpandIsr(3, 8, false)).toBe(true)
+    expect(isr.highWatermarkCandidate(10, 10)).toBe(8)
     // A follower that falls behind still counts while the controller decides about the proposal.
     world.nowMs = 10 * LAG_MS
-    expect([isr.proposeLeave(20), isr.committedEnd(10, 20)]).toEqual([false, 8])
+    expect([isr.maybeShrinkIsr(20), isr.highWatermarkCandidate(10, 20)]).toEqual([false, 8])
     isr.update(registration({ ...known, partitionEpoch: 0 }))
     expect(isr.proposed).toEqual([1, 2, 3])
     isr.update(registration({ ...known, partitionEpoch: 1 }))
-    expect([isr.proposed, isr.committedEnd(10, 20)]).toEqual([null, 10])
+    expect([isr.proposed, isr.highWatermarkCandidate(10, 20)]).toEqual([null, 10])
   })
 
   it('a follower that should leave the ISR counts until the controller has agreed', () => {
     const { world, isr } = leading([1, 2])
     world.nowMs = LAG_MS + 1
-    expect(isr.proposeLeave(10)).toBe(true)
-    expect(isr.committedEnd(10, 10)).toBe(-1)
+    expect(isr.maybeShrinkIsr(10)).toBe(true)
+    expect(isr.highWatermarkCandidate(10, 10)).toBe(-1)
   })
 
   it('accepts a follower only if it has enough records and its broker is eligible', () => {
     const { world, isr } = leading([1])
-    expect(isr.proposeJoin(2, 0, false)).toBe(false)
+    expect(isr.maybeExpandIsr(2, 0, false)).toBe(false)
     isr.fetched(2, 7, 5, 10)
-    expect([isr.proposeJoin(2, 8, false), isr.proposeJoin(2, 7, true)]).toEqual([false, false])
+    expect([isr.maybeExpandIsr(2, 8, false), isr.maybeExpandIsr(2, 7, true)]).toEqual([false, false])
     world.ineligible.add(2)
-    expect(isr.proposeJoin(2, 7, false)).toBe(false)
+    expect(isr.maybeExpandIsr(2, 7, false)).toBe(false)
     world.ineligible.clear()
-    expect([isr.proposeJoin(2, 7, false), isr.proposed]).toEqual([true, [1, 2]])
+    expect([isr.maybeExpandIsr(2, 7, false), isr.proposed]).toEqual([true, [1, 2]])
   })
 
   it('ignores a late request that a broker sent before its restart', () => {
     const { isr } = leading([1, 2])
     isr.fetched(2, 6, 9, 10)
     isr.fetched(2, 10, 8, 10)
-    expect(isr.committedEnd(10, 10)).toBe(6)
+    expect(isr.highWatermarkCandidate(10, 10)).toBe(6)
   })
 
   it('forgets the offsets of followers when a new leader epoch begins', () => {
     const { isr, known } = leading([1, 2])
     isr.fetched(2, 10, 5, 10)
     isr.update(registration({ ...known, isr: [1, 2], leaderEpoch: 9, partitionEpoch: 1 }))
-    expect(isr.committedEnd(10, 10)).toBe(-1)
+    expect(isr.highWatermarkCandidate(10, 10)).toBe(-1)
   })
 })

@@ -10,7 +10,7 @@ import { assert } from '@ottla/base'
 import { DIRECTORY_LOST, directoryOf, type PartitionRegistration } from '@ottla/metadata'
 
 /** The clock, the settings and the cluster state that leaders need. */
-export interface ReplicationRules {
+export interface ReplicationContext {
   /** The time of a monotonic clock, in ms. */
   now(): number
   /** `replica.lag.time.max.ms`. */
@@ -22,7 +22,7 @@ export interface ReplicationRules {
   isEligible(brokerId: number, brokerEpoch: number): boolean
 }
 
-interface Follower {
+interface FollowerState {
   /** The follower has stored all records below this offset. -1 before its first fetch in this leader epoch. */
   endOffset: number
   /** The epoch of the follower's broker. -1 if it is unknown. */
@@ -38,14 +38,14 @@ interface Follower {
 
 export class InSyncReplicas {
   readonly #brokerId: number
-  readonly #rules: ReplicationRules
-  readonly #followers = new Map<number, Follower>()
+  readonly #context: ReplicationContext
+  readonly #followers = new Map<number, FollowerState>()
   #registration: PartitionRegistration
   #proposed: readonly number[] | null = null
 
-  constructor(brokerId: number, rules: ReplicationRules, registration: PartitionRegistration) {
+  constructor(brokerId: number, context: ReplicationContext, registration: PartitionRegistration) {
     this.#brokerId = brokerId
-    this.#rules = rules
+    this.#context = context
     this.#registration = registration
     this.#beginEpoch()
   }
@@ -65,7 +65,7 @@ export class InSyncReplicas {
 
   /** A follower has fetched from `endOffset` on. `leaderEnd` is the end of the records that followers can fetch now. */
   fetched(brokerId: number, endOffset: number, brokerEpoch: number, leaderEnd: number): void {
-    const now = this.#rules.now()
+    const now = this.#context.now()
     const follower = this.#followers.get(brokerId) ?? unknownFollower(-Infinity)
     // The broker has restarted after it sent this request. It may have lost its last records, so ignore the request.
     if (brokerEpoch < follower.brokerEpoch) return
@@ -97,7 +97,7 @@ export class InSyncReplicas {
   }
 
   /** All necessary replicas have the records below this offset, so these records are committed. */
-  committedEnd(ownEnd: number, leaderEnd: number): number {
+  highWatermarkCandidate(ownEnd: number, leaderEnd: number): number {
     const { replicas } = this.#registration
     if (replicas.length === 1) return ownEnd
     let smallest = ownEnd
@@ -107,13 +107,13 @@ export class InSyncReplicas {
       const end = follower?.endOffset ?? -1
       if (end >= smallest) continue
       // Wait also for a follower that will soon join the ISR. Otherwise it would be behind again when it joins.
-      if (this.waitsFor(id) || this.#isJoining(id, follower, leaderEnd)) smallest = end
+      if (this.isInMaximalIsr(id) || this.#isJoining(id, follower, leaderEnd)) smallest = end
     }
     return smallest
   }
 
   /** True if the replica is in the ISR or in the proposed one. Then no record is committed without it. */
-  waitsFor(brokerId: number): boolean {
+  isInMaximalIsr(brokerId: number): boolean {
     return this.#registration.isr.includes(brokerId) || this.#proposed?.includes(brokerId) === true
   }
 
@@ -122,14 +122,14 @@ export class InSyncReplicas {
    * also have all records that the leader had at the follower's previous fetch. Returns true if there is a new
    * proposal.
    */
-  proposeJoin(brokerId: number, requiredEnd: number, mustKeepUp: boolean): boolean {
+  maybeExpandIsr(brokerId: number, requiredEnd: number, mustKeepUp: boolean): boolean {
     const { isr, replicas } = this.#registration
     const follower = this.#followers.get(brokerId)
     if (this.#proposed !== null || follower === undefined || isr.includes(brokerId)) return false
     if (!replicas.includes(brokerId) || follower.endOffset < requiredEnd) return false
     if (mustKeepUp && !follower.keepsUp) return false
     if (directoryOf(this.#registration, brokerId) === DIRECTORY_LOST) return false
-    if (!this.#rules.isEligible(brokerId, follower.brokerEpoch)) return false
+    if (!this.#context.isEligible(brokerId, follower.brokerEpoch)) return false
     this.#propose([...isr, brokerId])
     return true
   }
@@ -138,7 +138,7 @@ export class InSyncReplicas {
    * Proposes to remove followers that have been behind for `replica.lag.time.max.ms`. Returns true if there is a new
    * proposal.
    */
-  proposeLeave(leaderEnd: number): boolean {
+  maybeShrinkIsr(leaderEnd: number): boolean {
     const { isr } = this.#registration
     if (this.#proposed !== null || isr.length < 2) return false
     const left = isr.filter((id) => id === this.#brokerId || this.#isCaughtUp(this.#followers.get(id), leaderEnd))
@@ -167,7 +167,7 @@ export class InSyncReplicas {
    * leader.
    */
   #beginEpoch(): void {
-    const now = this.#rules.now()
+    const now = this.#context.now()
     this.#proposed = null
     this.#followers.clear()
     for (const id of this.#registration.isr) if (id !== this.#brokerId) this.#followers.set(id, unknownFollower(now))
@@ -179,19 +179,19 @@ export class InSyncReplicas {
     this.#proposed = isr
   }
 
-  #isJoining(id: number, follower: Follower | undefined, leaderEnd: number): boolean {
+  #isJoining(id: number, follower: FollowerState | undefined, leaderEnd: number): boolean {
     if (follower === undefined || follower.endOffset < 0) return false
     if (directoryOf(this.#registration, id) === DIRECTORY_LOST) return false
-    return this.#isCaughtUp(follower, leaderEnd) && this.#rules.isEligible(id, follower.brokerEpoch)
+    return this.#isCaughtUp(follower, leaderEnd) && this.#context.isEligible(id, follower.brokerEpoch)
   }
 
-  #isCaughtUp(follower: Follower | undefined, leaderEnd: number): boolean {
+  #isCaughtUp(follower: FollowerState | undefined, leaderEnd: number): boolean {
     if (follower === undefined) return false
-    return follower.endOffset >= leaderEnd || this.#rules.now() - follower.caughtUpMs <= this.#rules.lagTimeMaxMs
+    return follower.endOffset >= leaderEnd || this.#context.now() - follower.caughtUpMs <= this.#context.lagTimeMaxMs
   }
 }
 
-function unknownFollower(caughtUpMs: number): Follower {
+function unknownFollower(caughtUpMs: number): FollowerState {
   return {
     endOffset: -1,
     brokerEpoch: -1,

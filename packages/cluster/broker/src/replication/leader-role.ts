@@ -11,7 +11,7 @@ import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
 import type { PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode, nextBatch, type RecordSummary, setLeaderEpoch } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
-import { InSyncReplicas, type ReplicationRules } from './in-sync-replicas.ts'
+import { InSyncReplicas, type ReplicationContext } from './in-sync-replicas.ts'
 
 /** Values of `acks` in a produce request. The third value is 1: wait until the leader has stored the records. */
 export const ACKS_ALL = -1
@@ -22,7 +22,7 @@ export interface LeaderRoleOptions {
   readonly log: PartitionLog
   /** The current value of the topic's `min.insync.replicas`. */
   readonly minInsyncReplicas: () => number
-  readonly rules: ReplicationRules
+  readonly rules: ReplicationContext
   /** Called when the high watermark has moved or the log has failed. */
   readonly moved: () => void
   /** Called when followers can fetch more records. */
@@ -93,7 +93,8 @@ export class LeaderRole {
     // epoch. So a follower must have all records below that start before it joins the ISR.
     const requiredEnd = Math.max(highWatermark, this.#epochStartOffset)
     const mayJoin = !this.#hasDeletedRecords(brokerId)
-    if (mayJoin && this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
+    if (mayJoin && this.isr.maybeExpandIsr(brokerId, requiredEnd, !this.#hasEnoughReplicas()))
+      this.#options.isrProposed()
     this.#advance()
   }
 
@@ -136,7 +137,7 @@ export class LeaderRole {
 
   /** Followers that have been behind for too long leave the ISR. */
   checkLag(): void {
-    if (!this.#ended && this.isr.proposeLeave(this.#log.writtenOffset)) this.#options.isrProposed()
+    if (!this.#ended && this.isr.maybeShrinkIsr(this.#log.writtenOffset)) this.#options.isrProposed()
   }
 
   /** Returns NOT_ENOUGH_REPLICAS if acks=all and the ISR is too small. Otherwise the result of the log. */
@@ -238,7 +239,7 @@ export class LeaderRole {
     }
     const before = log.highWatermark
     if (this.#hasEnoughReplicas()) {
-      log.updateHighWatermark(this.isr.committedEnd(log.flushedOffset, log.writtenOffset))
+      log.updateHighWatermark(this.isr.highWatermarkCandidate(log.flushedOffset, log.writtenOffset))
     }
     this.#atWatermark.completeTo(log.highWatermark - 1)
     if (log.highWatermark !== before) this.#options.moved()

@@ -16,9 +16,9 @@ import { LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
 import { batchProducerId, ErrorCode, type RecordSummary } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicMirror } from '../config/topic-mirror.ts'
-import { TransactionJoins } from '../transactions/joins.ts'
+import { VerificationGuards } from '../transactions/verification-guards.ts'
 import { FollowerRole } from './follower-role.ts'
-import type { ReplicationRules } from './in-sync-replicas.ts'
+import type { ReplicationContext } from './in-sync-replicas.ts'
 import { ACKS_ALL, isServing, LeaderRole } from './leader-role.ts'
 
 export { ACKS_ALL, ACKS_NONE } from './leader-role.ts'
@@ -47,7 +47,7 @@ export interface PartitionOptions {
   readonly minInsyncReplicas: () => number
   /** The current value of `TopicConfig.mirror`. Missing: the topic never is a mirror. */
   readonly mirror?: () => TopicMirror | null
-  readonly rules: ReplicationRules
+  readonly rules: ReplicationContext
   readonly listener: PartitionListener
 }
 
@@ -61,7 +61,7 @@ export class Partition {
   /** null if the log could not be created or opened. */
   readonly log: PartitionLog | null
   /** Producers whose transactions are about to begin in this partition. */
-  readonly joins: TransactionJoins = new TransactionJoins()
+  readonly joins: VerificationGuards = new VerificationGuards()
   readonly #options: PartitionOptions
   #registration: PartitionRegistration
   #leader: LeaderRole | null = null

@@ -8,7 +8,7 @@ import type { LogManager, PartitionLog } from '@ottla/log'
 import { DIRECTORY_UNASSIGNED, directoryOf, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import type { ReplicationRules } from './in-sync-replicas.ts'
+import type { ReplicationContext } from './in-sync-replicas.ts'
 import { Partition, type PartitionListener } from './partition.ts'
 import type { ReplicaFetchers } from './replica-fetchers.ts'
 import { mayOpenLater, WaitingReplicas, type WaitingReplicasOptions } from './waiting-replicas.ts'
@@ -17,7 +17,7 @@ export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'bet
   readonly brokerId: number
   readonly metadata: MetadataView
   readonly logs: LogManager
-  readonly rules: ReplicationRules
+  readonly rules: ReplicationContext
   readonly fetchers: ReplicaFetchers
   readonly clock: Clock
   readonly logger: Logger

@@ -6,7 +6,7 @@ import type { Meter } from '@ottla/base'
 import { DIRECTORY_INCOMPLETE, directoryOf, LEADER_NONE } from '@ottla/metadata'
 import type { Broker } from '../broker.ts'
 import type { Partition } from './partition.ts'
-import { isWithdrawn, type ReplicaStanding } from './replica-standing.ts'
+import { isReportedOffline, type ReplicaHealth } from './replica-health.ts'
 
 type Uses = Pick<Broker, 'id' | 'logger' | 'metrics' | 'replicas' | 'betweenImages'>
 
@@ -15,7 +15,7 @@ export class ReplicaRepairs {
   readonly #started: Meter
   readonly #completed: Meter
   /** The last standing of the replicas that are not online, so that each change is logged once. */
-  readonly #standings = new WeakMap<Partition, ReplicaStanding>()
+  readonly #standings = new WeakMap<Partition, ReplicaHealth>()
 
   constructor(broker: Uses) {
     const { metrics, replicas, id } = broker
@@ -35,9 +35,9 @@ export class ReplicaRepairs {
   }
 
   /** Call it whenever the standing of a replica is decided. `replaced` is called when the replica has a new log. */
-  see(replica: Partition, standing: ReplicaStanding, replaced: () => void): void {
-    this.#explain(replica, standing)
-    if (standing === 'online' || !this.#isDue(replica)) return
+  see(replica: Partition, health: ReplicaHealth, replaced: () => void): void {
+    this.#explain(replica, health)
+    if (health === 'online' || !this.#isDue(replica)) return
     const { replicas, logger } = this.#broker
     this.#broker.betweenImages(async () => {
       if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isDue(replica)) return
@@ -53,19 +53,19 @@ export class ReplicaRepairs {
   #isDue({ log, registration }: Partition): boolean {
     const { id } = this.#broker
     if (log === null || log.damage === null || registration.leader === LEADER_NONE) return false
-    return isWithdrawn(registration, id) && !registration.isr.includes(id)
+    return isReportedOffline(registration, id) && !registration.isr.includes(id)
   }
 
-  #explain(replica: Partition, standing: ReplicaStanding): void {
+  #explain(replica: Partition, health: ReplicaHealth): void {
     const before = this.#standings.get(replica) ?? 'online'
-    if (standing === before) return
-    this.#standings.set(replica, standing)
+    if (health === before) return
+    this.#standings.set(replica, health)
     const { logger } = this.#broker
     const fields = { partition: `${replica.topic}-${replica.index}` }
-    if (standing === 'lost') {
+    if (health === 'lost') {
       const problem = replica.log?.damage ?? 'the disk is full'
       logger.log('warn', 'a replica cannot work; it leaves the ISR, and another replica leads', { ...fields, problem })
-    } else if (standing === 'incomplete') {
+    } else if (health === 'incomplete') {
       logger.log('info', 'a replica has lost its records; it cannot lead until it has copied them again', fields)
     } else {
       if (before === 'incomplete') this.#completed.mark(1)

@@ -1,10 +1,10 @@
 import type { Clock } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import type { ReplicationRules } from './in-sync-replicas.ts'
+import type { ReplicationContext } from './in-sync-replicas.ts'
 
 /** Which followers may be in the ISR. */
-export function replicationRulesOf(config: BrokerConfig, clock: Clock, metadata: MetadataView): ReplicationRules {
+export function replicationRulesOf(config: BrokerConfig, clock: Clock, metadata: MetadataView): ReplicationContext {
   return {
     now: () => clock.monotonic(),
     lagTimeMaxMs: config.number('replica.lag.time.max.ms'),

@@ -21,7 +21,7 @@ async function started(configs: Configs = {}): Promise<{ node: TestNode; member:
 }
 
 /** The value and the headers of each record in the queue. */
-async function buried(node: TestNode): Promise<[string | null, Record<string, string>][]> {
+async function deadLettersIn(node: TestNode): Promise<[string | null, Record<string, string>][]> {
   const { chunks } = await partitionOf(node, QUEUE).log!.read(0, 1 << 20)
   return batchesOf(chunks, []).flatMap(({ chunk, from }) =>
     readRecords(chunk, from).records!.map(({ value, headers }): [string | null, Record<string, string>] => [
@@ -39,7 +39,7 @@ describe('the dead letter queue of a share group', () => {
     await node.settle()
     const from = { topic: 'orders', partition: '0', group: 'workers' }
     const message = 'Offset rejected by client.'
-    expect(await buried(node)).toEqual([['b', { ...from, offset: '1', 'delivery.count': '1', message }]])
+    expect(await deadLettersIn(node)).toEqual([['b', { ...from, offset: '1', 'delivery.count': '1', message }]])
   })
 
   it('marks the copy of a damaged record, and logs a warning', async () => {
@@ -50,7 +50,7 @@ describe('the dead letter queue of a share group', () => {
     expect(await member.acknowledge({ '1-2': REJECT })).toBe(0)
     await node.settle()
     const marked = [null, { 'payload.omitted': 'the checksum is wrong' }]
-    expect(await buried(node)).toMatchObject([marked, marked])
+    expect(await deadLettersIn(node)).toMatchObject([marked, marked])
     expect(node.warnings).toMatchObject([{ first: 1, last: 2, reason: 'the checksum is wrong' }])
   })
 
@@ -60,7 +60,7 @@ describe('the dead letter queue of a share group', () => {
     await makeTopic(node, QUEUE, { configs })
     expect(await member.acknowledge({ '1-1': REJECT })).toBe(0)
     await node.settle()
-    expect(await buried(node)).toMatchObject([
+    expect(await deadLettersIn(node)).toMatchObject([
       [null, { 'payload.omitted': 'the record exceeds half of max.message.bytes' }],
     ])
   })
@@ -72,7 +72,7 @@ describe('the dead letter queue of a share group', () => {
     expect((await member.fetch())[0]).toBe('0-2 x2')
     expect(await member.acknowledge({ '0-2': RELEASE })).toBe(0)
     await node.settle()
-    const letters = await buried(node)
+    const letters = await deadLettersIn(node)
     expect(letters.map(([value, { offset }]) => [value, offset])).toEqual([
       [null, '0'],
       [null, '1'],

@@ -75,7 +75,7 @@ class Player {
       case 'leave':
         return this.#store(this.#state.release(member))
       case 'bury':
-        return this.#store(this.#state.buryDeadLetters())
+        return this.#store(this.#state.archiveDeadLetters())
       case 'tick':
         this.#now += Number(member) * 1000
         return textOf(this.#state.expire(this.#now)) || 'nothing'

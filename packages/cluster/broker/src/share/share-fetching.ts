@@ -1,8 +1,8 @@
 /** Reads the partitions of a member's session and gives it records. `FetchWait` decides when. */
 import { ErrorCode, type ShareFetchRequest } from '@ottla/protocol'
+import type { FetchWork } from '../fetch/delayed-fetch.ts'
+import type { DelayedOperation, ParkedOperation } from '../fetch/purgatory.ts'
 import { type FetchLimits, type FetchRead, type FetchTarget, isAbsent, readPartitions } from '../fetch/read.ts'
-import type { FetchWork } from '../fetch/wait.ts'
-import type { Parked, Waiter } from '../fetch/waiters.ts'
 import type { Call } from '../handler.ts'
 import type { FindPartition } from './member-request.ts'
 import { batchesOf, bytesBetween } from './read-batches.ts'
@@ -81,7 +81,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     return [...this.#failed, ...this.#give(read)]
   }
 
-  park(waiter: Waiter): Parked {
+  park(waiter: DelayedOperation): ParkedOperation {
     const waited = this.#call.clock.monotonic() - this.#beganMs
     const delayMs = Math.max(0, Math.min(this.#request.maxWaitMs, MAX_WAIT_MS) - waited)
     return this.#watchlist.park(delayMs, waiter)

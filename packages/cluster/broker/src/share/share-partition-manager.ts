@@ -3,7 +3,7 @@
 import type { Metrics } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
-import { Waiters } from '../fetch/waiters.ts'
+import { Purgatory } from '../fetch/purgatory.ts'
 import type { Partition } from '../replication/partition.ts'
 import { DeadLetterQueue, type DeadLetterQueueOptions } from './dead-letter-queue.ts'
 import { ShareMetrics } from './share-metrics.ts'
@@ -22,7 +22,7 @@ export class SharePartitionManager {
   readonly sessions: ShareSessions
   readonly metrics: ShareMetrics
   /** Members wait for new records, and for records that other members release. */
-  readonly waiters: Waiters<SharePartition>
+  readonly purgatory: Purgatory<SharePartition>
   readonly #options: SharePartitionManagerOptions
   readonly #byConnection = new WeakMap<ConnectionContext, Set<ShareSession>>()
 
@@ -30,8 +30,8 @@ export class SharePartitionManager {
     const { config, clock, metrics } = options
     this.#options = options
     this.metrics = new ShareMetrics(metrics)
-    this.waiters = new Waiters(clock, metrics, 'ShareFetch')
-    this.sessions = new ShareSessions(config.number('group.share.max.share.sessions'), this.waiters, metrics)
+    this.purgatory = new Purgatory(clock, metrics, 'ShareFetch')
+    this.sessions = new ShareSessions(config.number('group.share.max.share.sessions'), this.purgatory, metrics)
     this.partitions = new SharePartitions({
       clock,
       metrics,
@@ -39,13 +39,13 @@ export class SharePartitionManager {
       metadata: options.metadata,
       persister: new ShareStateSender(options),
       deadLetters: new DeadLetterQueue(options),
-      moved: (shared) => this.waiters.wake(shared),
+      moved: (shared) => this.purgatory.wake(shared),
     })
   }
 
   /** Call this when a partition has changed. The members of all its groups check again. */
   wake(partition: Partition): void {
-    for (const shared of this.partitions.groupsOf(partition)) this.waiters.wake(shared)
+    for (const shared of this.partitions.groupsOf(partition)) this.purgatory.wake(shared)
   }
 
   /** Begins a session, which ends with the connection. Returns an error code if there are too many sessions. */

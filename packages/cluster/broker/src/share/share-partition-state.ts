@@ -156,7 +156,7 @@ export class SharePartitionState {
    * The records that must be copied to the dead letter queue now. When that is done, the host must store the change and
    * call `settle`. A second call does not return them again.
    */
-  buryDeadLetters(): Change {
+  archiveDeadLetters(): Change {
     const change = { batches: [] }
     for (const range of this.#records.ranges) {
       const isDead = range.state === RecordState.ARCHIVING && range.pending === null

@@ -4,7 +4,7 @@
  */
 import type { Clock, Logger, Timer } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
-import { Batched } from '../cluster/batched.ts'
+import { RequestBatcher } from '../cluster/request-batcher.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { AcquireRequest } from './acquire.ts'
 import type { DeadLetterQueue } from './dead-letter-queue.ts'
@@ -41,7 +41,7 @@ export class SharePartition {
   readonly partition: Partition
   readonly #options: SharePartitionOptions
   readonly #store: StateStore
-  readonly #writes: Batched<readonly StateBatch[], number>
+  readonly #writes: RequestBatcher<readonly StateBatch[], number>
   #stateEpoch = 0
   /** null before the stored state is read. */
   #state: SharePartitionState | null = null
@@ -56,7 +56,7 @@ export class SharePartition {
     this.#options = options
     const { topicId, index, leaderEpoch } = partition
     this.#store = new StateStore(persister, { groupId, topicId, partition: index, leaderEpoch })
-    this.#writes = new Batched((changes) => this.#write(changes))
+    this.#writes = new RequestBatcher((changes) => this.#write(changes))
     this.#load().catch((error: unknown) => {
       options.logger.log('error', 'a share group cannot read a partition', { group: groupId, error })
       this.end(ErrorCode.KAFKA_STORAGE_ERROR)
@@ -140,14 +140,14 @@ export class SharePartition {
     this.#state = new SharePartitionState(start, stored.batches, settings)
     // Without this, the next leader would choose another start, and the group would miss the records between them.
     if (isNew) void this.#writes.add([])
-    this.#buryDeadLetters()
+    this.#archiveDeadLetters()
     moved(this)
   }
 
   async #finish(state: SharePartitionState, change: Change): Promise<number> {
     const errorCode = change.batches.length === 0 ? ErrorCode.NONE : await this.#writes.add(change.batches)
     state.settle(change, errorCode === ErrorCode.NONE)
-    this.#buryDeadLetters()
+    this.#archiveDeadLetters()
     this.#schedule()
     this.#options.moved(this)
     return errorCode
@@ -157,9 +157,9 @@ export class SharePartition {
    * Copies records that the group has given up. Only then are they finished, so the next leader continues if this one
    * dies.
    */
-  #buryDeadLetters(): void {
+  #archiveDeadLetters(): void {
     const state = this.#state
-    const change = state?.buryDeadLetters() ?? NOTHING
+    const change = state?.archiveDeadLetters() ?? NOTHING
     if (state === null || change.batches.length === 0) return
     const { groupId, partition, deadLetters, settings, moved } = this.#options
     void deadLetters.add(groupId, partition, change.batches, settings()).then(async () => {
@@ -193,7 +193,7 @@ export class SharePartition {
     const expired = this.#state!.expire(this.#nowMs())
     // If this is not stored, a later leader counts one delivery less. That is harmless.
     if (expired.length > 0) void this.#writes.add(expired)
-    this.#buryDeadLetters()
+    this.#archiveDeadLetters()
     this.#schedule()
     moved(this)
   }

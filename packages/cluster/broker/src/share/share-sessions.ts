@@ -4,8 +4,8 @@
  */
 import type { Metrics, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
+import type { Purgatory } from '../fetch/purgatory.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
-import type { Waiters } from '../fetch/waiters.ts'
 import { Watchlist, type WatchlistEntry } from '../fetch/watchlist.ts'
 import type { SharePartition } from './share-partition.ts'
 
@@ -32,11 +32,11 @@ export interface ShareSession {
 export class ShareSessions {
   readonly #byGroup = new Map<string, Map<string, ShareSession>>()
   readonly #maxSessions: number
-  readonly #waiters: Waiters<SharePartition>
+  readonly #purgatory: Purgatory<SharePartition>
   #size = 0
 
-  constructor(maxSessions: number, waiters: Waiters<SharePartition>, metrics: Metrics) {
-    this.#waiters = waiters
+  constructor(maxSessions: number, purgatory: Purgatory<SharePartition>, metrics: Metrics) {
+    this.#purgatory = purgatory
     this.#maxSessions = maxSessions
     const id = { group: 'kafka.server', type: 'ShareSessionCache' }
     metrics.gauge({ ...id, name: 'ShareSessionsCount' }, () => this.#size)
@@ -53,7 +53,7 @@ export class ShareSessions {
       memberId,
       epoch: INITIAL_EPOCH + 1,
       partitions: new TopicPartitionMap(),
-      watchlist: new Watchlist(this.#waiters),
+      watchlist: new Watchlist(this.#purgatory),
     }
     let members = this.#byGroup.get(groupId)
     if (members === undefined) this.#byGroup.set(groupId, (members = new Map<string, ShareSession>()))

@@ -18,9 +18,9 @@ import {
   type WriteTxnMarkersResponseWritableTxnMarkerResult,
 } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
-import { Batched } from '../cluster/batched.ts'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
+import { RequestBatcher } from '../cluster/request-batcher.ts'
 import { GROUP_TOPIC } from '../coordinators/internal-topics.ts'
 import { ACKS_ALL } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
@@ -91,7 +91,7 @@ export interface MarkerSenderOptions extends LocalPartitions {
 /** Sends markers to the leaders of partitions, for the transaction coordinator of this broker. */
 export class MarkerSender {
   readonly #options: MarkerSenderOptions
-  readonly #byLeader = new Map<number, Batched<Marker, MarkerResult>>()
+  readonly #byLeader = new Map<number, RequestBatcher<Marker, MarkerResult>>()
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options
@@ -176,10 +176,10 @@ export class MarkerSender {
     return true
   }
 
-  #batchedFor(leader: number): Batched<Marker, MarkerResult> {
+  #batchedFor(leader: number): RequestBatcher<Marker, MarkerResult> {
     let batched = this.#byLeader.get(leader)
     if (batched === undefined) {
-      batched = new Batched(async (markers) => {
+      batched = new RequestBatcher(async (markers) => {
         const request = createWriteTxnMarkersRequest({ markers: [...markers] })
         const { markers: results } = await this.#options.peers.request(leader, WriteTxnMarkersRequestType, request, 1)
         // Kafka's brokers may answer in another order.

@@ -563,7 +563,7 @@ export class GroupShard implements Shard<GroupRecord> {
     cancelTimers(this.#scope, group)
     for (const member of group.members) {
       group.answerJoin(member, joinError(errorCode, member.memberId))
-      group.answerSync(member, syncError(errorCode))
+      group.completeSync(member, syncError(errorCode))
     }
     this.#live.delete(groupId)
   }

@@ -6,7 +6,7 @@ import { abridged, abridgedString, type Clock, type Logger, LruCache, type Timer
 import { ApiKey } from '@ottla/protocol'
 import { ANONYMOUS } from '../authentication.ts'
 import { isCommit, type TopicName } from './changes.ts'
-import { type AuditEvent, type AuditFacts, hasChanged, senderOf } from './event.ts'
+import { type AuditEvent, type AuditEventInit, hasChanged, senderOf } from './event.ts'
 import { type AuditedRequest, changeOutcomes, refusalOutcomes, withoutSecrets } from './requests.ts'
 import { Transfers } from './transfers.ts'
 
@@ -47,7 +47,7 @@ export interface AuditOptions {
 }
 
 interface Share {
-  readonly first: Pick<AuditFacts, 'event' | 'principal' | 'host'>
+  readonly first: Pick<AuditEventInit, 'event' | 'principal' | 'host'>
   bytes: number
   dropped: number
 }
@@ -129,7 +129,7 @@ export class AuditLog {
   }
 
   /** Returns false if the event is dropped. */
-  record(facts: AuditFacts): boolean {
+  record(facts: AuditEventInit): boolean {
     if (hasChanged(facts) || (facts.event === 'export' && facts.errors.length === 0))
       return this.#emit(this.#eventOf(facts))
     const share = this.#shareOf(facts)
@@ -196,7 +196,7 @@ export class AuditLog {
     repeats.count = 0
   }
 
-  #shareOf({ event, principal, host }: AuditFacts): Share {
+  #shareOf({ event, principal, host }: AuditEventInit): Share {
     const first = { event, principal, host }
     const key = `${event} ${senderOf(first)}`
     if (!this.#shares.has(key)) this.#shares.set(key, { first, bytes: 0, dropped: 0 })
@@ -213,7 +213,7 @@ export class AuditLog {
     this.#windowBytes += bytes
   }
 
-  #eventOf({ event, principal, host, api, resource, errors, details }: AuditFacts): AuditEvent {
+  #eventOf({ event, principal, host, api, resource, errors, details }: AuditEventInit): AuditEvent {
     return {
       time: this.#options.clock.now(),
       event,

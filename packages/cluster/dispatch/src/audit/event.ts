@@ -47,7 +47,7 @@ export interface AuditResource {
 }
 
 /** An event before the audit log has it. */
-export type AuditFacts = Omit<AuditEvent, 'time' | 'count'>
+export type AuditEventInit = Omit<AuditEvent, 'time' | 'count'>
 
 /**
  * Whose share of a limit the event uses. Anybody can cause a failed login of any user, so such events count for their
@@ -58,6 +58,6 @@ export function senderOf({ event, principal, host }: Pick<AuditEvent, 'event' | 
 }
 
 /** True if the event says that something has changed. */
-export function hasChanged({ event, errors, details }: AuditFacts): boolean {
+export function hasChanged({ event, errors, details }: AuditEventInit): boolean {
   return event === 'change' && errors.length === 0 && (details as { validateOnly?: boolean }).validateOnly !== true
 }

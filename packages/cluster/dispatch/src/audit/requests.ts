@@ -2,7 +2,7 @@
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Operation, ResourceKind } from '../authorization.ts'
 import { changesOf, type Fields, type TopicName } from './changes.ts'
-import type { AuditFacts } from './event.ts'
+import type { AuditEventInit } from './event.ts'
 
 /** A permission that the client does not have. */
 export interface Denial {
@@ -22,7 +22,7 @@ export interface AuditedRequest {
   readonly denials: readonly Denial[]
 }
 
-type Outcome = Pick<AuditFacts, 'event' | 'resource' | 'errors' | 'details'>
+type Outcome = Pick<AuditEventInit, 'event' | 'resource' | 'errors' | 'details'>
 
 interface Missing {
   readonly operation: Operation

@@ -27,7 +27,7 @@ import {
   supportedFeatures,
 } from '@ottla/protocol'
 import { type AnyHandler, type BaseCall, handler } from '../handler.ts'
-import type { NodeFacts } from '../node-facts.ts'
+import type { NodeInfo } from '../node-info.ts'
 
 /** Kafka's pattern: letters and digits, with dots and dashes between them. */
 const SOFTWARE_TEXT = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
@@ -77,6 +77,6 @@ export function unsupportedApiVersions(apis: readonly ApiVersionsResponseApiVers
   return createApiVersionsResponse({ errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys })
 }
 
-function isForAnother({ clusterId, nodeId }: ApiVersionsRequest, node: NodeFacts): boolean {
+function isForAnother({ clusterId, nodeId }: ApiVersionsRequest, node: NodeInfo): boolean {
   return clusterId !== null && (clusterId !== node.clusterId || nodeId !== node.nodeId)
 }

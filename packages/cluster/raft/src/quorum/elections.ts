@@ -2,7 +2,7 @@
 import { ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleAnsweredLeader, learnLeader, voterRequestError } from './epochs.ts'
+import { type Handled, handleReportedLeader, learnLeader, voterRequestError } from './epochs.ts'
 import type { ReplicaKey } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyPartition } from './messages.ts'
@@ -69,7 +69,7 @@ function vote(core: Core, candidate: ReplicaKey): void {
 export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'>): Handled {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
-  const handled = handleAnsweredLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
+  const handled = handleReportedLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
   const { role } = core
   if (handled !== 'open' || (role.name !== 'Prospective' && role.name !== 'Candidate')) return handled
   role.ballot.record(from, partition.voteGranted)
@@ -104,7 +104,7 @@ export function onBeginQuorumEpoch(core: Core, request: RequestOf<'BeginQuorumEp
 export function onBeginQuorumEpochResponse(core: Core, body: ResponseOf<'BeginQuorumEpoch'>): Handled {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
-  return handleAnsweredLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
+  return handleReportedLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
 }
 
 export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'>): void {
@@ -142,7 +142,7 @@ function successorBackoffMs({ options }: Core, position: number, count: number):
 export function onEndQuorumEpochResponse(core: Core, from: number, body: ResponseOf<'EndQuorumEpoch'>): Handled {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
-  const handled = handleAnsweredLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
+  const handled = handleReportedLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
   if (handled === 'open' && core.role.name === 'Resigned') {
     core.role.unacked.delete(from)
     core.role.absent.delete(from)

@@ -6,7 +6,7 @@ import { becomeFollower, becomeUnattached } from './transitions.ts'
 import { voterOf } from './voter-set.ts'
 
 /** The fields that all of Raft's responses have. */
-export interface AnsweredLeader {
+export interface ReportedLeader {
   readonly errorCode: number
   /** -1 if the other node knows no leader. */
   readonly leaderId: number
@@ -66,7 +66,7 @@ export function learnLeader(core: Core, epoch: number, namedId: number, named: r
 }
 
 /** Handles the epoch and leader in a response. */
-export function handleAnsweredLeader(core: Core, answered: AnsweredLeader): Handled {
+export function handleReportedLeader(core: Core, answered: ReportedLeader): Handled {
   const { errorCode, leaderId, leaderEpoch, endpoint } = answered
   const endpoints = endpoint === null ? [] : [{ name: core.options.listenerName, ...endpoint }]
   // Do not ask a node with older data again at once. Otherwise both would send messages without end.

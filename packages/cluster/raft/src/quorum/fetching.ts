@@ -12,7 +12,7 @@ import {
   inOnePiece,
 } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleAnsweredLeader, leaderRequestError } from './epochs.ts'
+import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'
 import { readFetchedBatches } from './fetched-batches.ts'
 import type { Leadership, ParkedFetch } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
@@ -84,7 +84,7 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
 /**
  * Answers the waiting fetches that have new records or have waited long enough. Returns the time of the next timeout.
  */
-export function answerParked(core: Core, leader: Leadership): number {
+export function completeParkedFetches(core: Core, leader: Leadership): number {
   const isDue = ({ fetchOffset, expiresAtMs }: ParkedFetch): boolean =>
     fetchOffset < core.log.flushedOffset || expiresAtMs <= core.nowMs
   for (const waiting of leader.parked.splice(0)) {
@@ -119,7 +119,7 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled 
   const partition = onlyById(body.responses, ({ partitionIndex }) => partitionIndex)
   if (partition === null || body.responses[0]?.topicId !== METADATA_TOPIC_ID) return 'failed'
   const { errorCode, currentLeader, divergingEpoch, snapshotId } = partition
-  const handled = handleAnsweredLeader(core, { errorCode, ...currentLeader, endpoint: body.nodeEndpoints[0] ?? null })
+  const handled = handleReportedLeader(core, { errorCode, ...currentLeader, endpoint: body.nodeEndpoints[0] ?? null })
   const { role, options } = core
   // The leader refuses a follower with its own id.
   if (errorCode === ErrorCode.INVALID_REQUEST && currentLeader.leaderId === options.nodeId) {

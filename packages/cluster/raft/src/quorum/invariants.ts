@@ -127,7 +127,7 @@ export class Invariants {
     this.#options = options
   }
 
-  get committedEnd(): number {
+  get highWatermarkCandidate(): number {
     return this.#newest?.endOffset ?? 0
   }
 
@@ -287,8 +287,8 @@ export class Invariants {
   #commit({ key }: WatchedReplica, now: QuorumDescription, batch: StoredBatch): void {
     this.#must(
       'R3',
-      batch.baseOffset === this.committedEnd,
-      `${keyOf(key)} committed ${batch.baseOffset} behind ${this.committedEnd}`,
+      batch.baseOffset === this.highWatermarkCandidate,
+      `${keyOf(key)} committed ${batch.baseOffset} behind ${this.highWatermarkCandidate}`,
     )
     // A voter can lose its disk while its report of the flushed batch is on the way to the leader.
     const lost = holdersOf(batch, now.voters, this.#lost)
@@ -309,7 +309,7 @@ export class Invariants {
     const sets = disk.control.filter(({ voters }) => voters !== null)
     const changes = sets.filter(({ offset, voters }, at) => {
       const before = sets[at - 1]?.voters ?? voters!
-      return offset >= this.committedEnd && before.map(keyOf).join() !== voters!.map(keyOf).join()
+      return offset >= this.highWatermarkCandidate && before.map(keyOf).join() !== voters!.map(keyOf).join()
     })
     this.#must(
       'R10',

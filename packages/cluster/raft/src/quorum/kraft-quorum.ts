@@ -32,12 +32,12 @@ import type {
 } from './interface.ts'
 import { QuorumMachine } from './machine.ts'
 import { onlyById } from './messages.ts'
-import { type AnsweredApi, failedResponse } from './responses.ts'
+import { failedResponse, type ResponseApi } from './responses.ts'
 import { checkStart } from './start-check.ts'
 import { voterOf, voterSetOf } from './voter-set.ts'
 
 /** The listener answers ApiVersions. */
-type AnsweredRequest = Extract<RaftRequest, { api: AnsweredApi }>
+type AnsweredRequest = Extract<RaftRequest, { api: ResponseApi }>
 
 /** Kafka's defaults. */
 const DEFAULT_TIMEOUTS: QuorumTimeouts = {
@@ -65,7 +65,7 @@ export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'ra
 
 /** A request of another node that has no response yet. */
 interface Waiting {
-  readonly api: AnsweredApi
+  readonly api: ResponseApi
   readonly resolve: (response: RaftResponse) => void
 }
 

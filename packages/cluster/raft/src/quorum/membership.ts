@@ -5,7 +5,7 @@
 import { ZERO_UUID } from '@ottla/base'
 import { createApiVersionsRequest, ErrorCode } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleAnsweredLeader, leaderRequestError } from './epochs.ts'
+import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'
 import { heardFromLeader } from './fetching.ts'
 import type { ControlRecord, ReplicaKey, Voter, VoterSet } from './interface.ts'
 import type { Leadership } from './leadership.ts'
@@ -146,7 +146,7 @@ export function onUpdateVoterResponse(core: Core, body: ResponseOf<'UpdateRaftVo
   const { errorCode, currentLeader } = body
   const { leaderId, leaderEpoch, host, port } = currentLeader
   const endpoint = host === '' ? null : { host, port }
-  const handled = handleAnsweredLeader(core, { errorCode, leaderId, leaderEpoch, endpoint })
+  const handled = handleReportedLeader(core, { errorCode, leaderId, leaderEpoch, endpoint })
   if (handled !== 'open' || core.role.name !== 'Follower') return handled
   core.role.hasUpdatedLeader = true
   heardFromLeader(core, core.role)

@@ -44,10 +44,10 @@ export interface KnownLeader {
 }
 
 /** The listener answers ApiVersions, not the quorum. */
-export type AnsweredApi = Exclude<RaftApi, 'ApiVersions'>
+export type ResponseApi = Exclude<RaftApi, 'ApiVersions'>
 
 /** A response with only an error code. With NONE, it is the successful response to a change of voters. */
-export function failedResponse(api: AnsweredApi, errorCode: number, message: string | null = null): RaftResponse {
+export function failedResponse(api: ResponseApi, errorCode: number, message: string | null = null): RaftResponse {
   const errorMessage = errorCode === ErrorCode.NONE ? null : (message ?? errorInfo(errorCode).text)
   switch (api) {
     case 'Vote':

@@ -1,7 +1,7 @@
 /** Transfers snapshots in parts, which the follower requests one after the other. KIP-630. */
 import { createFetchSnapshotResponseSnapshotId, ErrorCode, type FetchSnapshotResponse } from '@ottla/protocol'
 import type { Core } from './core.ts'
-import { type Handled, handleAnsweredLeader, leaderRequestError } from './epochs.ts'
+import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'
 import { heardFromLeader } from './fetching.ts'
 import type { ControlEntry, SizedSnapshot } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
@@ -40,7 +40,7 @@ export function onFetchSnapshotResponse(core: Core, body: ResponseOf<'FetchSnaps
   const piece = pieceOf(body)
   if (piece === null) return 'failed'
   const { errorCode, currentLeader, snapshotId, position, size, unalignedRecords: bytes } = piece
-  const handled = handleAnsweredLeader(core, { errorCode, ...currentLeader, endpoint: body.nodeEndpoints[0] ?? null })
+  const handled = handleReportedLeader(core, { errorCode, ...currentLeader, endpoint: body.nodeEndpoints[0] ?? null })
   const { role } = core
   if (handled !== 'open' || role.name !== 'Follower') return handled
   const wanted = role.snapshot

@@ -11,7 +11,7 @@ import {
 import type { Core } from './core.ts'
 import { KRAFT_VERSIONS } from './core.ts'
 import { loseElection } from './elections.ts'
-import { answerParked } from './fetching.ts'
+import { completeParkedFetches } from './fetching.ts'
 import type { Peer, RaftRequest } from './interface.ts'
 import type { Leadership } from './leadership.ts'
 import {
@@ -194,7 +194,7 @@ function pollLeader(core: Core, leader: Leadership): number {
   return Math.min(
     isAlone ? Infinity : Math.min(leader.checkQuorumAtMs, leader.beginQuorumEpochAtMs),
     leader.change?.expiresAtMs ?? Infinity,
-    answerParked(core, leader),
+    completeParkedFetches(core, leader),
   )
 }
 

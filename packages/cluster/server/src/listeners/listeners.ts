@@ -13,7 +13,7 @@ import {
   type ConnectionContext,
   Dispatcher,
   type ListenerKind,
-  type NodeFacts,
+  type NodeInfo,
   type SaslServer,
 } from '@ottla/dispatch'
 import { type BrokerConfig, type ListenerConfig, MetadataImage } from '@ottla/metadata'
@@ -51,7 +51,7 @@ interface CurrentMetadata {
 
 export interface Serving {
   readonly config: BrokerConfig
-  readonly node: NodeFacts
+  readonly node: NodeInfo
   readonly image: () => MetadataImage
   readonly events: ClientEvents
   /** Only for listeners of the kind `broker`. */

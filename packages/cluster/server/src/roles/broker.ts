@@ -11,7 +11,7 @@ import {
   mayOpenLater,
   missingLogs,
   RecoveredPartitions,
-  Standing,
+  SelfFencing,
 } from '@ottla/broker'
 import { LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
@@ -22,9 +22,9 @@ import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import { wasTiered } from '../storage/remote-storage.ts'
 import type { Storage } from '../storage/storage.ts'
 import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
-import type { NodeCluster } from './cluster-link.ts'
 import { hangOf } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
+import type { NodeCluster } from './node-cluster.ts'
 
 /** So many logs are open within a tenth of a second. A small broker then shows all its damage before it is ready. */
 const LOGS_AT_START = 100
@@ -37,7 +37,7 @@ export class NodeBroker {
   readonly #cluster: NodeCluster
   readonly #assignments: DirectoryAssignments
   #lifecycle: BrokerLifecycle | null = null
-  #standing: Standing | null = null
+  #selfFencing: SelfFencing | null = null
 
   private constructor(
     context: NodeContext,
@@ -121,11 +121,11 @@ export class NodeBroker {
 
   /** The reason why new clients should not use this broker, or null. */
   notReady(): string | null {
-    return this.#standing?.problem ?? (this.#lifecycle?.fenced === false ? null : 'the broker is fenced')
+    return this.#selfFencing?.problem ?? (this.#lifecycle?.fenced === false ? null : 'the broker is fenced')
   }
 
   /** Registers with the active controller, and resolves when clients may use this broker. Throws RegistrationError. */
-  async join(listeners: NodeListeners, { quorum, log, loader }: NodeMetadata): Promise<Standing> {
+  async join(listeners: NodeListeners, { quorum, log, loader }: NodeMetadata): Promise<SelfFencing> {
     const { options, closers, failure, disk } = this.#context
     const { config, world, hostname } = options
     const { logDirs, idOf } = this.#storage
@@ -155,16 +155,16 @@ export class NodeBroker {
     const joining = { name: 'other brokers', onMetadataUpdate: () => void promiseFlushes(this.broker) }
     loader.addPublisher(joining)
     closers.add('other brokers', () => loader.removePublisher(joining))
-    const standing = new Standing({
+    const selfFencing = new SelfFencing({
       broker: this.broker,
       lifecycle,
       storageFault: () => hangOf(disk),
       isMetadataDiskFull: () => log.isFull,
       disconnectClients: (reason) => listeners.disconnectClients(reason),
     })
-    this.#standing = standing
-    closers.add('standing', () => standing.close())
-    return standing
+    this.#selfFencing = selfFencing
+    closers.add('standing', () => selfFencing.close())
+    return selfFencing
   }
 
   #hasOtherBrokers(): boolean {

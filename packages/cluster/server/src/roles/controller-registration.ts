@@ -18,8 +18,8 @@ import type { NodeListeners } from '../listeners/listeners.ts'
 import type { KafkaNodeOptions } from '../node-options.ts'
 import { protocolCodeOf } from '../security/listener-security.ts'
 import { controllerEndpoints } from '../storage/storage.ts'
-import type { NodeCluster } from './cluster-link.ts'
 import type { NodeMetadata } from './metadata.ts'
+import type { NodeCluster } from './node-cluster.ts'
 
 /** The metadata version 3.7-IV0. */
 const REGISTRATIONS = 15

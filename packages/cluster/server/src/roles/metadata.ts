@@ -1,5 +1,5 @@
 /** The node's copy of the cluster metadata: the log on disk, the quorum, and the image. Every node has it. */
-import type { NodeFacts } from '@ottla/dispatch'
+import type { NodeInfo } from '@ottla/dispatch'
 import { MetadataLoader, type MetadataPublisher } from '@ottla/metadata'
 import { KRaftQuorum, StoredLog } from '@ottla/raft'
 import { metadataLogConfigOf, quorumSettingsOf } from '../config/quorum-settings.ts'
@@ -55,7 +55,7 @@ export class NodeMetadata {
   }
 
   /** Returns the data for ApiVersions on the controller's listeners. */
-  facts(clusterId: string): NodeFacts {
+  facts(clusterId: string): NodeInfo {
     return {
       nodeId: this.#context.options.config.nodeId,
       clusterId,

@@ -17,9 +17,9 @@ import type { TieringContext } from '../context.ts'
 import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
 import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segments.ts'
 import { BadObjectError } from '../store/layout.ts'
+import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, SegmentReader, type Wanted } from './segment-reader.ts'
-import { type Turns, WITHOUT_TURN } from './turns.ts'
 
 const CHUNKS_AHEAD = 4
 /** The log gets at most one line for each partition in this time in ms. */
@@ -28,16 +28,16 @@ const LOG_INTERVAL_MS = 60_000
 export class RemotePart implements RemoteLog {
   readonly #context: TieringContext
   readonly #cache: DownloadCache
-  readonly #turns: Turns
+  readonly #admissionControl: AdmissionControl
   readonly #partition: Partition
   readonly #log: PartitionLog
   readonly #segments: PartitionSegments
   #quietUntilMs = 0
 
-  constructor(context: TieringContext, cache: DownloadCache, turns: Turns, partition: Partition) {
+  constructor(context: TieringContext, cache: DownloadCache, admissionControl: AdmissionControl, partition: Partition) {
     this.#context = context
     this.#cache = cache
-    this.#turns = turns
+    this.#admissionControl = admissionControl
     this.#partition = partition
     this.#log = partition.log!
     this.#segments = context.topic.segments.of(partition)
@@ -53,15 +53,15 @@ export class RemotePart implements RemoteLog {
   }
 
   tryRead(wanted: RemoteFetch): RemoteRecords | null {
-    const turn = wanted.isAlone ? WITHOUT_TURN : this.#turns.take(wanted.client, this)
-    if (turn === null) return null
+    const admission = wanted.isAlone ? UNRESTRICTED : this.#admissionControl.take(wanted.client, this)
+    if (admission === null) return null
     try {
-      const steps = this.#fetch(wanted, turn.isCrowded ? null : wanted.client)
-      const found = this.#cache.attempt(steps, wanted.client, this.#wake, turn.needs)
-      if (found !== null) turn.served(found.records.nextOffset >= this.#log.localStartOffset)
+      const steps = this.#fetch(wanted, admission.isContended ? null : wanted.client)
+      const found = this.#cache.attempt(steps, wanted.client, this.#wake, admission.needs)
+      if (found !== null) admission.served(found.records.nextOffset >= this.#log.localStartOffset)
       return found
     } catch (error) {
-      turn.served(true)
+      admission.served(true)
       return { records: nothingAt(wanted.offset, this.#failure(error).errorCode), aborted: [] }
     }
   }

@@ -234,7 +234,7 @@ export class ClassicGroup {
     const old = this.#members.get(oldMemberId)
     assert(old !== undefined, 'a static member that is replaced is known')
     this.answerJoin(old, { ...joinError(ErrorCode.FENCED_INSTANCE_ID, oldMemberId), protocolName: null })
-    this.answerSync(old, syncError(ErrorCode.FENCED_INSTANCE_ID))
+    this.completeSync(old, syncError(ErrorCode.FENCED_INSTANCE_ID))
     this.#members.delete(oldMemberId)
     const member = new ClassicMember({ ...memberInit(old), memberId: newMemberId })
     this.#members.set(newMemberId, member)
@@ -292,7 +292,7 @@ export class ClassicGroup {
   }
 
   /** Answers the member's waiting SyncGroup. Returns false if there is none. */
-  answerSync(member: ClassicMember, response: SyncGroupResponse): boolean {
+  completeSync(member: ClassicMember, response: SyncGroupResponse): boolean {
     const reply = member.awaitingSync
     if (reply === null) return false
     member.awaitingSync = null

@@ -59,7 +59,7 @@ function removeMember(scope: ClassicScope, group: ClassicGroup, memberId: string
   const member = group.member(memberId)
   if (member !== undefined) {
     group.answerJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
-    group.answerSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID))
+    group.completeSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID))
   }
   forget(scope, group, memberId)
 }

@@ -78,7 +78,7 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
 export function resetAssignments(scope: ClassicScope, group: ClassicGroup, errorCode: number): void {
   for (const member of group.members) {
     member.assignment = EMPTY_BYTES
-    if (group.answerSync(member, syncError(errorCode))) keepSession(scope, group, member)
+    if (group.completeSync(member, syncError(errorCode))) keepSession(scope, group, member)
   }
 }
 

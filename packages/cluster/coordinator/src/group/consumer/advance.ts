@@ -43,7 +43,7 @@ export interface MemberRequest extends FoundMember {
   readonly describable: ConsumerHeartbeat['describable'] | null
 }
 
-export interface Advanced {
+export interface ReconciledMember {
   readonly records: readonly ConsumerRecord[]
   readonly assignment: MemberAssignment
   /** True if the member will soon get another assignment. */
@@ -56,7 +56,7 @@ export function advance(
   group: StoredConsumerGroup,
   request: MemberRequest,
   now: number,
-): Advanced {
+): ReconciledMember {
   const { groupId, memberId, replaces, member, hasNewTopics, owned } = request
   const records = replacementRecords(groupId, group, request)
   if (replaces !== null || request.hasChanged) records.push(memberRecord(groupId, memberId, member))

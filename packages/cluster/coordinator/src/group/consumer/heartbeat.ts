@@ -32,7 +32,7 @@ export const AWAY = -2
  */
 const WAITING_INTERVAL_MS = 500
 
-export interface Beaten {
+export interface HeartbeatResult {
   readonly records: readonly ConsumerRecord[]
   readonly response: ConsumerGroupHeartbeatResponse
 }
@@ -43,7 +43,7 @@ export function heartbeat(
   group: StoredConsumerGroup,
   call: ConsumerHeartbeat,
   now: number,
-): Beaten {
+): HeartbeatResult {
   const { request, context, describable } = call
   const { groupId } = request
   const found = find(scope, group, request)

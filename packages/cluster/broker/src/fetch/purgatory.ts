@@ -4,16 +4,16 @@
  */
 import { type Clock, LinkedList, type ListNode, type Metrics, type Timer } from '@ottla/base'
 
-export interface Waiter {
+export interface DelayedOperation {
   /**
    * Checks again. Returns true when the request is answered. If `expired`, the time is over and the waiter must answer
    * now.
    */
-  attempt(expired: boolean): boolean
+  tryComplete(expired: boolean): boolean
 }
 
 /** A waiter that has not answered yet and was not cancelled. */
-export interface Parked {
+export interface ParkedOperation {
   cancel(): void
 }
 
@@ -28,10 +28,10 @@ export interface Subscription<K> {
 }
 
 /** A request waits either for partitions, or for a `Watchlist` that subscribes to them. */
-type WaitKey<K> = K | { park(delayMs: number, waiter: Waiter): Parked }
+type WaitKey<K> = K | { park(delayMs: number, waiter: DelayedOperation): ParkedOperation }
 
 /** The keys are partitions. A waiter may have several keys. */
-export class Waiters<K extends object> {
+export class Purgatory<K extends object> {
   readonly #clock: Clock
   readonly #byKey = new Map<WaitKey<K>, Set<Entry<K>>>()
   readonly #subscribers = new WeakMap<WaitKey<K>, LinkedList<Subscriber>>()
@@ -77,7 +77,7 @@ export class Waiters<K extends object> {
     this.#subscribers.get(key)!.remove(node)
   }
 
-  park(keys: Iterable<WaitKey<K>>, delayMs: number, waiter: Waiter): Parked {
+  park(keys: Iterable<WaitKey<K>>, delayMs: number, waiter: DelayedOperation): ParkedOperation {
     const entry: Entry<K> = { waiter, keys: [...keys], timer: null, woken: false }
     for (const key of entry.keys) {
       let set = this.#byKey.get(key)
@@ -85,7 +85,7 @@ export class Waiters<K extends object> {
       set.add(entry)
     }
     this.#size++
-    entry.timer = this.#clock.schedule(delayMs, () => this.#attempt(entry, true))
+    entry.timer = this.#clock.schedule(delayMs, () => this.#tryComplete(entry, true))
     return { cancel: () => this.#forget(entry) }
   }
 
@@ -109,28 +109,28 @@ export class Waiters<K extends object> {
     }
     if (this.#woken.length === 0 || this.#scheduled) return
     this.#scheduled = true
-    this.#clock.defer(() => this.#attemptWoken())
+    this.#clock.defer(() => this.#tryCompleteWoken())
   }
 
   /** Call this when the broker stops. Every waiter answers now. */
   expireAll(): void {
     for (const set of this.#byKey.values()) {
-      for (const entry of set) this.#attempt(entry, true)
+      for (const entry of set) this.#tryComplete(entry, true)
     }
   }
 
-  #attemptWoken(): void {
+  #tryCompleteWoken(): void {
     this.#scheduled = false
     const woken = this.#woken
     this.#woken = []
     for (const entry of woken) {
       entry.woken = false
-      this.#attempt(entry, false)
+      this.#tryComplete(entry, false)
     }
   }
 
-  #attempt(entry: Entry<K>, expired: boolean): void {
-    if (entry.waiter?.attempt(expired) === true) this.#forget(entry)
+  #tryComplete(entry: Entry<K>, expired: boolean): void {
+    if (entry.waiter?.tryComplete(expired) === true) this.#forget(entry)
   }
 
   #forget(entry: Entry<K>): void {
@@ -148,7 +148,7 @@ export class Waiters<K extends object> {
 
 interface Entry<K> {
   /** null when done. The entry may linger in V8's hash tables (see `LinkedList`), but its request must not. */
-  waiter: Waiter | null
+  waiter: DelayedOperation | null
   readonly keys: readonly WaitKey<K>[]
   timer: Timer | null
   woken: boolean

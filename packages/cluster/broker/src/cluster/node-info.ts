@@ -1,8 +1,8 @@
-import type { NodeFacts } from '@ottla/dispatch'
+import type { NodeInfo } from '@ottla/dispatch'
 import type { Broker } from '../broker.ts'
 
 /** The features in an ApiVersions response, from the metadata that clients see. */
-export function factsOf(broker: Broker): NodeFacts {
+export function nodeInfoOf(broker: Broker): NodeInfo {
   return {
     nodeId: broker.id,
     clusterId: broker.clusterId,

@@ -4,7 +4,7 @@ import { KeyedMutex } from '@ottla/base'
  * Runs one task at a time, and is fair at each level of a path such as user, topic. A task first waits for the others
  * with its whole path, then for those with the same beginning. So a user with a thousand connections takes one turn.
  */
-export class Turns {
+export class FairQueue {
   readonly #mutex = new KeyedMutex()
 
   /** Tasks whose paths have different first parts do not wait for each other. */

@@ -9,9 +9,9 @@
 import { NetworkError, settledWithin, type Timer } from '@ottla/base'
 import { createMetadataRequest, MetadataRequestType } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
-import { STANDING_CLIENT_ID } from './broker-peers.ts'
+import { PEER_CLIENT_ID_PREFIX } from './broker-peers.ts'
 
-export interface StandingOptions {
+export interface SelfFencingOptions {
   readonly broker: Pick<Broker, 'id' | 'clusterId' | 'config' | 'clock' | 'logger' | 'metadata' | 'peers'>
   readonly lifecycle: {
     readonly fenced: boolean
@@ -27,32 +27,32 @@ export interface StandingOptions {
 }
 
 /** What another broker says about this one. A broker whose port refuses connections is `dead`. */
-type Opinion = 'member' | 'fenced' | 'dead' | 'silent'
+type ProbeResult = 'member' | 'fenced' | 'dead' | 'silent'
 
-export class Standing {
-  readonly #options: StandingOptions
+export class SelfFencing {
+  readonly #options: SelfFencingOptions
   readonly #intervalMs: number
-  readonly #sessionMs: number
-  #aside: string | null = null
+  readonly #sessionTimeoutMs: number
+  #fencingReason: string | null = null
   #timer: Timer | null = null
   #closed = false
 
-  constructor(options: StandingOptions) {
+  constructor(options: SelfFencingOptions) {
     const { config } = options.broker
     this.#options = options
     this.#intervalMs = config.number('broker.heartbeat.interval.ms')
-    this.#sessionMs = Math.max(config.number('broker.session.timeout.ms'), 2 * this.#intervalMs)
+    this.#sessionTimeoutMs = Math.max(config.number('broker.session.timeout.ms'), 2 * this.#intervalMs)
     this.#schedule()
   }
 
   /** The reason why this broker has stepped aside or may have old metadata. null if all is well. */
   get problem(): string | null {
-    return this.#aside ?? (this.#hasContact() ? null : this.#noContact)
+    return this.#fencingReason ?? (this.#hasContact() ? null : this.#noContact)
   }
 
   /** The reason why a request is refused, or null. Other brokers can always ask for this broker's opinion. */
   refusal(clientId: string): string | null {
-    return this.#aside === null || clientId.startsWith(STANDING_CLIENT_ID) ? null : this.#aside
+    return this.#fencingReason === null || clientId.startsWith(PEER_CLIENT_ID_PREFIX) ? null : this.#fencingReason
   }
 
   /** Idempotent. */
@@ -63,78 +63,78 @@ export class Standing {
 
   get #noContact(): string {
     if (this.#options.isMetadataDiskFull()) return 'the disk of the metadata log is full'
-    return `no contact to the active controller for more than ${this.#sessionMs} ms`
+    return `no contact to the active controller for more than ${this.#sessionTimeoutMs} ms`
   }
 
   #hasContact(): boolean {
     const { broker, lifecycle, isMetadataDiskFull } = this.#options
-    return !isMetadataDiskFull() && broker.clock.monotonic() - lifecycle.contactAtMs <= this.#sessionMs
+    return !isMetadataDiskFull() && broker.clock.monotonic() - lifecycle.contactAtMs <= this.#sessionTimeoutMs
   }
 
   #schedule(): void {
     this.#timer = this.#options.broker.clock.schedule(this.#intervalMs, () => {
-      void this.#reasonToStepAside().then((reason) => {
+      void this.#findFencingReason().then((reason) => {
         if (this.#closed) return
-        this.#become(reason)
+        this.#setFencingReason(reason)
         this.#schedule()
       })
     })
   }
 
-  #become(reason: string | null): void {
+  #setFencingReason(reason: string | null): void {
     const { broker, disconnectClients } = this.#options
-    const wasAside = this.#aside !== null
-    this.#aside = reason
+    const wasFenced = this.#fencingReason !== null
+    this.#fencingReason = reason
     if (reason === null) {
-      if (wasAside) broker.logger.log('info', 'the broker serves clients again')
-    } else if (!wasAside) {
+      if (wasFenced) broker.logger.log('info', 'the broker serves clients again')
+    } else if (!wasFenced) {
       broker.logger.log('warn', `the broker refuses clients, so that they use other brokers: ${reason}`)
       disconnectClients(reason)
     }
   }
 
   /** Never rejects. */
-  async #reasonToStepAside(): Promise<string | null> {
+  async #findFencingReason(): Promise<string | null> {
     const { broker, lifecycle, storageFault } = this.#options
-    if (this.#aside === null && storageFault() === null && this.#hasContact()) return null
+    if (this.#fencingReason === null && storageFault() === null && this.#hasContact()) return null
     const others = broker.metadata.newest.cluster.aliveBrokers().filter(({ id }) => id !== broker.id)
     if (others.length === 0) return null
     const fault = storageFault()
     if (fault !== null) return fault
     if (!this.#hasContact()) {
-      const verdict = verdictOf(await Promise.all(others.map(({ id }) => this.#opinionOf(id))))
-      if (!this.#hasContact()) return verdict === null ? null : `${this.#noContact}, and ${verdict}`
+      const evidence = evidenceOfTakeover(await Promise.all(others.map(({ id }) => this.#probe(id))))
+      if (!this.#hasContact()) return evidence === null ? null : `${this.#noContact}, and ${evidence}`
     }
-    if (this.#aside === null || lifecycle.fenced) return this.#aside
+    if (this.#fencingReason === null || lifecycle.fenced) return this.#fencingReason
     // Clients must not see the leaders from before the fence.
     let isCurrent = false
     const current = broker.metadata.caughtUp().then(() => {
       isCurrent = true
     })
-    await settledWithin(broker.clock, this.#sessionMs, current)
-    return isCurrent ? null : this.#aside
+    await settledWithin(broker.clock, this.#sessionTimeoutMs, current)
+    return isCurrent ? null : this.#fencingReason
   }
 
-  async #opinionOf(brokerId: number): Promise<Opinion> {
+  async #probe(brokerId: number): Promise<ProbeResult> {
     const { id, clusterId, clock, peers } = this.#options.broker
-    let opinion: Opinion = 'silent'
-    const asked = peers.request(brokerId, MetadataRequestType, createMetadataRequest({ topics: [] }), 2).then(
+    let result: ProbeResult = 'silent'
+    const probe = peers.request(brokerId, MetadataRequestType, createMetadataRequest({ topics: [] }), 2).then(
       (response) => {
         if (response.clusterId !== clusterId) return
-        opinion = response.brokers.some(({ nodeId }) => nodeId === id) ? 'member' : 'fenced'
+        result = response.brokers.some(({ nodeId }) => nodeId === id) ? 'member' : 'fenced'
       },
       (error: unknown) => {
-        if (error instanceof NetworkError && error.code === 'ECONNREFUSED') opinion = 'dead'
+        if (error instanceof NetworkError && error.code === 'ECONNREFUSED') result = 'dead'
       },
     )
-    await settledWithin(clock, this.#sessionMs / 2, asked)
-    return opinion
+    await settledWithin(clock, this.#sessionTimeoutMs / 2, probe)
+    return result
   }
 }
 
 /** The reason to believe that other brokers have taken over, or null. */
-function verdictOf(opinions: readonly Opinion[]): string | null {
-  const count = (wanted: Opinion): number => opinions.filter((opinion) => opinion === wanted).length
+function evidenceOfTakeover(results: readonly ProbeResult[]): string | null {
+  const count = (wanted: ProbeResult): number => results.filter((result) => result === wanted).length
   if (count('fenced') > 0) return 'other brokers know that this one is fenced'
   // This broker counts for its own side.
   return count('silent') >= 1 + count('member') ? `${count('silent')} of the other brokers do not respond` : null

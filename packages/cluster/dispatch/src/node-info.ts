@@ -1,5 +1,5 @@
 /** Data about a node for ApiVersions. Brokers and controllers both have it. */
-export interface NodeFacts {
+export interface NodeInfo {
   readonly nodeId: number
   readonly clusterId: string
   /** The cluster's features that this node knows now, including `kraft.version`. */

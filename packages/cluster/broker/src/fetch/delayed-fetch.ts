@@ -3,8 +3,8 @@
  * disconnected.
  */
 
+import type { DelayedOperation, ParkedOperation } from './purgatory.ts'
 import type { FetchRead } from './read.ts'
-import type { Parked, Waiter } from './waiters.ts'
 
 export interface FetchWork<R> {
   /**
@@ -16,16 +16,16 @@ export interface FetchWork<R> {
   /** Builds the response from the result. */
   respond(read: FetchRead): R
   /** Wakes the waiter when a partition has changed since the last read began, and when the time is over. */
-  park(waiter: Waiter): Parked
+  park(waiter: DelayedOperation): ParkedOperation
 }
 
-export class FetchWait<R> implements Waiter {
+export class DelayedFetch<R> implements DelayedOperation {
   readonly #work: FetchWork<R>
   #state: 'waiting' | 'reading files' | 'finished' = 'waiting'
   /** True if a partition changed, or the time ended, while this request was reading files. */
   #wokenMeanwhile = false
   #isOver = false
-  #parked: Parked | null = null
+  #parked: ParkedOperation | null = null
   #resolve: (response: R | null) => void = () => {}
   #reject: (error: unknown) => void = () => {}
 
@@ -46,7 +46,7 @@ export class FetchWait<R> implements Waiter {
     })
   }
 
-  attempt(isOver: boolean): boolean {
+  tryComplete(isOver: boolean): boolean {
     this.#isOver ||= isOver
     if (this.#state === 'finished') return true
     if (this.#state === 'reading files') {
@@ -93,7 +93,7 @@ export class FetchWait<R> implements Waiter {
     this.#state = 'waiting'
     const readAgain = this.#wokenMeanwhile
     this.#wokenMeanwhile = false
-    if (!this.#settle(read) && readAgain) this.attempt(false)
+    if (!this.#settle(read) && readAgain) this.tryComplete(false)
   }
 
   /** Returns true if the request is answered. */

@@ -1,27 +1,27 @@
 import { MetricRegistry } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { describe, expect, it } from 'vitest'
-import { type Parked, Waiters } from './waiters.ts'
+import { type ParkedOperation, Purgatory } from './purgatory.ts'
 
 const A = { partition: 0 }
 const B = { partition: 1 }
 const C = { partition: 2 }
 
-function make(): { clock: SimClock; waiters: Waiters<object> } {
+function make(): { clock: SimClock; purgatory: Purgatory<object> } {
   const clock = new SimClock()
-  return { clock, waiters: new Waiters<object>(clock, new MetricRegistry(), 'Fetch') }
+  return { clock, purgatory: new Purgatory<object>(clock, new MetricRegistry(), 'Fetch') }
 }
 
 /** Adds a waiter that records each attempt. It answers when `ready` returns true or its time is over. */
 function park(
-  { clock, waiters }: ReturnType<typeof make>,
+  { clock, purgatory }: ReturnType<typeof make>,
   keys: readonly object[],
   delayMs: number,
   ready: () => boolean = () => false,
-): { attempts: [number, boolean][]; parked: Parked } {
+): { attempts: [number, boolean][]; parked: ParkedOperation } {
   const attempts: [number, boolean][] = []
-  const parked = waiters.park(keys, delayMs, {
-    attempt: (expired) => {
+  const parked = purgatory.park(keys, delayMs, {
+    tryComplete: (expired) => {
       attempts.push([clock.monotonic(), expired])
       return expired || ready()
     },
@@ -36,13 +36,13 @@ describe('waiters', () => {
     const { attempts } = park(world, [A], 500, () => ready)
     world.clock.schedule(100, () => {
       ready = true
-      world.waiters.wake(A)
+      world.purgatory.wake(A)
     })
     const late = park(world, [B], 500)
     await world.clock.runFor(1000)
     expect(attempts).toEqual([[100, false]])
     expect(late.attempts).toEqual([[500, true]])
-    expect(world.waiters.size).toBe(0)
+    expect(world.purgatory.size).toBe(0)
     expect(world.clock.pendingTimers).toBe(0)
   })
 
@@ -50,16 +50,16 @@ describe('waiters', () => {
     const world = make()
     const { attempts } = park(world, [A, B, A], 500)
     for (let n = 0; n < 10; n++) {
-      world.waiters.wake(A)
-      world.waiters.wake(B)
+      world.purgatory.wake(A)
+      world.purgatory.wake(B)
     }
     expect(attempts).toEqual([])
     await world.clock.settle()
     expect(attempts).toEqual([[0, false]])
-    world.waiters.wake(B)
+    world.purgatory.wake(B)
     await world.clock.settle()
     expect(attempts).toHaveLength(2)
-    world.waiters.wake(C)
+    world.purgatory.wake(C)
     await world.clock.settle()
     expect(attempts).toHaveLength(2)
   })
@@ -68,14 +68,14 @@ describe('waiters', () => {
     const world = make()
     let moves = 3
     const attempts: number[] = []
-    world.waiters.park([A], 500, {
-      attempt: () => {
+    world.purgatory.park([A], 500, {
+      tryComplete: () => {
         attempts.push(moves)
-        if (moves-- > 0) world.waiters.wake(A)
+        if (moves-- > 0) world.purgatory.wake(A)
         return false
       },
     })
-    world.waiters.wake(A)
+    world.purgatory.wake(A)
     await world.clock.settle()
     expect(attempts).toEqual([3, 2, 1, 0])
   })
@@ -84,13 +84,13 @@ describe('waiters', () => {
     const world = make()
     const answered = park(world, [A, B], 500, () => true)
     const cancelled = park(world, [A], 500)
-    world.waiters.wake(A)
+    world.purgatory.wake(A)
     cancelled.parked.cancel()
     cancelled.parked.cancel()
     await world.clock.settle()
-    expect([answered.attempts.length, cancelled.attempts.length, world.waiters.size]).toEqual([1, 0, 0])
-    world.waiters.wake(A)
-    world.waiters.wake(B)
+    expect([answered.attempts.length, cancelled.attempts.length, world.purgatory.size]).toEqual([1, 0, 0])
+    world.purgatory.wake(A)
+    world.purgatory.wake(B)
     await world.clock.runFor(1000)
     expect([answered.attempts.length, cancelled.attempts.length]).toEqual([1, 0])
   })
@@ -99,20 +99,20 @@ describe('waiters', () => {
     const world = make()
     let done = false
     const attempts: boolean[] = []
-    const parked = world.waiters.park([A], 100, {
-      attempt: (expired) => {
+    const parked = world.purgatory.park([A], 100, {
+      tryComplete: (expired) => {
         attempts.push(expired)
         return done
       },
     })
     await world.clock.runFor(200)
-    expect([attempts, world.waiters.size]).toEqual([[true], 1])
+    expect([attempts, world.purgatory.size]).toEqual([[true], 1])
     done = true
-    world.waiters.wake(A)
+    world.purgatory.wake(A)
     await world.clock.settle()
-    expect([attempts, world.waiters.size]).toEqual([[true, false], 0])
+    expect([attempts, world.purgatory.size]).toEqual([[true, false], 0])
     parked.cancel()
-    expect(world.waiters.size).toBe(0)
+    expect(world.purgatory.size).toBe(0)
   })
 
   it('ten thousand idle waiters do nothing until their deadline', async () => {
@@ -121,11 +121,11 @@ describe('waiters', () => {
     const all = keys.map((key) => park(world, [key], 60_000))
     await world.clock.runFor(59_999)
     expect(world.clock.eventsRun).toBe(0)
-    world.waiters.wake(keys[17]!)
+    world.purgatory.wake(keys[17]!)
     await world.clock.settle()
     expect(all.map(({ attempts }) => attempts.length).reduce((sum, count) => sum + count)).toBe(1)
     await world.clock.runFor(1)
-    expect(world.waiters.size).toBe(0)
+    expect(world.purgatory.size).toBe(0)
     expect(world.clock.pendingTimers).toBe(0)
   })
 })

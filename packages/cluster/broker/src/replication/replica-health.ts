@@ -18,9 +18,9 @@ import {
   type PartitionRegistration,
 } from '@ottla/metadata'
 
-export type ReplicaStanding = 'online' | 'lost' | 'incomplete'
+export type ReplicaHealth = 'online' | 'lost' | 'incomplete'
 
-export interface ReplicaFacts {
+export interface LocalReplica {
   readonly brokerId: number
   readonly registration: PartitionRegistration
   /** The online directories of this broker. */
@@ -36,30 +36,30 @@ export interface ReplicaFacts {
   readonly wasMissing: boolean
 }
 
-export function standingOf(facts: ReplicaFacts): ReplicaStanding {
-  const { brokerId, registration, condition } = facts
+export function healthOf(replica: LocalReplica): ReplicaHealth {
+  const { brokerId, registration, condition } = replica
   // Nothing could replace the only replica.
   if (registration.replicas.length === 1) return 'online'
-  if (isIncomplete(facts)) return 'incomplete'
+  if (isIncomplete(replica)) return 'incomplete'
   if (condition === 'good') return 'online'
   if (condition === 'unreadable') return 'lost'
-  if (registration.leader === LEADER_NONE) return isNeeded(facts) ? 'online' : 'lost'
+  if (registration.leader === LEADER_NONE) return isNeeded(replica) ? 'online' : 'lost'
   if (!registration.isr.includes(brokerId)) return 'lost'
-  const peers = registration.isr.filter((id) => id !== brokerId && !isWithdrawn(registration, id)).length
+  const peers = registration.isr.filter((id) => id !== brokerId && !isReportedOffline(registration, id)).length
   // A follower with one bad batch still stores new records. It stays while writes depend on it.
   const staysUseful = condition === 'damaged' && registration.leader !== brokerId
-  const needed = staysUseful ? Math.min(facts.minInsyncReplicas, registration.replicas.length - 1) : 1
+  const needed = staysUseful ? Math.min(replica.minInsyncReplicas, registration.replicas.length - 1) : 1
   return peers >= needed ? 'lost' : 'online'
 }
 
 /** True if the broker of this replica has reported it as lost or incomplete. */
-export function isWithdrawn(registration: PartitionRegistration, brokerId: number): boolean {
+export function isReportedOffline(registration: PartitionRegistration, brokerId: number): boolean {
   const directory = directoryOf(registration, brokerId)
   return directory === DIRECTORY_LOST || directory === DIRECTORY_INCOMPLETE
 }
 
-function isIncomplete(facts: ReplicaFacts): boolean {
-  const { brokerId, registration, directories, condition, isNew, wasMissing } = facts
+function isIncomplete(replica: LocalReplica): boolean {
+  const { brokerId, registration, directories, condition, isNew, wasMissing } = replica
   const { leader, isr, elr, lastKnownElr, replicas } = registration
   const directory = directoryOf(registration, brokerId)
   if (wasMissing) return true
@@ -68,7 +68,7 @@ function isIncomplete(facts: ReplicaFacts): boolean {
     return !isOnlineDirectory(directory, directories) || hasLostLastLeader(registration)
   }
   if (leader !== LEADER_NONE) return !isr.includes(brokerId)
-  if (hasJoinedAgain(facts)) return false
+  if (hasRejoinedIsr(replica)) return false
   // If all replicas have lost their records, there is nothing to wait for.
   const isAllGone = replicas.every((id) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE)
   return !(isAllGone && [...isr, ...elr, ...lastKnownElr].includes(brokerId))
@@ -79,7 +79,7 @@ function isIncomplete(facts: ReplicaFacts): boolean {
  * The report `incomplete` can leave an empty replica in the ELR of Apache Kafka's controller, or as the last member of
  * an ISR. But such a replica has had no leader to copy from.
  */
-function hasJoinedAgain({ brokerId, registration, isNew, isElrEnabled }: ReplicaFacts): boolean {
+function hasRejoinedIsr({ brokerId, registration, isNew, isElrEnabled }: LocalReplica): boolean {
   const { isr, elr, lastKnownElr } = registration
   if (isr.includes(brokerId)) return !isNew || isElrEnabled
   // The last member of the ISR did not lead. Only an incomplete replica that has joined can be that.
@@ -98,9 +98,9 @@ function hasLostLastLeader(registration: PartitionRegistration): boolean {
 }
 
 /** For a partition without a leader: true if this replica should be elected although it cannot do everything. */
-function isNeeded({ brokerId, registration, condition }: ReplicaFacts): boolean {
+function isNeeded({ brokerId, registration, condition }: LocalReplica): boolean {
   // A replica on a full disk has all its records, and serves reads.
   if (condition === 'full') return true
   const { isr, elr } = registration
-  return [...isr, ...elr].every((id) => id === brokerId || isWithdrawn(registration, id))
+  return [...isr, ...elr].every((id) => id === brokerId || isReportedOffline(registration, id))
 }

@@ -7,7 +7,7 @@
 import { LruCache } from '@ottla/base'
 import type { ProducerIdentity } from '@ottla/coordinator'
 
-interface Join {
+interface Guard {
   readonly producer: ProducerIdentity
   readonly hasOwnEpoch: boolean
   ended: boolean
@@ -16,8 +16,8 @@ interface Join {
 /** A partition remembers the postponed batches of at most this many producers. */
 const MAX_POSTPONED = 1000
 
-export class TransactionJoins {
-  readonly #waiting = new Set<Join>()
+export class VerificationGuards {
+  readonly #waiting = new Set<Guard>()
   /** By producer id: the earliest batch that the producer has to send again. */
   readonly #postponed = new LruCache<number, { readonly producerEpoch: number; readonly sequence: number }>({
     maxSize: MAX_POSTPONED,
@@ -41,11 +41,11 @@ export class TransactionJoins {
    * `hasOwnEpoch` is true if each transaction of this producer has its own epoch (KIP-890).
    */
   begin(producer: ProducerIdentity, hasOwnEpoch: boolean): () => boolean {
-    const join = { producer, hasOwnEpoch, ended: false }
-    this.#waiting.add(join)
+    const guard = { producer, hasOwnEpoch, ended: false }
+    this.#waiting.add(guard)
     return () => {
-      this.#waiting.delete(join)
-      return !join.ended
+      this.#waiting.delete(guard)
+      return !guard.ended
     }
   }
 
@@ -56,9 +56,9 @@ export class TransactionJoins {
    */
   ended({ producerId, producerEpoch }: ProducerIdentity): void {
     this.#postponed.delete(producerId)
-    for (const join of this.#waiting) {
-      const isPrevious = join.hasOwnEpoch && join.producer.producerEpoch >= producerEpoch
-      if (join.producer.producerId === producerId && !isPrevious) join.ended = true
+    for (const guard of this.#waiting) {
+      const isPrevious = guard.hasOwnEpoch && guard.producer.producerEpoch >= producerEpoch
+      if (guard.producer.producerId === producerId && !isPrevious) guard.ended = true
     }
   }
 }

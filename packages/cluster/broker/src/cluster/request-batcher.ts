@@ -1,7 +1,7 @@
 /**
  * Combines requests to the same broker. New items wait while a request is running. The next request sends all of them.
  */
-export class Batched<T, R> {
+export class RequestBatcher<T, R> {
   readonly #send: (items: readonly T[]) => Promise<readonly R[]>
   #waiting: { readonly item: T; readonly resolve: (result: R) => void; readonly reject: (error: unknown) => void }[] =
     []

@@ -18,12 +18,12 @@ import {
   createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
   ErrorCode,
 } from '@ottla/protocol'
-import { Batched } from '../cluster/batched.ts'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
+import { RequestBatcher } from '../cluster/request-batcher.ts'
 import { TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
 
-export interface JoinRequest {
+export interface VerificationRequest {
   readonly transactionalId: string
   readonly producer: ProducerIdentity
   readonly partitions: TopicPartitions
@@ -31,7 +31,7 @@ export interface JoinRequest {
 }
 
 /** The result for each partition: NONE or an error code. */
-export type JoinResult = (topic: string, index: number) => number
+export type VerificationResult = (topic: string, index: number) => number
 
 type Asked = AddPartitionsToTxnRequestAddPartitionsToTxnTransaction
 type TransactionResult = AddPartitionsToTxnResponseAddPartitionsToTxnResult
@@ -41,7 +41,7 @@ const FOR_BROKERS = 4
 /** The transaction version of clients that let the leader add their partitions. */
 const WITH_IMPLICIT_PARTITIONS = 2
 
-export interface TransactionGateOptions {
+export interface AddPartitionsToTxnManagerOptions {
   readonly id: number
   readonly config: BrokerConfig
   readonly clock: Clock
@@ -50,15 +50,15 @@ export interface TransactionGateOptions {
   readonly transactions: TransactionCoordinator
 }
 
-export class TransactionGate {
-  readonly #options: TransactionGateOptions
-  readonly #byCoordinator = new Map<number, Batched<Asked, TransactionResult | null>>()
+export class AddPartitionsToTxnManager {
+  readonly #options: AddPartitionsToTxnManagerOptions
+  readonly #byCoordinator = new Map<number, RequestBatcher<Asked, TransactionResult | null>>()
 
-  constructor(options: TransactionGateOptions) {
+  constructor(options: AddPartitionsToTxnManagerOptions) {
     this.#options = options
   }
 
-  async join(request: JoinRequest): Promise<JoinResult> {
+  async join(request: VerificationRequest): Promise<VerificationResult> {
     const { transactionalId } = request
     const { transactions, metadata, id } = this.#options
     const index = transactions.partitionFor(transactionalId)
@@ -70,7 +70,7 @@ export class TransactionGate {
   /**
    * Asks again while the last transaction of the producer is being completed. This usually takes a few milliseconds.
    */
-  async #askUntilReady(coordinator: number, request: JoinRequest): Promise<JoinResult> {
+  async #askUntilReady(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
     const { clock, config } = this.#options
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
     for (;;) {
@@ -83,7 +83,7 @@ export class TransactionGate {
     }
   }
 
-  async #askHere({ transactionalId, producer, partitions, adds }: JoinRequest): Promise<JoinResult> {
+  async #askHere({ transactionalId, producer, partitions, adds }: VerificationRequest): Promise<VerificationResult> {
     const { transactions } = this.#options
     if (adds) {
       const error = await transactions.addPartitions(transactionalId, producer, partitions, WITH_IMPLICIT_PARTITIONS)
@@ -94,7 +94,7 @@ export class TransactionGate {
     return (topic, index) => (contains(result, topic, index) ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE)
   }
 
-  async #askAt(coordinator: number, request: JoinRequest): Promise<JoinResult> {
+  async #askAt(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
     const { transactionalId, producer, partitions, adds } = request
     const asked = createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction({
       transactionalId,
@@ -119,10 +119,10 @@ export class TransactionGate {
     }
   }
 
-  #batchedFor(coordinator: number): Batched<Asked, TransactionResult | null> {
+  #batchedFor(coordinator: number): RequestBatcher<Asked, TransactionResult | null> {
     let batched = this.#byCoordinator.get(coordinator)
     if (batched === undefined) {
-      batched = new Batched(async (transactions) => await this.#send(coordinator, transactions))
+      batched = new RequestBatcher(async (transactions) => await this.#send(coordinator, transactions))
       this.#byCoordinator.set(coordinator, batched)
     }
     return batched

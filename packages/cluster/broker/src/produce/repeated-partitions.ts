@@ -10,7 +10,7 @@ import {
 import { recordsError } from './checks.ts'
 
 /** Each topic once, at the place of its first entry. */
-export function topicsOnce(
+export function mergeRepeatedTopics(
   topics: readonly ProduceRequestTopicProduceData[],
   byId: boolean,
 ): Iterable<ProduceRequestTopicProduceData> {
@@ -26,7 +26,7 @@ export function topicsOnce(
   return merged.values()
 }
 
-export interface PartitionOnce {
+export interface MergedPartition {
   /** The result of these records is the response. */
   readonly answered: ProduceRequestPartitionProduceData
   /** These records are stored first, without a result in the response. */
@@ -34,10 +34,10 @@ export interface PartitionOnce {
 }
 
 /** Each partition once, at the place of its first entry. */
-export function partitionsOnce(
+export function mergeRepeatedPartitions(
   partitions: readonly ProduceRequestPartitionProduceData[],
   apiVersion: number,
-): readonly PartitionOnce[] {
+): readonly MergedPartition[] {
   const isUnique = partitions.length === 1 || new Set(partitions.map(({ index }) => index)).size === partitions.length
   if (isUnique) return partitions.map((answered) => ({ answered, silent: null }))
   const byIndex = Map.groupBy(partitions, ({ index }) => index)

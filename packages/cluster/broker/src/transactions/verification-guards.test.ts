@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { TransactionJoins } from './joins.ts'
+import { VerificationGuards } from './verification-guards.ts'
 
 const producer = { producerId: 7, producerEpoch: 2 }
 
 describe('a first batch that the producer has to send again', () => {
   it('holds back the later batches of its epoch, also if these were postponed too', () => {
-    const joins = new TransactionJoins()
+    const joins = new VerificationGuards()
     joins.postpone(producer, 10)
     joins.postpone(producer, 20)
     expect([10, 20, 30].map((sequence) => joins.overtakes(producer, sequence))).toEqual([false, true, true])
@@ -14,7 +14,7 @@ describe('a first batch that the producer has to send again', () => {
   })
 
   it('is forgotten at the end of the transaction', () => {
-    const joins = new TransactionJoins()
+    const joins = new VerificationGuards()
     joins.postpone(producer, 10)
     joins.ended(producer)
     expect(joins.overtakes(producer, 20)).toBe(false)
