@@ -1,7 +1,7 @@
 import type { RegistryClient } from '@ottla/schema'
 import { declared } from './catalog/declare.ts'
 import { type Column, keyColumns, type Source, undeclared } from './catalog/source.ts'
-import { withPlace } from './errors.ts'
+import { withSourceLocation } from './errors.ts'
 import { parse, parseScript } from './language/statements.ts'
 import type { Create, Value } from './language/syntax.ts'
 import { planned } from './plan/query.ts'
@@ -39,7 +39,7 @@ async function run(
     now: () => START + 600_000,
     life: 'goes on',
   } as const
-  const plan = withPlace(query, () =>
+  const plan = withSourceLocation(query, () =>
     planned(select, { ...options, onProblem: (problem) => void problems.push(problem) }),
   )
   const changes: JsonObject[] = []

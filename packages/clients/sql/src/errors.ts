@@ -11,7 +11,7 @@ export class SqlError extends Error {
 }
 
 /** Adds the place in the query to the message of an error. */
-export function withPlace<T>(query: string, work: () => T): T {
+export function withSourceLocation<T>(query: string, work: () => T): T {
   try {
     return work()
   } catch (error) {

@@ -1,8 +1,8 @@
 /** An expression of SQL over one record of an undeclared topic. The console uses it for filters and columns. */
 
 import { undeclared } from './catalog/source.ts'
-import { SqlError, withPlace } from './errors.ts'
-import { paid, TooMuchWork, withBudget } from './functions/work.ts'
+import { SqlError, withSourceLocation } from './errors.ts'
+import { chargeFor, WorkLimitError, withBudget } from './functions/work.ts'
 import { Cursor } from './language/cursor.ts'
 import { expression } from './language/expressions.ts'
 import type { Expression, Value } from './language/syntax.ts'
@@ -11,7 +11,7 @@ import type { Row } from './plan/row.ts'
 import { Scope } from './plan/scope.ts'
 
 export { stringOrBytes } from './functions/text.ts'
-export { type Expression, type Row, SqlError, TooMuchWork, type Value }
+export { type Expression, type Row, SqlError, type Value, WorkLimitError }
 
 export interface RecordExpression {
   readonly tree: Expression
@@ -27,7 +27,7 @@ interface Options {
 
 /** No sample says which fields there are, so each name is right. Throws SqlError with the place in the text. */
 export function recordExpression(text: string, { isCondition, now }: Options): RecordExpression {
-  return withPlace(text, () => {
+  return withSourceLocation(text, () => {
     const cursor = new Cursor(text)
     const tree = expression(cursor)
     if (cursor.next.type !== 'end') cursor.fail('"and", "or" or the end', "status = 'failed' and total > 1000")
@@ -35,6 +35,6 @@ export function recordExpression(text: string, { isCondition, now }: Options): R
     const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclared('', [])])
     const column = scope.column.bind(scope)
     const { evaluate } = withBudget(() => (isCondition ? condition : compiled)(tree, { column, now, isTyped: false }))
-    return { tree, evaluate: (row) => withBudget(() => paid(evaluate([row]))) }
+    return { tree, evaluate: (row) => withBudget(() => chargeFor(evaluate([row]))) }
   })
 }

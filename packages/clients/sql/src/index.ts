@@ -1,6 +1,6 @@
 export { Catalog, type Command, type PersistentQuery } from './catalog/catalog.ts'
 export { type Change, commandOf } from './catalog/commands.ts'
-export { type Answer, answerTo, rowsOf } from './catalog/questions.ts'
+export { type InspectionResult, inspectCatalog, rowsOf } from './catalog/inspect.ts'
 export type { Column, Encoding, Format, Source } from './catalog/source.ts'
 export { SqlError } from './errors.ts'
 export { jsonText, ksqlText } from './functions/json.ts'

@@ -1,6 +1,6 @@
 import type { ConsumerRecord, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { rowsOf } from './catalog/questions.ts'
+import { rowsOf } from './catalog/inspect.ts'
 import { parseScript } from './language/statements.ts'
 import type { JsonObject } from './plan/row.ts'
 import type { Environment } from './run/environment.ts'

@@ -1,3 +1,3 @@
-export type { TableMark } from './marks.ts'
+export type { TableCheckpoint } from './checkpoints.ts'
 export { StateDir } from './state-dir.ts'
-export type { Mark, StateTable } from './state-table.ts'
+export type { Checkpoint, StateTable } from './state-table.ts'

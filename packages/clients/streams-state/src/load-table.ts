@@ -1,8 +1,8 @@
 import { assert } from '@ottla/base'
 import type { Database, RootDatabase } from 'lmdb'
-import { isOvertaken, isSame, NO_TOPIC, type TableMark } from './marks.ts'
+import { isOvertaken, isSame, NO_TOPIC, type TableCheckpoint } from './checkpoints.ts'
 import type { SortedRuns } from './sorted-runs.ts'
-import type { Mark } from './state-table.ts'
+import type { Checkpoint } from './state-table.ts'
 
 /** One transaction writes about this number of bytes. The application can do other work between them. */
 const STEP_BYTES = 32 * 1024 * 1024
@@ -10,7 +10,7 @@ const APPEND = { append: true }
 
 interface Databases {
   readonly root: RootDatabase<Buffer, Buffer>
-  readonly marks: Database<Mark, string>
+  readonly marks: Database<Checkpoint, string>
   /** The rows of the table. */
   readonly db: Database
 }
@@ -19,7 +19,7 @@ interface Databases {
  * Replaces all rows of a table by those of the runs. Keeps the stored rows if another process has written a later
  * state.
  */
-export async function loadTable(databases: Databases, wanted: TableMark, runs: SortedRuns): Promise<void> {
+export async function loadTable(databases: Databases, wanted: TableCheckpoint, runs: SortedRuns): Promise<void> {
   if (await loadInSteps(databases, wanted, runs)) return
   // The other process may read the table, so it must change in one transaction.
   const { root, marks, db } = databases
@@ -34,12 +34,12 @@ export async function loadTable(databases: Databases, wanted: TableMark, runs: S
 /** Resolves to false if another process has written the table since it was opened. */
 async function loadInSteps(
   { root, marks, db }: Databases,
-  { table, mark }: TableMark,
+  { table, mark }: TableCheckpoint,
   runs: SortedRuns,
 ): Promise<boolean> {
   const rows = runs.merged()
   // After a crash, this mark shows that the table is not complete. The random number shows whose load it is.
-  const loading: Mark = { topicId: NO_TOPIC, offset: Math.random(), savedAt: mark.savedAt }
+  const loading: Checkpoint = { topicId: NO_TOPIC, offset: Math.random(), savedAt: mark.savedAt }
   let last = table.mark
   const step = (): boolean => {
     if (!isSame(marks.get(table.name) ?? null, last)) return false

@@ -2,10 +2,10 @@ import { realpathSync } from 'node:fs'
 import { basename } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { type Database, open, type RootDatabase } from 'lmdb'
+import { isOvertaken, type TableCheckpoint } from './checkpoints.ts'
 import { loadTable } from './load-table.ts'
-import { isOvertaken, type TableMark } from './marks.ts'
 import { SortedRuns } from './sorted-runs.ts'
-import { type Mark, StateTable } from './state-table.ts'
+import { type Checkpoint, StateTable } from './state-table.ts'
 
 /** The database reserves some memory for each of them. */
 const MAX_TABLES = 2000
@@ -51,7 +51,7 @@ function refuseCaseCollision(path: string): void {
 /** The tables of one application. */
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
-  readonly #marks: Database<Mark, string>
+  readonly #marks: Database<Checkpoint, string>
   /** The ids of programs, with their threads. */
   readonly #processes: Database<Owner, string>
   readonly #ids: string[] = []
@@ -72,7 +72,7 @@ export class StateDir {
       throw new Error(`the directory "${path}" cannot keep the state: ${reason}. Choose another directory`, { cause })
     }
     this.#root = root
-    this.#marks = this.#root.openDB<Mark, string>({ name: 'marks', encoding: 'json' })
+    this.#marks = this.#root.openDB<Checkpoint, string>({ name: 'marks', encoding: 'json' })
     this.#processes = this.#root.openDB<Owner, string>({ name: 'threads', encoding: 'json' })
   }
 
@@ -82,7 +82,7 @@ export class StateDir {
   }
 
   /** Returns the mark of a table on disk, or null if nothing was written yet. */
-  markOf(name: string): Mark | null {
+  markOf(name: string): Checkpoint | null {
     return this.#marks.get(name) ?? null
   }
 
@@ -90,7 +90,7 @@ export class StateDir {
    * Stores the changes of these tables with their new marks. Resolves when they are on disk. The result has the tables
    * of which another process has written a later state. They have that state now.
    */
-  async write(tables: readonly TableMark[]): Promise<StateTable[]> {
+  async write(tables: readonly TableCheckpoint[]): Promise<StateTable[]> {
     // The tables may change before the transaction begins, but the marks belong to their state now.
     const batches = tables.flatMap(({ table, mark }) =>
       table.isLoading ? [] : { table, mark, batch: table.changes() },
@@ -125,7 +125,7 @@ export class StateDir {
    * Resolves when the table can be read. If its rows were not all in memory, they are on disk now, with this mark. Then
    * other processes may be further.
    */
-  async endLoad({ table, mark }: TableMark): Promise<void> {
+  async endLoad({ table, mark }: TableCheckpoint): Promise<void> {
     if (this.#runs.has(table)) {
       const runs = await this.#putAside(table)
       await runs.written()

@@ -2,7 +2,7 @@ import { assert, SortedMap } from '@ottla/base'
 import { type Database, deleteRowsBefore, type Row, readRow, readRows, type Value, writeRow } from './stored-rows.ts'
 
 /** The place in the changelog up to which a table is complete. */
-export interface Mark {
+export interface Checkpoint {
   readonly topicId: string
   /** The next record of the changelog. */
   readonly offset: number
@@ -31,7 +31,7 @@ const CHANGE_BYTES = 200
 export class StateTable {
   readonly name: string
   /** The mark when the table was opened. null: nothing was written yet. */
-  readonly mark: Mark | null
+  readonly mark: Checkpoint | null
   /** About the memory for the changes since the last write began. */
   changedBytes = 0
   /** True from `StateDir.beginLoad` until `endLoad`. */
@@ -43,7 +43,7 @@ export class StateTable {
   /** The rows on disk before this key are deleted with the next write. */
   #floor = ''
 
-  constructor(name: string, db: Database, mark: Mark | null) {
+  constructor(name: string, db: Database, mark: Checkpoint | null) {
     this.name = name
     this.#db = db
     this.mark = mark

@@ -1,6 +1,7 @@
 export { abridged, abridgedString } from './abridged.ts'
 export { AssertionError, assert, unreachable } from './assert.ts'
 export { backoffMs } from './backoff.ts'
+export { assignBalanced } from './balanced-assignment.ts'
 export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
 export { BufferPool, PooledBuffer } from './buffer-pool.ts'
 export { ByAddress } from './by-address.ts'
@@ -98,7 +99,6 @@ export type {
   ScramOptions,
 } from './sasl-options.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
-export { shareOut } from './share-out.ts'
 export { SortedMap } from './sorted-map.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'

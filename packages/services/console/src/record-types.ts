@@ -130,7 +130,7 @@ export interface TopicSchema {
   readonly problem: string | null
 }
 
-export interface MadeUpValue {
+export interface SampleValue {
   readonly schemaId: number
   /** JSON that fits the schema. */
   readonly text: string

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Kafka, type KafkaOptions } from '@ottla/client'
-import { ClassicRounds, type RebalanceHandler } from '@ottla/client/internal'
+import { ClassicRebalancer, type RebalanceHandler } from '@ottla/client/internal'
 import { type LazyService, startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -39,7 +39,7 @@ interface Intruder {
 async function intrude(
   { engine }: Kafka,
   { group, protocolType, protocol, ...sent }: Intruder,
-): Promise<ClassicRounds> {
+): Promise<ClassicRebalancer> {
   const joined = Promise.withResolvers<void>()
   const nothing = async (): Promise<void> => {}
   const handler: RebalanceHandler = {
@@ -62,7 +62,7 @@ async function intrude(
   }
   const times = { sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 30_000, heartbeatIntervalMs: 50 }
   const options = { groupId: group, groupInstanceId: null, clientRack: '', lane: group, ...times }
-  const rounds = new ClassicRounds(engine, options, handler)
+  const rounds = new ClassicRebalancer(engine, options, handler)
   onTestFinished(() => rounds.leave())
   rounds.start()
   await joined.promise

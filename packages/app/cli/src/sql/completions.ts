@@ -1,6 +1,6 @@
 /** What Tab offers in the prompt of `ottla sql`. */
 
-import { type Answer, answerTo, type Catalog, type Environment, parse } from '@ottla/sql'
+import { type Catalog, type Environment, type InspectionResult, inspectCatalog, parse } from '@ottla/sql'
 
 export interface Names {
   /** Streams, tables and topics. */
@@ -10,8 +10,12 @@ export interface Names {
 }
 
 export function namesIn(catalog: () => Promise<Catalog>, environment: Environment): Names {
-  const ask = async <T extends Answer['type']>(text: string): Promise<Answer & { type: T }> =>
-    (await answerTo(parse(text) as Parameters<typeof answerTo>[0], await catalog(), environment)) as Answer & {
+  const ask = async <T extends InspectionResult['type']>(text: string): Promise<InspectionResult & { type: T }> =>
+    (await inspectCatalog(
+      parse(text) as Parameters<typeof inspectCatalog>[0],
+      await catalog(),
+      environment,
+    )) as InspectionResult & {
       type: T
     }
   return {

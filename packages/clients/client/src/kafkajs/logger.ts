@@ -1,6 +1,6 @@
 import type { Clock, Logger as EngineLogger, LogLevel } from '@ottla/base'
 import { logLevel } from './constants.ts'
-import { environment } from './surroundings.ts'
+import { environment } from './environment.ts'
 import type { LogEntry, Logger, logCreator } from './types/client.ts'
 
 /**

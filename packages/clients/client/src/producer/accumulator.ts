@@ -2,8 +2,8 @@ import { BufferPool, type Clock } from '@ottla/base'
 import { Batch, type EncodedRecord } from './batch.ts'
 import type { ProducerSettings } from './options.ts'
 import type { PartitionQueue } from './partition-queue.ts'
+import type { PendingSend } from './pending-send.ts'
 import type { Sender } from './sender.ts'
-import type { Ticket } from './ticket.ts'
 
 /** With many partitions, most batches hold a few records. Large buffers would exhaust `bufferBytes` while empty. */
 const MIN_BATCH_BUFFER_BYTES = 512
@@ -39,16 +39,16 @@ export class Accumulator {
     this.#whenRoom.push(run)
   }
 
-  append(queue: PartitionQueue, record: EncodedRecord, ticket: Ticket, index: number): void {
+  append(queue: PartitionQueue, record: EncodedRecord, pendingSend: PendingSend, index: number): void {
     const { batchBytes } = this.#settings
     const { open } = queue
-    if (open?.codec === ticket.codec && open.append(record, batchBytes, ticket, index)) {
+    if (open?.codec === pendingSend.codec && open.append(record, batchBytes, pendingSend, index)) {
       // The sender already knows the other batches.
       if (open.size >= batchBytes) this.#sender.wake(queue)
     } else {
       const initialBytes = Math.min(open?.size ?? queue.lastSentBytes, MAX_INITIAL_BUFFER_BYTES)
-      const batch = new Batch(this.#pool, ticket.calledAt, ticket.codec, initialBytes)
-      batch.append(record, batchBytes, ticket, index)
+      const batch = new Batch(this.#pool, pendingSend.calledAt, pendingSend.codec, initialBytes)
+      batch.append(record, batchBytes, pendingSend, index)
       queue.batches.push(batch)
       this.#open.add(batch)
       batch.onSettled.push(() => {

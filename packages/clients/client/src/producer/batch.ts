@@ -19,7 +19,7 @@ import {
 } from '@ottla/protocol'
 import type { Encoded } from '../topic.ts'
 import type { BatchOutcome } from './partition-queue.ts'
-import type { RecordMetadata, Ticket } from './ticket.ts'
+import type { PendingSend, RecordMetadata } from './pending-send.ts'
 
 /** A record whose key and value are bytes or strings. */
 export interface EncodedRecord {
@@ -51,7 +51,7 @@ export class Batch {
   #count = 0
   #baseTimestamp: number | bigint = -1
   #maxTimestamp: number | bigint = -1
-  #tickets: Ticket[] = []
+  #pendingSends: PendingSend[] = []
   #indexes: number[] = []
   /** The bytes of the complete batch, without a valid header. null while records can be added. */
   #sealed: Buffer | null = null
@@ -86,7 +86,7 @@ export class Batch {
   }
 
   /** Adds a record. Returns false if the batch would become larger than `limit`. The first record always fits. */
-  append(record: EncodedRecord, limit: number, ticket: Ticket, index: number): boolean {
+  append(record: EncodedRecord, limit: number, pendingSend: PendingSend, index: number): boolean {
     if (this.#sealed !== null) return false
     const { key, value, headers, timestamp } = record
     if (this.#count === 0) this.#baseTimestamp = timestamp
@@ -114,7 +114,7 @@ export class Batch {
     this.#position = at
     this.#count++
     if (this.#count === 1 || timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
-    this.#tickets.push(ticket)
+    this.#pendingSends.push(pendingSend)
     this.#indexes.push(index)
     return true
   }
@@ -128,14 +128,14 @@ export class Batch {
 
   /** Call it when the broker has stored all records. Numbers below 0 are unknown. */
   stored(topic: string, partition: number, outcome: BatchOutcome): void {
-    const tickets = this.#tickets
+    const pendingSends = this.#pendingSends
     const { baseOffset } = outcome
     const appendTimeMs = outcome.appendTimeMs < 0 ? null : outcome.appendTimeMs
     const logStartOffset = outcome.logStartOffset < 0 ? null : outcome.logStartOffset
-    for (let i = 0; i < tickets.length; i++) {
+    for (let i = 0; i < pendingSends.length; i++) {
       const offset = baseOffset < 0 ? null : baseOffset + i
       const result: RecordMetadata = { topic, partition, offset, appendTimeMs, logStartOffset }
-      tickets[i]!.stored(this.#indexes[i]!, result)
+      pendingSends[i]!.stored(this.#indexes[i]!, result)
     }
     // The broker has answered, so no connection reads from this memory any more.
     this.#memory.release()
@@ -143,14 +143,14 @@ export class Batch {
   }
 
   failed(error: Error): void {
-    for (const ticket of this.#tickets) ticket.failed(error)
+    for (const pendingSend of this.#pendingSends) pendingSend.failed(error)
     this.#memory.detach()
     this.#settled()
   }
 
   /** Rejects the calls with records in this batch. The batch itself stays until it is stored or has failed. */
   abandon(error: Error): void {
-    for (const ticket of this.#tickets) ticket.abandon(error)
+    for (const pendingSend of this.#pendingSends) pendingSend.abandon(error)
   }
 
   /** Divides the records into two batches, because the topic refuses large ones. The sequence numbers stay the same. */
@@ -165,7 +165,7 @@ export class Batch {
     for (const [i, { key, value, headers, timestampExact }] of records.entries()) {
       const pairs = headers.map((header) => [header.key, header.value] as const)
       const record = { key, value, headers: pairs, timestamp: timestampExact }
-      halves[i < half ? 0 : 1].append(record, Infinity, this.#tickets[i]!, this.#indexes[i]!)
+      halves[i < half ? 0 : 1].append(record, Infinity, this.#pendingSends[i]!, this.#indexes[i]!)
     }
     // The second half is the last one to be settled. After it, the whole batch is settled.
     halves[1].onSettled = this.onSettled

@@ -3,7 +3,7 @@ import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { Batch } from './batch.ts'
 import { PartitionQueue } from './partition-queue.ts'
-import { type RecordMetadata, Ticket } from './ticket.ts'
+import { PendingSend, type RecordMetadata } from './pending-send.ts'
 
 const pool = new BufferPool()
 
@@ -13,12 +13,12 @@ function queueOf(...counts: number[]): { queue: PartitionQueue; results: Promise
   queue.adopt(7, 0)
   const results = counts.map((count) => {
     const batch = new Batch(pool, 0, 0)
-    const ticket = new Ticket(count, 0, 0)
+    const pendingSend = new PendingSend(count, 0, 0)
     for (let i = 0; i < count; i++) {
-      batch.append({ key: null, value: `${i}`, headers: [], timestamp: 0 }, 10_000, ticket, i)
+      batch.append({ key: null, value: `${i}`, headers: [], timestamp: 0 }, 10_000, pendingSend, i)
     }
     queue.batches.push(batch)
-    return ticket.promise
+    return pendingSend.promise
   })
   return { queue, results }
 }

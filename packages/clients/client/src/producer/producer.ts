@@ -9,10 +9,10 @@ import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.t
 import { Spans } from '../tracing/spans.ts'
 import { Accumulator } from './accumulator.ts'
 import type { ProducerOptions, ProducerSettings } from './options.ts'
+import { PendingSend, type RecordMetadata } from './pending-send.ts'
 import type { ProducerRecord, RecordOptions, SendOptions } from './record.ts'
 import { Sender } from './sender.ts'
 import { codecOf, settingsOf } from './settings.ts'
-import { type RecordMetadata, Ticket } from './ticket.ts'
 import { type Pending, type PlacedRecord, TopicQueue } from './topic-queue.ts'
 import { Transaction } from './transaction.ts'
 
@@ -211,19 +211,19 @@ export class Producer {
       this.#topics.set(name, queue)
     }
     const codec = compression === undefined ? this.#settings.codec : codecOf(compression)
-    const ticket = new Ticket(records.length, codec, this.#engine.world.clock.monotonic())
+    const pendingSend = new PendingSend(records.length, codec, this.#engine.world.clock.monotonic())
     const encoded = this.#encode(topic, records)
-    if (Array.isArray(encoded)) queue.add({ records: encoded, ticket })
-    else this.#addLater(queue, encoded as Promise<PlacedRecord[]>, ticket)
-    return ticket.promise
+    if (Array.isArray(encoded)) queue.add({ records: encoded, pendingSend })
+    else this.#addLater(queue, encoded as Promise<PlacedRecord[]>, pendingSend)
+    return pendingSend.promise
   }
 
   /**
    * Adds records whose serializer is asynchronous, for example because it uses a schema registry. They keep their place
    * in the order.
    */
-  #addLater(queue: TopicQueue, encoded: Promise<PlacedRecord[]>, ticket: Ticket): void {
-    const pending: Pending = { records: null, ticket }
+  #addLater(queue: TopicQueue, encoded: Promise<PlacedRecord[]>, pendingSend: PendingSend): void {
+    const pending: Pending = { records: null, pendingSend }
     queue.add(pending)
     encoded.then(
       (records) => {

@@ -9,13 +9,13 @@ import { deliveryTimeout } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { Partitioner } from './partitioner.ts'
+import type { PendingSend } from './pending-send.ts'
 import { MAX_REQUESTS_IN_FLIGHT } from './sender.ts'
-import type { Ticket } from './ticket.ts'
 
 /** The records of one call. They are null until the serializer has finished. */
 export interface Pending {
   records: readonly PlacedRecord[] | null
-  readonly ticket: Ticket
+  readonly pendingSend: PendingSend
 }
 
 export interface PlacedRecord extends EncodedRecord {
@@ -46,8 +46,8 @@ export class TopicQueue {
   }
 
   /** The latest call, if its records are not in batches yet. */
-  get last(): Ticket | null {
-    return this.#waiting.at(-1)?.ticket ?? null
+  get last(): PendingSend | null {
+    return this.#waiting.at(-1)?.pendingSend ?? null
   }
 
   add(pending: Pending): void {
@@ -78,8 +78,8 @@ export class TopicQueue {
         return
       }
       this.#waiting.shift()
-      const { records, ticket } = next
-      for (let index = 0; index < records.length; index++) this.#place(info, records[index]!, ticket, index)
+      const { records, pendingSend } = next
+      for (let index = 0; index < records.length; index++) this.#place(info, records[index]!, pendingSend, index)
     }
   }
 
@@ -88,14 +88,14 @@ export class TopicQueue {
     const at = this.#waiting.indexOf(pending)
     if (at < 0) return
     this.#waiting.splice(at, 1)
-    for (let left = pending.ticket.size; left > 0; left--) pending.ticket.failed(error)
+    for (let left = pending.pendingSend.size; left > 0; left--) pending.pendingSend.failed(error)
     this.pump()
   }
 
   /** Fails the oldest `count` calls. */
   fail(error: Error, count: number = this.#waiting.length): void {
-    for (const { ticket } of this.#waiting.splice(0, count)) {
-      for (let left = ticket.size; left > 0; left--) ticket.failed(error)
+    for (const { pendingSend } of this.#waiting.splice(0, count)) {
+      for (let left = pendingSend.size; left > 0; left--) pendingSend.failed(error)
     }
     this.#watch()
   }
@@ -107,7 +107,7 @@ export class TopicQueue {
       this.#timer = null
     } else if (this.#timer === null) {
       const { clock } = this.#engine.world
-      const leftMs = oldest.ticket.calledAt + this.#settings.deliveryTimeoutMs - clock.monotonic()
+      const leftMs = oldest.pendingSend.calledAt + this.#settings.deliveryTimeoutMs - clock.monotonic()
       this.#timer = clock.schedule(Math.max(0, leftMs), () => this.#expire())
     }
   }
@@ -116,7 +116,7 @@ export class TopicQueue {
     this.#timer = null
     const { deliveryTimeoutMs } = this.#settings
     const now = this.#engine.world.clock.monotonic()
-    const inTime = this.#waiting.findIndex(({ ticket }) => ticket.calledAt + deliveryTimeoutMs > now)
+    const inTime = this.#waiting.findIndex(({ pendingSend }) => pendingSend.calledAt + deliveryTimeoutMs > now)
     const error = deliveryTimeout(deliveryTimeoutMs, `${this.#obstacle()} It was not sent.`, { topic: this.name })
     this.fail(error, inTime < 0 ? this.#waiting.length : inTime)
     this.pump()
@@ -145,20 +145,20 @@ export class TopicQueue {
     this.pump()
   }
 
-  #place(info: TopicInfo, record: PlacedRecord, ticket: Ticket, index: number): void {
+  #place(info: TopicInfo, record: PlacedRecord, pendingSend: PendingSend, index: number): void {
     const size = lengthOf(record.key) + lengthOf(record.value)
     const chosen = record.partition
     const partition = chosen >= 0 ? chosen : this.#partitioner.choose(info, this.#queues, record.key, size)
     if (partition >= info.partitions.length) {
       const message = `topic "${this.name}" has no partition ${partition}: its partitions are 0 to ${info.partitions.length - 1}`
-      ticket.failed(new KafkaError('INVALID_ARGUMENT', message, { topic: this.name, partition }))
+      pendingSend.failed(new KafkaError('INVALID_ARGUMENT', message, { topic: this.name, partition }))
       return
     }
     // Without sequence numbers, send only one batch at a time to keep the order.
     const { idempotent, transactionalId } = this.#settings
     const maxInFlight = idempotent ? MAX_REQUESTS_IN_FLIGHT : 1
     this.#queues[partition] ??= new PartitionQueue(this.name, partition, maxInFlight, transactionalId !== null)
-    this.#accumulator.append(this.#queues[partition], record, ticket, index)
+    this.#accumulator.append(this.#queues[partition], record, pendingSend, index)
   }
 }
 

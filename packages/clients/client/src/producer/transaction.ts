@@ -1,7 +1,7 @@
 import { KafkaError } from '../errors.ts'
 import type { Encoded, Topic, TypedTopic } from '../topic.ts'
+import type { RecordMetadata } from './pending-send.ts'
 import type { ProducerRecord, RecordOptions } from './record.ts'
-import type { RecordMetadata } from './ticket.ts'
 import type { CommittingGroup, OffsetToCommit, Transactions } from './transactions.ts'
 
 /** The functions of the producer that a transaction uses. */

@@ -1,8 +1,8 @@
 /** The spans of producers and consumers, by OpenTelemetry's semantic conventions for messaging. */
 import type { Engine } from '../engine/engine.ts'
 import { DEFAULT_CLIENT_ID } from '../engine/options.ts'
+import type { RecordMetadata } from '../producer/pending-send.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import type { RecordMetadata } from '../producer/ticket.ts'
 import {
   type Attributes,
   type Context,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { type AvroSchema, avroFormat } from './avro.ts'
-import { avroMisfit, decodeAvro } from './decode.ts'
+import { avroValidationError, decodeAvro } from './decode.ts'
 import { encodeAvro } from './encode.ts'
 
 const typeOf = (schema: unknown): AvroSchema['type'] =>
@@ -81,7 +81,7 @@ it('limits the values without bytes of the whole data, and checks only one of ea
   // Each block has 600,000 items.
   const blocks = (count: number): Buffer => Buffer.from(`${'809f49'.repeat(count)}00`, 'hex')
   expect(() => decodeAvro(blocks(2), nulls)).toThrow('more than 1000000 values without bytes')
-  expect(avroMisfit(blocks(1000), nulls)).toBeNull()
+  expect(avroValidationError(blocks(1000), nulls)).toBeNull()
 })
 
 it('refuses a type that has very many values without bytes', () => {
@@ -90,7 +90,7 @@ it('refuses a type that has very many values without bytes', () => {
     const inner = n === 0 ? 'null' : `R${n - 1}`
     type = record(`R${n}`, { name: 'a', type }, { name: 'b', type: inner })
   }
-  expect(avroMisfit(Buffer.alloc(0), typeOf(type))).toContain('more than 10000 values without bytes')
+  expect(avroValidationError(Buffer.alloc(0), typeOf(type))).toContain('more than 10000 values without bytes')
 })
 
 const record = (name: string, ...fields: object[]): object => ({ type: 'record', name, fields })

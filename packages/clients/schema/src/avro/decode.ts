@@ -43,7 +43,7 @@ export function decodeAvroRecord(bytes: Buffer, writer: Avro, reader: Avro = wri
 }
 
 /** Returns the reason why the bytes are not a value of this type, with the name of the field, or null. */
-export function avroMisfit(bytes: Buffer, type: Avro): string | null {
+export function avroValidationError(bytes: Buffer, type: Avro): string | null {
   // Confluent's clients write such values without their length.
   if (type.kind === 'bytes') return null
   const input = new ByteReader(bytes)

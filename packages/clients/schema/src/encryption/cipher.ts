@@ -1,7 +1,7 @@
 /** The ciphers, with the bytes of Google's Tink, which Confluent's clients use. */
 import { aessiv } from '@noble/ciphers/aes.js'
 import { SchemaError } from '../format.ts'
-import { createCipheriv, createDecipheriv, randomBytes } from './surroundings.ts'
+import { createCipheriv, createDecipheriv, randomBytes } from './environment.ts'
 
 export const ALGORITHMS = ['AES256_GCM', 'AES128_GCM', 'AES256_SIV'] as const
 export type Algorithm = (typeof ALGORITHMS)[number]

@@ -1,6 +1,6 @@
 import { Pending } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
-import type { KeyClock } from './surroundings.ts'
+import type { KeyClock } from './environment.ts'
 
 /** A reader without the key may go on with the ciphertext. It must not ask the KMS for each record. */
 const FAILURE_MS = 5000

@@ -8,11 +8,11 @@ import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
 import { decrypt, encrypt, keyIn, newKeyMaterial } from './cipher.ts'
+import { type Environment, environment, type KeyClock, machineClock, randomBytes } from './environment.ts'
 import { KeyCache } from './key-cache.ts'
 import { type Kms, kmsOf } from './kms.ts'
 import { PERSON_KEY_MS } from './person.ts'
 import type { Settings } from './settings.ts'
-import { type Environment, environment, type KeyClock, machineClock, randomBytes } from './surroundings.ts'
 
 const DAY_MS = 86_400_000
 /** If the clocks of client and registry differ, a new key can look expired. It is still used so long. */

@@ -5,8 +5,8 @@
 import { type ObjectStoreError, responseText } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import { decrypt, encrypt } from './cipher.ts'
+import { createHash, type Environment, hkdfSync } from './environment.ts'
 import { KMS_TYPES } from './settings.ts'
-import { createHash, type Environment, hkdfSync } from './surroundings.ts'
 
 export interface Kms {
   wrap(plain: Buffer): Promise<Buffer>

@@ -1,4 +1,4 @@
-import { createHash } from './surroundings.ts'
+import { createHash } from './environment.ts'
 
 /** After an erasure, a client uses the key of the person at most so long. */
 export const PERSON_KEY_MS = 60_000

@@ -3,7 +3,7 @@ import { jsonNumber } from '@ottla/base'
 import { type Avro, type Fixed, type Primitive, type RecordType, shortName, type Union } from '../avro/types.ts'
 import { inUnion } from '../avro/unions.ts'
 import { ByteWriter } from '../bytes.ts'
-import { bytesInJson, entryOf, fieldOf, MAX_PARTS, MadeUpError, type Maker, type Place, TOP } from './maker.ts'
+import { bytesInJson, entryOf, fieldOf, MAX_PARTS, type Maker, type Place, SampleDataError, TOP } from './maker.ts'
 import { DAY_MS, plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
 
 /** The number of parts in the smallest value of each record. A record that must always contain itself has no entry. */
@@ -21,7 +21,8 @@ function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
       madeUp(maker, sizes, inner, entryOf(place, at)),
     )
   if (type.kind === 'record') {
-    if (!sizes.has(type) && place.trail.includes(type)) throw new MadeUpError(place, 'contains itself without an end')
+    if (!sizes.has(type) && place.trail.includes(type))
+      throw new SampleDataError(place, 'contains itself without an end')
     const inside = maker.enter(place, [type], shortName(type.name))
     return Object.fromEntries(
       type.fields.map((field) => [
@@ -38,13 +39,13 @@ function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
   if (type.kind === 'map')
     return Object.fromEntries(entries(type.values).map((one) => [plausibleText(maker, TOP), one]))
   if (type.kind !== 'enum') return simple(maker, type, place)
-  if (type.symbols.length === 0) throw new MadeUpError(place, 'is an enum without symbols')
+  if (type.symbols.length === 0) throw new SampleDataError(place, 'is an enum without symbols')
   return maker.copy(place, maker.oneOf(type.symbols))
 }
 
 function chosenBranch(maker: Maker, sizes: Sizes, { branches }: Union, place: Place): Avro {
   const [smallest] = branches.toSorted((a, b) => sizeOf(a, sizes) - sizeOf(b, sizes))
-  if (smallest === undefined) throw new MadeUpError(place, 'is a union without types')
+  if (smallest === undefined) throw new SampleDataError(place, 'is a union without types')
   const limit = maker.isFull(place) ? 1 : MAX_PARTS
   const filled = branches.filter((branch) => branch.kind !== 'null' && sizeOf(branch, sizes) <= limit)
   const empty = branches.find(({ kind }) => kind === 'null')

@@ -23,7 +23,7 @@ export function sizeLimits(views: readonly Typed[], what: 'Length' | 'Items' | '
   return [Math.max(0, ...numbersOf(views, `min${what}`)), Math.min(...numbersOf(views, `max${what}`))]
 }
 
-export function madeUpText(maker: Maker, views: readonly Typed[], place: Place): string {
+export function sampleText(maker: Maker, views: readonly Typed[], place: Place): string {
   const [min, max] = sizeLimits(views, 'Length')
   maker.count(place, min)
   const [format] = [...valuesOf(views, 'format'), ...valuesOf(views, 'contentEncoding')]
@@ -38,7 +38,7 @@ export function madeUpText(maker: Maker, views: readonly Typed[], place: Place):
 /** The width of the range if the schema has only one limit. */
 const SPAN = 1000
 
-export function madeUpNumber(maker: Maker, views: readonly Typed[], place: Place, isWhole: boolean): number {
+export function sampleNumber(maker: Maker, views: readonly Typed[], place: Place, isWhole: boolean): number {
   const [above, below] = [numbersOf(views, 'exclusiveMinimum'), numbersOf(views, 'exclusiveMaximum')]
   const low = Math.max(...numbersOf(views, 'minimum'), ...above)
   const high = Math.min(...numbersOf(views, 'maximum'), ...below)

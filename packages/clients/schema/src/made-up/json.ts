@@ -6,8 +6,8 @@ import { SchemaError } from '../format.ts'
 import { itemsOf, propertyView } from '../json/content.ts'
 import { isTyped, type Typed, type View, viewViolation } from '../json/view.ts'
 import { isObject, sortedJson } from '../json-text.ts'
-import { madeUpNumber, madeUpText, sizeLimits, valuesOf } from './json-scalars.ts'
-import { entryOf, fieldOf, MadeUpError, type Maker, type Place, TOP } from './maker.ts'
+import { sampleNumber, sampleText, sizeLimits, valuesOf } from './json-scalars.ts'
+import { entryOf, fieldOf, type Maker, type Place, SampleDataError, TOP } from './maker.ts'
 import { textForPattern } from './pattern.ts'
 import { plausibleText } from './plausible.ts'
 
@@ -31,7 +31,7 @@ export function jsonMaker(view: View): (maker: Maker) => unknown {
 }
 
 function madeUp(maker: Maker, views: readonly View[], place: Place): unknown {
-  let failure: MadeUpError | null = null
+  let failure: SampleDataError | null = null
   for (let number = 0; number < TRIES; number++) {
     const attempt: Attempt = { maker, place, number, views: new Set() }
     try {
@@ -41,11 +41,11 @@ function madeUp(maker: Maker, views: readonly View[], place: Place): unknown {
       const work = { left: CONDITIONS }
       const wrong = views.map((view) => viewViolation(view, value, place.path, work)).find((one) => one !== null)
       if (wrong === undefined) return value
-      failure ??= new MadeUpError(place, `has conditions that no try has met (${wrong})`)
+      failure ??= new SampleDataError(place, `has conditions that no try has met (${wrong})`)
     } catch (error) {
       const isBadSchema = error instanceof SchemaError || error instanceof RangeError
-      if (isBadSchema) throw new MadeUpError(place, `cannot be checked (${error.message})`)
-      if (!(error instanceof MadeUpError)) throw error
+      if (isBadSchema) throw new SampleDataError(place, `cannot be checked (${error.message})`)
+      if (!(error instanceof SampleDataError)) throw error
       failure ??= error
       // An inner part has had its tries. Only another choice at this place can help.
       const hasChoice = [...attempt.views].some(({ kind }) => kind === 'anyOf' || kind === 'oneOf' || kind === 'if')
@@ -79,7 +79,7 @@ function chosenPart({ maker, place, number }: Attempt, parts: readonly View[]): 
 function candidate(attempt: Attempt): unknown {
   const { maker, number } = attempt
   const views = [...attempt.views]
-  if (views.some(({ kind }) => kind === 'nothing')) throw new MadeUpError(attempt.place, 'allows no value')
+  if (views.some(({ kind }) => kind === 'nothing')) throw new SampleDataError(attempt.place, 'allows no value')
   const lists = views.flatMap((view) => (view.kind === 'enum' ? [view.values] : []))
   if (lists.length > 0)
     return maker.copy(attempt.place, maker.oneOf(lists.toSorted((a, b) => a.length - b.length)[0]!) ?? null)
@@ -97,14 +97,14 @@ function candidate(attempt: Attempt): unknown {
     case 'boolean':
       return maker.oneOf([true, false])
     case 'string':
-      return madeUpText(maker, typed, place)
+      return sampleText(maker, typed, place)
     case 'integer':
     case 'number':
-      return madeUpNumber(maker, typed, place, kind === 'integer' || named.some((one) => one.kind === 'integer'))
+      return sampleNumber(maker, typed, place, kind === 'integer' || named.some((one) => one.kind === 'integer'))
     case 'array':
-      return madeUpArray(attempt, typed)
+      return sampleArray(attempt, typed)
     case 'object':
-      return madeUpObject(attempt, typed)
+      return sampleObject(attempt, typed)
   }
 }
 
@@ -113,12 +113,12 @@ function optional(maker: Maker, views: readonly View[], place: Place): unknown {
   try {
     return madeUp(maker, views, place)
   } catch (error) {
-    if (error instanceof MadeUpError && !maker.isExhausted) return undefined
+    if (error instanceof SampleDataError && !maker.isExhausted) return undefined
     throw error
   }
 }
 
-function madeUpArray({ maker, place, views }: Attempt, typed: readonly Typed[]): unknown[] {
+function sampleArray({ maker, place, views }: Attempt, typed: readonly Typed[]): unknown[] {
   const inside = maker.enter(place, [...views])
   const items = typed.map(itemsOf)
   const wanted = typed.flatMap(({ keywords: { contains }, inner }) => (contains === undefined ? [] : [inner(contains)]))
@@ -141,7 +141,7 @@ function madeUpArray({ maker, place, views }: Attempt, typed: readonly Typed[]):
   return [...values.values()]
 }
 
-function madeUpObject({ maker, place, number, views }: Attempt, typed: readonly Typed[]): object {
+function sampleObject({ maker, place, number, views }: Attempt, typed: readonly Typed[]): object {
   const [title] = valuesOf(typed, 'title')
   const inside = maker.enter(place, [...views], typeof title === 'string' ? title : '')
   const entriesOf = (keyword: string) => valuesOf(typed, keyword).filter(isObject).flatMap(Object.entries)
@@ -167,14 +167,14 @@ function madeUpObject({ maker, place, number, views }: Attempt, typed: readonly 
   }
   const isMap = declared.length === 0 && values.size === 0
   const size = Math.max(min, isMap ? Math.min(max, maker.entries(inside)) : 0)
-  for (let tries = 0; values.size < size && tries < size * 3; tries++) add(madeUpName(maker, typed, inside), optional)
+  for (let tries = 0; values.size < size && tries < size * 3; tries++) add(sampleName(maker, typed, inside), optional)
   // The order of the schema is easier to read.
   const order = new Set([...declared.filter((name) => values.has(name)), ...values.keys()])
   return Object.fromEntries([...order].map((name) => [name, values.get(name)]))
 }
 
 /** A name for a property that the schema does not list. */
-function madeUpName(maker: Maker, typed: readonly Typed[], place: Place): string {
+function sampleName(maker: Maker, typed: readonly Typed[], place: Place): string {
   const patterns = valuesOf(typed, 'patternProperties').filter(isObject).flatMap(Object.keys)
   if (patterns.length > 0) return textForPattern(maker, maker.oneOf(patterns), place)
   const rules = typed.flatMap(({ keywords: { propertyNames }, inner }) =>

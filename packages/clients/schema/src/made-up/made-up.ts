@@ -6,13 +6,13 @@ import { parsedText, type Unsent } from '../serde/encode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { avroMaker } from './avro.ts'
 import { jsonMaker } from './json.ts'
-import { MadeUpError, type MadeUpOptions, Maker, TOP } from './maker.ts'
+import { Maker, SampleDataError, type SampleOptions, TOP } from './maker.ts'
 import { protobufMaker } from './protobuf.ts'
 
 /** A try can fail by chance, for example if a value fits two records of a union. */
 const TRIES = 10
 
-export interface MadeUpValue {
+export interface SampleValue {
   /** JSON for `parsedText`. A complete example has lines and indentation. */
   readonly text: string
   /** For `bytesToSend`. */
@@ -20,10 +20,10 @@ export interface MadeUpValue {
 }
 
 /**
- * The returned function makes another value with each call. It throws MadeUpError, which names the field that it cannot
+ * The returned function makes another value with each call. It throws SampleDataError, which names the field that it cannot
  * fill.
  */
-export function valueMaker(id: number, known: KnownSchema): (options: MadeUpOptions) => MadeUpValue {
+export function valueMaker(id: number, known: KnownSchema): (options: SampleOptions) => SampleValue {
   const { schema } = known
   const make = isAvro(schema)
     ? avroMaker(schema.type)
@@ -37,7 +37,9 @@ export function valueMaker(id: number, known: KnownSchema): (options: MadeUpOpti
         return { text, unsent: parsedText(text, id, known) }
       } catch (error) {
         if (tries < TRIES) continue
-        throw error instanceof MadeUpError ? error : new MadeUpError(TOP, `does not fit (${(error as Error).message})`)
+        throw error instanceof SampleDataError
+          ? error
+          : new SampleDataError(TOP, `does not fit (${(error as Error).message})`)
       }
     }
   }

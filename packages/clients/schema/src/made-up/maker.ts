@@ -1,6 +1,6 @@
 /** The state while one value is made up: its random numbers, and its limits for depth and size. */
 
-export interface MadeUpOptions {
+export interface SampleOptions {
   /** Returns a number from 0 to below 1. */
   readonly random: () => number
   /** The time in ms since 1970. Made-up times are near it. */
@@ -31,7 +31,7 @@ export interface Place {
 export const TOP: Place = { path: '', words: '', owner: '', story: 0, depth: 0, trail: [], repeats: 0 }
 
 /** No value was found for a place. The message names the place. */
-export class MadeUpError extends Error {
+export class SampleDataError extends Error {
   override readonly name = 'MadeUpError'
 
   constructor({ path }: Place, reason: string) {
@@ -56,7 +56,7 @@ export class Maker {
   #parts = 0
   #copied = 0
 
-  constructor({ random, now, isComplete }: MadeUpOptions) {
+  constructor({ random, now, isComplete }: SampleOptions) {
     this.random = random
     this.now = now
     this.#isComplete = isComplete
@@ -66,20 +66,20 @@ export class Maker {
     return this.#parts > MAX_PARTS || this.#copied > MAX_COPIED_CHARACTERS
   }
 
-  /** Counts a part, which may have a size in bytes. Throws MadeUpError if the value gets too large or too deep. */
+  /** Counts a part, which may have a size in bytes. Throws SampleDataError if the value gets too large or too deep. */
   count(place: Place, bytes = 0): void {
     this.#parts += 1 + Math.floor(bytes / BYTES_PER_PART)
-    if (place.depth > MAX_DEPTH) throw new MadeUpError(place, `needs more than ${MAX_DEPTH} levels`)
-    if (this.isExhausted) throw new MadeUpError(place, 'makes the value too large')
+    if (place.depth > MAX_DEPTH) throw new SampleDataError(place, `needs more than ${MAX_DEPTH} levels`)
+    if (this.isExhausted) throw new SampleDataError(place, 'makes the value too large')
   }
 
   /**
-   * Counts something that the value takes from the schema, and returns it. Throws MadeUpError if the value gets too
+   * Counts something that the value takes from the schema, and returns it. Throws SampleDataError if the value gets too
    * large.
    */
   copy<T>(place: Place, part: T): T {
     this.#copied += JSON.stringify(part, null, 2).length
-    if (this.isExhausted) throw new MadeUpError(place, 'makes the value too large')
+    if (this.isExhausted) throw new SampleDataError(place, 'makes the value too large')
     return part
   }
 

@@ -10,7 +10,7 @@ import {
   TYPES,
 } from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
-import { bytesInJson, entryOf, fieldOf, MadeUpError, type Maker, type Place, TOP } from './maker.ts'
+import { bytesInJson, entryOf, fieldOf, type Maker, type Place, SampleDataError, TOP } from './maker.ts'
 import { plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
 
 /** These messages have rules that their fields do not show. */
@@ -33,12 +33,12 @@ const WELL_KNOWN: Readonly<Record<string, (maker: Maker, place: Place, field: Pr
 export function protobufMaker(parsed: ParsedProto): (maker: Maker) => unknown {
   return (maker) => {
     const [first] = parsed.file.messageType
-    if (first === undefined) throw new MadeUpError(TOP, 'needs a message, but the schema has none')
-    return madeUpMessage(maker, parsed, first, TOP)
+    if (first === undefined) throw new SampleDataError(TOP, 'needs a message, but the schema has none')
+    return sampleMessage(maker, parsed, first, TOP)
   }
 }
 
-function madeUpMessage(maker: Maker, parsed: ParsedProto, message: ProtoMessage, place: Place): object {
+function sampleMessage(maker: Maker, parsed: ParsedProto, message: ProtoMessage, place: Place): object {
   const inside = maker.enter(place, [message], message.name)
   const isSmall = ({ type }: ProtoField): boolean => type !== MESSAGE || !maker.isFull(inside)
   const possible = message.field.filter((field) => field.label === LABEL.required || isSmall(field))
@@ -48,12 +48,12 @@ function madeUpMessage(maker: Maker, parsed: ParsedProto, message: ProtoMessage,
   return Object.fromEntries(
     fields.map((field) => [
       maker.copy(place, field.name),
-      madeUpField(maker, parsed, message, field, fieldOf(inside, field.name)),
+      sampleField(maker, parsed, message, field, fieldOf(inside, field.name)),
     ]),
   )
 }
 
-function madeUpField(
+function sampleField(
   maker: Maker,
   parsed: ParsedProto,
   message: ProtoMessage,
@@ -80,7 +80,7 @@ function single(maker: Maker, parsed: ParsedProto, field: ProtoField, place: Pla
     // The field inside a wrapper is always `value`, so the outer name says more.
     const isWrapper = /^\.google\.protobuf\.\w+Value$/.test(typeName) && message.field[0]?.name === 'value'
     if (isWrapper) return { value: single(maker, parsed, message.field[0]!, place) }
-    return WELL_KNOWN[typeName]?.(maker, place, field) ?? madeUpMessage(maker, parsed, message, place)
+    return WELL_KNOWN[typeName]?.(maker, place, field) ?? sampleMessage(maker, parsed, message, place)
   }
   const type = TYPES[field.type]!
   if (type === 'string') return plausibleText(maker, place)

@@ -1,6 +1,6 @@
 import { countJsonValues, Decimal, jsonNumber, mayLoseDigits, parseJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
-import { avroMisfit, decodeAvroRecord } from '../avro/decode.ts'
+import { avroValidationError, decodeAvroRecord } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
 import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
@@ -88,7 +88,7 @@ export function mismatch(value: Framed): string | null {
 
 function misfit(value: Framed): string | null {
   const { schema } = value.known
-  if (isAvro(schema)) return avroMisfit(value.data, schema.type)
+  if (isAvro(schema)) return avroValidationError(value.data, schema.type)
   try {
     const found = decoded(value)
     return isJson(schema) ? schema.violation(found, MIN_CONDITIONS + CONDITIONS_PER_BYTE * value.data.length) : null

@@ -1,6 +1,6 @@
 /** Makes the command of a statement. All that asks the cluster or the registry happens here, and only once. */
 import { crc32c } from '@ottla/base'
-import { SqlError, withPlace } from '../errors.ts'
+import { SqlError, withSourceLocation } from '../errors.ts'
 import { writerFor } from '../formats/writer.ts'
 import {
   type Create,
@@ -101,7 +101,7 @@ async function checked(
   const inputs = await inputsOf(select, catalog, environment, (topics) => copyReader(text, topics, environment, true))
   const sources = inputs.sources
   const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, life: 'persistent' } as const
-  return { sources, plan: withPlace(text, () => planned(select, options)) }
+  return { sources, plan: withSourceLocation(text, () => planned(select, options)) }
 }
 
 async function insertOf(

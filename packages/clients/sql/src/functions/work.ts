@@ -9,7 +9,7 @@ export const MAX_STEPS = 5_000_000
 const MAX_DEPTH = 500
 const SMALL = 2n ** 128n
 
-export class TooMuchWork extends SqlError {}
+export class WorkLimitError extends SqlError {}
 
 let left: number | null = null
 
@@ -30,25 +30,26 @@ export function hasBudget(): boolean {
   return left !== null
 }
 
-/** Throws TooMuchWork. */
+/** Throws WorkLimitError. */
 export function spend(steps: number): void {
   if (left === null) return
   left -= steps
-  if (left < 0) throw new TooMuchWork('a row needs too many steps. Use smaller values, or fewer functions and windows')
+  if (left < 0)
+    throw new WorkLimitError('a row needs too many steps. Use smaller values, or fewer functions and windows')
 }
 
 /** Spends the size of a value, and returns it. A part that it has twice counts twice, as it does in JSON. */
-export function paid<T>(value: T, depth = 0): T {
+export function chargeFor<T>(value: T, depth = 0): T {
   if (left === null) return value
   if (typeof value === 'string' || Buffer.isBuffer(value)) spend(1 + value.length / 8)
   else if (typeof value === 'bigint') spend(value < SMALL && value > -SMALL ? 1 : value.toString(16).length * 4)
   else if (typeof value !== 'object' || value === null) spend(1)
-  else if (value instanceof Decimal) paid(value.unscaled)
+  else if (value instanceof Decimal) chargeFor(value.unscaled)
   else {
     if (depth > MAX_DEPTH) throw new SqlError(`a value has more than ${MAX_DEPTH} levels`)
     spend(4)
-    if (Array.isArray(value)) for (const item of value) paid(item, depth + 1)
-    else for (const name in value) paid(value[paid(name)], depth + 1)
+    if (Array.isArray(value)) for (const item of value) chargeFor(item, depth + 1)
+    else for (const name in value) chargeFor(value[chargeFor(name)], depth + 1)
   }
   return value
 }

@@ -1,4 +1,4 @@
-import { SqlError, withPlace } from '../errors.ts'
+import { SqlError, withSourceLocation } from '../errors.ts'
 import { Cursor } from './cursor.ts'
 import { expression } from './expressions.ts'
 import { EXAMPLE, select, sourceName } from './select.ts'
@@ -40,7 +40,7 @@ const MISSING: Readonly<Record<string, string | null>> = {
 
 /** Parses one statement. Throws SqlError. */
 export function parse(text: string): Statement {
-  return withPlace(text, () => parsed(text))
+  return withSourceLocation(text, () => parsed(text))
 }
 
 /**
@@ -50,7 +50,7 @@ export function parse(text: string): Statement {
  */
 export function parseScript(script: string, values: Map<string, string> = new Map()): Statement[] {
   const variables = new Variables(values)
-  return withPlace(script, () => {
+  return withSourceLocation(script, () => {
     const statements: Statement[] = []
     let [from, to] = [-1, 0]
     for (const { type, text, at, end } of tokensOf(script)) {

@@ -28,21 +28,21 @@ export function declaredName({ text, isQuoted }: Pick<Name, 'text' | 'isQuoted'>
   return isQuoted ? text : text.toUpperCase()
 }
 
-interface Place {
+interface SourceLocation {
   /** The position in the query. */
   readonly at: number
   /** As the user has written it. */
   readonly text: string
 }
 
-export interface ColumnExpression extends Place {
+export interface ColumnExpression extends SourceLocation {
   readonly type: 'column'
   /** The names between the dots. The first one may be that of a source. */
   readonly path: readonly [string, ...string[]]
   readonly isQuoted: boolean
 }
 
-export interface CallExpression extends Place {
+export interface CallExpression extends SourceLocation {
   readonly type: 'call'
   /** Operators are calls, too: `+`, `and`, `is null`, `->`, `[]`. */
   readonly name: string
@@ -58,8 +58,8 @@ export interface CallExpression extends Place {
 export type Expression =
   | ColumnExpression
   | CallExpression
-  | (Place & { readonly type: 'value'; readonly value: Value; readonly of: SqlType })
-  | (Place & { readonly type: 'duration'; readonly ms: number })
+  | (SourceLocation & { readonly type: 'value'; readonly value: Value; readonly of: SqlType })
+  | (SourceLocation & { readonly type: 'duration'; readonly ms: number })
 
 export interface SelectItem {
   readonly expression: Expression

@@ -6,7 +6,7 @@ import { functionNamed } from '../functions/functions.ts'
 import { checked, isNumber } from '../functions/numbers.ts'
 import { described } from '../functions/other.ts'
 import { Time, timeOf } from '../functions/time.ts'
-import { paid, spend } from '../functions/work.ts'
+import { chargeFor, spend } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Typed } from './fields.ts'
@@ -42,12 +42,12 @@ export function called<Input>(
       const values: Value[] = []
       spend(2)
       for (const [at, { evaluate }] of args.entries()) {
-        const value = isCheap && at === 0 ? evaluate(input) : paid(evaluate(input))
+        const value = isCheap && at === 0 ? evaluate(input) : chargeFor(evaluate(input))
         if (value === null && !takesNull) return null
         values.push(value === null ? null : fitting(kinds[at]!, value, call.args[at]!, call.name))
       }
       const result = checked(() => run(...values))
-      return isCheap ? result : paid(result)
+      return isCheap ? result : chargeFor(result)
     },
   }
 }

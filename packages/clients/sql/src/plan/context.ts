@@ -2,7 +2,7 @@ import type { KStream, StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
-import { hasBudget, MAX_STEPS, paid, spend, TooMuchWork, withBudget } from '../functions/work.ts'
+import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withBudget } from '../functions/work.ts'
 import type { Expression, Value } from '../language/syntax.ts'
 import { coerced } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
@@ -41,10 +41,11 @@ export function guarded<Input>(
 ): (input: Input) => Value {
   return (input) => {
     try {
-      return withBudget(() => paid(evaluate(input)), MAX_STEPS, onSteps)
+      return withBudget(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
     } catch (error) {
       // The owner of a budget decides what happens without it.
-      if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof TooMuchWork && hasBudget())) throw error
+      if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget()))
+        throw error
       onProblem(`\`${text}\` is null for a row: ${error.message}`)
       spend(STEPS_OF_A_PROBLEM)
       return null
@@ -59,7 +60,7 @@ export function ofRow<T>({ scope, onProblem, onSteps }: Context, work: () => T, 
   try {
     return withBudget(work, steps, onSteps)
   } catch (error) {
-    if (!scope.isTyped || !(error instanceof TooMuchWork)) throw error
+    if (!scope.isTyped || !(error instanceof WorkLimitError)) throw error
     onProblem(`skipped a row: ${error.message}`)
     return skipped
   }

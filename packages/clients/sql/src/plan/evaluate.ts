@@ -4,7 +4,7 @@ import { cast } from '../functions/casts.ts'
 import { functionNamed, functionNames } from '../functions/functions.ts'
 import { checked } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
-import { paid, spend } from '../functions/work.ts'
+import { chargeFor, spend } from '../functions/work.ts'
 import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
 import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
 import { called, checkKind } from './calls.ts'
@@ -78,12 +78,12 @@ function combined<Input>(
     return {
       type: call.to!,
       isSampled: false,
-      evaluate: (input) => checked(() => cast(paid(first.evaluate(input)), first.type, call.to!)),
+      evaluate: (input) => checked(() => cast(chargeFor(first.evaluate(input)), first.type, call.to!)),
     }
   if (name !== 'struct') return called(call, args)
   const fields = args.map((arg, at) => ({ ...arg, name: isTyped ? declaredName(names[at]!) : names[at]!.text }))
   return {
-    type: paid(structOf(fields.map(({ name, type }) => ({ name, type })))),
+    type: chargeFor(structOf(fields.map(({ name, type }) => ({ name, type })))),
     evaluate: (input) => Object.fromEntries(fields.map((field) => [field.name, field.evaluate(input)])),
   }
 }

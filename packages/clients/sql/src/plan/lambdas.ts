@@ -2,7 +2,7 @@
 
 import { SqlError } from '../errors.ts'
 import { asText } from '../functions/text.ts'
-import { paid, spend } from '../functions/work.ts'
+import { chargeFor, spend } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { ANY, arrayOf, commonType, itemOf, type SqlType, STRING } from '../types/type.ts'
 import { checkKind, fitting } from './calls.ts'
@@ -101,7 +101,7 @@ function bound<Input>(
     run: (input, values) => {
       current = values
       spend(4 + args[0]!.text.length / 16)
-      return paid(evaluate(input))
+      return chargeFor(evaluate(input))
     },
   }
 }

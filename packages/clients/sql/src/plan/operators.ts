@@ -6,7 +6,7 @@ import { define } from '../functions/define.ts'
 import { order } from '../functions/other.ts'
 import { joined } from '../functions/strings.ts'
 import { Time } from '../functions/time.ts'
-import { paid } from '../functions/work.ts'
+import { chargeFor } from '../functions/work.ts'
 import type { CallExpression, Value } from '../language/syntax.ts'
 import { BOOLEAN, commonType, isNumeric, isTime, type SqlType, STRING, typeText } from '../types/type.ts'
 import { called } from './calls.ts'
@@ -45,7 +45,7 @@ function comparison<Input>(call: CallExpression, left: Typed<Input>, others: rea
       if (one === null) return false
       return sides.some(({ evaluate, compare }) => {
         const other = evaluate(input)
-        return other !== null && test(compare(paid(one), paid(other)))
+        return other !== null && test(compare(chargeFor(one), chargeFor(other)))
       })
     },
   }

@@ -3,7 +3,7 @@
 import { type Column, isTyped } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
-import { paid } from '../functions/work.ts'
+import { chargeFor } from '../functions/work.ts'
 import {
   declaredName,
   type Expression,
@@ -89,12 +89,12 @@ export function projection<Input>(
     evaluate,
   }: Selected<Input>): ((input: Input, key: readonly Value[]) => Value) => {
     const at = keyNames.indexOf(name)
-    if (!meaning.isTyped) return (input) => paid(evaluate(input))
-    if (at >= 0) return (_input, key) => paid(key[at] ?? null)
+    if (!meaning.isTyped) return (input) => chargeFor(evaluate(input))
+    if (at >= 0) return (_input, key) => chargeFor(key[at] ?? null)
     return guarded(context, { type, evaluate: (input: Input) => coerced(evaluate(input), type, 'the result') }, text)
   }
   const readers = parts.map(({ columns, fields }): ((input: Input, key: readonly Value[]) => [string, Value][]) => {
-    if (fields !== undefined) return (input) => Object.entries(paid(fields(input)))
+    if (fields !== undefined) return (input) => Object.entries(chargeFor(fields(input)))
     const values = columns.map((column) => [column.name, valueOf(column)] as const)
     return (input, key) => values.map(([name, value]) => [name, value(input, key)])
   })

@@ -4,7 +4,7 @@ import type { Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
-import { TooMuchWork, withBudget } from '../functions/work.ts'
+import { WorkLimitError, withBudget } from '../functions/work.ts'
 import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
 import { coerced } from '../types/coerce.ts'
 import { type Context, guarded, identity, type KeyPart, keyValues, ofRow, RESULTS_STORE } from './context.ts'
@@ -47,7 +47,7 @@ export function planned(given: Select, options: PlanOptions): Planned {
   try {
     return withBudget(() => plan(given, options))
   } catch (error) {
-    if (error instanceof TooMuchWork) throw new SqlError('the query is too large. Split it into several')
+    if (error instanceof WorkLimitError) throw new SqlError('the query is too large. Split it into several')
     // For example, a window of the size 0.
     throw error instanceof StreamsError ? new SqlError(error.message) : error
   }

@@ -1,7 +1,7 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import { writable } from '../catalog/commands.ts'
 import { keyColumns, type Source } from '../catalog/source.ts'
-import { SqlError, withPlace } from '../errors.ts'
+import { SqlError, withSourceLocation } from '../errors.ts'
 import { rowTime } from '../formats/reader.ts'
 import { type Writer, writerFor } from '../formats/writer.ts'
 import type { Statement, Value } from '../language/syntax.ts'
@@ -30,7 +30,7 @@ export async function insertValues(
       throw new SqlError(`"values" cannot have columns. If it is a string, write it in single quotes`, column.at)
     },
   }
-  const row = withPlace(text, () => {
+  const row = withSourceLocation(text, () => {
     const targets = columns.map((column) => targetOf(sink, column.text, column.at))
     if (targets.length === 0) targets.push(...own)
     if (targets.length !== values.length || new Set(targets).size < targets.length)

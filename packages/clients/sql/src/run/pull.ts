@@ -1,7 +1,7 @@
 /** A pull query by key, from the store of a table. */
 
 import { type Column, keyColumns } from '../catalog/source.ts'
-import { SqlError, withPlace } from '../errors.ts'
+import { SqlError, withSourceLocation } from '../errors.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Expression, Statement, Value } from '../language/syntax.ts'
 import { planned } from '../plan/query.ts'
@@ -13,7 +13,7 @@ import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
 import type { RunningQuery } from './persistent-query.ts'
 import { ResultTable } from './result-table.ts'
-import { Turns } from './turns.ts'
+import { TimeSlice } from './time-slice.ts'
 
 const MAX_KEYS = 1000
 /** For more, `Query` has a budget of memory, and can be ended. */
@@ -36,7 +36,7 @@ export async function pull(
   const now = (): number => environment.kafka.engine.world.clock.now()
   const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, life: 'ends' } as const
   let steps = 0
-  const plan = withPlace(text, () => planned(select, { ...options, onSteps: (more) => void (steps += more) }))
+  const plan = withSourceLocation(text, () => planned(select, { ...options, onSteps: (more) => void (steps += more) }))
   const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
   const reader = await queryReader(text, [sink.topic], { ...environment, onMask: undefined })
@@ -50,12 +50,12 @@ export async function pull(
   const table = new ResultTable(plan.select, true)
   plan.results.forEach((key, result) => void table.change(key, result))
   const topology = new LocalTopology(plan.builder.build())
-  const turns = new Turns(environment.kafka.engine.world.clock)
+  const timeSlice = new TimeSlice(environment.kafka.engine.world.clock)
   for (const key of keys) {
     for (const row of await running.rows(key)) {
       await topology.process(0, { ...row, value: coercedFields(row.value as JsonObject, sink.columns) })
       if (table.bytes > MAX_BYTES || steps > MAX_STEPS) return null
-      if (turns.isOver) await turns.pause()
+      if (timeSlice.isOver) await timeSlice.pause()
     }
   }
   return { columns: plan.columns, rows: table.rows() }

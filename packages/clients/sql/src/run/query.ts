@@ -3,7 +3,7 @@ import { type PartitionRange, type ReadOptions, readRanges } from '@ottla/client
 import { ProcessingError } from '@ottla/streams'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
-import { SqlError, withPlace } from '../errors.ts'
+import { SqlError, withSourceLocation } from '../errors.ts'
 import { rowOf } from '../formats/reader.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
@@ -17,7 +17,7 @@ import { queryReader } from './masking.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
 import { TimeOrder } from './time-order.ts'
-import { Turns } from './turns.ts'
+import { TimeSlice } from './time-slice.ts'
 
 /** A join can make many rows of one record, and other work waits until all are done. */
 const MAX_STEPS_OF_RECORD = 4 * MAX_STEPS
@@ -107,7 +107,7 @@ export class Query {
       work.steps += steps
       if (work.steps > MAX_STEPS_OF_RECORD) throw new TooManyRows('the rows of this record need too many steps')
     }
-    const plan = withPlace(text, () =>
+    const plan = withSourceLocation(text, () =>
       planned(select, { ...options, onSteps: onMemory && count, life: ends ? 'ends' : 'goes on' }),
     )
     // As in ksqlDB, the limit of a push query counts its changes.
@@ -211,11 +211,11 @@ export class Query {
     isCaughtUp: boolean,
   ): Promise<ConsumerRecord | null> {
     const { sources, reader } = this.#inputs
-    const turns = new Turns(this.#environment.kafka.engine.world.clock)
+    const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock)
     for (const record of records) {
-      if (this.#onMemory !== undefined && turns.isOver) {
+      if (this.#onMemory !== undefined && timeSlice.isOver) {
         await this.#passOn(view, isCaughtUp)
-        await turns.pause()
+        await timeSlice.pause()
         if (this.#signal?.aborted === true) break
       }
       if (this.#isFull) break

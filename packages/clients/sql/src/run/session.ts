@@ -1,6 +1,6 @@
 import { Catalog, type Command } from '../catalog/catalog.ts'
 import { type Change, commandOf } from '../catalog/commands.ts'
-import { type Answer, answerTo } from '../catalog/questions.ts'
+import { type InspectionResult, inspectCatalog } from '../catalog/inspect.ts'
 import { SqlError } from '../errors.ts'
 import { type Drop, declaredName, type Statement } from '../language/syntax.ts'
 import { type Environment, withSetting } from './environment.ts'
@@ -11,7 +11,7 @@ import { type OpenOptions, Query } from './query.ts'
 export type Outcome =
   /** `command` is null if the catalog has not changed. */
   | { readonly type: 'done'; readonly command: Command | null }
-  | { readonly type: 'answer'; readonly answer: Answer }
+  | { readonly type: 'answer'; readonly answer: InspectionResult }
   /** The caller runs it. */
   | { readonly type: 'query'; readonly query: Query }
 
@@ -53,7 +53,7 @@ export class Session {
       case 'show':
       case 'describe':
       case 'explain':
-        return { type: 'answer', answer: await answerTo(statement, catalog, environment) }
+        return { type: 'answer', answer: await inspectCatalog(statement, catalog, environment) }
       case 'set':
         this.#environment = withSetting(environment, statement)
         return { type: 'done', command: null }

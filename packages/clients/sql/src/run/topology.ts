@@ -5,7 +5,7 @@ import { headerName } from '@ottla/schema'
 import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
-import { BadRecord, withPlace } from '../errors.ts'
+import { BadRecord, withSourceLocation } from '../errors.ts'
 import { rowOf, rowTime } from '../formats/reader.ts'
 import { type Writer, windowSize, writerFor } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
@@ -15,7 +15,7 @@ import type { Result, Row } from '../plan/row.ts'
 import { named } from '../types/type.ts'
 import { type Environment } from './environment.ts'
 import { copyReader } from './masking.ts'
-import { Turns } from './turns.ts'
+import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<Planned, 'stored'> {
   readonly topology: Topology
@@ -40,7 +40,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const { select } = parse(statement) as InsertSelect
   const reader = await copyReader(statement, [], { ...environment, unmask }, false)
   const { onProblem } = environment
-  const turns = new Turns(environment.kafka.engine.world.clock)
+  const timeSlice = new TimeSlice(environment.kafka.engine.world.clock)
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, at: number): KStream<string, Row> => {
     const source = sources[at]!
@@ -51,7 +51,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
       (context) =>
       async ({ key, value, timestamp, origin, headers }) => {
         const raw = key === null ? null : Buffer.from(key, 'latin1')
-        const row = await turns.inOrder(
+        const row = await timeSlice.inOrder(
           rowOf(source, { ...origin, topic: source.topic, key: raw, value, timestamp, headers }, reader, onProblem),
         )
         if (row !== null) context.forward({ key, value: row, timestamp: row.time })
@@ -59,7 +59,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     return topics.get(source.topic)!.processValues(decode, { name: `read-${at}-${source.topic}` })
   }
   const now = (): number => environment.kafka.engine.world.clock.now()
-  const { builder, results, stored } = withPlace(statement, () =>
+  const { builder, results, stored } = withSourceLocation(statement, () =>
     planned(select, { sources, read, now, onProblem, life: 'persistent' }),
   )
   const window = windowSize(sink)

@@ -6,10 +6,10 @@ import {
   SHUTDOWN_REQUESTED,
   type SubscriptionInfo,
 } from './member-info.ts'
-import { type Part, shareTasks } from './share-tasks.ts'
+import { assignTasks, type SubTopologyTasks } from './task-assignor.ts'
 
 export interface AssignorOptions extends Pick<SubscriptionInfo, 'processId' | 'applicationServer'> {
-  readonly parts: readonly Part[]
+  readonly parts: readonly SubTopologyTasks[]
   /** Counts only while this member is the leader. */
   readonly numStandbyReplicas: number
   readonly offsetSums: () => SubscriptionInfo['offsetSums']
@@ -40,7 +40,7 @@ export function taskAssignor(options: AssignorOptions): PartitionAssignor {
         unique: ++unique,
         errorCode: 0,
       }),
-    assign: (members, counts) => shareTasks(options.parts, counts, members, options.numStandbyReplicas),
+    assign: (members, counts) => assignTasks(options.parts, counts, members, options.numStandbyReplicas),
     onAssignment(userData) {
       // The broker sends an empty assignment if the leader has none for this member.
       if (userData === null) return null

@@ -1,5 +1,5 @@
 import type { Kafka, RecordMetadata } from '@ottla/client'
-import type { StateDir, StateTable, TableMark } from '@ottla/streams-state'
+import type { StateDir, StateTable, TableCheckpoint } from '@ottla/streams-state'
 import { StreamsError } from '../errors.ts'
 import type { Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
@@ -142,7 +142,7 @@ export class SavedState {
   }
 
   /** Returns the tables whose offsets are known. */
-  #marksOf(tasks: readonly SavedTask[]): TableMark[] {
+  #marksOf(tasks: readonly SavedTask[]): TableCheckpoint[] {
     const savedAt = this.#kafka.engine.world.clock.now()
     return tasks.flatMap(({ tables, partition }) =>
       Array.from(tables).flatMap(([store, table]) => {

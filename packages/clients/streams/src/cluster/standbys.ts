@@ -18,7 +18,7 @@ interface StandbyOptions extends RestoreOptions {
   readonly readCommittedTimes: (task: Task) => Promise<void>
 }
 
-class Copy {
+class StandbyTask {
   readonly task: Task
   /** The next offset of each changelog. null while the copy is not complete yet. */
   offsets: ReadonlyMap<string, number> | null = null
@@ -68,7 +68,7 @@ class Copy {
  */
 export class Standbys {
   readonly #options: StandbyOptions
-  readonly #copies = new Map<string, Copy>()
+  readonly #copies = new Map<string, StandbyTask>()
   /** The tasks that this member runs itself. */
   readonly #active = new Set<string>()
   /** The copies that the group has assigned, each with the time until which it is kept. */
@@ -105,7 +105,7 @@ export class Standbys {
   }
 
   /** Call it before this member begins a task. Resolves to its copy if it is complete. */
-  async activate(id: string): Promise<Copy | null> {
+  async activate(id: string): Promise<StandbyTask | null> {
     this.#active.add(id)
     this.#assigned.delete(id)
     const copy = await this.#end(id)
@@ -122,7 +122,7 @@ export class Standbys {
     await Promise.all([...this.#copies.keys()].map((id) => this.#end(id)))
   }
 
-  async #end(id: string): Promise<Copy | null> {
+  async #end(id: string): Promise<StandbyTask | null> {
     const copy = this.#copies.get(id)
     // Until it has ended, no other copy or task may begin to write the same tables.
     await copy?.end()
@@ -136,7 +136,7 @@ export class Standbys {
     for (const [id, { hasFailed }] of this.#copies) if (hasFailed || !this.#assigned.has(id)) void this.#end(id)
     for (const id of this.#assigned.keys()) {
       const task = this.#copies.has(id) || this.#active.has(id) ? null : this.#options.open(id)
-      if (task !== null) this.#copies.set(id, new Copy(task, this.#options))
+      if (task !== null) this.#copies.set(id, new StandbyTask(task, this.#options))
     }
     for (const copy of this.#copies.values()) copy.readCommittedTimes(this.#options)
   }

@@ -16,15 +16,15 @@ import { storesOf } from './internal-topics.ts'
 import { RUNNING, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
-import { Outbox } from './outbox.ts'
-import { isRebalancing } from './passing-errors.ts'
+import { RecordCollector } from './record-collector.ts'
 import { RepartitionPurge } from './repartition-purge.ts'
 import { Reports } from './reports.ts'
 import { type RestoreOptions, restore } from './restore.ts'
+import { isRebalancing } from './retriable-errors.ts'
 import { SavedState } from './saved-state.ts'
-import type { Part } from './share-tasks.ts'
 import { Standbys } from './standbys.ts'
 import { endpointOf, subtopologiesOf } from './streams-group.ts'
+import type { SubTopologyTasks } from './task-assignor.ts'
 
 export interface ThreadOptions {
   readonly kafka: Kafka
@@ -71,11 +71,11 @@ export class StreamThread {
   readonly #clock: Clock
   readonly #consumer: Consumer
   readonly #producer: Producer
-  readonly #outbox: Outbox
+  readonly #recordCollector: RecordCollector
   readonly #saved: SavedState | null
   readonly #restoring: RestoreOptions
   readonly #standbys: Standbys
-  readonly #parts: readonly (SubTopology & Part)[]
+  readonly #parts: readonly (SubTopology & SubTopologyTasks)[]
   readonly #purge: RepartitionPurge
   readonly #inputs = new Map<string, Input>()
   readonly #counts = new Map<string, StepCounts>()
@@ -111,7 +111,7 @@ export class StreamThread {
       open: (id) => this.#newStandby(id),
       readCommittedTimes: (task) => this.#readCommittedTimes(task),
     })
-    this.#outbox = new Outbox(this.#producer, (results) => this.#saved?.stored(results))
+    this.#recordCollector = new RecordCollector(this.#producer, (results) => this.#saved?.stored(results))
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
     this.#nextCommit = this.#clock.monotonic() + options.commitIntervalMs
@@ -217,11 +217,11 @@ export class StreamThread {
     for (const { task } of tasks) task.start()
     this.#nextTimer = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
     for (const input of this.#inputs.values()) input.giveBackIfStale()
-    const hasWork = !this.#outbox.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
+    const hasWork = !this.#recordCollector.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#begin()
     const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now, this.#clock))
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
-    await this.#outbox.send(this.#transaction)
+    await this.#recordCollector.send(this.#transaction)
     // The disk gets changes only after a commit.
     const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
     if (now >= this.#nextCommit || isFull) await this.#commit()
@@ -293,12 +293,12 @@ export class StreamThread {
     // Tasks that were lost have not given their part back.
     this.#cache.bytes = 0
     // A timer may have changed a cache without any output, and so without a transaction.
-    if (!this.#outbox.isEmpty) await this.#begin()
+    if (!this.#recordCollector.isEmpty) await this.#begin()
     // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are
     // not stored before.
-    if (this.#transaction === null) await this.#outbox.flush(null)
+    if (this.#transaction === null) await this.#recordCollector.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
-    await this.#outbox.flush(this.#transaction)
+    await this.#recordCollector.flush(this.#transaction)
     this.#nextCommit = this.#clock.monotonic() + this.#options.commitIntervalMs
     const tasks = [...this.tasks.values()]
     const offsets = tasks.flatMap((task) => task.uncommitted(this.#consumer))
@@ -384,7 +384,7 @@ export class StreamThread {
       openTable: saved === null ? undefined : (store) => saved.open(topology.stores.get(store)!, partition),
       send: (record) => {
         // Async functions may end after the task has moved away.
-        if (this.tasks.get(id)?.task === task) this.#outbox.add(record)
+        if (this.tasks.get(id)?.task === task) this.#recordCollector.add(record)
       },
       startsLater: true,
       wake: () => this.#wake(),
@@ -426,7 +426,7 @@ export class StreamThread {
   async #lose(partitions: readonly TopicPartition[]): Promise<void> {
     this.#drop(this.#tasksWith(partitions))
     if (this.#transaction === null) return
-    this.#outbox.clear()
+    this.#recordCollector.clear()
     await this.#transaction.abort()
     this.#transaction = null
   }

@@ -10,7 +10,7 @@ interface FinalResult {
 }
 
 /** Says when windows close, and finds those that have closed. */
-export interface Closing {
+export interface WindowCloser {
   /** A window closes when the newest record is later than its end by this time. */
   readonly graceMs: number
   /** False for records that the aggregation skips. Their time does not count. */
@@ -28,7 +28,7 @@ export interface Closing {
 export function emitFinal(
   storeName: string,
   aggregate: ProcessorSupplier,
-  { graceMs, counts, find, forget }: Closing,
+  { graceMs, counts, find, forget }: WindowCloser,
 ): ProcessorSupplier {
   return (context) => {
     const step = aggregate({ ...context, forward: () => {} })

@@ -6,7 +6,7 @@ import { bothOf, type Change, forwarder, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Tells which values a join needs. An inner join needs both, an outer join any of them. */
-export interface Needs {
+export interface RequiredSides {
   readonly left: boolean
   readonly right: boolean
 }
@@ -19,7 +19,7 @@ type Joiner<K, V, O> = (value: V | null, other: O | null, key: K) => unknown
 export function joinChanges<K, V, O>(
   other: TableView<K, O>,
   joiner: Joiner<K, V, O>,
-  needs: Needs,
+  needs: RequiredSides,
   state: { oldValues: boolean },
 ): ProcessorSupplier {
   return (context) => {
@@ -65,7 +65,7 @@ export function joinedView<K, V, O, R>(
   left: TableView<K, V>,
   right: TableView<K, O>,
   joiner: (value: V | null, other: O | null, key: K) => Awaitable<R>,
-  needs: Needs,
+  needs: RequiredSides,
 ): TableView<K, R> {
   return {
     stores: [...new Set([...left.stores, ...right.stores])],

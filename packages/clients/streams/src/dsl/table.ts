@@ -10,7 +10,7 @@ import { type Derivation, type Derive, derivedTable } from './derived-table.ts'
 import { joinForeignKey } from './foreign-key-join.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { KGroupedTable } from './grouped-table.ts'
-import { joinChanges, joinedView, mergeChanges, type Needs } from './join-tables.ts'
+import { joinChanges, joinedView, mergeChanges, type RequiredSides } from './join-tables.ts'
 import type {
   KeyOptions,
   KeyValueOptions,
@@ -206,7 +206,7 @@ export class KTable<K, V> {
   }
 
   /** `rest` has the other arguments of `join` or `leftJoin`. */
-  #joinAny<R>(other: unknown, rest: readonly unknown[], needs: Needs): KTable<K, R> {
+  #joinAny<R>(other: unknown, rest: readonly unknown[], needs: RequiredSides): KTable<K, R> {
     type Joiner = (value: V | null, otherValue: unknown, key: K) => Awaitable<R>
     if (typeof rest[1] !== 'function') {
       const [joiner, options = {}] = rest as [Joiner, StoreOptions<R>?]
@@ -225,7 +225,7 @@ export class KTable<K, V> {
   #join<O, R>(
     other: KTable<K, O>,
     joiner: (value: V | null, otherValue: O | null, key: K) => Awaitable<R>,
-    needs: Needs,
+    needs: RequiredSides,
     { name, store, value, caching }: StoreOptions<R>,
   ): KTable<K, R> {
     const graph = this.#graph

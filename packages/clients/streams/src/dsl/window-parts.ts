@@ -10,7 +10,7 @@ import { type EmitStrategy, type SessionWindows, SlidingWindows, type TimeWindow
 import { type Aggregation, aggregateWindows } from './aggregate.ts'
 import { aggregateSessions, type SessionAggregation } from './aggregate-sessions.ts'
 import { aggregateSliding } from './aggregate-sliding.ts'
-import type { Closing } from './emit-final.ts'
+import type { WindowCloser } from './emit-final.ts'
 import { sessionView, type TableView, windowView } from './table-view.ts'
 
 /** `G` is the kind of aggregation. */
@@ -20,7 +20,7 @@ export interface WindowParts<K, A, G> {
   readonly view: TableView<Windowed<K>, A>
   readonly graceMs: number
   readonly step: (aggregation: G) => ProcessorSupplier
-  readonly closing: Closing
+  readonly closing: WindowCloser
 }
 
 interface Keeping {

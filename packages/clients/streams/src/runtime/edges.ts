@@ -10,7 +10,7 @@ import { handled, isPromise } from './ordered-calls.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 
 /** What serdes know about a topic. */
-export type Place = Pick<SerdeContext, 'topic' | 'registry' | 'isInternal'>
+export type TopicContext = Pick<SerdeContext, 'topic' | 'registry' | 'isInternal'>
 
 export function originOf(input: InputRecord): Origin {
   return { topic: input.topic, partition: input.partition, offset: input.offset, record: input }
@@ -19,7 +19,7 @@ export function originOf(input: InputRecord): Origin {
 /** Returns the function that reads a record of this topic. Its result has the time that the source has chosen. */
 export function reader(
   node: SourceNode,
-  { topic, registry }: Place,
+  { topic, registry }: TopicContext,
 ): (input: InputRecord, origin: Origin) => Awaitable<StreamRecord> {
   const { timestampExtractor } = node
   const finish = (key: unknown, value: unknown, { timestamp, headers }: InputRecord, origin: Origin): StreamRecord => {
@@ -48,7 +48,7 @@ function withoutSchemaIds(node: SourceNode, headers: RecordHeaders): RecordHeade
 /** `advance` gets the time of each record before the next steps get the record. */
 export function sourceStep(
   node: SourceNode,
-  place: Place,
+  place: TopicContext,
   context: ProcessorContext,
   advance: (time: number) => void,
 ): (record: InputRecord) => void {
@@ -71,7 +71,7 @@ export interface SinkOutput {
   readonly topic: SinkNode['topic']
   readonly send: (record: OutputRecord) => void
   readonly partitionCount: (topic: string) => Awaitable<number>
-  readonly placeOf: (topic: string) => Place
+  readonly placeOf: (topic: string) => TopicContext
   /** Called if a broker refuses a record. Undefined: the application must always stop. */
   readonly refused: ((origin: Origin, error: unknown) => void) | undefined
 }

@@ -10,7 +10,7 @@ import { Codecs } from '../state/store-codec.ts'
 import { MeasuredTable, MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
-import { originOf, type Place, reader, sinkStep, sourceStep } from './edges.ts'
+import { originOf, reader, sinkStep, sourceStep, type TopicContext } from './edges.ts'
 import { canContinue, deadLetter, type ExceptionHandlers } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
 import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
@@ -271,7 +271,7 @@ export class Task {
     this.#sources.set(topic, { process: this.#guarded(node, step, originOf, this.#countsOf(node)), read })
   }
 
-  #placeOf(topic: string): Place {
+  #placeOf(topic: string): TopicContext {
     return { topic, registry: this.#options.registry, isInternal: this.#internalTopics.has(topic) }
   }
 

@@ -1,6 +1,6 @@
 import type { RawRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
-import type { CachingStore, Cause, StoreCache } from './record-cache.ts'
+import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
@@ -53,7 +53,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   /** @internal As `put`, for the step that makes the table. With a cache, the change waits there. */
-  update(key: K, value: V | null, timestamp: number, cause: Cause): PutResult {
+  update(key: K, value: V | null, timestamp: number, cause: RecordContext): PutResult {
     if (this.cache === null) return this.put(key, value, timestamp)
     const id = this.codec.idOf(key)
     const stored = this.codec.encodeValue(value)

@@ -28,7 +28,7 @@ export function withCache<B extends StoreBuilder>(store: B, options: { readonly 
 }
 
 /** The record that has changed a store. */
-export type Cause = Pick<StreamRecord, 'headers' | 'origin'>
+export type RecordContext = Pick<StreamRecord, 'headers' | 'origin'>
 
 /** All changes of a key since the last flush. Everything but `old` is from the last one. */
 interface Pending {
@@ -86,7 +86,14 @@ export class StoreCache {
    * Notes a change that the table has already. `old` is the value before it, and counts only for the first change of a
    * key. `extraBytes` is what Java counts differently for this kind of store.
    */
-  put(id: string, old: Stored | null, value: Buffer | null, timestamp: number, cause: Cause, extraBytes = 0): void {
+  put(
+    id: string,
+    old: Stored | null,
+    value: Buffer | null,
+    timestamp: number,
+    cause: RecordContext,
+    extraBytes = 0,
+  ): void {
     const { topic, partition, offset } = cause.origin
     let bytes = ENTRY_BYTES + extraBytes + id.length + (value?.length ?? -8) + topic.length
     // The bytes of a record are a part of its whole fetch, which the cache must not keep in memory.

@@ -1,7 +1,7 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, withTimes } from '../serdes.ts'
 import type { Window, Windowed } from '../windows.ts'
-import type { CachingStore, Cause, StoreCache } from './record-cache.ts'
+import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
@@ -67,7 +67,7 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   /** `value` null deletes the session. With a cache, the change waits there. */
-  put(key: K, window: Window, value: V | null, timestamp: number, cause: Cause): void {
+  put(key: K, window: Window, value: V | null, timestamp: number, cause: RecordContext): void {
     const logged = withTimes(this.#codec.encodeKey(key), [window.end, window.start])
     const bytes = this.#codec.encodeValue(value)
     const old =

@@ -1,7 +1,7 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import type { Windowed } from '../windows.ts'
-import type { CachingStore, Cause, StoreCache } from './record-cache.ts'
+import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
@@ -104,7 +104,7 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   /** `value` null deletes the value. With a cache, the change waits there. */
-  put(key: K, start: number, value: V | null, timestamp: number, cause: Cause): void {
+  put(key: K, start: number, value: V | null, timestamp: number, cause: RecordContext): void {
     const id = this.#codec.idOf(key)
     const bytes = this.#codec.encodeValue(value)
     const old = this.cache && this.rows.get(id, start, 0)

@@ -3,7 +3,7 @@ import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
 import { flag, integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
+import type { SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { MASKED } from '../records/masked.ts'
 import { fillIn, placeholdersIn } from '../records/placeholders.ts'
 import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
@@ -58,7 +58,7 @@ export const writeRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/made-up-value',
     summary: 'Makes up a value that fits the newest schema of the subject TOPIC-value. Nothing is written',
     answer: 'MadeUpValue',
-    run: async (call): Promise<MadeUpValue> => await madeUpExample(call, await topicForSchema(call)),
+    run: async (call): Promise<SampleValue> => await madeUpExample(call, await topicForSchema(call)),
   },
 ]
 

@@ -1,6 +1,13 @@
 /** The language of filters and columns is that of SQL's `where`. The text of a user never runs as code. */
 
-import { type Expression, type Row, recordExpression, SqlError, TooMuchWork, type Value } from '@ottla/sql/expression'
+import {
+  type Expression,
+  type Row,
+  recordExpression,
+  SqlError,
+  type Value,
+  WorkLimitError,
+} from '@ottla/sql/expression'
 import { TooLarge } from './too-large.ts'
 
 /** A filter that cannot be understood. The message is for the user. */
@@ -36,7 +43,7 @@ export function checked(text: string, isCondition: boolean): Checked {
       try {
         return evaluate(row)
       } catch (error) {
-        if (error instanceof TooMuchWork) throw new TooLarge()
+        if (error instanceof WorkLimitError) throw new TooLarge()
         if (error instanceof SqlError) return null
         throw error
       }

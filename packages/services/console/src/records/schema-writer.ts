@@ -1,6 +1,6 @@
 /** Turns JSON into bytes with a schema of the registry. */
 import { ApiError, type Call } from '../http/route.ts'
-import type { MadeUpValue, TopicSchema } from '../record-types.ts'
+import type { SampleValue, TopicSchema } from '../record-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
@@ -22,7 +22,7 @@ export async function newestSchema(registry: string | null, topic: string): Prom
 }
 
 /** Makes up an example for the newest schema of a topic. Throws an ApiError that says why there is none. */
-export async function madeUpExample({ registry, thread, clock }: Call, topic: string): Promise<MadeUpValue> {
+export async function madeUpExample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
   if (schemaId === null) throw new ApiError(404, 'NO_SCHEMA', `Made-up values need a schema, but ${missing!}`)
   const { text, problem } = await thread.encode({ topic, schemaId, texts: [null], isExample: true, now: clock.now() })

@@ -1,8 +1,8 @@
 /** `show`, `describe` and `explain` in the shapes of ksqlDB, with only what the caller may see. */
 import {
-  type Answer,
-  answerTo,
   type Column,
+  type InspectionResult,
+  inspectCatalog,
   type PersistentQuery,
   rowsOf,
   type Source,
@@ -17,7 +17,7 @@ type Question = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
 
 export async function answer(question: Question, call: Call): Promise<EntityBody & Pick<Entity, 'rows'>> {
   const { log, runners } = call.server
-  const all = await answerTo(question, log.catalog, call.environment)
+  const all = await inspectCatalog(question, log.catalog, call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = visible(all, rights)
   const infoOf = (query: PersistentQuery): QueryInfo => {
@@ -52,14 +52,14 @@ export async function answer(question: Question, call: Call): Promise<EntityBody
   return { ...body, rows: rowsOf(shown).map((row, at) => ({ ...states[at], ...row })) }
 }
 
-function topicsIn(found: Answer): string[] {
+function topicsIn(found: InspectionResult): string[] {
   if ('sources' in found) return found.sources.map(({ topic }) => topic)
   if (found.type === 'queries') return found.queries.flatMap(topicsOf)
   if (found.type === 'plan') return found.query === null ? [] : topicsOf(found.query)
   return found.type === 'source' ? [found.source.topic, ...[...found.readers, ...found.writers].flatMap(topicsOf)] : []
 }
 
-function visible(found: Answer, rights: Rights): Answer {
+function visible(found: InspectionResult, rights: Rights): InspectionResult {
   const only = (queries: readonly PersistentQuery[]) => queries.filter(({ sink }) => rights.maySee(sink.topic))
   if ('sources' in found) return { ...found, sources: found.sources.filter(({ topic }) => rights.maySee(topic)) }
   if (found.type === 'queries') return { ...found, queries: only(found.queries) }
@@ -68,7 +68,7 @@ function visible(found: Answer, rights: Rights): Answer {
   return found.type === 'source' ? { ...found, readers: only(found.readers), writers: only(found.writers) } : found
 }
 
-function bodyOf(found: Answer, infoOf: (query: PersistentQuery) => QueryInfo, isDraft: boolean): EntityBody {
+function bodyOf(found: InspectionResult, infoOf: (query: PersistentQuery) => QueryInfo, isDraft: boolean): EntityBody {
   switch (found.type) {
     case 'streams':
       return { '@type': 'streams', streams: found.sources.map(sourceInfo) }

@@ -21,7 +21,7 @@ export interface MemberAssignment {
   readonly userData: Buffer | null
 }
 
-type Shares = ReadonlyMap<string, readonly TopicPartition[] | MemberAssignment>
+type GroupAssignment = ReadonlyMap<string, readonly TopicPartition[] | MemberAssignment>
 
 /**
  * Assigns the partitions of the group's topics to its members. The broker chooses an assignor whose `name` all members
@@ -47,7 +47,7 @@ export interface PartitionAssignor {
   readonly assign: (
     members: readonly GroupMemberInfo[],
     partitions: ReadonlyMap<string, number>,
-  ) => Shares | Promise<Shares>
+  ) => GroupAssignment | Promise<GroupAssignment>
   /**
    * Gets the leader's additional data for this member, before its partitions change. Returns the time at which this
    * member begins another rebalance, in ms since 1970, or null. If it throws, the consumer fails with this error.

@@ -4,7 +4,7 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { keyOf } from '../assigned-partition.ts'
 import type { PartitionAssignor } from './assignor.ts'
-import { ClassicRounds, type RebalanceHandler } from './classic-rounds.ts'
+import { ClassicRebalancer, type RebalanceHandler } from './classic-rebalancer.ts'
 import { GroupLeader } from './leader.ts'
 import { decodeAssignment, encodeSubscription } from './member-protocol.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
@@ -17,7 +17,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
   readonly #assignors: readonly PartitionAssignor[]
   readonly #assignee: Assignee
   readonly #leader: GroupLeader
-  readonly #rounds: ClassicRounds
+  readonly #rebalancer: ClassicRebalancer
   /** True if an assignor is not cooperative. Then all members stop reading before each round. */
   readonly #eager: boolean
   #topics: readonly string[]
@@ -39,25 +39,25 @@ export class ClassicMember implements Membership, RebalanceHandler {
     this.#assignors = assignors
     this.#assignee = assignee
     this.#eager = assignors.some(({ cooperative }) => cooperative !== true)
-    this.#rounds = new ClassicRounds(engine, options, this)
-    this.#leader = new GroupLeader(engine, assignors, () => this.#rounds.rejoin())
+    this.#rebalancer = new ClassicRebalancer(engine, options, this)
+    this.#leader = new GroupLeader(engine, assignors, () => this.#rebalancer.rejoin())
   }
 
   get identity(): ConsumerGroupMetadata {
-    return this.#rounds.identity
+    return this.#rebalancer.identity
   }
 
   start(): void {
-    this.#rounds.start()
+    this.#rebalancer.start()
   }
 
   subscribe(topics: readonly string[]): void {
     this.#topics = topics
-    this.#rounds.rejoin()
+    this.#rebalancer.rejoin()
   }
 
   async leave(): Promise<void> {
-    await this.#rounds.leave()
+    await this.#rebalancer.leave()
     this.#leader.stop()
     this.#nextRound?.cancel()
   }
@@ -128,6 +128,7 @@ export class ClassicMember implements Membership, RebalanceHandler {
     const assignor = this.#assignors.find(({ name }) => name === this.identity.assignor)
     const time = assignor?.onAssignment?.(userData) ?? null
     this.#nextRound?.cancel()
-    if (time !== null) this.#nextRound = clock.schedule(Math.max(0, time - clock.now()), () => this.#rounds.rejoin())
+    if (time !== null)
+      this.#nextRound = clock.schedule(Math.max(0, time - clock.now()), () => this.#rebalancer.rejoin())
   }
 }

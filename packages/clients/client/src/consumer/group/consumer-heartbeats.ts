@@ -3,7 +3,13 @@ import { ConsumerGroupHeartbeatRequestType, ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { type Ask, type Beat, type BeatResponse, type Heartbeats, memberFields } from './heartbeats.ts'
+import {
+  type HeartbeatResult,
+  type HeartbeatState,
+  type Heartbeats,
+  memberFields,
+  type SendToCoordinator,
+} from './heartbeats.ts'
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
@@ -32,7 +38,7 @@ export class ConsumerHeartbeats implements Heartbeats {
     this.#options = options
   }
 
-  async send({ identity, topics, owned }: Beat, ask: Ask): Promise<BeatResponse> {
+  async send({ identity, topics, owned }: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult> {
     const { rebalanceTimeoutMs, clientRack } = this.#options
     const ownedById = this.#byId(owned)
     const ownedText = JSON.stringify(ownedById)
@@ -60,7 +66,7 @@ export class ConsumerHeartbeats implements Heartbeats {
     this.#toldOwned = null
   }
 
-  leave(identity: ConsumerGroupMetadata, ask: Ask): Promise<unknown> {
+  leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown> {
     return ask(type, type.create(memberFields(identity)))
   }
 

@@ -6,7 +6,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
 import { keyOf } from '../assigned-partition.ts'
 import { ConsumerHeartbeats } from './consumer-heartbeats.ts'
-import type { Ask, BeatResponse, Heartbeats } from './heartbeats.ts'
+import type { HeartbeatResult, Heartbeats, SendToCoordinator } from './heartbeats.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
 
 /**
@@ -78,7 +78,7 @@ export class ConsumerMember implements Membership {
     if (!this.#mayBeMember) return
     const { groupId, groupInstanceId } = this.#options
     const identity = { ...this.identity, generationId: groupInstanceId === null ? LEAVE : LEAVE_FOR_NOW }
-    const ask: Ask = (type, request) =>
+    const ask: SendToCoordinator = (type, request) =>
       this.#engine.call(type, request, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
     // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.
     await this.#heartbeats.leave(identity, ask).catch(() => {})
@@ -125,17 +125,17 @@ export class ConsumerMember implements Membership {
     const { groupId, lane } = this.#options
     const { owned } = this.#assignee
     const topics = this.#topics
-    const ask: Ask = async (type, request) => {
+    const ask: SendToCoordinator = async (type, request) => {
       const response = await this.#engine.attempt(type, request, groupCoordinator(groupId), {
         lane,
         errorOf: () => ErrorCode.NONE,
       })
       // Commits need the new epoch at once, but the names of the assigned topics may need another request.
-      const { errorCode, memberEpoch } = response as Pick<BeatResponse, 'errorCode' | 'memberEpoch'>
+      const { errorCode, memberEpoch } = response as Pick<HeartbeatResult, 'errorCode' | 'memberEpoch'>
       if (errorCode === ErrorCode.NONE) this.#epoch = memberEpoch
       return response
     }
-    let response: BeatResponse
+    let response: HeartbeatResult
     this.#errorMessage = null
     // Even without a response, the broker may have accepted this member.
     this.#mayBeMember = true

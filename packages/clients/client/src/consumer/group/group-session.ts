@@ -16,7 +16,7 @@ import { commitOffsets, fetchCommitted, isNotMember, type OffsetAndMetadata } fr
 import { GroupStarts } from './group-starts.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership } from './membership.ts'
 import type { GroupSettings } from './options.ts'
-import { PollWatch } from './poll-watch.ts'
+import { PollTimer } from './poll-timer.ts'
 import { StreamsHeartbeats, servesStreamsProtocol } from './streams-heartbeats.ts'
 
 /** The group part of a consumer. It adds and removes partitions, and commits processed records. */
@@ -34,7 +34,7 @@ export class GroupSession implements Assignee {
   #closed = false
   #commitTimer: Timer | null = null
   #topicsTimer: Timer | null = null
-  readonly #watch: PollWatch
+  readonly #watch: PollTimer
   readonly #starts: GroupStarts
   /** `close` calls these functions. */
   readonly #onClose = new Set<() => void>()
@@ -55,7 +55,7 @@ export class GroupSession implements Assignee {
     this.#feed = feed
     this.#starts = new GroupStarts(engine, fetch)
     const { clock } = engine.world
-    this.#watch = new PollWatch(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
+    this.#watch = new PollTimer(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
       this.#hung(partition).catch((error: unknown) => this.failed(error as Error))
     })
   }

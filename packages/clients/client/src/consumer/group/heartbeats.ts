@@ -3,15 +3,15 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { ConsumerGroupMetadata } from './membership.ts'
 
 /** Sends a request to the coordinator, and resolves to its response, also if that has an error code. */
-export type Ask = <Q, R>(type: RequestType<Q, R>, request: Q) => Promise<R>
+export type SendToCoordinator = <Q, R>(type: RequestType<Q, R>, request: Q) => Promise<R>
 
-export interface Beat {
+export interface HeartbeatState {
   readonly identity: ConsumerGroupMetadata
   readonly topics: readonly string[]
   readonly owned: readonly TopicPartition[]
 }
 
-export interface BeatResponse {
+export interface HeartbeatResult {
   readonly errorCode: number
   readonly errorMessage: string | null
   readonly memberEpoch: number
@@ -26,11 +26,11 @@ export interface Heartbeats {
   /** The name of the request, for errors. */
   readonly name: string
   /** The first heartbeat contains all fields. The others contain only changes. */
-  send(beat: Beat, ask: Ask): Promise<BeatResponse>
+  send(beat: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult>
   /** Call it after an error. Then the next heartbeat contains all fields. */
   reset(): void
   /** `generationId` is the epoch that means "I leave". */
-  leave(identity: ConsumerGroupMetadata, ask: Ask): Promise<unknown>
+  leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown>
 }
 
 /** Returns the fields that all heartbeats have. */

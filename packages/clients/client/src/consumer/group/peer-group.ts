@@ -2,7 +2,7 @@ import type { Timer } from '@ottla/base'
 import { LeaveGroupRequestType } from '@ottla/protocol'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { ClassicRounds, type RebalanceHandler } from './classic-rounds.ts'
+import { ClassicRebalancer, type RebalanceHandler } from './classic-rebalancer.ts'
 import type { MembershipOptions } from './membership.ts'
 import type { Proofs } from './proofs.ts'
 
@@ -24,7 +24,7 @@ export class PeerGroup implements RebalanceHandler {
   readonly #options: MembershipOptions
   readonly #work: RebalanceHandler
   readonly #proofs: Proofs | null
-  #rounds: ClassicRounds
+  #rebalancer: ClassicRebalancer
   /** The protocols of this round. They must not change between their proof and JoinGroup. */
   #protocols: Protocols = []
   #retry: Timer | null = null
@@ -39,27 +39,27 @@ export class PeerGroup implements RebalanceHandler {
     this.#options = options
     this.#work = work
     this.#proofs = proofs
-    this.#rounds = new ClassicRounds(engine, options, this)
+    this.#rebalancer = new ClassicRebalancer(engine, options, this)
     this.problem = `it has not joined the group ${options.groupId} yet`
   }
 
   get memberId(): string {
-    return this.#rounds.identity.memberId
+    return this.#rebalancer.identity.memberId
   }
 
   start(): void {
-    this.#rounds.start()
+    this.#rebalancer.start()
   }
 
   /** Begins another round soon. */
   rejoin(): void {
-    this.#rounds.rejoin()
+    this.#rebalancer.rejoin()
   }
 
   async leave(): Promise<void> {
     this.#hasLeft = true
     this.#retry?.cancel()
-    await this.#rounds.leave()
+    await this.#rebalancer.leave()
   }
 
   async prepare(): Promise<void> {
@@ -89,7 +89,7 @@ export class PeerGroup implements RebalanceHandler {
   }
 
   async take(assignment: Buffer): Promise<boolean> {
-    const { memberId, generationId, leaderId = '' } = this.#rounds.identity
+    const { memberId, generationId, leaderId = '' } = this.#rebalancer.identity
     const proved = await this.#proofs?.check([statement(`assignment ${generationId}`, memberId, assignment)])
     if (proved?.[0] === false) {
       await this.lost()
@@ -117,8 +117,8 @@ export class PeerGroup implements RebalanceHandler {
     this.problem = `it cannot join the group ${this.#options.groupId}: ${error.message}`
     this.#work.failed(error)
     this.#retry = this.#engine.world.clock.schedule(RETRY_MS, () => {
-      this.#rounds = new ClassicRounds(this.#engine, this.#options, this)
-      this.#rounds.start()
+      this.#rebalancer = new ClassicRebalancer(this.#engine, this.#options, this)
+      this.#rebalancer.start()
     })
   }
 

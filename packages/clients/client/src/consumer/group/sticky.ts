@@ -1,4 +1,4 @@
-import { shareOut } from '@ottla/base'
+import { assignBalanced } from '@ottla/base'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { allPartitions, type GroupMemberInfo, inOrder, type PartitionAssignor } from './assignor.ts'
 import { readStickyData, stickyData } from './sticky-data.ts'
@@ -71,7 +71,7 @@ function distribute(members: readonly GroupMemberInfo[], partitions: ReadonlyMap
     owner: numbers.get(owners.get(nameOf(partition)) ?? '') ?? -1,
   }))
   const shares = new Map<string, TopicPartition[]>(sorted.map(({ memberId }) => [memberId, []]))
-  for (const [i, taker] of shareOut(items, sorted.length).entries()) {
+  for (const [i, taker] of assignBalanced(items, sorted.length).entries()) {
     shares.get(sorted[taker]!.memberId)!.push(all[i]!)
   }
   return { shares, owners }

@@ -2,7 +2,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
 import { groupCoordinator } from '../../engine/destination.ts'
 import { Kafka } from '../../kafka.ts'
-import type { Ask } from './heartbeats.ts'
+import type { SendToCoordinator } from './heartbeats.ts'
 import type { MembershipOptions } from './membership.ts'
 import { StreamsHeartbeats } from './streams-heartbeats.ts'
 
@@ -22,7 +22,7 @@ test('a member gets its tasks also if the response with them is lost', async () 
   const options = { rebalanceTimeoutMs: 60_000, clientRack: '' } as MembershipOptions
   const group = { subtopologies: [subtopology], processId: 'one', userEndpoint: null, onStandbyTasks: () => {} }
   const heartbeats = new StreamsHeartbeats(kafka.engine, options, group)
-  const ask: Ask = (type, request) => kafka.engine.call(type, request, groupCoordinator('app'))
+  const ask: SendToCoordinator = (type, request) => kafka.engine.call(type, request, groupCoordinator('app'))
   const identity = { groupId: 'app', memberId: 'member', generationId: 0, groupInstanceId: null }
   const beat = async (): Promise<unknown> => {
     const { memberEpoch, target } = await heartbeats.send({ identity, topics: ['orders'], owned: [] }, ask)

@@ -8,7 +8,13 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { KafkaError } from '../../errors.ts'
-import { type Ask, type Beat, type BeatResponse, type Heartbeats, memberFields } from './heartbeats.ts'
+import {
+  type HeartbeatResult,
+  type HeartbeatState,
+  type Heartbeats,
+  memberFields,
+  type SendToCoordinator,
+} from './heartbeats.ts'
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
@@ -71,7 +77,7 @@ export class StreamsHeartbeats implements Heartbeats {
     )
   }
 
-  async send({ identity, owned }: Beat, ask: Ask): Promise<BeatResponse> {
+  async send({ identity, owned }: HeartbeatState, ask: SendToCoordinator): Promise<HeartbeatResult> {
     const isJoining = identity.generationId === 0
     if (isJoining) this.#keepCopies([], [])
     const tasks = { activeTasks: this.#tasksOf(owned), standbyTasks: this.#standby, warmupTasks: this.#warmup }
@@ -108,7 +114,7 @@ export class StreamsHeartbeats implements Heartbeats {
     this.#mayHaveMissed = true
   }
 
-  leave(identity: ConsumerGroupMetadata, ask: Ask): Promise<unknown> {
+  leave(identity: ConsumerGroupMetadata, ask: SendToCoordinator): Promise<unknown> {
     return ask(type, type.create(memberFields(identity)))
   }
 
@@ -161,7 +167,7 @@ export class StreamsHeartbeats implements Heartbeats {
  */
 async function lookUp(
   { groupId, memberId }: ConsumerGroupMetadata,
-  ask: Ask,
+  ask: SendToCoordinator,
 ): Promise<Record<'activeTasks' | 'standbyTasks' | 'warmupTasks', Tasks | null>> {
   const describe = StreamsGroupDescribeRequestType
   const { groups } = await ask(describe, describe.create({ groupIds: [groupId] }))

@@ -1,5 +1,5 @@
 /** The server's assignors for consumer groups (KIP-848). They compute which member should have each partition. */
-import { shareOut, type Uuid } from '@ottla/base'
+import { assignBalanced, type Uuid } from '@ottla/base'
 import { type PartitionKey, partitionKey, topicOf } from './partitions.ts'
 
 export interface AssignorMember {
@@ -35,7 +35,7 @@ const uniform: Assignor = (members, partitions) => {
     })
   })
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
-  for (const [i, taker] of shareOut(items, members.length).entries()) {
+  for (const [i, taker] of assignBalanced(items, members.length).entries()) {
     if (taker >= 0) result.get(members[taker]!.memberId)!.add(keys[i]!)
   }
   return result

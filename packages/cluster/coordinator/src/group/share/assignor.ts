@@ -3,7 +3,7 @@
  * each one has exactly one member. Otherwise each member has one partition. The work is shared out equally, and few
  * partitions move.
  */
-import { shareOut, type Uuid } from '@ottla/base'
+import { assignBalanced, type Uuid } from '@ottla/base'
 import { type PartitionKey, topicOf } from '../consumer/partitions.ts'
 
 export interface ShareAssignorMember {
@@ -21,7 +21,7 @@ export function assignShares(
 ): Map<string, Set<PartitionKey>> {
   const canRead = ({ topics }: ShareAssignorMember, partition: PartitionKey): boolean => topics.has(topicOf(partition))
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
-  const takers = shareOut(
+  const takers = assignBalanced(
     partitions.map((partition) => ({
       takers: indexesOf(members, (member) => canRead(member, partition)),
       owner: members.findIndex((member) => member.owned.has(partition) && canRead(member, partition)),
@@ -31,7 +31,7 @@ export function assignShares(
   for (const [i, taker] of takers.entries()) if (taker >= 0) result.get(members[taker]!.memberId)!.add(partitions[i]!)
 
   const idle = members.filter(({ memberId }) => result.get(memberId)!.size === 0)
-  const taken = shareOut(
+  const taken = assignBalanced(
     idle.map((member) => ({
       takers: indexesOf(partitions, (partition) => canRead(member, partition)),
       owner: partitions.findIndex((partition) => member.owned.has(partition) && canRead(member, partition)),

@@ -2,7 +2,7 @@
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { MadeUpValue } from '../../../src/record-types.ts'
+import type { SampleValue } from '../../../src/record-types.ts'
 import { textOf } from '../../bytes.ts'
 import { bytes } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
@@ -27,7 +27,7 @@ function useExample({ topic, text, schemaId }: ValueProps): Example {
   const problem = useSignal<string | null>(null)
   const makeUp = async (): Promise<void> => {
     try {
-      const value = await call<MadeUpValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
+      const value = await call<SampleValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
       text.value = value.text
       schemaId.value = value.schemaId
       problem.value = null
@@ -80,7 +80,7 @@ export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): 
   )
 }
 
-export function MadeUpValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNode {
+export function SampleValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNode {
   const text = useSignal('')
   const { makeUp, problem } = useExample({ topic, text, schemaId })
   useEffect(() => void makeUp(), [])

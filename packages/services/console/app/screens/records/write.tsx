@@ -14,7 +14,7 @@ import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
 import { type FailedCopy, failedCopyOf } from './failed-copy.ts'
 import { SchemaChoice, useSchema } from './schema-choice.tsx'
-import { MadeUpValues, OneValue, ValueLines, ValueText } from './values.tsx'
+import { OneValue, SampleValues, ValueLines, ValueText } from './values.tsx'
 
 interface Header {
   readonly name: string
@@ -166,7 +166,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
   const chosen = useSignal(first.failed?.origin ?? topic)
   const schema = useSchema(chosen.value, isCopy ? (first.decoded?.id ?? null) : 'newest')
   /** The schema of the example. Made-up values must not change the choice for the other sources. */
-  const madeUpId = useSignal<number | null>(null)
+  const sampleId = useSignal<number | null>(null)
   /** The topic of the last written record. */
   const target = useSignal(topic)
   const isBusy = useSignal(false)
@@ -178,7 +178,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
     const entered: Entered = {
       source,
       text: source === 'lines' ? lines.value : hasValue.value ? value.value : null,
-      schemaId: (source === 'made-up' ? madeUpId : schema.id).value,
+      schemaId: (source === 'made-up' ? sampleId : schema.id).value,
     }
     isBusy.value = true
     const to = chosen.value
@@ -239,7 +239,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
         <OneValue topic={chosen.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
       )}
       {source === 'lines' && <ValueLines text={lines} />}
-      {source === 'made-up' && <MadeUpValues topic={topic} schemaId={madeUpId} />}
+      {source === 'made-up' && <SampleValues topic={topic} schemaId={sampleId} />}
       {source !== 'made-up' && !isBytes && <SchemaChoice {...schema} />}
       {source === '' && (
         <label class="check">
@@ -278,7 +278,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
       <div class="bar">
         <button
           class="button main"
-          disabled={isBusy.value || (source === 'made-up' ? madeUpId.value === null : schema.isAsking)}
+          disabled={isBusy.value || (source === 'made-up' ? sampleId.value === null : schema.isAsking)}
         >
           Write
         </button>

@@ -10,7 +10,7 @@ export interface Shared {
  * Gives each item to one of its takers. All takers get about the same number of items, and few items move. `count` is
  * the number of takers. Returns the taker of each item, or -1 if an item has no takers.
  */
-export function shareOut(items: readonly Shared[], count: number): number[] {
+export function assignBalanced(items: readonly Shared[], count: number): number[] {
   const owners = items.map(({ owner }) => owner)
   const shares: number[][] = Array.from({ length: count }, () => [])
   for (const [item, owner] of owners.entries()) shares[owner]?.push(item)

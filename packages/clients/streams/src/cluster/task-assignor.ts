@@ -1,5 +1,5 @@
 // The work of the leader in a classic group.
-import { shareOut } from '@ottla/base'
+import { assignBalanced } from '@ottla/base'
 import type { GroupMemberInfo, MemberAssignment } from '@ottla/client'
 import {
   decodeSubscriptionInfo,
@@ -14,7 +14,7 @@ import {
 import { endpointOf } from './streams-group.ts'
 
 /** A sub-topology. It has a task for each partition number of its input. */
-export interface Part {
+export interface SubTopologyTasks {
   readonly id: number
   /** The real names of its input topics. */
   readonly topics: readonly string[]
@@ -39,8 +39,8 @@ interface Member extends GroupMemberInfo {
  * member if possible, because it has their state. If its member is gone, a task goes to the member with the newest
  * copy. `counts` has the number of partitions of each topic.
  */
-export function shareTasks(
-  parts: readonly Part[],
+export function assignTasks(
+  parts: readonly SubTopologyTasks[],
   counts: ReadonlyMap<string, number>,
   group: readonly GroupMemberInfo[],
   replicas: number,
@@ -62,8 +62,12 @@ export function shareTasks(
   )
 }
 
-/** `shareOut` moves the last tasks first. So those without an owner come last, and the parts take turns. */
-function tasksOf(parts: readonly Part[], counts: ReadonlyMap<string, number>, members: readonly Member[]): Task[] {
+/** `assignBalanced` moves the last tasks first. So those without an owner come last, and the parts take turns. */
+function tasksOf(
+  parts: readonly SubTopologyTasks[],
+  counts: ReadonlyMap<string, number>,
+  members: readonly Member[],
+): Task[] {
   const owners = new Map<string, Member>()
   // A member that missed a rebalance may name partitions that others have now. So the member with the latest generation
   // counts.
@@ -92,7 +96,7 @@ function place(tasks: readonly Task[], members: readonly Member[], replicas: num
       const best = free.find((member) => member === task.owner) ?? withNewestState(free, task)
       return { takers: free.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
     })
-    for (const [at, taker] of shareOut(items, members.length).entries()) {
+    for (const [at, taker] of assignBalanced(items, members.length).entries()) {
       if (taker === -1) continue
       holders.get(wanted[at]!)!.add(processOf(members[taker]!))
       give(wanted[at]!, members[taker]!)

@@ -1,5 +1,5 @@
 /** The results of `show`, `describe` and `explain`, as data. */
-import { SqlError, withPlace } from '../errors.ts'
+import { SqlError, withSourceLocation } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { functionNames } from '../functions/functions.ts'
 import { declaredName, type Question, type Statement } from '../language/syntax.ts'
@@ -15,7 +15,7 @@ import type { Catalog, PersistentQuery } from './catalog.ts'
 import { draftOf, queryIdOf } from './commands.ts'
 import type { Column, Source } from './source.ts'
 
-export type Answer =
+export type InspectionResult =
   | { readonly type: 'streams' | 'tables'; readonly sources: readonly Source[] }
   | {
       readonly type: 'topics'
@@ -41,7 +41,11 @@ export type Answer =
     }
 
 /** Changes nothing. `describe` also takes an undeclared topic. Rejects with SqlError or KafkaError. */
-export async function answerTo(question: Question, catalog: Catalog, environment: Environment): Promise<Answer> {
+export async function inspectCatalog(
+  question: Question,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<InspectionResult> {
   if (question.type === 'explain') return await explained(question.subject, catalog, environment)
   if (question.type === 'describe') {
     const { name } = question
@@ -76,7 +80,7 @@ async function explained(
   subject: Extract<Question, { type: 'explain' }>['subject'],
   catalog: Catalog,
   environment: Environment,
-): Promise<Answer> {
+): Promise<InspectionResult> {
   if ('type' in subject && subject.type === 'select') {
     const { select, text } = subject
     const { sources } = await inputsOf(select, catalog, environment, (topics) => queryReader(text, topics, environment))
@@ -87,7 +91,7 @@ async function explained(
       onProblem: () => {},
       life: select.emit === null ? 'ends' : 'goes on',
     } as const
-    const { columns, builder } = withPlace(text, () => planned(select, options))
+    const { columns, builder } = withSourceLocation(text, () => planned(select, options))
     return { type: 'plan', query: null, columns, topology: builder.build().describe() }
   }
   const query =
@@ -122,7 +126,7 @@ async function draftedQuery(
 }
 
 /** An answer as the rows of a table. Of a source or a plan, these are the columns. */
-export function rowsOf(answer: Answer): JsonObject[] {
+export function rowsOf(answer: InspectionResult): JsonObject[] {
   if (answer.type === 'topics') return [...answer.topics]
   if (answer.type === 'functions') return [...answer.functions]
   if (answer.type === 'queries')

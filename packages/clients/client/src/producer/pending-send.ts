@@ -16,7 +16,7 @@ export interface RecordMetadata {
 }
 
 /** One call of `send`. Its records may be in different batches. */
-export class Ticket {
+export class PendingSend {
   readonly size: number
   readonly codec: CompressionCodec
   /** The time of the call on the monotonic clock. `deliveryTimeoutMs` counts from here. */

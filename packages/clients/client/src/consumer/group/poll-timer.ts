@@ -4,7 +4,7 @@ import type { AssignedPartition } from '../assigned-partition.ts'
 /**
  * Notices when the user's code works on the same records for too long, like `max.poll.interval.ms` of Kafka's consumer.
  */
-export class PollWatch {
+export class PollTimer {
   readonly #clock: Clock
   readonly #limitMs: number
   readonly #partitions: ReadonlyMap<string, AssignedPartition>

@@ -46,7 +46,7 @@ type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
  * Takes part in a group with the classic protocol. In each round, all members send JoinGroup. One of them divides the
  * work, and each member gets its own with SyncGroup. Then the members send heartbeats until the next round.
  */
-export class ClassicRounds {
+export class ClassicRebalancer {
   readonly #engine: Engine
   readonly #options: MembershipOptions
   readonly #work: RebalanceHandler

@@ -7,7 +7,7 @@ const MAX_UNCONFIRMED = 50_000
 const REFUSALS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
 
 /** Collects the output of all tasks and sends it in order. */
-export class Outbox {
+export class RecordCollector {
   readonly #producer: Producer
   readonly #stored: (results: readonly RecordMetadata[]) => void
   readonly #records = new Map<string, OutputRecord[]>()

@@ -2,7 +2,7 @@ import { SimClock } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { Engine } from '../../engine/engine.ts'
-import { ClassicRounds, type RebalanceHandler } from './classic-rounds.ts'
+import { ClassicRebalancer, type RebalanceHandler } from './classic-rebalancer.ts'
 import type { MembershipOptions } from './membership.ts'
 
 const SESSION_MS = 3_000
@@ -34,7 +34,7 @@ async function rejoin(leader: string, joinMs: number): Promise<string[]> {
   }
   const engine = { world: { clock }, attempt, call: attempt } as unknown as Engine
   const options = { groupId: 'g', groupInstanceId: null, sessionTimeoutMs: SESSION_MS, heartbeatIntervalMs: 500 }
-  const rounds: ClassicRounds = new ClassicRounds(engine, options as MembershipOptions, work)
+  const rounds: ClassicRebalancer = new ClassicRebalancer(engine, options as MembershipOptions, work)
   rounds.start()
   await clock.runFor(joinMs + 1_000)
   return steps

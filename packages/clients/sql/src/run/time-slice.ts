@@ -1,16 +1,16 @@
 import { type Clock } from '@ottla/base'
 
-const TURN_MS = 5
+const TIME_SLICE_MS = 5
 
 /** Lets the other work of the process run every few ms. */
-export class Turns {
+export class TimeSlice {
   readonly #clock: Clock
   #endMs: number
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.#endMs = clock.monotonic() + TURN_MS
+    this.#endMs = clock.monotonic() + TIME_SLICE_MS
   }
 
   get isOver(): boolean {
@@ -19,7 +19,7 @@ export class Turns {
 
   async pause(): Promise<void> {
     await new Promise<void>((resolve) => this.#clock.defer(resolve))
-    this.#endMs = this.#clock.monotonic() + TURN_MS
+    this.#endMs = this.#clock.monotonic() + TIME_SLICE_MS
   }
 
   /** For results that arrive together. They are passed on in the order of the calls, with pauses. */
