@@ -2,16 +2,16 @@
 import { connect } from 'node:net'
 
 /** A sender gives up after this many ms. Many requests may wait for as long as they ask to. */
-export const PATIENCE_MS = 400
+export const TIMEOUT_MS = 400
 
 /** Sends `bytes`, and closes at the first byte of a response or after `ms`. `address` is `host:port`. Never rejects. */
-export function sendBytes(address: string, bytes: Buffer, ms: number = PATIENCE_MS): Promise<void> {
+export function sendBytes(address: string, bytes: Buffer, ms: number = TIMEOUT_MS): Promise<void> {
   return send(address, bytes, ms, true)
 }
 
 /** Like `sendBytes`, but it stays and reads the responses. */
 export function sendAll(address: string, bytes: Buffer): Promise<void> {
-  return send(address, bytes, PATIENCE_MS, false)
+  return send(address, bytes, TIMEOUT_MS, false)
 }
 
 function send(address: string, bytes: Buffer, ms: number, endsAtResponse: boolean): Promise<void> {

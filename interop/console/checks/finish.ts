@@ -5,7 +5,7 @@ import type { Page } from '../browser.ts'
 
 /** Text gets a little longer or shorter when its numbers change. */
 const ALLOWED_PX = 4
-const ANSWER_MS = 100
+const RESPONSE_TIMEOUT_MS = 100
 
 /** Each of the `pages` has a string that it shows as soon as it has its data. */
 export async function finishProblems(
@@ -20,7 +20,7 @@ export async function finishProblems(
     const url = route.request().url()
     if (!responses.has(url)) responses.set(url, route.fetch())
     // After a failure, the page does not get its text. Or the browser has already left the page.
-    await Promise.all([responses.get(url), sleep(ANSWER_MS)])
+    await Promise.all([responses.get(url), sleep(RESPONSE_TIMEOUT_MS)])
       .then(([response]) => route.fulfill({ response }))
       .catch(() => {})
   })
@@ -31,7 +31,7 @@ export async function finishProblems(
       responses.clear()
       await page.goto(path)
       await page.locator('main').getByText(text).first().waitFor({ state: 'attached' })
-      await sleep(3 * ANSWER_MS)
+      await sleep(3 * RESPONSE_TIMEOUT_MS)
       const problems = [...(await jumps(page)), ...(await roundedNumbers(page))]
       found.push(...problems.map((problem) => `${path} at ${size.width} pixels: ${problem}`))
     }

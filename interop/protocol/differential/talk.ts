@@ -19,7 +19,7 @@ export type Transcript = Map<string, Plain>
 
 export type Body = { [name: string]: Plain }
 
-const ANSWER_LIMIT_MS = 6_000
+const RESPONSE_TIMEOUT_MS = 6_000
 const APIS = new Map<string, number>()
 for (let key = 0; key < 100; key++) {
   const info = apiInfo(key)
@@ -141,7 +141,7 @@ export class Talk {
   async exchange(payload: Buffer): Promise<Buffer | string> {
     this.#wire ??= await Wire.open(this.address)
     try {
-      return await this.#wire.exchange(payload, ANSWER_LIMIT_MS)
+      return await this.#wire.exchange(payload, RESPONSE_TIMEOUT_MS)
     } catch (error) {
       this.#wire.close()
       this.#wire = null

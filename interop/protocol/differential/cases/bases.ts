@@ -32,7 +32,7 @@ export interface Base {
 
 const RECORDS = batch(['r'], { timestamp: TIME }).toString('base64')
 /** With a shorter timeout, the response would depend on the speed of the server. */
-const PATIENT: readonly Plain[] = [30_000, 2_147_483_647]
+const LONG_TIMEOUT: readonly Plain[] = [30_000, 2_147_483_647]
 const RESOURCE_TYPES: readonly Plain[] = [-1, 0, 1, 3, 4, 5, 8, 9, 16, 32, 127, -128]
 
 export async function prepare(talk: Talk, part: string): Promise<{ known: Known; bases: readonly Base[] }> {
@@ -70,7 +70,11 @@ function data({ topic, topicId }: Known): Base[] {
       least: 3,
       body: () => produceBody(topic, Buffer.from(RECORDS, 'base64'), 0, { id: topicId }),
       // acks 0 gets no response. Apache Kafka also does not answer null records.
-      values: { acks: [-1, 1, 2, -2, 32_767], timeoutMs: PATIENT, 'topicData.partitionData.records': ['', 'AAAA'] },
+      values: {
+        acks: [-1, 1, 2, -2, 32_767],
+        timeoutMs: LONG_TIMEOUT,
+        'topicData.partitionData.records': ['', 'AAAA'],
+      },
     },
     {
       api: 'Fetch',
@@ -90,7 +94,7 @@ function data({ topic, topicId }: Known): Base[] {
         topics: [{ name: topic, partitions: [{ partitionIndex: 0, timestamp: TIME }] }],
         timeoutMs: 30_000,
       }),
-      values: { timeoutMs: PATIENT },
+      values: { timeoutMs: LONG_TIMEOUT },
     },
     {
       api: 'OffsetForLeaderEpoch',
@@ -99,7 +103,7 @@ function data({ topic, topicId }: Known): Base[] {
     {
       api: 'DeleteRecords',
       body: () => ({ topics: [{ name: topic, partitions: [{ partitionIndex: 1, offset: 0 }] }], timeoutMs: 30_000 }),
-      values: { timeoutMs: PATIENT },
+      values: { timeoutMs: LONG_TIMEOUT },
     },
     {
       api: 'InitProducerId',
@@ -186,7 +190,7 @@ function admin({ topic }: Known): Base[] {
         topics: [{ name: 'mu-TURN', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
         timeoutMs: 30_000,
       }),
-      values: { timeoutMs: PATIENT, 'topics.numPartitions': [0, 1, 2, 7, -1, -2, -2_147_483_648] },
+      values: { timeoutMs: LONG_TIMEOUT, 'topics.numPartitions': [0, 1, 2, 7, -1, -2, -2_147_483_648] },
     },
     {
       api: 'CreatePartitions',
@@ -195,7 +199,7 @@ function admin({ topic }: Known): Base[] {
         timeoutMs: 30_000,
         validateOnly: true,
       }),
-      values: { timeoutMs: PATIENT, validateOnly: [true], 'topics.count': [0, 1, 2, 3, 4, 5, -1, -2_147_483_648] },
+      values: { timeoutMs: LONG_TIMEOUT, validateOnly: [true], 'topics.count': [0, 1, 2, 3, 4, 5, -1, -2_147_483_648] },
     },
     {
       api: 'DeleteTopics',
@@ -205,7 +209,7 @@ function admin({ topic }: Known): Base[] {
         timeoutMs: 30_000,
       }),
       values: {
-        timeoutMs: PATIENT,
+        timeoutMs: LONG_TIMEOUT,
         'topics.name': [null, '', 'a b', 'mu-nowhere'],
         'topics.topicId': ['abcdefghijklmnopqrstuQ', 'AAAAAAAAAAAAAAAAAAAAAQ'],
         topicNames: ['', 'a b', 'mu-nowhere'],
@@ -214,7 +218,7 @@ function admin({ topic }: Known): Base[] {
     {
       api: 'ElectLeaders',
       body: () => ({ electionType: 0, topicPartitions: [{ topic, partitions: [0] }], timeoutMs: 30_000 }),
-      values: { timeoutMs: PATIENT },
+      values: { timeoutMs: LONG_TIMEOUT },
     },
     { api: 'DescribeCluster', body: () => ({ endpointType: 1 }) },
     {

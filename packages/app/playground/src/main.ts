@@ -2,7 +2,7 @@
 import { silentLogger } from '@ottla/base'
 import { BOOTSTRAP, Cluster } from './cluster.ts'
 import type { ProgramName, ProgramView, Snapshot, ToWorker } from './messages.ts'
-import { LOOK_EVERY_MS, Observer } from './observer.ts'
+import { Observer, POLL_INTERVAL_MS } from './observer.ts'
 import { kafkaOn, Program } from './program.ts'
 
 declare const self: {
@@ -48,4 +48,4 @@ self.onmessage = ({ data }) => void carryOut(data)
 self.onunhandledrejection = ({ reason }) => observer.note(`Not handled: ${String(reason)}`)
 setInterval(() => {
   self.postMessage({ ...observer.look(), programs: { producer: viewOf('producer'), consumer: viewOf('consumer') } })
-}, LOOK_EVERY_MS)
+}, POLL_INTERVAL_MS)

@@ -3,7 +3,7 @@ import type { MetadataImage } from '@ottla/metadata'
 import type { Cluster, PlayBroker } from './cluster.ts'
 import type { BrokerView, ReplicaView, Snapshot } from './messages.ts'
 
-export const LOOK_EVERY_MS = 250
+export const POLL_INTERVAL_MS = 250
 const KEPT_EVENTS = 50
 const KEPT_INTERVALS = 120
 /** The reader's code can create many more. */
@@ -37,7 +37,7 @@ export class Observer {
     this.#events.splice(KEPT_EVENTS)
   }
 
-  /** Call it every LOOK_EVERY_MS. */
+  /** Call it every POLL_INTERVAL_MS. */
   look(): Omit<Snapshot, 'programs'> {
     const { brokers } = this.#cluster
     const controller = brokers.find(({ node }) => node?.isActiveController === true)?.id ?? null

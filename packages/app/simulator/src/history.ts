@@ -126,7 +126,7 @@ export interface CreateTopicOp {
   partitions: number
   topicId: string
   /** Set if a request got no response, so that it may still take effect. */
-  hasUnansweredRequest?: true
+  hasInFlightRequest?: true
 }
 
 export interface DeleteTopicOp {

@@ -4,7 +4,7 @@ import { setShareOffsets } from '@ottla/client/internal'
 import { expect, it, vi } from 'vitest'
 import { startKafka } from './index.ts'
 
-const PATIENT = { timeout: 60_000, interval: 100 }
+const LONG_TIMEOUT = { timeout: 60_000, interval: 100 }
 const ORDERS = { topic: 'orders', partition: 0 }
 const hasAll = {
   lag: 0,
@@ -31,7 +31,7 @@ it('the registry of the target has the schemas of the source, and takes new ones
   await kafka.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders' })
   await vi.waitFor(
     async () => expect(await (await fetch(`${target.registryUrl}/subjects`)).json()).toEqual(['first']),
-    PATIENT,
+    LONG_TIMEOUT,
   )
   expect(await (await register(target.registryUrl, 'first')).json()).toMatchObject({ id: 1 })
   expect(await (await register(target.registryUrl, 'second')).text()).toContain('read-only mirror')
@@ -64,7 +64,7 @@ it('a share group goes on where it was', async () => {
   await b.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders', groups: '.*' })
   await vi.waitFor(
     async () => expect(await b.admin().groups.committed('workers')).toMatchObject([{ offset: 1 }]),
-    PATIENT,
+    LONG_TIMEOUT,
   )
   expect(await b.admin().groups.list()).toMatchObject([{ groupId: 'workers', protocolType: 'share' }])
 })
@@ -101,13 +101,13 @@ it('three brokers with authentication copy ACLs, and only an administrator contr
   const onCluster = { resource: 'cluster', name: 'kafka-cluster', principal, operation: 'alter-configs' } as const
   await admin.admin().acls.create([onCluster, { resource: 'topic', name: '*', principal, operation: 'write' }])
   await admin.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders', acls: true })
-  await vi.waitFor(async () => expect(await admin.admin().mirrors.describe('dr')).toMatchObject(hasAll), PATIENT)
+  await vi.waitFor(async () => expect(await admin.admin().mirrors.describe('dr')).toMatchObject(hasAll), LONG_TIMEOUT)
   const ofBob = () => admin.admin().acls.list({ principal: 'User:bob' })
-  await vi.waitFor(async () => expect(await ofBob()).toMatchObject([read]), PATIENT)
+  await vi.waitFor(async () => expect(await ofBob()).toMatchObject([read]), LONG_TIMEOUT)
 
   await expect(eve.admin().mirrors.failover('dr')).rejects.toMatchObject({ code: 'CLUSTER_AUTHORIZATION_FAILED' })
   await expect(eve.producer().send('_ottla_mirrors', { key: 'a', value: '{}' })).rejects.toThrow('Only brokers')
   await a.admin().acls.delete(read)
-  await vi.waitFor(async () => expect(await ofBob()).toEqual([]), PATIENT)
+  await vi.waitFor(async () => expect(await ofBob()).toEqual([]), LONG_TIMEOUT)
   expect(await admin.admin().acls.list({ principal })).toHaveLength(2)
 })

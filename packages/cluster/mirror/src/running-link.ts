@@ -12,8 +12,8 @@ import type { MirrorWorld } from './world.ts'
 
 /** Pauses in ms: between two reports, and between two looks for a changed state, which is reported at once. */
 const REPORT_MS = 2000
-const LOOK_MS = 250
-const SWITCH_LOOK_MS = 50
+const POLL_INTERVAL_MS = 250
+const SWITCH_POLL_INTERVAL_MS = 50
 
 export class RunningLink {
   readonly name: string
@@ -123,7 +123,7 @@ export class RunningLink {
       }
     }
     if (partitions.length === 0) return REPORT_MS
-    return this.#link.order === 'stopping' ? SWITCH_LOOK_MS : LOOK_MS
+    return this.#link.order === 'stopping' ? SWITCH_POLL_INTERVAL_MS : POLL_INTERVAL_MS
   }
 
   /** Topics become writable one by one. Their last reports must not be overwritten by those of the others. */

@@ -387,7 +387,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     if (this.#starved) this.#frameStartedAt = clock.monotonic()
     this.#starved = pool.lentBytes > limits.maxFrameBytesTotal && this.#mustWaitForMemory()
     if (this.closed) return
-    if (this.#starved) this.#arm(clock.monotonic() + STARVED_LOOK_MS)
+    if (this.#starved) this.#arm(clock.monotonic() + STARVED_POLL_INTERVAL_MS)
     const pause = this.#reader.holds || this.#starved || this.#endsBy !== null
     if (pause === this.#paused) return
     this.#paused = pause
@@ -519,4 +519,4 @@ const MAX_BUSY_MS = 20
 const IDLE = 'idle'
 const DRAINED: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
 /** How often to check in ms whether there is memory for frames again. */
-const STARVED_LOOK_MS = 20
+const STARVED_POLL_INTERVAL_MS = 20

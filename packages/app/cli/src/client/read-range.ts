@@ -4,7 +4,7 @@ import type { ConsumerRecord, Kafka } from '@ottla/client'
 import type { ReadOptions } from '@ottla/client/internal'
 
 /** How often to check in ms whether all records were read. */
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 /** Resolves to null to get more records. To stop, it resolves to the last record that it has used. */
 type TakeRecords = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
@@ -26,7 +26,7 @@ export async function readAsGroup(
   const timer = setInterval(() => {
     const lag = consumer.lag()
     if (exit && lag.length > 0 && lag.every(({ records }) => records === 0)) consumer.stop()
-  }, LOOK_MS)
+  }, POLL_INTERVAL_MS)
   try {
     await consumer.run({
       eachBatch: async (batch) => {

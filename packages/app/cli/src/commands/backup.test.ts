@@ -6,7 +6,7 @@ import { removeScratch, scratchDir } from '../child.test-support.ts'
 import { output, run } from '../commands.test-support.ts'
 import { startWorker } from '../host-tests/connect.test-support.ts'
 
-const PATIENT = { timeout: 60_000 }
+const LONG_TIMEOUT = { timeout: 60_000 }
 afterAll(removeScratch)
 
 it('restores records, schemas and connectors, and a connector goes on where it was', async () => {
@@ -25,10 +25,10 @@ it('restores records, schemas and connectors, and a connector goes on where it w
       'value.converter=org.apache.kafka.connect.storage.StringConverter',
     ]
     await output('connect', 'create', 'read', ...settings, '-u', source.connectUrl)
-    await expect.poll(() => output('consume', 'lines', '-o', 'beginning', '-e', ...at), PATIENT).toBe('a\nb\n')
+    await expect.poll(() => output('consume', 'lines', '-o', 'beginning', '-e', ...at), LONG_TIMEOUT).toBe('a\nb\n')
     await output('connect', 'stop', 'read', '-u', source.connectUrl)
     await expect
-      .poll(() => output('consume', 'connect-offsets', '-o', 'beginning', '-e', ...at), PATIENT)
+      .poll(() => output('consume', 'connect-offsets', '-o', 'beginning', '-e', ...at), LONG_TIMEOUT)
       .toContain('4')
     expect(await run('backup', 'create', url, ...at)).toMatchObject({
       code: 0,
@@ -45,12 +45,12 @@ it('restores records, schemas and connectors, and a connector goes on where it w
     code: 0,
     err: expect.stringMatching(/^Restored /) as unknown,
   })
-  await expect.poll(() => output('schema', 'ls', '-r', target.registryUrl), PATIENT).toContain('orders-value')
+  await expect.poll(() => output('schema', 'ls', '-r', target.registryUrl), LONG_TIMEOUT).toContain('orders-value')
   writeFileSync(file, `${readFileSync(file, 'utf8')}c\n`)
   const worker = await startWorker({ brokers: target.brokers, logger: 'error' }, {})
   try {
     await output('connect', 'resume', 'read', '-u', worker.url)
-    await expect.poll(() => output('consume', 'lines', '-o', 'beginning', '-e', ...at), PATIENT).toBe('a\nb\nc\n')
+    await expect.poll(() => output('consume', 'lines', '-o', 'beginning', '-e', ...at), LONG_TIMEOUT).toBe('a\nb\nc\n')
   } finally {
     await worker.close()
   }
@@ -78,8 +78,8 @@ it('restores into a cluster with an audit log, unless the backup has a topic of 
   await using target = await audited('audit-2')
   await output('topic', 'create', 'empty', '-b', source.bootstrapServers)
   await output('topic', 'create', 'other', '-b', target.bootstrapServers)
-  await expect.poll(async () => (await events('audit', source.bootstrapServers)).out, PATIENT).not.toBe('')
-  await expect.poll(async () => (await events('audit-2', target.bootstrapServers)).out, PATIENT).not.toBe('')
+  await expect.poll(async () => (await events('audit', source.bootstrapServers)).out, LONG_TIMEOUT).not.toBe('')
+  await expect.poll(async () => (await events('audit-2', target.bootstrapServers)).out, LONG_TIMEOUT).not.toBe('')
   expect((await run('backup', 'create', url, '-b', source.bootstrapServers)).code).toBe(0)
   await using same = await audited('audit')
   expect((await run('backup', 'restore', url, '-b', same.bootstrapServers)).err).toContain('ottla.audit.topic')

@@ -31,7 +31,7 @@ Examples:
       .action(async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options), more))
   }
   add('info', 'the brokers and what they store', info)
-  add('health', 'asks the quorum and each broker; exit code 10 if there is a problem', health, IMPATIENT)
+  add('health', 'asks the quorum and each broker; exit code 10 if there is a problem', health, SHORT_TIMEOUT)
   add('features', 'the levels of features, for example metadata.version', features)
   add('quorum', 'the controllers, and the lag of each one', quorum)
   addControllerCommands(command)
@@ -86,7 +86,7 @@ async function bytesOf(kafka: Kafka, brokerId: number): Promise<number | null> {
 const UNHEALTHY = 10
 
 /** A broker that hangs must not hold up the check for the usual 30 s. */
-const IMPATIENT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
+const SHORT_TIMEOUT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
 
 async function health(kafka: Kafka, { output }: Options): Promise<void> {
   const problems = await checkHealth(kafka.engine, kafka.admin())

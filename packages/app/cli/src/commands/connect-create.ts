@@ -35,7 +35,7 @@ interface Validation {
 const START_MS = 15_000
 /** So long, the status may still show the failure of the earlier settings. */
 const RESTART_MS = 5000
-const LOOK_MS = 100
+const POLL_INTERVAL_MS = 100
 
 export function addCreate(parent: Command): void {
   withCluster(withWorker(parent.command('create').description('creates a connector, or changes it')))
@@ -169,7 +169,7 @@ async function untilStarted(name: string, earlier: Part | undefined, options: Wo
       )
     }
     if (parts.length > 1 && parts.every(({ state }) => state === 'RUNNING')) return
-    await sleep(LOOK_MS)
+    await sleep(POLL_INTERVAL_MS)
   }
   throw new CliError(
     `${name} was created, but it does not run yet. \`${hint(options, `status ${name}`)}\` shows its state`,

@@ -3,7 +3,7 @@ import { Kafka } from '@ottla/client'
 import { CONNECTORS_TOPIC, startConnect } from '@ottla/host'
 import { CONNECT_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { isLoopback } from '@ottla/server'
 import { type ClusterOptions, propertiesOf } from '../client/cluster.ts'
 import { DEFAULT_CLUSTER } from '../client/default-cluster.ts'
@@ -61,7 +61,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
     const { port } = service.address
     const note = wanted === 0 || port === wanted ? '' : `   (port ${wanted} is in use)`
     process.stdout.write(`connect: ${service.url}${note}\n`)
-    const stop = new StopWish()
+    const stop = new ShutdownSignal()
     await stop.wanted
     stop.close()
   } finally {

@@ -4,7 +4,7 @@ import { Kafka, type KafkaOptions } from '@ottla/client'
 import { Console, clusterPath, clustersApp, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
 import { ConsoleLogin, hasCredentials } from '@ottla/host/login'
-import { ottlaCommand, StopWish } from '@ottla/host/process'
+import { ottlaCommand, ShutdownSignal } from '@ottla/host/process'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
 import { clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
@@ -87,7 +87,7 @@ async function show(options: ConsoleOptions): Promise<void> {
     return `console of ${title}: http://${HOST}:${actual}${path}${note}\n${login === null ? '' : `${login.advice}\n`}`
   })
   process.stdout.write(lines.join(''))
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   await stop.wanted
   stop.close()
   for (const { login } of all) login?.close()

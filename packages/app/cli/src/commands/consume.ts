@@ -2,7 +2,7 @@
 import { Pattern } from '@ottla/base/pattern'
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { RANGE_HELP, rangeOf, resolveRange } from '../client/offset-range.ts'
@@ -66,7 +66,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
       ? [topic]
       : options.partition.map((number) => ({ topic, partition: Number(number) })),
   )
-  using stop = new StopWish()
+  using stop = new ShutdownSignal()
   const interrupted = new AbortController()
   void stop.wanted.then(() => interrupted.abort())
   await withKafka(options, async (kafka) => {

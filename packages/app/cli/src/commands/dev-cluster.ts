@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, partial } from '@ottla/client'
 import { CONNECTORS_TOPIC, type DevServices, runConnectors, runQueries, startDevServices } from '@ottla/host'
-import { CliError, devCommand, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
+import { CliError, devCommand, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/process'
 import { lineLogger, NodeClock } from '@ottla/server'
 import { COMMANDS_TOPIC } from '@ottla/sql/client'
 import { type Style, styleFor } from '../dev/banner.ts'
@@ -32,7 +32,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   const data = resolve(options.data ?? DEFAULT_DIR)
   const dir = join(data, `${count}-brokers`)
   if (options.data === undefined) await ignoreByGit(data)
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   const nodes = await prepareLocalCluster({
     brokers: count,
     kafkaPort,

@@ -15,7 +15,7 @@ import { output, run } from '../commands.test-support.ts'
 type Cluster = Awaited<ReturnType<typeof startKafka>>
 type Row = Readonly<Record<string, string | null>>
 
-const PATIENT = { timeout: 30_000, interval: 50 }
+const LONG_TIMEOUT = { timeout: 30_000, interval: 50 }
 const STEP_MS = 30_000
 const street = { name: 'street', type: ['null', 'string'], 'confluent:tags': ['PII'] }
 const schema = JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'string' }, street] })
@@ -109,8 +109,8 @@ it('after the time in the report, no file has the key or the values', { timeout:
     mirror.bootstrapServers,
   )
   await output('backup', 'create', backup, '--exclude', 'visits|profiles', '-b', source.bootstrapServers)
-  await expect.poll(() => placesOf(key), PATIENT).toEqual(['source', 'mirror', 'backup'])
-  await expect.poll(() => placesOf('ada profile'), PATIENT).toEqual(['source', 'mirror'])
+  await expect.poll(() => placesOf(key), LONG_TIMEOUT).toEqual(['source', 'mirror', 'backup'])
+  await expect.poll(() => placesOf('ada profile'), LONG_TIMEOUT).toEqual(['source', 'mirror'])
   while (!(await placesOf('ada visit')).includes('bucket')) await advance()
 
   expect((await erase(source, '--dry-run')).at(-1)).toMatchObject({
@@ -137,7 +137,7 @@ it('after the time in the report, no file has the key or the values', { timeout:
   const endMs = Math.max(...rows.map((row) => Date.parse(row['until'] ?? '1970')))
   while (kafka.engine.world.clock.now() < endMs) await advance()
   for (const text of [key, 'ada street', 'ada profile', 'ada visit'])
-    await expect.poll(() => placesOf(text), { ...PATIENT, message: text }).toEqual([])
+    await expect.poll(() => placesOf(text), { ...LONG_TIMEOUT, message: text }).toEqual([])
   expect(await placesOf('adam profile')).toEqual(['source', 'mirror'])
 
   await using later = connect(source)
@@ -145,7 +145,7 @@ it('after the time in the report, no file has the key or the values', { timeout:
   expect(await streetsIn(source, 3)).toEqual([null, 'ben street', 'new street'])
   await using restored = await startKafka({ registry: true })
   await output('backup', 'restore', backup, '-b', restored.bootstrapServers)
-  await expect.poll(() => streetsIn(restored, 2), PATIENT).toEqual([null, 'ben street'])
+  await expect.poll(() => streetsIn(restored, 2), LONG_TIMEOUT).toEqual([null, 'ben street'])
 })
 
 it('promises no time where a tombstone may not help, and says what has failed', async () => {
@@ -200,6 +200,6 @@ it('promises no time where a tombstone may not help, and says what has failed', 
   )
   await other.waitForRecords('lazy')
   await expect
-    .poll(async () => (await run('erase', 'ada', '--dry-run', ...at(other))).err, PATIENT)
+    .poll(async () => (await run('erase', 'ada', '--dry-run', ...at(other))).err, LONG_TIMEOUT)
     .toContain('Erase in the source')
 })

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { startGateway } from '@ottla/host'
 import { GATEWAY_PORT } from '@ottla/host/addresses'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../input/port.ts'
@@ -69,7 +69,7 @@ async function run(options: GatewayOptions): Promise<void> {
     secret: process.env['OTTLA_GATEWAY_SECRET'],
     trustedProxies: options.trustedProxies,
   })
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   try {
     // A wrong address is an error now, and not only when the first caller comes.
     await withKafka(options, async () => {})

@@ -6,7 +6,7 @@ import { hasNoSchemas } from '@ottla/client/internal'
 import { Console, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
 import { hasCredentials } from '@ottla/host/login'
-import { CliError, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
+import { CliError, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/process'
 import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
 import { Masks, RegistryClient } from '@ottla/schema'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
@@ -108,7 +108,7 @@ async function serve(options: Options): Promise<void> {
     maxResultBytes,
     timeoutMs,
   }
-  using stop = new StopWish()
+  using stop = new ShutdownSignal()
   try {
     await (options.port === undefined ? overStdio(server, stop) : overHttp(server, stop, options.port, token))
   } finally {
@@ -116,14 +116,19 @@ async function serve(options: Options): Promise<void> {
   }
 }
 
-async function overStdio(options: McpOptions, stop: StopWish): Promise<void> {
+async function overStdio(options: McpOptions, stop: ShutdownSignal): Promise<void> {
   if (process.stdin.isTTY) note('Waiting for an MCP client on standard input. An agent starts this command: see --help')
   const server = mcpOverStdio(options)
   await Promise.race([stop.wanted, new Promise((resolve) => process.stdin.once('end', resolve))])
   await server.close()
 }
 
-async function overHttp(options: McpOptions, stop: StopWish, wanted: number, token: string | null): Promise<void> {
+async function overHttp(
+  options: McpOptions,
+  stop: ShutdownSignal,
+  wanted: number,
+  token: string | null,
+): Promise<void> {
   const handler = mcpOverHttp(options)
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   const fetch = async (request: Request): Promise<Response> => {

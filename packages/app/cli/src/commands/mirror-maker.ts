@@ -1,7 +1,7 @@
 /** `ottla mirror-maker`: runs the file of Apache Kafka's MirrorMaker 2. */
 import { ConfigError, list } from '@ottla/connect'
 import { type Backlog, mirrorMakerStatus, startMirrorMaker } from '@ottla/connect/mirror-maker'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { duration, print } from '../client/print.ts'
 import { readProperties } from '../node/config-file.ts'
@@ -48,7 +48,7 @@ async function run(file: string, options: Options): Promise<void> {
     const backlogs = await mirrorMakerStatus(properties, { clusters })
     return print(options.json === true ? `${JSON.stringify(backlogs, null, 2)}\n` : backlogs.map(textOf).join('\n'))
   }
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   try {
     await using _running = await startMirrorMaker(properties, { clusters, logger: 'info' })
     await stop.wanted

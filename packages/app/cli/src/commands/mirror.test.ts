@@ -7,7 +7,7 @@ import { output, run, runWith } from '../commands.test-support.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'ottla-mirror-'))
 afterAll(() => rmSync(dir, { recursive: true }))
-const PATIENT = { timeout: 25_000, interval: 100 }
+const LONG_TIMEOUT = { timeout: 25_000, interval: 100 }
 
 it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async () => {
   await using old = await startKafka({ topics: ['orders'] })
@@ -20,7 +20,7 @@ it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async ()
   expect(await output('mirror', 'create', 'dr', '--from', a[1], '--topics', 'ord.*', ...b)).toContain('1 topic from')
   await vi.waitFor(
     async () => expect(await output('mirror', 'status', 'dr', ...b)).toMatch(/orders +0 +mirroring +2 +2 +0/),
-    PATIENT,
+    LONG_TIMEOUT,
   )
   expect((await runWith('x\n', 'produce', 'orders', ...b)).err).toContain(`read-only mirror of ${a[1]}`)
   expect(await output('mirror', 'verify', 'dr', ...b)).toMatch(/orders +0 +0 +2 +\d +0 +0 +ok/)
@@ -35,7 +35,7 @@ it('mirrors, verifies, fails over, and goes back', { timeout: 60_000 }, async ()
   expect(JSON.parse(readFileSync(saved, 'utf8'))).toMatchObject({ topic: 'orders', offset: 2, value: 'only old' })
   await vi.waitFor(
     async () => expect(await output('mirror', 'status', 'dr', ...a)).toMatch(/mirroring +3 +3 +0/),
-    PATIENT,
+    LONG_TIMEOUT,
   )
   expect(await output('consume', 'orders', '-e', ...a)).toBe('1\n2\n3\n')
   await output('mirror', 'delete', 'dr', '--yes', ...a)

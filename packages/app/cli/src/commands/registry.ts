@@ -3,7 +3,7 @@ import { Kafka } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { REGISTRY_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
-import { StopWish } from '@ottla/host/process'
+import { ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../input/port.ts'
@@ -63,7 +63,7 @@ async function run(options: RegistryOptions): Promise<void> {
     topic: options.topic,
     groupId: options.group,
   })
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   try {
     await server.open()
     const { port: actual } = server.address

@@ -1,6 +1,6 @@
 /** `ottla sql server`: runs persistent queries for any Kafka cluster. */
 import { startSql } from '@ottla/host'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type ClusterOptions, clusterOf, withKafka } from '../client/cluster.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { keyValues } from '../input/key-values.ts'
@@ -42,7 +42,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
     limits,
     sessionTimeoutMs,
   })
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   try {
     // Without this, a wrong address would be tried for a minute.
     await withKafka(options, async () => {})

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { SQL_PORT } from '@ottla/host/addresses'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Mask } from '@ottla/schema'
 import {
   type Catalog,
@@ -42,7 +42,7 @@ interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
   readonly output?: 'table' | 'jsonl'
 }
 
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 /** After so many skipped records and failed expressions, only their number is shown. */
 const MAX_PROBLEMS = 20
@@ -101,7 +101,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
   if (statements?.length === 0) throw new CliError('there is no statement', { exitCode: 2 })
   const loss = lossOf(statements ?? [])
   if (loss !== null) await confirm(loss, options.yes)
-  using stop = new StopWish()
+  using stop = new ShutdownSignal()
   const interrupted = new AbortController()
   void stop.wanted.then(() => interrupted.abort())
   // A query runs for long, so it waits longer for a broker than other commands.
@@ -112,7 +112,7 @@ async function run(given: string | undefined, options: SqlOptions): Promise<void
     statements === null
       ? converse(kafka, options, interrupted.signal)
       : suggestingTopics(kafka, () => execute(kafka, statements, options, interrupted.signal))
-  await withKafka(options, work, isLong === true ? { callTimeoutMs: PATIENCE_MS } : {})
+  await withKafka(options, work, isLong === true ? { callTimeoutMs: TIMEOUT_MS } : {})
 }
 
 /** What the user must agree to, or null. */

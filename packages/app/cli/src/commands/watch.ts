@@ -1,7 +1,7 @@
 /** `ottla watch`: prints problems of a cluster, and sends them to a chat. */
 import { settledWithin } from '@ottla/base'
 import { type Alert, Alerts } from '@ottla/console'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
@@ -40,7 +40,7 @@ async function run(options: WatchOptions): Promise<void> {
   const [afterMs, everyMs] = [durationOf(options.after), durationOf(options.every)]
   const webhook = options.webhook === undefined ? null : webhookOf(options.webhook)
   const clock = new NodeClock()
-  const stop = new StopWish()
+  const stop = new ShutdownSignal()
   await withKafka(options, async (kafka) => {
     const alerts = new Alerts(kafka, clock, afterMs)
     note('watching; Ctrl-C ends')

@@ -1,7 +1,7 @@
 /** `kafka-console-consumer`. */
 
 import type { ConsumerRecord, Kafka, StartOffset } from '@ottla/client'
-import { CliError, StopWish } from '@ottla/host/process'
+import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { writeOut } from '../client/read-range.ts'
 import type { ToolOptions } from './options.ts'
 import { recordPrinter } from './record-printer.ts'
@@ -46,7 +46,7 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
   })
   if (partition !== undefined) consumer.assign([{ topic: topics[0]!, partition, offset: startOf(options) }])
   const stop = (): void => consumer.stop()
-  using signals = new StopWish()
+  using signals = new ShutdownSignal()
   void signals.wanted.then(stop)
   const limit = options.number('max-messages') ?? -1
   const timeoutMs = options.number('timeout-ms') ?? -1

@@ -35,7 +35,7 @@ import { type HttpServer, type Served, startHttp } from '../http/server.ts'
 import { otlpSettings } from '../otlp/settings.ts'
 import { CliError, errorText } from '../process/cli-error.ts'
 import { outliveOutput } from '../process/output.ts'
-import { StopWish } from '../process/stop-wish.ts'
+import { ShutdownSignal } from '../process/shutdown-signal.ts'
 import type { DevServices } from '../services/dev-services.ts'
 import type { LazyService } from '../services/lazy-service.ts'
 
@@ -73,7 +73,7 @@ export class RunningNode {
   readonly #http: HttpServer | null
   readonly #console: LazyConsole
   readonly #fatal: Promise<Error>
-  readonly #stop: StopWish
+  readonly #stop: ShutdownSignal
   /** They are clients of the node, so they are closed before it. */
   readonly #services: LazyService[] = []
   #stopExport: (() => void) | null = null
@@ -84,7 +84,7 @@ export class RunningNode {
     http: HttpServer | null,
     webConsole: LazyConsole,
     fatal: Promise<Error>,
-    stop: StopWish,
+    stop: ShutdownSignal,
   ) {
     this.node = node
     this.#http = http
@@ -103,7 +103,7 @@ export class RunningNode {
       onFatal = resolve
     })
     // A signal may also arrive during the start. Then the node stops as soon as it can stop cleanly.
-    const stop = new StopWish()
+    const stop = new ShutdownSignal()
     addProcessMetrics(options.metrics)
     const waiting = new AbortController()
     // A broker may wait for controllers that never start. A signal ends this wait.

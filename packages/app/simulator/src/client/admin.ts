@@ -81,7 +81,7 @@ export class Admin {
       existed = made!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
       return existed ? ErrorCode.NONE : made!.errorCode
     })
-    if (unanswered > 0) op.hasUnansweredRequest = true
+    if (unanswered > 0) op.hasInFlightRequest = true
     while (op.topicId === '') {
       const listed = await this.listTopics(false)
       for (const [topicId, shown] of listed.shown) {
@@ -99,7 +99,7 @@ export class Admin {
   #mayBeCreatedLate(topic: string, partitions: number): boolean {
     return this.#history
       .of('create-topic')
-      .some((made) => made.hasUnansweredRequest === true && made.topic === topic && made.partitions === partitions)
+      .some((made) => made.hasInFlightRequest === true && made.topic === topic && made.partitions === partitions)
   }
 
   #isNew(topicId: string): boolean {

@@ -24,7 +24,7 @@ const MOST_PARTITIONS = 6
 /** Virtual ms in which the last members must have all partitions. Longer than the session of any other member. */
 const SETTLE_LIMIT_MS = 60_000
 /** Longer than any response, so that the last members do not give up waiting. */
-const PATIENT_MS = 30_000
+const LONG_TIMEOUT_MS = 30_000
 
 interface GrowingTopic {
   readonly topic: string
@@ -66,7 +66,10 @@ export class ConsumerGroup implements ExtraLoad {
     const wanted = this.#partitions().map(keyOf)
     const op = this.#history.begin<SettledOp>('dispatcher', { kind: 'settled', group: GROUP, wanted, missing: wanted })
     const deadline = this.#world.clock.monotonic() + SETTLE_LIMIT_MS
-    const clients = Array.from({ length: LAST_MEMBERS }, (_, n) => new Client(this.#world, `last-${n}`, PATIENT_MS))
+    const clients = Array.from(
+      { length: LAST_MEMBERS },
+      (_, n) => new Client(this.#world, `last-${n}`, LONG_TIMEOUT_MS),
+    )
     const members = clients.map((client) => this.#member(client, null, null))
     const isSettled = (): boolean => {
       const owned = members.flatMap((member) => member.owned)

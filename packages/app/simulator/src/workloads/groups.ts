@@ -12,7 +12,7 @@ export const GROUPS: readonly string[] = ['team-0', 'team-0', 'team-1']
 /** Virtual ms in which a group must become stable. Longer than any session timeout and any rebalance of a run. */
 const SETTLE_LIMIT_MS = 60_000
 /** Longer than any rebalance, so that the last members do not give up waiting. */
-const PATIENT_MS = 30_000
+const LONG_TIMEOUT_MS = 30_000
 const LAST_MEMBERS = 2
 
 export class Groups {
@@ -64,7 +64,7 @@ export class Groups {
     const settings = { group, topics: SUBSCRIBED, instanceId: null, sessionTimeoutMs: 3_000, rebalanceTimeoutMs: 3_000 }
     const clients = Array.from(
       { length: LAST_MEMBERS },
-      (_, n) => new Client(this.#world, `${group}-last-${n}`, PATIENT_MS),
+      (_, n) => new Client(this.#world, `${group}-last-${n}`, LONG_TIMEOUT_MS),
     )
     const members = clients.map((client) => this.#member(client, settings))
     const deadline = clock.monotonic() + SETTLE_LIMIT_MS

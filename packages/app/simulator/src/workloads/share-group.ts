@@ -20,7 +20,7 @@ const WORKERS = 4
 /** Virtual ms in which new workers must finish all records after the last fault. */
 const WORK_LIMIT_MS = 180_000
 /** Longer than any response, so that the last workers do not give up waiting. */
-const PATIENT_MS = 30_000
+const LONG_TIMEOUT_MS = 30_000
 
 export class ShareGroup implements ExtraLoad {
   readonly #world: World
@@ -65,7 +65,7 @@ export class ShareGroup implements ExtraLoad {
     const isOver = (): boolean => unfinished(this.#history, op).length === 0 || clock.monotonic() >= deadline
     await Promise.all(
       this.#partitions.map(async (at) => {
-        const client = new Client(this.#world, `last-worker-${at.partition}`, PATIENT_MS)
+        const client = new Client(this.#world, `last-worker-${at.partition}`, LONG_TIMEOUT_MS)
         const worker = new ShareWorker(client, this.#history, GROUP, at, this.#assigned)
         while (!isOver()) {
           await worker.heartbeat()

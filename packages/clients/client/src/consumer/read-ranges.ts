@@ -8,7 +8,7 @@ import type { ConsumerRecord } from './record.ts'
  * How often to check in ms whether all records were read. The last offsets may have no record, only a transaction
  * marker or a gap. Then no batch arrives that could show the end.
  */
-const LOOK_MS = 50
+const POLL_INTERVAL_MS = 50
 
 /** `to` is exclusive. If it is null, reading never ends. */
 export interface PartitionRange extends TopicPartition {
@@ -50,7 +50,7 @@ export async function readRanges(
     if (open.size === 0) consumer.stop()
   }
   const look = (): Timer =>
-    clock.schedule(LOOK_MS, () => {
+    clock.schedule(POLL_INTERVAL_MS, () => {
       timer = look()
       if (busy) return
       for (const [key, range] of open) {

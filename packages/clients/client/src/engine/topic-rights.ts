@@ -5,7 +5,7 @@ import type { Engine } from './engine.ts'
 
 /** The first version of Metadata that contains permissions. */
 const WITH_PERMISSIONS = 8
-const PATIENCE_MS = 1000
+const TIMEOUT_MS = 1000
 /** The bits of Kafka's operations. */
 const READ = 1 << 3
 const WRITE = 1 << 4
@@ -58,6 +58,6 @@ export async function unmaskRefusal(engine: Engine, topic: string, user: string 
 export async function hasNoSchemas(engine: Engine): Promise<boolean> {
   let isMissing = false
   const asking = topicRights(engine, '_schemas').then((rights) => (isMissing = rights.isMissing))
-  await settledWithin(engine.world.clock, PATIENCE_MS, asking)
+  await settledWithin(engine.world.clock, TIMEOUT_MS, asking)
   return isMissing
 }

@@ -6,7 +6,7 @@ import type { Topology } from '../topology/topology.ts'
 import { reportTopic } from './reports.ts'
 
 /** The time between looks for new topics, in ms, if the client has no `metadataMaxAgeMs`. */
-const LOOK_MS = 30_000
+const POLL_INTERVAL_MS = 30_000
 
 /** Finds the topics of sources with a pattern. */
 export class Patterns {
@@ -39,7 +39,7 @@ export class Patterns {
   watch(changed: () => void): void {
     if (!this.#topology.hasPatterns) return
     const { world, options } = this.#kafka.engine
-    const timer = world.clock.schedule(options.metadataMaxAgeMs ?? LOOK_MS, () => {
+    const timer = world.clock.schedule(options.metadataMaxAgeMs ?? POLL_INTERVAL_MS, () => {
       // After an error, the next look may succeed.
       void this.#current()
         .then(topicsIn, () => this.#found)

@@ -57,7 +57,7 @@ export interface ThreadOptions {
 /** The number of records that one task processes before the next task has its turn. */
 const RECORDS_AT_A_TIME = 500
 /** While records wait for others, look again after this time, in ms. */
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 /** The least time between two flushes of the record cache without a commit, in ms. */
 const IDLE_FLUSH_MS = 100
 
@@ -265,7 +265,7 @@ export class StreamThread {
           alarm?.cancel()
           resolve()
         }
-        const timer = this.#clock.schedule(isWaiting ? LOOK_MS : Math.min(untilCommit, untilTimer), rouse)
+        const timer = this.#clock.schedule(isWaiting ? POLL_INTERVAL_MS : Math.min(untilCommit, untilTimer), rouse)
         // A test may advance the clock to the next punctuation.
         const alarm = this.#nextTimer === Infinity ? null : this.#clock.scheduleAt?.(this.#nextTimer, rouse)
         this.#rouse = rouse

@@ -25,7 +25,7 @@ import { fetchValues, produce } from '../node.test-support.ts'
 import { ErrorLog } from '../raw-peer.test-support.ts'
 
 /** A limit in ms for a test that hangs. */
-const ANSWER_MS = 20_000
+const RESPONSE_TIMEOUT_MS = 20_000
 
 export class HostileStage {
   readonly node: KafkaNode
@@ -102,7 +102,7 @@ export class HostileStage {
       const guard = setTimeout(() => {
         socket.destroy()
         reject(new Error('the node neither answered nor closed the connection'))
-      }, ANSWER_MS)
+      }, RESPONSE_TIMEOUT_MS)
       socket.on('data', (chunk: Buffer) => {
         received = Buffer.concat([received, chunk])
         if (received.length >= 4 && received.length >= 4 + received.readInt32BE(0)) {

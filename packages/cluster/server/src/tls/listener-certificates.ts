@@ -6,7 +6,7 @@ import { openKeyFile, readStores, storeFiles } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
 
 /** The time in ms between two looks at the files. They happen when a connection opens. */
-const LOOK_MS = 1000
+const POLL_INTERVAL_MS = 1000
 
 /** The certificates of one listener. They follow the files and the dynamic configs, unless the new ones are wrong. */
 export class ListenerCertificates {
@@ -32,7 +32,7 @@ export class ListenerCertificates {
     this.#logger = logger
     this.#context = readStores(config, listener, clock.now())
     this.#seen = this.#state()
-    this.#lookAtMs = clock.monotonic() + LOOK_MS
+    this.#lookAtMs = clock.monotonic() + POLL_INTERVAL_MS
     const open = openKeyFile(config, listener)
     if (open === null) return
     logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
@@ -79,7 +79,7 @@ export class ListenerCertificates {
 
   #look(): void {
     const listener = this.#listener
-    this.#lookAtMs = this.#clock.monotonic() + LOOK_MS
+    this.#lookAtMs = this.#clock.monotonic() + POLL_INTERVAL_MS
     const state = this.#state()
     if (state === this.#seen) return
     this.#seen = state

@@ -7,10 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
-import { allowedPath, problemOfPath } from '../worker/reach.ts'
+import { allowedPath, problemOfPath } from '../worker/allowlist.ts'
 
 const PACKAGE = 'org.apache.kafka.connect.file'
-const LOOK_MS = 1000
+const POLL_INTERVAL_MS = 1000
 const CHUNK_BYTES = 64 * 1024
 const NEW_LINE = 10
 
@@ -37,7 +37,7 @@ export const fileSource: Connector = sourceConnector({
           position + rest.length,
         )
         if (bytesRead === 0) {
-          await sleep(LOOK_MS, undefined, { signal }).catch(() => {})
+          await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => {})
           continue
         }
         rest = Buffer.concat([rest, buffer.subarray(0, bytesRead)])
@@ -64,7 +64,7 @@ async function untilThere(file: string, signal: AbortSignal): Promise<FileHandle
       return await open(allowedPath(file))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-      await sleep(LOOK_MS, undefined, { signal }).catch(() => {})
+      await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => {})
     }
   }
   return null

@@ -4,14 +4,14 @@ import type { Props } from '../config/read.ts'
 import { serverOf } from '../connectors/debezium/mysql/server.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
-import type { Place } from './place.ts'
+import type { DatabaseAddress } from './database-address.ts'
 import { PLAIN_JSON, type Plan, safeName } from './plan.ts'
 import type { Table } from './tables.ts'
 
 const MAX_SLOT_NAME = 63
 
 /** Throws a ConfigError if the database does not allow it. */
-export async function checkLog(database: Database, { kind, connection }: Place): Promise<void> {
+export async function checkLog(database: Database, { kind, connection }: DatabaseAddress): Promise<void> {
   if (kind === 'sqlite') throw new ConfigError('--changes is only for PostgreSQL, MySQL and MariaDB')
   if (kind === 'mysql') {
     await serverOf(database)
@@ -30,7 +30,7 @@ export async function checkLog(database: Database, { kind, connection }: Place):
   throw new ConfigError(`the user ${user} may not read the log of the database. Run ALTER ROLE "${user}" REPLICATION`)
 }
 
-export function planForChanges({ kind, name: database, connection }: Place, tables: readonly Table[]): Plan {
+export function planForChanges({ kind, name: database, connection }: DatabaseAddress, tables: readonly Table[]): Plan {
   const { hostname, port, searchParams } = new URL(connection['connection.url']!.replace(/^jdbc:/, ''))
   const prefix = safeName(database)
   const isPostgres = kind === 'postgres'

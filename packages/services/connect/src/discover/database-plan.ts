@@ -2,14 +2,14 @@
 import { ConfigError } from '../errors.ts'
 import { checkLog, planForChanges } from './changes-plan.ts'
 import { chosen } from './chosen.ts'
+import { type DatabaseAddress, parseDatabaseAddress, withDatabase } from './database-address.ts'
 import { howToRead } from './how-to-read.ts'
 import { howToWrite } from './how-to-write.ts'
-import { type Place, placeOf, withDatabase } from './place.ts'
 import { PLAIN_JSON, type Plan, safeName, type Wishes } from './plan.ts'
 import { type Table, tablesOf } from './tables.ts'
 
 export async function planForDatabase(address: string, wishes: Wishes): Promise<readonly Plan[]> {
-  const place = await placeOf(address)
+  const place = await parseDatabaseAddress(address)
   return await withDatabase(place, async (database) => {
     const all = await tablesOf(database, place.kind)
     if (wishes.topics.length > 0) return planForTopics(place, all, wishes)
@@ -21,7 +21,7 @@ export async function planForDatabase(address: string, wishes: Wishes): Promise<
 }
 
 /** One connector reads all tables with the same settings. */
-function planForRows(place: Place, tables: readonly Table[]): readonly Plan[] {
+function planForRows(place: DatabaseAddress, tables: readonly Table[]): readonly Plan[] {
   const groups = new Map<string, { readonly tables: Table[]; readonly reading: ReturnType<typeof howToRead> }>()
   for (const table of tables) {
     const reading = howToRead(table)
@@ -50,7 +50,11 @@ function planForRows(place: Place, tables: readonly Table[]): readonly Plan[] {
 }
 
 /** Each topic goes into the table with the same name, or into the one at the same place of `--tables`. */
-function planForTopics(place: Place, all: readonly Table[], { topics, tables, formats }: Wishes): readonly Plan[] {
+function planForTopics(
+  place: DatabaseAddress,
+  all: readonly Table[],
+  { topics, tables, formats }: Wishes,
+): readonly Plan[] {
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('name one table for each topic, in the same order')
   }

@@ -1,6 +1,6 @@
 /** The tables of a database, with what is needed to choose the settings of a connector. */
 import type { Database } from '../connectors/jdbc/database.ts'
-import type { Place } from './place.ts'
+import type { DatabaseAddress } from './database-address.ts'
 
 export interface TableColumn {
   readonly name: string
@@ -58,7 +58,7 @@ const TIME_ZONES = {
 }
 
 /** Sorted by name. */
-export async function tablesOf(database: Database, kind: Place['kind']): Promise<readonly Table[]> {
+export async function tablesOf(database: Database, kind: DatabaseAddress['kind']): Promise<readonly Table[]> {
   const rows = await database.query(TABLES[kind])
   const [setting] = await database.query(TIME_ZONES[kind])
   const hasUtc = /^(Etc\/)?(UTC|GMT|UCT|Zulu|Universal|\+00:00)$/i.test(String(setting?.['zone']))
@@ -77,7 +77,7 @@ export async function tablesOf(database: Database, kind: Place['kind']): Promise
   return [...tables.values()]
 }
 
-function kindOf(type: string, hasUtc: boolean, database: Place['kind']): TableColumn['kind'] {
+function kindOf(type: string, hasUtc: boolean, database: DatabaseAddress['kind']): TableColumn['kind'] {
   if (/^(tinyint|smallint|mediumint|integer|bigint|int|.*\bint)$/i.test(type)) return 'whole number'
   const hasZone = type === 'timestamp with time zone' || (database === 'mysql' && type === 'timestamp')
   return hasZone || (hasUtc && /^(timestamp|datetime)/.test(type)) ? 'time' : 'other'

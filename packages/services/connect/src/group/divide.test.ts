@@ -1,13 +1,16 @@
 import { expect, it } from 'vitest'
 import { divide } from './divide.ts'
-import type { Part } from './messages.ts'
+import type { WorkUnit } from './messages.ts'
 
-const connector = (name: string): Part => ({ connector: name, task: null })
-const tasks = (name: string, count: number): Part[] =>
+const connector = (name: string): WorkUnit => ({ connector: name, task: null })
+const tasks = (name: string, count: number): WorkUnit[] =>
   Array.from({ length: count }, (_, task) => ({ connector: name, task }))
 
 /** Applies rounds until nothing moves. Each part must run at most once after each round. */
-function settle(all: readonly Part[], owned: Map<string, readonly Part[]>): { rounds: number; owned: typeof owned } {
+function settle(
+  all: readonly WorkUnit[],
+  owned: Map<string, readonly WorkUnit[]>,
+): { rounds: number; owned: typeof owned } {
   for (let rounds = 0; ; rounds++) {
     const changes = divide(all, owned)
     const next = new Map(
@@ -25,7 +28,7 @@ function settle(all: readonly Part[], owned: Map<string, readonly Part[]>): { ro
   }
 }
 
-const sizes = (owned: ReadonlyMap<string, readonly Part[]>): number[] =>
+const sizes = (owned: ReadonlyMap<string, readonly WorkUnit[]>): number[] =>
   Array.from(owned.values(), ({ length }) => length)
 
 it('gives every part to a worker, and the same number of tasks to each', () => {

@@ -1,22 +1,22 @@
 /** Divides connectors and tasks among the workers of a group. */
-import type { Part } from './messages.ts'
+import type { WorkUnit } from './messages.ts'
 
 export interface Change {
-  readonly assigned: Part[]
-  readonly revoked: Part[]
+  readonly assigned: WorkUnit[]
+  readonly revoked: WorkUnit[]
 }
 
-const keyOf = ({ connector, task }: Part): string => `${connector}\n${task}`
+const keyOf = ({ connector, task }: WorkUnit): string => `${connector}\n${task}`
 
 /**
  * Returns the change for each worker. `owned` has the parts that each worker runs now. A part that leaves a worker is
  * assigned only in the next round, when that worker has stopped it. So no part ever runs twice.
  */
-export function divide(all: readonly Part[], owned: ReadonlyMap<string, readonly Part[]>): Map<string, Change> {
+export function divide(all: readonly WorkUnit[], owned: ReadonlyMap<string, readonly WorkUnit[]>): Map<string, Change> {
   const changes = new Map([...owned.keys()].map((worker) => [worker, { assigned: [], revoked: [] } as Change]))
   // Connectors are light and tasks are heavy, so each kind is balanced on its own.
   for (const isTask of [false, true]) {
-    const ofKind = ({ task }: Part): boolean => (task !== null) === isTask
+    const ofKind = ({ task }: WorkUnit): boolean => (task !== null) === isTask
     divideKind(
       all.filter(ofKind),
       new Map([...owned].map(([worker, parts]) => [worker, parts.filter(ofKind)])),
@@ -27,8 +27,8 @@ export function divide(all: readonly Part[], owned: ReadonlyMap<string, readonly
 }
 
 function divideKind(
-  all: readonly Part[],
-  owned: ReadonlyMap<string, readonly Part[]>,
+  all: readonly WorkUnit[],
+  owned: ReadonlyMap<string, readonly WorkUnit[]>,
   changes: ReadonlyMap<string, Change>,
 ): void {
   const free = new Map(all.map((part) => [keyOf(part), part]))

@@ -4,7 +4,7 @@
  */
 
 /** A connector, or one of its tasks. */
-export interface Part {
+export interface WorkUnit {
   readonly connector: string
   /** null: the connector itself. Its worker divides the work into tasks. */
   readonly task: number | null
@@ -16,7 +16,7 @@ export interface WorkerState {
   /** How much of the topic with configurations the worker has read. */
   readonly configOffset: number
   /** The parts that it runs. */
-  readonly parts: readonly Part[]
+  readonly parts: readonly WorkUnit[]
 }
 
 export interface WorkerAssignment {
@@ -24,8 +24,8 @@ export interface WorkerAssignment {
   readonly leaderUrl: string
   readonly configOffset: number
   /** In addition to those that the worker has already. */
-  readonly assigned: readonly Part[]
-  readonly revoked: readonly Part[]
+  readonly assigned: readonly WorkUnit[]
+  readonly revoked: readonly WorkUnit[]
 }
 
 /** Incremental cooperative rebalancing (KIP-415). */
@@ -65,7 +65,7 @@ export function decodeAssignment(bytes: Buffer): WorkerAssignment {
   return { leader, leaderUrl, configOffset, assigned: readParts(reader), revoked: readParts(reader) }
 }
 
-function writeParts(writer: Writer, parts: readonly Part[]): void {
+function writeParts(writer: Writer, parts: readonly WorkUnit[]): void {
   const connectors = Map.groupBy(parts, ({ connector }) => connector)
   writer.int32(connectors.size)
   for (const [connector, own] of connectors) {
@@ -74,8 +74,8 @@ function writeParts(writer: Writer, parts: readonly Part[]): void {
   }
 }
 
-function readParts(reader: Reader): Part[] {
-  const parts: Part[] = []
+function readParts(reader: Reader): WorkUnit[] {
+  const parts: WorkUnit[] = []
   for (let left = reader.isAtEnd ? -1 : reader.int32(); left > 0; left--) {
     const connector = reader.string()
     for (let tasks = reader.int32(); tasks > 0; tasks--) {

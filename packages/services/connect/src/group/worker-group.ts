@@ -7,9 +7,9 @@ import {
   decodeState,
   encodeAssignment,
   encodeState,
-  type Part,
   PROTOCOL,
   type WorkerState,
+  type WorkUnit,
 } from './messages.ts'
 
 export interface WorkerGroupOptions {
@@ -26,10 +26,10 @@ export interface WorkerGroupOptions {
   /** The HTTP interface of this worker. */
   readonly url: string
   /** All connectors and tasks, from the newest configurations. */
-  readonly allParts: () => Promise<readonly Part[]>
+  readonly allParts: () => Promise<readonly WorkUnit[]>
   readonly configOffset: () => number
   /** Starts and stops parts. Resolves when those that are not in the list have stopped. */
-  readonly run: (parts: readonly Part[]) => Promise<void>
+  readonly run: (parts: readonly WorkUnit[]) => Promise<void>
   readonly failed: (error: Error) => void
 }
 
@@ -39,7 +39,7 @@ export class WorkerGroup implements RebalanceHandler {
   readonly protocolType: string = 'connect'
   readonly #options: WorkerGroupOptions
   readonly #rounds: PeerGroup
-  #parts: readonly Part[] = []
+  #parts: readonly WorkUnit[] = []
 
   constructor(options: WorkerGroupOptions) {
     this.#options = options
@@ -94,7 +94,7 @@ export class WorkerGroup implements RebalanceHandler {
   /** If parts leave this worker, another round gives them to others. */
   async take(assignment: Buffer): Promise<boolean> {
     const { assigned, revoked } = decodeAssignment(assignment)
-    const isRevoked = (part: Part): boolean =>
+    const isRevoked = (part: WorkUnit): boolean =>
       revoked.some(({ connector, task }) => connector === part.connector && task === part.task)
     this.#parts = [...this.#parts.filter((part) => !isRevoked(part)), ...assigned]
     await this.#options.run(this.#parts)

@@ -29,7 +29,7 @@ export interface MirrorMaker extends AsyncDisposable {
 }
 
 const BACKLOG_EVERY_MS = 3_600_000
-const LOOK_MS = 1000
+const POLL_INTERVAL_MS = 1000
 
 /**
  * Starts the flows of an `mm2.properties`. It does not wait for a cluster: a flow runs whenever its target responds.
@@ -51,7 +51,7 @@ export async function startMirrorMaker(
     while (!signal.aborted && one.flow.isEnabled) {
       const isWaiting = one.problem !== null
       if (isWaiting) await logBacklog(one.flow, logger, signal)
-      await sleep(clock, isWaiting ? BACKLOG_EVERY_MS : LOOK_MS, signal)
+      await sleep(clock, isWaiting ? BACKLOG_EVERY_MS : POLL_INTERVAL_MS, signal)
     }
   }
   const done = Promise.all(running.flatMap((one) => [one.done, watch(one)]))

@@ -5,15 +5,15 @@ import { backoffMs, hidePasswords, Pump, sleep } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
 import { redactingLogger, resolveConnectorProps } from '../config/references.ts'
-import type { Part } from '../group/messages.ts'
+import type { WorkUnit } from '../group/messages.ts'
 import { WorkerGroup } from '../group/worker-group.ts'
 import { acceptConnector, acceptWorker } from './accept.ts'
+import { Allowlist } from './allowlist.ts'
 import { planOf } from './cluster-source.ts'
 import { ConfigStore, type Request, type StoredConnector } from './config-store.ts'
 import { Loggers } from './loggers.ts'
 import { OffsetStore } from './offset-store.ts'
 import type { Plugins } from './plugins.ts'
-import { Reach } from './reach.ts'
 import { type Planned, runPlan } from './run-plan.ts'
 import { Running } from './running.ts'
 import { workerConfig } from './settings.ts'
@@ -67,7 +67,7 @@ export class Worker {
   readonly resolve: (props: Props) => Promise<Props>
   readonly hasTls: boolean
   /** All code of connectors runs inside it. */
-  readonly reach: Reach
+  readonly reach: Allowlist
   readonly host: TaskHost
   readonly configs: ConfigStore
   readonly loggers: Loggers
@@ -85,7 +85,7 @@ export class Worker {
   #known = ''
   #closed = false
 
-  private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, reach: Reach) {
+  private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, reach: Allowlist) {
     this.reach = reach
     this.hasTls = options.hasTls ?? false
     this.address = options.address
@@ -133,7 +133,7 @@ export class Worker {
     const cluster = { kafka, worker: config, workerProps: props }
     for (const warning of acceptWorker(cluster))
       logger.log('warn', 'a setting of the worker has no effect', { warning })
-    const reach = new Reach(config, options.hasAuthentication ?? false, kafka.engine.world.network)
+    const reach = new Allowlist(config, options.hasAuthentication ?? false, kafka.engine.world.network)
     let worker: Worker | null = null
     const [configs, offsets, statuses] = await Promise.all([
       ConfigStore.open(cluster, (request) => worker?.changed(request)),
@@ -280,7 +280,7 @@ export class Worker {
     }
   }
 
-  #parts(): Part[] {
+  #parts(): WorkUnit[] {
     return this.configs.connectors.flatMap(({ name, tasks }) => [
       { connector: name, task: null },
       ...Array.from(tasks.keys(), (task) => ({ connector: name, task })),

@@ -12,7 +12,7 @@ import { walkOptions } from '../records/walk.test-support.ts'
 import { PartitionWalk } from '../records/walk.ts'
 import { CALL, lookAround } from '../watch/round.ts'
 import { FreezingNetwork } from './freezing-network.test-support.ts'
-import { Pulse } from './pulse.ts'
+import { LivenessProbe } from './liveness-probe.ts'
 
 const POLL = { timeout: 50_000 }
 
@@ -89,7 +89,7 @@ it('says why it cannot open a record while its broker hangs', async () => {
 it('ends the walk through a partition that loses its leader', async () => {
   const { server, kafka } = await scene()
   const clock = kafka.engine.world.clock
-  const leaders = new Leaders(kafka, new Pulse(kafka.engine, clock))
+  const leaders = new Leaders(kafka, new LivenessProbe(kafka.engine, clock))
   const options = walkOptions(kafka.engine, { leaders, topic: 'single' })
   const walks = [0, 1, 2].map((partition) => new PartitionWalk(options, partition, 0, 1))
   await server.broker(3).kill()
@@ -150,7 +150,7 @@ it('keeps the groups and the other numbers if no list of groups comes in time', 
   const { kafka } = await scene()
   const { clock } = kafka.engine.world
   await kafka.admin().groups.commit('billing', [{ topic: 'single', partition: 0, offset: 0 }])
-  const pulse = new Pulse(kafka.engine, clock)
+  const pulse = new LivenessProbe(kafka.engine, clock)
   const before = await lookAround(kafka, pulse, clock, null, false)
   const late = new KafkaError('REQUEST_TIMED_OUT', 'no response in time', { retriable: true })
   const admin = kafka.admin()

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Pulse } from '../brokers/pulse.ts'
+import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { openConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
 import { Leaders } from './leaders.ts'
@@ -17,7 +17,7 @@ it('a search without a match does not end as complete if its topic was replaced'
     await kafka.admin().topics.create([{ name: 'orders', partitions: 1 }])
     yield progress('')
   }
-  const leaders = new Leaders(kafka, new Pulse(kafka.engine, kafka.engine.world.clock))
+  const leaders = new Leaders(kafka, new LivenessProbe(kafka.engine, kafka.engine.world.clock))
   const lines = leaders.whileSameTopic('orders', search())
   await lines.next()
   await expect(lines.next()).rejects.toThrow('created again')

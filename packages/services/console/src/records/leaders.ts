@@ -2,7 +2,7 @@
 import type { Uuid } from '@ottla/base'
 import { type Kafka, KafkaError, type OffsetPosition, partial } from '@ottla/client'
 import { ErrorCode } from '@ottla/protocol'
-import type { Pulse } from '../brokers/pulse.ts'
+import type { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { ApiError } from '../http/route.ts'
 import type { FoundRecords, LeftOut } from '../record-types.ts'
 import { leftOutInWords } from './left-out.ts'
@@ -26,9 +26,9 @@ export interface FoundOffsets {
 
 export class Leaders {
   readonly #kafka: Kafka
-  readonly #pulse: Pulse
+  readonly #pulse: LivenessProbe
 
-  constructor(kafka: Kafka, pulse: Pulse) {
+  constructor(kafka: Kafka, pulse: LivenessProbe) {
     this.#kafka = kafka
     this.#pulse = pulse
   }

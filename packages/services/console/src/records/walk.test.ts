@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Pulse } from '../brokers/pulse.ts'
+import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { openConsole } from '../console.test-support.ts'
 import { openGuardedConsole } from '../team/team.test-support.ts'
 import { Leaders } from './leaders.ts'
@@ -21,7 +21,7 @@ it.each([false, true])('goes on when the oldest records are deleted, backwards: 
 it('says that the topic has been deleted', async () => {
   const { kafka } = await openConsole([{ name: 'orders', partitions: 1 }])
   await kafka.producer().send('orders', { value: 'a book' })
-  const leaders = new Leaders(kafka, new Pulse(kafka.engine, kafka.engine.world.clock))
+  const leaders = new Leaders(kafka, new LivenessProbe(kafka.engine, kafka.engine.world.clock))
   const walk = new PartitionWalk(walkOptions(kafka.engine, { leaders }), 0, 0, 1)
   await kafka.admin().topics.delete('orders')
   await expect(walk.readAll()).rejects.toThrow('the topic "orders" has been deleted')

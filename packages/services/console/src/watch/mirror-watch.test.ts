@@ -6,7 +6,7 @@ import { mirrorProblems } from './mirror-watch.ts'
 
 const NOW = 100_000
 const PROGRESS = { state: 'mirroring', lag: 0, lagMs: 0, lastContactMs: NOW } as const
-const PATIENT = { timeout: 50_000, interval: 100 }
+const LONG_TIMEOUT = { timeout: 50_000, interval: 100 }
 
 it.each<[Partial<MirrorRow>, Partial<MirrorPartitionRow>, string[]]>([
   [{}, { lag: 5, lagMs: 59_000 }, []],
@@ -45,11 +45,13 @@ it('shows a mirror, marks its topic, and has an alert when a partition waits', {
   expect(await get(`${url}/api/mirrors`)).toMatchObject({ mirrors: [] })
   await kafka.admin().mirrors.create('dr', { from: source.bootstrapServers, topics: 'orders' })
   const mirrors = [{ name: 'dr', partitions: [{ topic: 'orders', state: 'mirroring', lag: 0 }] }]
-  await expect.poll(() => get(`${url}/api/mirrors`), PATIENT).toMatchObject({ mirrors })
-  await expect.poll(() => get(`${url}/api/topics/orders`), PATIENT).toMatchObject({ topic: { mirror: 'dr' } })
+  await expect.poll(() => get(`${url}/api/mirrors`), LONG_TIMEOUT).toMatchObject({ mirrors })
+  await expect.poll(() => get(`${url}/api/topics/orders`), LONG_TIMEOUT).toMatchObject({ topic: { mirror: 'dr' } })
   await source.stop()
   const alert = expect.objectContaining({ kind: 'mirror-waiting', subject: 'dr', until: null }) as unknown
-  await expect.poll(() => get(`${url}/api/alerts`), PATIENT).toHaveProperty('alerts', expect.arrayContaining([alert]))
+  await expect
+    .poll(() => get(`${url}/api/alerts`), LONG_TIMEOUT)
+    .toHaveProperty('alerts', expect.arrayContaining([alert]))
 })
 
 it('has no error for a user who may not see mirrors', async () => {

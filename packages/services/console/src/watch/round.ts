@@ -15,7 +15,7 @@ import {
   type TopicPartition,
 } from '@ottla/client'
 import { isRedriveHelper } from '@ottla/client/dead-letter-headers'
-import type { Pulse, Silence } from '../brokers/pulse.ts'
+import type { LivenessProbe, Silence } from '../brokers/liveness-probe.ts'
 
 export interface Round {
   readonly time: number
@@ -98,7 +98,7 @@ const GROUPS_AT_ONCE = 8
 /** Rejects if no broker responds. With `wantsAll`, the round also asks for the slow facts. */
 export async function lookAround(
   kafka: Kafka,
-  pulse: Pulse,
+  pulse: LivenessProbe,
   clock: Clock,
   before: Round | null,
   wantsAll: boolean,

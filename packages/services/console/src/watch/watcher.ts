@@ -2,7 +2,7 @@
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
-import { Pulse } from '../brokers/pulse.ts'
+import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
 import { EarlierWrites } from './earlier-writes.ts'
@@ -45,7 +45,7 @@ export class Watcher {
   readonly mirrors: MirrorWatch
   readonly tiers: TierWatch
   readonly backups: BackupWatch
-  readonly pulse: Pulse
+  readonly pulse: LivenessProbe
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
   readonly #totals = new Map<string, number>()
@@ -70,7 +70,7 @@ export class Watcher {
     this.mirrors = new MirrorWatch(kafka)
     this.tiers = new TierWatch(kafka)
     this.backups = new BackupWatch(kafka)
-    this.pulse = new Pulse(kafka.engine, clock)
+    this.pulse = new LivenessProbe(kafka.engine, clock)
     this.#clock = clock
   }
 

@@ -21,14 +21,14 @@ export interface Tail {
   readonly batches: (readonly Entry[])[]
 }
 
-export interface Follower {
+export interface Subscriber {
   readonly caller: Caller
   wake(): void
   end(reason: GatewayError): void
 }
 
-interface Audience {
-  readonly followers: Set<Follower>
+interface SubscriberGroup {
+  readonly followers: Set<Subscriber>
   decrypts: boolean
 }
 
@@ -46,11 +46,11 @@ export class Feed {
   readonly #topic: TopicInfo
   readonly #checkMs: number
   readonly #onEmpty: () => void
-  readonly #audiences = new Map<Caller, Audience>()
+  readonly #audiences = new Map<Caller, SubscriberGroup>()
   /** The batches of all tails, oldest first. */
   readonly #order: { readonly tail: Tail; readonly size: number }[] = []
   #size = 0
-  #waking: Follower[] | null = null
+  #waking: Subscriber[] | null = null
   #wakeAgain = false
   /** The gateway has no rights of its own, so the consumer belongs to one of the listeners. */
   #reader: { readonly caller: Caller; readonly consumer: Consumer } | null = null
@@ -69,7 +69,7 @@ export class Feed {
   }
 
   /** The caller has passed `checkReader`. */
-  join(follower: Follower, decrypts: boolean, partitionCount: number): void {
+  join(follower: Subscriber, decrypts: boolean, partitionCount: number): void {
     const audience = this.#audiences.get(follower.caller) ?? { followers: new Set(), decrypts }
     this.#audiences.set(follower.caller, audience)
     audience.decrypts = decrypts
@@ -78,7 +78,7 @@ export class Feed {
     this.#grow(partitionCount)
   }
 
-  leave(follower: Follower): void {
+  leave(follower: Subscriber): void {
     const { caller } = follower
     const followers = this.#audiences.get(caller)?.followers
     if (followers?.delete(follower) !== true || followers.size > 0) return
@@ -178,7 +178,7 @@ export class Feed {
     })
   }
 
-  async #check(caller: Caller, audience: Audience): Promise<void> {
+  async #check(caller: Caller, audience: SubscriberGroup): Promise<void> {
     const { name, id } = this.#topic
     try {
       audience.decrypts = await checkReader(caller, name)

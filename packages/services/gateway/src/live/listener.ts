@@ -5,7 +5,7 @@ import type { View } from '../records/to-json.ts'
 import type { Backlog, Piece } from './backlog.ts'
 import { cursorText, type TopicCursor } from './cursor.ts'
 import type { Entry } from './entry.ts'
-import type { Feed, Follower, Tail } from './feed.ts'
+import type { Feed, Subscriber, Tail } from './feed.ts'
 
 /** One call of `next` returns about so many characters, and looks at so many records. */
 const TURN_LENGTH = 32 * 1024
@@ -36,7 +36,7 @@ export interface Wish extends Pick<View, 'key' | 'value'> {
 }
 
 /** Follows topics from its own offsets. It has no queue, so one that is not asked for events costs no memory. */
-export class Listener implements Follower {
+export class Listener implements Subscriber {
   readonly caller: Caller
   /** Called once, also if nobody waits for `next`. */
   onEnd: ((reason: GatewayError) => void) | null = null

@@ -5,7 +5,7 @@ import type { ProducerRecord } from '@ottla/client'
 import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
 import type { Caller, Callers } from '../callers.ts'
 import { type GatewayError, gatewayError } from '../errors.ts'
-import { Budget } from './budget.ts'
+import { ByteSemaphore } from './byte-semaphore.ts'
 import { type Message, recordOf } from './record.ts'
 import { Reason, Refusal, refusalOf } from './refusal.ts'
 import type { Routes } from './routes.ts'
@@ -29,9 +29,9 @@ const MAX_REASON_LENGTH = 200
 
 /** A device that stops inside a packet holds only `arriving`. So it does not hold up the small packets of others. */
 export interface Budgets {
-  readonly unacknowledged: Budget
+  readonly unacknowledged: ByteSemaphore
   /** For packets above SMALL_BYTES that are not complete yet. */
-  readonly arriving: Budget
+  readonly arriving: ByteSemaphore
 }
 
 export interface DeviceHost {
@@ -73,7 +73,7 @@ export class Device {
     try {
       const connect = await this.#within(CONNECT_MS, this.#readConnect())
       const { unacknowledged, arriving } = await this.#accept(connect, address)
-      const budgets = { unacknowledged: new Budget(DEVICE_BYTES, unacknowledged), arriving }
+      const budgets = { unacknowledged: new ByteSemaphore(DEVICE_BYTES, unacknowledged), arriving }
       const silenceMs = (connect.keepalive ?? 0) * 1500
       for (let count = 1; !this.#isEnded && (await this.#next(budgets, silenceMs)); count++) {
         if (count % TURN_PACKETS === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))

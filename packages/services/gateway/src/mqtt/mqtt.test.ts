@@ -8,7 +8,7 @@ import { SimClock } from '@ottla/io-sim'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { generate, type IConnectPacket, type IPublishPacket, type Packet, parser } from 'mqtt-packet'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { Budget } from './budget.ts'
+import { ByteSemaphore } from './byte-semaphore.ts'
 import { Routes } from './routes.ts'
 import type { MqttOptions } from './server.ts'
 import { Warnings } from './warnings.ts'
@@ -309,8 +309,8 @@ it('the first route that matches chooses the topic', () => {
 })
 
 it('a budget lends in order, and also asks the one above it', async () => {
-  const all = new Budget(10)
-  const [one, other] = [new Budget(8, all), new Budget(8, all)]
+  const all = new ByteSemaphore(10)
+  const [one, other] = [new ByteSemaphore(8, all), new ByteSemaphore(8, all)]
   const lent: number[] = []
   await one.take(8)
   for (const bytes of [3, 1]) void other.take(bytes).then(() => lent.push(bytes))

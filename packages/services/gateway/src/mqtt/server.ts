@@ -5,7 +5,7 @@ import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import { ByAddress, formatAddress } from '@ottla/base'
 import type { Caller } from '../callers.ts'
 import { GatewayError } from '../errors.ts'
-import { Budget } from './budget.ts'
+import { ByteSemaphore } from './byte-semaphore.ts'
 import { type Budgets, Device, type DeviceHost } from './device.ts'
 import { Reason, Refusal } from './refusal.ts'
 import { Routes } from './routes.ts'
@@ -46,8 +46,8 @@ export class MqttServer {
   readonly #host: Omit<DeviceHost, 'enter'>
   readonly #tls: SecureContext | null
   readonly #maxConnections: number
-  readonly #budget = new Budget(TOTAL_BYTES)
-  readonly #arriving = new Budget(TOTAL_BYTES)
+  readonly #budget = new ByteSemaphore(TOTAL_BYTES)
+  readonly #arriving = new ByteSemaphore(TOTAL_BYTES)
   readonly #users = new Map<string, User>()
   /** With the address of each. */
   readonly #sockets = new Map<Socket, string>()
@@ -109,8 +109,8 @@ export class MqttServer {
         throw new Refusal(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')
       this.#strangers.delete(address, socket)
       const user = this.#users.get(caller.id) ?? {
-        unacknowledged: new Budget(USER_BYTES, this.#budget),
-        arriving: new Budget(USER_BYTES, this.#arriving),
+        unacknowledged: new ByteSemaphore(USER_BYTES, this.#budget),
+        arriving: new ByteSemaphore(USER_BYTES, this.#arriving),
         devices: new Map(),
       }
       this.#users.set(caller.id, user)

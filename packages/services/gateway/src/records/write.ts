@@ -10,7 +10,7 @@ import { topicNow, topicWith } from './read.ts'
 
 const TIMEOUT_MS = 15_000
 const CREATION_LOOKS = 10
-const CREATION_LOOK_MS = 100
+const CREATION_POLL_INTERVAL_MS = 100
 /** Brokers count their producer ids up from 0, and those of a mirror from at most 2^52. */
 const FIRST_PRODUCER_ID = 3n * 2n ** 51n
 const PRODUCER_IDS = 2n ** 51n
@@ -72,7 +72,7 @@ export async function ensureTopic({ kafka: { engine } }: Caller, topic: string):
     if (gatewayError(error).code !== 40_401) throw error
     // A topic that is being created is unknown at first, too.
     for (let left = CREATION_LOOKS; left > 0 && engine.metadata.topic(topic) === null; left--) {
-      await sleep(engine.world.clock, CREATION_LOOK_MS)
+      await sleep(engine.world.clock, CREATION_POLL_INTERVAL_MS)
       await engine.refresh([topic])
     }
     await engine.topics([topic])

@@ -10,13 +10,13 @@ export class BodyWriter {
   readonly #outgoing: ServerResponse
   readonly #type: string
   readonly #clock: Clock
-  readonly #patienceMs: number
+  readonly #timeoutMs: number
 
-  constructor(outgoing: ServerResponse, type: string, clock: Clock, patienceMs: number) {
+  constructor(outgoing: ServerResponse, type: string, clock: Clock, timeoutMs: number) {
     this.#outgoing = outgoing
     this.#type = type
     this.#clock = clock
-    this.#patienceMs = patienceMs
+    this.#timeoutMs = timeoutMs
   }
 
   get hasBegun(): boolean {
@@ -40,7 +40,7 @@ export class BodyWriter {
         outgoing.off('drain', done).off('close', done)
         resolve()
       }
-      const timer = this.#clock.schedule(this.#patienceMs, () => {
+      const timer = this.#clock.schedule(this.#timeoutMs, () => {
         outgoing.destroy()
         done()
       })

@@ -6,7 +6,7 @@ import { Catalog, type Command } from '@ottla/sql'
 import { COMMANDS_TOPIC, type CommandStatus } from '@ottla/sql/client'
 
 /** While the topic is missing, a server looks for it after each such time in ms. */
-const LOOK_MS = 2000
+const POLL_INTERVAL_MS = 2000
 
 export interface Entry {
   readonly command: Command
@@ -112,7 +112,10 @@ export class CommandLog {
     if (this.#isOpen || this.#isClosed) return
     // The next request reports an error that lasts.
     const look = (): Promise<void> => this.catchUp().catch(() => {})
-    this.#timer = this.#kafka.engine.world.clock.schedule(LOOK_MS, () => void look().then(() => this.#lookLater()))
+    this.#timer = this.#kafka.engine.world.clock.schedule(
+      POLL_INTERVAL_MS,
+      () => void look().then(() => this.#lookLater()),
+    )
   }
 
   #apply(key: string, value: unknown, offset: number): void {

@@ -2,8 +2,8 @@ import { insertValues, parseScript, type Statement, withSetting } from '@ottla/s
 import type { Entity, EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
-import { answer } from './answers.ts'
 import { change } from './changes.ts'
+import { inspectionResponse } from './inspection.ts'
 
 const MAX_STATEMENTS = 1000
 
@@ -50,7 +50,7 @@ async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | nu
     case 'show':
     case 'describe':
     case 'explain':
-      return await answer(statement, call)
+      return await inspectionResponse(statement, call)
     case 'create':
     case 'insert select':
     case 'drop':

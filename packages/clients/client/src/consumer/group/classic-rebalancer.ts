@@ -246,7 +246,7 @@ export class ClassicRebalancer {
     const { groupId, lane, rebalanceTimeoutMs } = this.#options
     const to = groupCoordinator(groupId)
     // The broker answers only when all members have joined.
-    const options = { lane, timeoutMs: rebalanceTimeoutMs + ANSWER_MS, errorOf: () => ErrorCode.NONE }
+    const options = { lane, timeoutMs: rebalanceTimeoutMs + RESPONSE_TIMEOUT_MS, errorOf: () => ErrorCode.NONE }
     for (let retries = 0; ; retries++) {
       const sentAtMs = this.#engine.world.clock.monotonic()
       let errorCode: number
@@ -301,7 +301,7 @@ export class ClassicRebalancer {
 const FIRST_VERSION_WITH_STATIC_MEMBERS = 5
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
-const ANSWER_MS = 5000
+const RESPONSE_TIMEOUT_MS = 5000
 const LEAVE_TIMEOUT_MS = 2000
 
 const ADVICE: ReadonlyMap<number, string> = new Map([

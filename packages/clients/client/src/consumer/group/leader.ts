@@ -63,7 +63,7 @@ export class GroupLeader {
 
   /** Nobody fetches from a missing topic, so nothing else would notice soon that it was created. */
   #lookFor(topics: readonly string[], attempts: number): void {
-    this.#timer = this.#engine.world.clock.schedule(backoffMs(attempts, LOOK_MS, MAX_LOOK_MS), () => {
+    this.#timer = this.#engine.world.clock.schedule(backoffMs(attempts, POLL_INTERVAL_MS, MAX_POLL_INTERVAL_MS), () => {
       this.#lookFor(topics, attempts + 1)
       this.#engine.refresh(topics).catch(() => {})
     })
@@ -80,7 +80,7 @@ export class GroupLeader {
   }
 }
 
-const LOOK_MS = 250
-const MAX_LOOK_MS = 5000
+const POLL_INTERVAL_MS = 250
+const MAX_POLL_INTERVAL_MS = 5000
 /** All clients can read this version. */
 const ASSIGNMENT_VERSION = 0

@@ -7,7 +7,7 @@ import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
-import { allowedPath } from '../../worker/reach.ts'
+import { allowedPath } from '../../worker/allowlist.ts'
 import { problemOfParameters } from './url-parameters.ts'
 
 /**

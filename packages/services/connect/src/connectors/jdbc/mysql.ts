@@ -55,9 +55,9 @@ const RECORD_ERRORS = [1364, 1366]
 /** The first characters of SQL's codes: wrong data, and broken constraints. */
 const RECORD_STATES = ['22', '23']
 /** Waited too long for a lock, and a table that was changed during a snapshot. */
-const PASSING_ERRORS = [1205, 1412]
+const RETRIABLE_ERRORS = [1205, 1412]
 /** Lost connections, conflicts of transactions, and a server that stops. */
-const PASSING_STATES = ['08', '40', '70100']
+const RETRIABLE_STATES = ['08', '40', '70100']
 
 /** Names are in double quotes, as in the other databases. */
 const SETTINGS = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
@@ -174,7 +174,7 @@ export class MySql implements Database {
     if (error instanceof RetriableError) return 'passing'
     const { errno = 0, sqlState = '' } = error as { errno?: number; sqlState?: string }
     if (RECORD_ERRORS.includes(errno) || RECORD_STATES.some((start) => sqlState.startsWith(start))) return 'record'
-    return PASSING_ERRORS.includes(errno) || PASSING_STATES.some((start) => sqlState.startsWith(start))
+    return RETRIABLE_ERRORS.includes(errno) || RETRIABLE_STATES.some((start) => sqlState.startsWith(start))
       ? 'passing'
       : 'lasting'
   }

@@ -4,13 +4,13 @@ import type { Failure } from './database.ts'
 /** The first characters of PostgreSQL's error codes: wrong data, and broken constraints. */
 const RECORD_ERRORS = ['22', '23']
 /** Lost connections, conflicts of transactions, full disks, locks, things in use, and a server that starts or stops. */
-const PASSING_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']
+const RETRIABLE_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']
 
 export function failureOf(error: unknown): Failure {
   if (error instanceof RetriableError) return 'passing'
   const code = codeOf(error) ?? ''
   if (RECORD_ERRORS.some((start) => code.startsWith(start))) return 'record'
-  return PASSING_ERRORS.some((start) => code.startsWith(start)) ? 'passing' : 'lasting'
+  return RETRIABLE_ERRORS.some((start) => code.startsWith(start)) ? 'passing' : 'lasting'
 }
 
 /** For errors of `pg`. All that the server has not sent come from the network. */

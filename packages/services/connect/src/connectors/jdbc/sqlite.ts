@@ -34,7 +34,7 @@ const TYPES: Readonly<Record<string, string>> = {
 /** SQLite's numbers: too big, constraint, mismatch. */
 const RECORD_ERRORS = [18, 19, 20]
 /** Busy and locked. */
-const PASSING_ERRORS = [5, 6]
+const RETRIABLE_ERRORS = [5, 6]
 
 export async function openSqlite(file: string): Promise<Database> {
   const sqlite = await import('node:sqlite').catch(() => {
@@ -130,7 +130,7 @@ class Sqlite implements Database {
     // The lower byte is the kind of the error. The others give details.
     const kind = ((error as { errcode?: number }).errcode ?? 0) & 0xff
     if (RECORD_ERRORS.includes(kind)) return 'record'
-    return PASSING_ERRORS.includes(kind) ? 'passing' : 'lasting'
+    return RETRIABLE_ERRORS.includes(kind) ? 'passing' : 'lasting'
   }
 
   async close(): Promise<void> {

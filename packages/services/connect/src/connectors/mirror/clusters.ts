@@ -5,8 +5,8 @@ import { type Admin, type FetchOptions, Kafka, KafkaError, type KafkaOptions, ty
 import { kafkaOptionsOf } from '@ottla/client/internal'
 import { type Props, withPrefix } from '../../config/read.ts'
 import { ConfigError } from '../../errors.ts'
+import { allowedPath } from '../../worker/allowlist.ts'
 import { consumerConfig, producerConfig, ROLES, type Role } from '../../worker/client-settings.ts'
-import { allowedPath } from '../../worker/reach.ts'
 import { optionsOf } from '../../worker/task-clients.ts'
 import { type FlowConfig, OF_GROUPS } from './settings.ts'
 

@@ -2,10 +2,10 @@
 import type { Connector } from '../../connector.ts'
 import { clusterSource } from '../../worker/cluster-source.ts'
 import { Clusters, problemsOfClusters, settingsOf } from './clusters.ts'
-import { copy, PARTITIONS } from './copy.ts'
 import { RemoteTopics } from './remote-topics.ts'
 import { divided, rounds } from './rounds.ts'
 import { copyConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
+import { copy, PARTITIONS } from './source-task.ts'
 
 /** A topic that could not be created is tried again after this time, even if `refresh.topics` takes longer. */
 const REPAIR_MS = 10_000

@@ -1,7 +1,7 @@
 /** What the connectors to MongoDB share. Their settings are those of MongoDB's own connector. */
 import type * as mongodb from 'mongodb'
 import { type ConfigKey, password } from '../../config/key.ts'
-import { allowedPath } from '../../worker/reach.ts'
+import { allowedPath } from '../../worker/allowlist.ts'
 import { installed } from '../installed.ts'
 
 export type Driver = typeof mongodb

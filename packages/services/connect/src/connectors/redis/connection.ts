@@ -46,7 +46,7 @@ export const otherRedisSettings: readonly OtherSettings[] = [
 export type Refusal = Error & { readonly name: 'ReplyError' }
 
 /** Answers of a server that cannot work now. */
-const PASSING = /^(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
+const RETRIABLE = /^(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
 
 export type Command = readonly [name: string, ...parameters: readonly (string | Uint8Array | number)[]]
 
@@ -96,7 +96,7 @@ export class RedisConnection {
         })
       })
       const responses = await Promise.all(calls)
-      const busy = responses.find((response) => isRefusal(response) && PASSING.test(response.message))
+      const busy = responses.find((response) => isRefusal(response) && RETRIABLE.test(response.message))
       if (busy !== undefined) throw busy as Refusal
       return responses
     } catch (error) {

@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import pg from 'pg'
 import { ConfigError } from '../../../errors.ts'
-import { allowedPath } from '../../../worker/reach.ts'
+import { allowedPath } from '../../../worker/allowlist.ts'
 import { wrapped } from '../../jdbc/postgres-errors.ts'
 import type { PostgresConfig } from './config.ts'
 

@@ -69,7 +69,7 @@ WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND n
 
 /** A transaction holds this lock until other connections see its changes. */
 const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
-const LOOK_MS = 20
+const POLL_INTERVAL_MS = 20
 /** With synchronous replication, the transaction may wait for this connector. So the connector gives up. */
 const MAX_LOOKS = 250
 
@@ -172,7 +172,7 @@ export class PostgresTables {
   async #untilVisible(transaction: number): Promise<void> {
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
-      await sleep(LOOK_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 }

@@ -7,7 +7,7 @@ import { type Database, openDatabase, problemOfUrl } from '../connectors/jdbc/da
 import { ConfigError } from '../errors.ts'
 import { explained } from './failures.ts'
 
-export interface Place {
+export interface DatabaseAddress {
   readonly kind: 'postgres' | 'mysql' | 'sqlite'
   /** The name of the database. */
   readonly name: string
@@ -15,12 +15,15 @@ export interface Place {
   readonly connection: Props
 }
 
-export async function placeOf(address: string): Promise<Place> {
+export async function parseDatabaseAddress(address: string): Promise<DatabaseAddress> {
   return address.startsWith('sqlite:') ? await fileAt(address.slice('sqlite:'.length)) : serverAt(address)
 }
 
 /** Errors say what the user can do. */
-export async function withDatabase<T>({ connection }: Place, work: (database: Database) => Promise<T>): Promise<T> {
+export async function withDatabase<T>(
+  { connection }: DatabaseAddress,
+  work: (database: Database) => Promise<T>,
+): Promise<T> {
   const database = await openDatabase({
     'connection.url': connection['connection.url']!,
     'connection.user': connection['connection.user'] ?? null,
@@ -37,7 +40,7 @@ export async function withDatabase<T>({ connection }: Place, work: (database: Da
   }
 }
 
-async function fileAt(path: string): Promise<Place> {
+async function fileAt(path: string): Promise<DatabaseAddress> {
   const file = resolve(path)
   // SQLite would create it.
   if ((await stat(file).catch(() => null))?.isFile() !== true) throw new ConfigError(`there is no file ${file}`)
@@ -46,7 +49,7 @@ async function fileAt(path: string): Promise<Place> {
 }
 
 /** The worker has other variables and maybe another user, so user and password are always settings. */
-function serverAt(address: string): Place {
+function serverAt(address: string): DatabaseAddress {
   const problem = problemOfUrl(address)
   if (problem?.includes('the parameter') === true) throw new ConfigError(problem)
   if (problem !== null) {

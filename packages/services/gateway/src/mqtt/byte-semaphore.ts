@@ -1,12 +1,12 @@
 import { Semaphore } from '@ottla/base'
 
 /** A FIFO semaphore whose permits are bytes. Acquired bytes also count against its parent. */
-export class Budget {
+export class ByteSemaphore {
   readonly #capacity: number
   readonly #semaphore: Semaphore
-  readonly #parent: Budget | null
+  readonly #parent: ByteSemaphore | null
 
-  constructor(capacity: number, parent: Budget | null = null) {
+  constructor(capacity: number, parent: ByteSemaphore | null = null) {
     this.#capacity = capacity
     this.#semaphore = new Semaphore(capacity)
     this.#parent = parent

@@ -31,7 +31,7 @@ let isGuarded = false
 /** True while the client of the worker opens a connection to a broker. */
 let isExempt = false
 
-export class Reach {
+export class Allowlist {
   readonly #limits: Omit<Scope, 'refused'>
 
   /** With authentication, a missing setting allows nothing. `brokers` is the network of the worker's own client. */

@@ -17,7 +17,7 @@ export interface Silence {
   readonly error: Error
 }
 
-export class Pulse {
+export class LivenessProbe {
   readonly #engine: Engine
   readonly #clock: Clock
   readonly #silent = new Map<number, Silence & { readonly failedAt: number }>()

@@ -32,7 +32,7 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
   const { signal, reportRetry, kafka } = context
   await using clusters = new Clusters(context)
   const syncs = await syncWriterOf(context, clusters)
-  const task = new Copy(context, clusters, syncs)
+  const task = new MirrorSourceTask(context, clusters, syncs)
   try {
     for (let retries = 0; !signal.aborted; retries++) {
       try {
@@ -75,7 +75,7 @@ async function syncWriterOf(context: Context, clusters: Clusters): Promise<Offse
   })
 }
 
-class Copy {
+class MirrorSourceTask {
   readonly #context: Context
   readonly #clusters: Clusters
   readonly #syncs: OffsetSyncWriter | null

@@ -15,7 +15,7 @@ import { Rights, topicsOf } from './rights.ts'
 
 type Question = Extract<Statement, { type: 'show' | 'describe' | 'explain' }>
 
-export async function answer(question: Question, call: Call): Promise<EntityBody & Pick<Entity, 'rows'>> {
+export async function inspectionResponse(question: Question, call: Call): Promise<EntityBody & Pick<Entity, 'rows'>> {
   const { log, runners } = call.server
   const all = await inspectCatalog(question, log.catalog, call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))

@@ -8,7 +8,7 @@ const SAME_SIGNAL_MS = 500
 /** How often to check in ms whether the parent process still runs. */
 const PARENT_POLL_MS = 250
 
-export class StopWish {
+export class ShutdownSignal {
   /** Resolves when the node should stop, to the reason as text. */
   readonly wanted: Promise<string>
   #wish: (why: string) => void = () => {}
