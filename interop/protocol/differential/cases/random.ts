@@ -56,7 +56,7 @@ function shown(body: Body, names: Names): string {
 }
 
 /** Random numbers. The same seed gives the same numbers on every machine. */
-class Dice {
+class Prng {
   #state: number
 
   constructor(seed: number) {
@@ -95,12 +95,12 @@ const FIXED: Readonly<Record<string, Plain>> = {
 }
 
 class Maker {
-  readonly #dice: Dice
+  readonly #prng: Prng
   readonly #version: number
   readonly #ids: readonly string[]
 
-  constructor(dice: Dice, version: number, ids: readonly string[]) {
-    this.#dice = dice
+  constructor(prng: Prng, version: number, ids: readonly string[]) {
+    this.#prng = prng
     this.#version = version
     this.#ids = ids
   }
@@ -121,38 +121,38 @@ class Maker {
     // Apache Kafka never answers a Produce with null records.
     if (field.type.kind === 'primitive' && field.type.name === 'records') return RECORDS
     const nullable = this.#version >= field.nullable.first && this.#version <= field.nullable.last
-    if (nullable && this.#dice.below(6) === 0) return null
+    if (nullable && this.#prng.below(6) === 0) return null
     const type = field.type
     if (type.kind === 'struct') return this.struct(type.struct.fields)
     if (type.kind === 'array') {
       const element = type.element
       const one = (): Plain =>
         element.kind === 'struct' ? this.struct(element.struct.fields) : this.#primitive(field, element.name)
-      return Array.from({ length: this.#dice.of([0, 1, 1, 1, 2, 3]) }, one)
+      return Array.from({ length: this.#prng.of([0, 1, 1, 1, 2, 3]) }, one)
     }
     return this.#primitive(field, type.name)
   }
 
   #primitive(field: Field, kind: string): Plain {
-    const dice = this.#dice
-    if (kind === 'bool') return dice.below(2) === 0
-    if (kind === 'uuid') return dice.of([...this.#ids, NOBODY, 'AAAAAAAAAAAAAAAAAAAAAA'])
+    const prng = this.#prng
+    if (kind === 'bool') return prng.below(2) === 0
+    if (kind === 'uuid') return prng.of([...this.#ids, NOBODY, 'AAAAAAAAAAAAAAAAAAAAAA'])
     if (kind === 'bytes') return 'AAE='
-    if (kind === 'float64') return dice.of([0, 0.5, 1])
+    if (kind === 'float64') return prng.of([0, 0.5, 1])
     if (kind === 'string') return this.#text(field)
-    const number = dice.of(NUMBERS)
+    const number = prng.of(NUMBERS)
     if (kind === 'int8') return number > 127 ? 3 : number
     if (kind === 'int16') return number > 32_767 ? 4 : number
     return kind.startsWith('uint') && number < 0 ? 0 : number
   }
 
   #text(field: Field): string {
-    const dice = this.#dice
-    if (field.entity === 'topicName' || field.jsonName === 'resourceName') return dice.of(TOPICS)
-    if (field.entity === 'groupId' || field.jsonName === 'groupId' || field.jsonName === 'key') return dice.of(GROUPS)
-    if (field.jsonName === 'value') return dice.of(CONFIG_VALUES)
-    if (field.jsonName === 'name') return dice.of([...TOPICS, ...CONFIGS])
-    return dice.of(TEXTS)
+    const prng = this.#prng
+    if (field.entity === 'topicName' || field.jsonName === 'resourceName') return prng.of(TOPICS)
+    if (field.entity === 'groupId' || field.jsonName === 'groupId' || field.jsonName === 'key') return prng.of(GROUPS)
+    if (field.jsonName === 'value') return prng.of(CONFIG_VALUES)
+    if (field.jsonName === 'name') return prng.of([...TOPICS, ...CONFIGS])
+    return prng.of(TEXTS)
   }
 }
 
@@ -181,14 +181,14 @@ export function random(seed: number, count: number): Conversation {
     talk: async (talk) => {
       const ids = await prepare(talk)
       await transactionsReady(talk)
-      const dice = new Dice(seed)
+      const prng = new Prng(seed)
       for (let i = 0; i < count; i++) {
-        const api = dice.of(APIS)
+        const api = prng.of(APIS)
         const versions = talk.versions(api, api === 'Produce' ? 3 : 0)
-        const version = dice.of(versions)
+        const version = prng.of(versions)
         const schema = messageSchema(apiInfo(apiKey(api))?.request?.name ?? '')
         if (schema === null) throw new Error(`no schema of ${api}`)
-        const body = new Maker(dice, version, ids).struct(schema.root.fields)
+        const body = new Maker(prng, version, ids).struct(schema.root.fields)
         const asked = tamed(api, version, body)
         await talk.ask(api, version, `random ${seed}/${i} ${shown(asked, talk.names)}`, asked)
       }

@@ -15,13 +15,13 @@ const UNKNOWN_EPOCH = -1
 const NO_RECORDS = Buffer.alloc(0)
 
 export function waitsForNoFollower(): () => void {
-  return replaceMethod(InSyncReplicas.prototype, 'committedEnd', (ownEnd) => ownEnd)
+  return replaceMethod(InSyncReplicas.prototype, 'highWatermarkCandidate', (ownEnd) => ownEnd)
 }
 
 export function takesFollowersTooEarly(): () => void {
   return wrapMethod(
     InSyncReplicas.prototype,
-    'proposeJoin',
+    'maybeExpandIsr',
     (propose) =>
       function (this: InSyncReplicas, brokerId) {
         return propose.call(this, brokerId, 0, false)
@@ -72,7 +72,7 @@ export function showsBeforeTruncation(): () => void {
 export function shrinksIsrAlone(): () => void {
   return wrapMethod(
     InSyncReplicas.prototype,
-    'waitsFor',
+    'isInMaximalIsr',
     (isInMaximalIsr) =>
       function (this: InSyncReplicas, brokerId) {
         return this.proposed?.includes(brokerId) ?? isInMaximalIsr.call(this, brokerId)

@@ -1,6 +1,7 @@
 /**
  * The log of one partition, in Kafka's segment files. This class combines `log-core.ts` (shared state),
- * `append/log-appender.ts`, `append/log-writer.ts`, `retention/log-truncator.ts`, `retention/log-retention.ts` and `read/log-reader.ts`.
+ * `append/log-appender.ts`, `append/log-writer.ts`, `retention/log-truncator.ts`, `retention/log-retention.ts` and
+ * `read/log-reader.ts`.
  */
 
 import { assert, DiskError, LoopBudget, parentOf, type Uuid } from '@ottla/base'

@@ -20,8 +20,8 @@ export interface SampleValue {
 }
 
 /**
- * The returned function makes another value with each call. It throws SampleDataError, which names the field that it cannot
- * fill.
+ * The returned function makes another value with each call. It throws SampleDataError, which names the field that it
+ * cannot fill.
  */
 export function valueMaker(id: number, known: KnownSchema): (options: SampleOptions) => SampleValue {
   const { schema } = known

@@ -89,7 +89,7 @@ async function deleteTo(
  */
 function whenFollowed(broker: Broker, partition: Partition, offset: number, timeoutMs: number): Promise<number> {
   return new Promise((resolve) => {
-    const attempt = (expired: boolean): boolean => {
+    const tryComplete = (expired: boolean): boolean => {
       const error = partition.checkLeader(-1)
       if (error !== ErrorCode.NONE) resolve(error)
       else if (partition.leaderRole!.lowWatermark >= offset) resolve(ErrorCode.NONE)
@@ -97,6 +97,6 @@ function whenFollowed(broker: Broker, partition: Partition, offset: number, time
       else return false
       return true
     }
-    if (!attempt(false)) broker.deleteWaiters.park([partition], Math.max(0, timeoutMs), { attempt })
+    if (!tryComplete(false)) broker.deleteWaiters.park([partition], Math.max(0, timeoutMs), { tryComplete })
   })
 }

@@ -562,8 +562,8 @@ export class GroupShard implements Shard<GroupRecord> {
     if (group === undefined) return
     cancelTimers(this.#scope, group)
     for (const member of group.members) {
-      group.answerJoin(member, joinError(errorCode, member.memberId))
-      group.completeSync(member, syncError(errorCode))
+      group.respondToJoin(member, joinError(errorCode, member.memberId))
+      group.respondToSync(member, syncError(errorCode))
     }
     this.#live.delete(groupId)
   }

@@ -1,7 +1,7 @@
 /**
  * Thousands of crashes: truncated files, flipped bits, and power cuts during work. The expected result is computed from
- * the written data, not with the code under test. `recovery/crash.long.test.ts` runs a small number, a campaign a large one.
- * Each failure prints the name of its case, which can be run alone.
+ * the written data, not with the code under test. `recovery/crash.long.test.ts` runs a small number, a campaign a large
+ * one. Each failure prints the name of its case, which can be run alone.
  */
 import { MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimDisk, SimRandom } from '@ottla/io-sim'

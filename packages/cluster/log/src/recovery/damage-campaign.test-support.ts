@@ -1,6 +1,7 @@
 /**
  * Flips every bit of every small file in a log directory, and truncates each file at every byte. Then it compares the
- * broker's responses with those before the damage. `recovery/crash-campaign.test-support.ts` does the same for segments.
+ * broker's responses with those before the damage. `recovery/crash-campaign.test-support.ts` does the same for
+ * segments.
  */
 import { DiskError, MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimRandom } from '@ottla/io-sim'

@@ -13,13 +13,13 @@ export class ByteSemaphore {
   }
 
   /** `bytes` must be positive. A request above the capacity waits until the whole capacity is free. */
-  async take(bytes: number): Promise<void> {
+  async acquire(bytes: number): Promise<void> {
     await this.#semaphore.acquire(Math.min(bytes, this.#capacity))
-    await this.#parent?.take(bytes)
+    await this.#parent?.acquire(bytes)
   }
 
-  give(bytes: number): void {
-    this.#parent?.give(bytes)
+  release(bytes: number): void {
+    this.#parent?.release(bytes)
     this.#semaphore.release(Math.min(bytes, this.#capacity))
   }
 }

@@ -146,21 +146,21 @@ export class Device {
     const size = await this.#within(silenceMs, this.#wire.nextSize())
     if (size > maxPacketBytes) throw new Refusal(Reason.tooLarge, `A packet has at most ${maxPacketBytes} bytes`)
     const isLarge = size > SMALL_BYTES
-    if (isLarge) await arriving.take(size)
+    if (isLarge) await arriving.acquire(size)
     let packet: Packet
     try {
       packet = await this.#within(PACKET_MS, this.#wire.packet(size))
       // A ping must not wait for the messages of others.
       if (packet.cmd !== 'publish') return this.#respond(packet)
-      await unacknowledged.take(size + OVERHEAD_BYTES)
+      await unacknowledged.acquire(size + OVERHEAD_BYTES)
     } finally {
-      if (isLarge) arriving.give(size)
+      if (isLarge) arriving.release(size)
     }
     try {
       await this.#publish(packet)
       return true
     } finally {
-      void this.#responses.then(() => unacknowledged.give(size + OVERHEAD_BYTES))
+      void this.#responses.then(() => unacknowledged.release(size + OVERHEAD_BYTES))
     }
   }
 

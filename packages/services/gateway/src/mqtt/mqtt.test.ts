@@ -312,11 +312,11 @@ it('a budget lends in order, and also asks the one above it', async () => {
   const all = new ByteSemaphore(10)
   const [one, other] = [new ByteSemaphore(8, all), new ByteSemaphore(8, all)]
   const lent: number[] = []
-  await one.take(8)
-  for (const bytes of [3, 1]) void other.take(bytes).then(() => lent.push(bytes))
+  await one.acquire(8)
+  for (const bytes of [3, 1]) void other.acquire(bytes).then(() => lent.push(bytes))
   await pause(0)
   expect(lent).toEqual([])
-  one.give(8)
+  one.release(8)
   await pause(0)
   expect(lent).toEqual([3, 1])
 })

@@ -48,7 +48,7 @@ export class Instance {
   }
 
   /** Runs the calls of an instance one after the other. */
-  inTurn<T>(work: () => Promise<T>): Promise<T> {
+  runExclusive<T>(work: () => Promise<T>): Promise<T> {
     return this.#mutex.runExclusive(work)
   }
 

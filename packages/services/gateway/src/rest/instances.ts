@@ -35,7 +35,7 @@ export class Instances {
       this.#kept.delete(key)
       kept.idle?.cancel()
       void instance
-        .inTurn(() => instance.stop(false))
+        .runExclusive(() => instance.stop(false))
         .catch(() => {})
         .then(() => caller.release())
     }
@@ -53,7 +53,7 @@ export class Instances {
     kept.calls++
     kept.idle?.cancel()
     try {
-      return await kept.instance.inTurn(() => {
+      return await kept.instance.runExclusive(() => {
         if (this.#kept.get(key) !== kept) throw notFound()
         return work(kept.instance)
       })

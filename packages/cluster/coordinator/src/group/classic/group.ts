@@ -222,7 +222,7 @@ export class ClassicGroup {
     member.sessionTimeoutMs = sessionTimeoutMs
     // A client that sends a second JoinGroup no longer waits for the first one. Answer the first one, so that it does
     // not stay open for ever.
-    if (reply !== null) this.answerJoin(member, joinError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId))
+    if (reply !== null) this.respondToJoin(member, joinError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId))
     this.#park(member, reply)
   }
 
@@ -233,8 +233,8 @@ export class ClassicGroup {
   replaceStatic(instanceId: string, oldMemberId: string, newMemberId: string): ClassicMember {
     const old = this.#members.get(oldMemberId)
     assert(old !== undefined, 'a static member that is replaced is known')
-    this.answerJoin(old, { ...joinError(ErrorCode.FENCED_INSTANCE_ID, oldMemberId), protocolName: null })
-    this.completeSync(old, syncError(ErrorCode.FENCED_INSTANCE_ID))
+    this.respondToJoin(old, { ...joinError(ErrorCode.FENCED_INSTANCE_ID, oldMemberId), protocolName: null })
+    this.respondToSync(old, syncError(ErrorCode.FENCED_INSTANCE_ID))
     this.#members.delete(oldMemberId)
     const member = new ClassicMember({ ...memberInit(old), memberId: newMemberId })
     this.#members.set(newMemberId, member)
@@ -282,7 +282,7 @@ export class ClassicGroup {
   }
 
   /** Answers the member's waiting JoinGroup. Returns false if there is none. */
-  answerJoin(member: ClassicMember, response: JoinGroupResponse): boolean {
+  respondToJoin(member: ClassicMember, response: JoinGroupResponse): boolean {
     const reply = member.awaitingJoin
     if (reply === null) return false
     member.awaitingJoin = null
@@ -292,7 +292,7 @@ export class ClassicGroup {
   }
 
   /** Answers the member's waiting SyncGroup. Returns false if there is none. */
-  completeSync(member: ClassicMember, response: SyncGroupResponse): boolean {
+  respondToSync(member: ClassicMember, response: SyncGroupResponse): boolean {
     const reply = member.awaitingSync
     if (reply === null) return false
     member.awaitingSync = null

@@ -51,7 +51,7 @@ export function join(scope: ClassicScope, group: ClassicGroup, operation: JoinOp
   const { memberId, protocolType, protocols, reply } = operation
   if (!hasRoomFor(scope, group, memberId)) {
     const member = group.member(memberId)
-    if (member !== undefined) group.answerJoin(member, joinError(ErrorCode.GROUP_MAX_SIZE_REACHED, ''))
+    if (member !== undefined) group.respondToJoin(member, joinError(ErrorCode.GROUP_MAX_SIZE_REACHED, ''))
     group.remove(memberId)
     reply(joinError(ErrorCode.GROUP_MAX_SIZE_REACHED, ''))
     return maybeCompleteJoin(scope, group, now)
@@ -226,7 +226,7 @@ function replaceStaticMember(
         response.members = []
       }
       // While its join was waiting here, its session was not checked. Start it again.
-      if (group.answerJoin(member, response)) keepSession(scope, group, member)
+      if (group.respondToJoin(member, response)) keepSession(scope, group, member)
     },
   }
 }

@@ -58,8 +58,8 @@ function removeOne(scope: ClassicScope, group: ClassicGroup, { memberId, groupIn
 function removeMember(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
   const member = group.member(memberId)
   if (member !== undefined) {
-    group.answerJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
-    group.completeSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID))
+    group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
+    group.respondToSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID))
   }
   forget(scope, group, memberId)
 }

@@ -65,7 +65,7 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
   group.nextGeneration(now)
   if (group.size === 0) return { records: [classicGroupRecord(group, new Map())], settled: null }
   for (const member of group.members) {
-    group.answerJoin(member, group.joinResponseFor(member))
+    group.respondToJoin(member, group.joinResponseFor(member))
     keepSession(scope, group, member)
     member.isNew = false
     group.pendingSync.add(member.memberId)
@@ -78,7 +78,7 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
 export function resetAssignments(scope: ClassicScope, group: ClassicGroup, errorCode: number): void {
   for (const member of group.members) {
     member.assignment = EMPTY_BYTES
-    if (group.completeSync(member, syncError(errorCode))) keepSession(scope, group, member)
+    if (group.respondToSync(member, syncError(errorCode))) keepSession(scope, group, member)
   }
 }
 
@@ -134,7 +134,7 @@ function expireMember(scope: ClassicScope, group: ClassicGroup, memberId: string
   if (member === undefined || member.isExcusedFromHeartbeat) return NOTHING
   scope.logger.log('info', 'member expired', { group: group.groupId, member: memberId })
   // A new member may have a waiting join here. If its client is still alive, it joins again.
-  group.answerJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
+  group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
   group.remove(memberId)
   if (group.state === 'Stable' || group.state === 'CompletingRebalance') return rebalanceOrComplete(scope, group, now)
   return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : NOTHING

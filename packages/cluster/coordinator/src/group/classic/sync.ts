@@ -19,7 +19,7 @@ export function sync(scope: ClassicScope, group: ClassicGroup, request: SyncGrou
     return NOTHING
   }
   // If the member's first request still waits, its client no longer waits for it.
-  group.completeSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS))
+  group.respondToSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS))
   member.awaitingSync = reply
   // The members get the first assignment. A second one in the log would replace it for the next coordinator.
   const isFirst = group.storingGeneration !== group.generation
@@ -78,6 +78,6 @@ function becomeStable(
   for (const member of group.members) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_BYTES
     // While its request was waiting, the session was not checked. Start it again.
-    if (group.completeSync(member, group.syncResponseFor(member))) keepSession(scope, group, member)
+    if (group.respondToSync(member, group.syncResponseFor(member))) keepSession(scope, group, member)
   }
 }
