@@ -121,7 +121,7 @@ export class TestCluster {
     const broker = this.running.find(({ id }) => id === brokerId)
     if (broker === undefined) return
     await this.#fence(brokerId, broker.node.broker.brokerEpoch, false)
-    // A real broker steps aside, too, unless no other one can take its place.
+    // A real broker fences itself, too, unless no other one can take its place.
     if (this.connected.length > 0) this.gate.stepAside(brokerId)
   }
 

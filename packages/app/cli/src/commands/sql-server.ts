@@ -21,7 +21,7 @@ const LIMITS = {
   'max.queries.per.user': 'queriesPerUser',
   'max.query.bytes': 'queryBytes',
   'max.all.queries.bytes': 'allQueriesBytes',
-  'client.timeout.ms': 'patienceMs',
+  'client.timeout.ms': 'timeoutMs',
   'session.timeout.ms': 'sessionTimeoutMs',
 } as const
 

@@ -32,7 +32,7 @@ export const TOP: Place = { path: '', words: '', owner: '', story: 0, depth: 0, 
 
 /** No value was found for a place. The message names the place. */
 export class SampleDataError extends Error {
-  override readonly name = 'MadeUpError'
+  override readonly name = 'SampleDataError'
 
   constructor({ path }: Place, reason: string) {
     super(`${path === '' ? 'the value' : `the field ${path.length > 80 ? `${path.slice(0, 80)}…` : path}`} ${reason}`)

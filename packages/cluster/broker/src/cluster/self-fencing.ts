@@ -1,5 +1,5 @@
 /**
- * Decides whether a broker may serve clients. A broker that cannot work, or that others have replaced, steps aside: it
+ * Decides whether a broker may serve clients. A broker that cannot work, or that others have replaced, fences itself: it
  * closes the connections of its clients and refuses new ones. Every client knows what to do then, because a dead broker
  * looks the same. An error code would not be enough: the client would ask this broker for its old metadata again.
  *
@@ -45,7 +45,7 @@ export class SelfFencing {
     this.#schedule()
   }
 
-  /** The reason why this broker has stepped aside or may have old metadata. null if all is well. */
+  /** The reason why this broker has fenced itself or may have old metadata. null if all is well. */
   get problem(): string | null {
     return this.#fencingReason ?? (this.#hasContact() ? null : this.#noContact)
   }

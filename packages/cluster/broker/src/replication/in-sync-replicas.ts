@@ -96,7 +96,7 @@ export class InSyncReplicas {
     if (follower !== undefined) follower.caughtUpMs -= ms
   }
 
-  /** All necessary replicas have the records below this offset, so these records are committed. */
+  /** The offset to which the high watermark may advance: the minimum end offset over the maximal ISR. */
   highWatermarkCandidate(ownEnd: number, leaderEnd: number): number {
     const { replicas } = this.#registration
     if (replicas.length === 1) return ownEnd
@@ -112,7 +112,7 @@ export class InSyncReplicas {
     return smallest
   }
 
-  /** True if the replica is in the ISR or in the proposed one. Then no record is committed without it. */
+  /** The maximal ISR is the union of the committed ISR and the proposed one (KIP-497). */
   isInMaximalIsr(brokerId: number): boolean {
     return this.#registration.isr.includes(brokerId) || this.#proposed?.includes(brokerId) === true
   }

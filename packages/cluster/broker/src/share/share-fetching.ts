@@ -1,4 +1,4 @@
-/** Reads the partitions of a member's session and gives it records. `FetchWait` decides when. */
+/** Reads the partitions of a member's session and gives it records. `DelayedFetch` decides when. */
 import { ErrorCode, type ShareFetchRequest } from '@ottla/protocol'
 import type { FetchWork } from '../fetch/delayed-fetch.ts'
 import type { DelayedOperation, ParkedOperation } from '../fetch/purgatory.ts'

@@ -1,4 +1,4 @@
-/** Nodes that run but cannot work. They step aside, say so, and come back by themselves. */
+/** Nodes that run but cannot work. They fence themselves, log the reason, and recover unaided. */
 import { sleep } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { describe, expect, it } from 'vitest'

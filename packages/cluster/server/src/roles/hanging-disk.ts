@@ -1,4 +1,4 @@
-/** What a node does while its disk hangs. Its broker steps aside by itself: see `Standing`. */
+/** What a node does while its disk hangs. Its broker fences itself: see `SelfFencing`. */
 import { METADATA_LOG_DIR } from '@ottla/raft'
 import type { NodeContext } from '../lifecycle/parts.ts'
 import type { WatchedDisk } from '../storage/watched-disk.ts'
