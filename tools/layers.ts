@@ -37,7 +37,7 @@ const nodeParts: readonly string[] = below(
 export const layers: Readonly<Record<string, Layer>> = {
   base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar', '/units'] },
   protocol: { level: 1, pure: true, imports: below('base') },
-  'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
+  'io-sim': { level: 1, pure: true, imports: below('base', 'protocol'), entryPoints: ['/testing'] },
   schema: {
     level: 2,
     pure: true,
@@ -58,7 +58,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
   'streams-state': { level: 2, pure: false, imports: below('base') },
-  'state-machine': { level: 2, pure: true, imports: below('base') },
+  'state-machine': { level: 2, pure: true, imports: below('base'), entryPoints: ['/testing'] },
   raft: {
     level: 3,
     pure: true,

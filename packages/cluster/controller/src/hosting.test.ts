@@ -17,7 +17,7 @@ import {
   type MetadataRecord,
   metadataRecord,
 } from '@ottla/protocol'
-import { MemoryLog } from '@ottla/state-machine'
+import { MemoryLog } from '@ottla/state-machine/testing'
 import { describe, expect, it } from 'vitest'
 import { CLUSTER_ID, OPTIONS, quorumLedBy, registration } from './host.test-support.ts'
 import { ControllerTerms } from './hosting.ts'

@@ -35,7 +35,7 @@ import {
   type SyncGroupResponse,
   SyncGroupResponseType,
 } from '@ottla/protocol'
-import { MemoryLog } from '@ottla/state-machine'
+import { MemoryLog } from '@ottla/state-machine/testing'
 import { describe, expect, it } from 'vitest'
 import { defaultGroupConfig, type GroupConfig } from './group/config.ts'
 import type { GroupRequestContext } from './group/context.ts'

@@ -1,6 +1,6 @@
 import type { SimClock } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
-import { MemoryLog } from '@ottla/state-machine'
+import { MemoryLog } from '@ottla/state-machine/testing'
 import type { Coordinator } from './coordinator.ts'
 
 /** Notes each appended record. */

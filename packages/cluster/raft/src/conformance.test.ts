@@ -1,7 +1,7 @@
 /** Runs the tests for all replicated logs with the metadata log, and cuts the power at random moments. */
 
 import { SimRandom } from '@ottla/io-sim'
-import { REPLICATED_LOG_CONFORMANCE } from '@ottla/state-machine'
+import { REPLICATED_LOG_CONFORMANCE } from '@ottla/state-machine/testing'
 import { describe, expect, it } from 'vitest'
 import {
   format,

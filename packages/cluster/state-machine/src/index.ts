@@ -1,6 +1,3 @@
-export { type LogConformanceCase, REPLICATED_LOG_CONFORMANCE } from './conformance.ts'
-export type { LogUnderTest } from './log-under-test.ts'
-export { MemoryLog, type MemoryLogCodec } from './memory-log.ts'
 export { OperationError, UNKNOWN_SERVER_ERROR } from './operation-error.ts'
 export {
   AppendError,

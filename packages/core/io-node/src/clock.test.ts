@@ -1,4 +1,4 @@
-import { CLOCK_CONFORMANCE } from '@ottla/io-sim'
+import { CLOCK_CONFORMANCE } from '@ottla/io-sim/testing'
 import { describe, expect, it } from 'vitest'
 import { NodeClock } from './clock.ts'
 

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { DISK_CONFORMANCE } from '@ottla/io-sim'
+import { DISK_CONFORMANCE } from '@ottla/io-sim/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NodeDisk } from './disk.ts'
 
