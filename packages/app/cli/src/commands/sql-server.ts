@@ -14,6 +14,8 @@ export interface SqlServerOptions extends ClusterOptions, ServicePortOptions, Re
   readonly set: readonly string[]
 }
 
+type Limits = NonNullable<Parameters<typeof startSql>[0]['limits']>
+
 const LIMITS = {
   'max.persistent.queries': 'persistentQueries',
   'max.sources': 'sources',
@@ -23,7 +25,7 @@ const LIMITS = {
   'max.all.queries.bytes': 'allQueriesBytes',
   'client.timeout.ms': 'timeoutMs',
   'session.timeout.ms': 'sessionTimeoutMs',
-} as const
+} as const satisfies Record<string, keyof Limits | 'sessionTimeoutMs'>
 
 export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   const { host, port, registry, advertisedUrl: ownUrl, trustedProxies } = options

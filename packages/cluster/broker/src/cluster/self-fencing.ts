@@ -1,7 +1,8 @@
 /**
- * Decides whether a broker may serve clients. A broker that cannot work, or that others have replaced, fences itself: it
- * closes the connections of its clients and refuses new ones. Every client knows what to do then, because a dead broker
- * looks the same. An error code would not be enough: the client would ask this broker for its old metadata again.
+ * Decides whether a broker may serve clients. A broker that cannot work, or that others have replaced, fences itself:
+ * it closes the connections of its clients and refuses new ones. Every client knows what to do then, because a dead
+ * broker looks the same. An error code would not be enough: the client would ask this broker for its old metadata
+ * again.
  *
  * Without a controller, a broker cannot know whether it is cut off or whether the quorum is down. In the second case
  * nobody can replace it, and it must go on. So it asks the other brokers. docs/design.md has the reasons.

@@ -29,7 +29,7 @@ function park(
   return { attempts, parked }
 }
 
-describe('waiters', () => {
+describe('Purgatory', () => {
   it('answer as soon as there is enough data, and otherwise at the deadline', async () => {
     const world = make()
     let ready = false

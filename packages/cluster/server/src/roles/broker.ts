@@ -163,7 +163,7 @@ export class NodeBroker {
       disconnectClients: (reason) => listeners.disconnectClients(reason),
     })
     this.#selfFencing = selfFencing
-    closers.add('standing', () => selfFencing.close())
+    closers.add('self-fencing', () => selfFencing.close())
     return selfFencing
   }
 

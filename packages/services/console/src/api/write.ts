@@ -57,7 +57,7 @@ export const writeRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/made-up-value',
     summary: 'Makes up a value that fits the newest schema of the subject TOPIC-value. Nothing is written',
-    answer: 'MadeUpValue',
+    answer: 'SampleValue',
     run: async (call): Promise<SampleValue> => await madeUpExample(call, await topicForSchema(call)),
   },
 ]

@@ -3466,7 +3466,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "problem"
     ]
   },
-  "MadeUpValue": {
+  "SampleValue": {
     "type": "object",
     "properties": {
       "schemaId": {
