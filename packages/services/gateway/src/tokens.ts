@@ -4,6 +4,7 @@
  * the broker still decides.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto'
+import { LruCache, TokenBucket } from '@ottla/base'
 import type { Credentials } from './callers.ts'
 import { GatewayError } from './errors.ts'
 
@@ -70,22 +71,18 @@ export class Tokens {
 
 /** A broker keeps each producer for a day. So a page must not make any number of them. */
 export class TokenProducers {
-  /** By token, the time in ms since 1970 at which it has its full allowance again. The last used one is last. */
-  readonly #fullAt = new Map<string, number>()
+  /** By token id. */
+  readonly #buckets = new LruCache<string, TokenBucket>({ maxSize: MAX_COUNTED_TOKENS })
 
   /** Throws GatewayError 429, or 413 for a count that is never allowed. */
   take({ id }: Grant, count: number, nowMs: number): void {
-    const fullAt = Math.max(nowMs, this.#fullAt.get(id) ?? 0) + count * PRODUCER_MS
-    if (fullAt > nowMs + PRODUCERS_AT_ONCE * PRODUCER_MS) {
+    const limit = { perSecond: 1000 / PRODUCER_MS, burst: PRODUCERS_AT_ONCE }
+    const bucket = this.#buckets.getOrCompute(id, () => new TokenBucket(limit))
+    if (bucket.available(nowMs) < count) {
       const message = 'This token has used too many idempotency keys. Wait, and write to fewer partitions at once'
       throw new GatewayError(count > PRODUCERS_AT_ONCE ? 413 : 429, message)
     }
-    this.#fullAt.delete(id)
-    for (const [oldest, atMs] of this.#fullAt) {
-      if (atMs > nowMs && this.#fullAt.size < MAX_COUNTED_TOKENS) break
-      this.#fullAt.delete(oldest)
-    }
-    this.#fullAt.set(id, fullAt)
+    bucket.take(count, nowMs)
   }
 }
 
