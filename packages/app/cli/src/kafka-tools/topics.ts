@@ -1,6 +1,13 @@
 /** `kafka-topics`. */
 
-import { type Kafka, KafkaError, type NewTopic, type Reassignment, type TopicInfo } from '@ottla/client'
+import {
+  type Kafka,
+  KafkaError,
+  type NewTopic,
+  type PartitionInfo,
+  type Reassignment,
+  type TopicInfo,
+} from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { DescribeTopicPartitionsRequestType, type DescribeTopicPartitionsResponse } from '@ottla/protocol'
@@ -140,15 +147,8 @@ async function describe(kafka: Kafka, options: ToolOptions): Promise<void> {
     const minIsr = Number(entries.find(({ name }) => name === 'min.insync.replicas')?.value)
     for (const partition of topic.partitions) {
       const move = moveOf(partition.index)
-      const wanted = partition.replicas.length - (move?.adding.length ?? 0)
+      if (isReport && !matchesReport(options, partition, move, minIsr)) continue
       const { isr, leader } = partition
-      const isShown =
-        !isReport ||
-        (options.has('under-replicated-partitions') && isr.length < wanted) ||
-        (options.has('unavailable-partitions') && leader < 0) ||
-        (options.has('under-min-isr-partitions') && (leader < 0 || isr.length < minIsr)) ||
-        (options.has('at-min-isr-partitions') && isr.length === minIsr)
-      if (!isShown) continue
       const elr = eligible?.get(`${topic.name}/${partition.index}`)
       const parts = [
         `Topic: ${topic.name}`,
@@ -201,4 +201,19 @@ async function eligibleLeaders(
     if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return null
     throw error
   }
+}
+
+function matchesReport(
+  options: ToolOptions,
+  { replicas, isr, leader }: PartitionInfo,
+  reassignment: Reassignment | undefined,
+  minIsr: number,
+): boolean {
+  const replicationFactor = replicas.length - (reassignment?.adding.length ?? 0)
+  return (
+    (options.has('under-replicated-partitions') && isr.length < replicationFactor) ||
+    (options.has('unavailable-partitions') && leader < 0) ||
+    (options.has('under-min-isr-partitions') && (leader < 0 || isr.length < minIsr)) ||
+    (options.has('at-min-isr-partitions') && isr.length === minIsr)
+  )
 }

@@ -1,3 +1,4 @@
+import { LruCache } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
@@ -52,7 +53,7 @@ export class RecordReader {
   readonly #registry: RegistryClient
   readonly #readsKeys: boolean
   /** The registry has not given these schemas, and the bytes may have none. */
-  readonly #unknown = new Set<string>()
+  readonly #unknown = new LruCache<string, true>({ maxSize: MAX_UNKNOWN })
   readonly #options: ReaderOptions
   readonly #types = new Map<unknown, SqlType>()
   #hasRegistry = false
@@ -156,27 +157,23 @@ export class RecordReader {
       return (mask === null ? value : mask.apply(value, plain)) as Value
     } catch (error) {
       if (error instanceof SqlError) throw error
-      // The errors of decoders and rules may quote the record.
-      if (mask !== null && error instanceof RuleError)
-        throw new SqlError(`the rule "${error.rule}" has failed. ${DETAILS}`)
-      if (mask !== null && !(error instanceof SchemaError)) {
-        if (isDoubtful) return MASKED
-        throw new BadRecord(`the record does not fit its schema. ${DETAILS}`)
+      // The errors of decoders and rules may quote the record, so they are hidden wherever a mask applies.
+      if (error instanceof RuleError) {
+        throw new SqlError(mask === null ? error.message : `the rule "${error.rule}" has failed. ${DETAILS}`)
       }
-      if (error instanceof RuleError) throw new SqlError(error.message)
-      if (!(error instanceof SchemaError)) {
-        if (isDoubtful) return undefined
-        throw new BadRecord(`the record does not fit its schema: ${(error as Error).message}`)
-      }
-      // A long needs no registry. But a registry that fails, or refuses the password, may have this schema.
-      const isAbsent = error.status === 403 || (error.status === null && !this.#hasRegistry)
-      if (!isDoubtful || !(error.status === 404 || (isAbsent && named.bytes.length === LONG_SIZE))) {
+      if (!(error instanceof SchemaError)) return undecodable(error as Error, mask !== null, isDoubtful)
+      if (!isDoubtful || !this.#provesSchemaless(error, named)) {
         throw new SqlError(`the record has a schema, but ${error.message}. Name the registry with --registry URL`)
       }
-      if (this.#unknown.size >= MAX_UNKNOWN) this.#unknown.clear()
-      this.#unknown.add(name)
+      this.#unknown.set(name, true)
       return undefined
     }
+  }
+
+  /** A long needs no registry. But a registry that fails, or rejects the password, may well know the schema. */
+  #provesSchemaless({ status }: SchemaError, { bytes }: Named): boolean {
+    const isRegistryAbsent = status === 403 || (status === null && !this.#hasRegistry)
+    return status === 404 || (isRegistryAbsent && bytes.length === LONG_SIZE)
   }
 }
 
@@ -202,4 +199,10 @@ function maskedPlain(bytes: Buffer, mask: Mask): Value {
 function nameIn(bytes: Buffer, part: Part, headers: RecordHeaders): Named | null {
   const named = namedSchema(bytes, headers[headerName(part)])
   return named !== null && 'id' in named.frame.schema && named.frame.schema.id === 0 ? null : named
+}
+
+/** The value of bytes that their schema cannot decode. Throws BadRecord unless they may be plain binary data. */
+function undecodable(error: Error, isMasked: boolean, mayBeBinary: boolean): Value | undefined {
+  if (mayBeBinary) return isMasked ? MASKED : undefined
+  throw new BadRecord(`the record does not fit its schema${isMasked ? `. ${DETAILS}` : `: ${error.message}`}`)
 }

@@ -162,9 +162,7 @@ async function encode(
   const schemaType = SCHEMA_TYPES[type?.toLowerCase() ?? '']
   if (type !== null && schemaType === undefined) {
     if (named > 0 || (given.subject ?? given.subject_name_strategy) != null) throw wrong(`${type} has no schema`)
-    const name = `\`${part}.data\``
-    const encoders = { BINARY: () => base64Bytes(data, name), STRING: () => plainBytes(data, 'string', name) }
-    const bytes = data === null ? null : type === 'BINARY' || type === 'STRING' ? encoders[type]() : jsonBytes(data)
+    const bytes = encodeWithoutSchema(type, data, part)
     return { bytes, facts: { type, size: bytes?.length ?? 0 } }
   }
   if (named > 1) throw wrong('Send only one of `schema`, `schema_id` and `schema_version`')
@@ -198,4 +196,11 @@ async function subjectOf(
 
 function wrong(message: string): GatewayError {
   return new GatewayError(400, message)
+}
+
+function encodeWithoutSchema(type: string, data: unknown, part: Part): Buffer | null {
+  if (data === null) return null
+  const field = `\`${part}.data\``
+  if (type === 'BINARY') return base64Bytes(data, field)
+  return type === 'STRING' ? plainBytes(data, 'string', field) : jsonBytes(data)
 }

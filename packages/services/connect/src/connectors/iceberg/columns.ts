@@ -75,13 +75,7 @@ export class SchemaDraft {
     const kind = kindOf(sample)
     if (kind === null) return type
     if (kind !== 'struct' && kind !== 'list' && kind !== 'map') {
-      const isNew = id > this.#storedId && sample.schema === null
-      const isWider =
-        (type === 'int' && kind === 'long' && (sample.schema !== null || !isInt(sample.value))) ||
-        (type === 'float' && kind === 'double' && sample.schema !== null) ||
-        // In JSON, 10 and 10.5 are of one type.
-        (type === 'long' && kind === 'double' && isNew)
-      return type === null || isWider ? kind : type
+      return type === null || needsPromotion(type, kind, sample, id > this.#storedId) ? kind : type
     }
     if (typeof type === 'string' || (type !== null && type.type !== kind)) return type
     if (type?.type === 'struct' || kind === 'struct') {
@@ -89,7 +83,15 @@ export class SchemaDraft {
       const fields = this.#fields(before, sample, depth)
       return fields === before ? type : { ...type, type: 'struct', fields }
     }
-    const { schema, value } = sample
+    return this.#widenedCollection(type, kind, sample, depth)
+  }
+
+  #widenedCollection(
+    type: Exclude<Type, string> | null,
+    kind: 'list' | 'map',
+    { schema, value }: Sample,
+    depth: number,
+  ): Type | null {
     const parts: Sample[][] =
       schema === null
         ? [(value as unknown[]).map((item) => ({ schema, value: item }))]
@@ -185,4 +187,12 @@ function kindOf({ schema, value }: Sample): string | null {
   if (value instanceof Uint8Array) return 'binary'
   if (Array.isArray(value)) return 'list'
   return isFields(value) ? 'struct' : null
+}
+
+/** Whether a primitive column must change to the sample's type in order to hold it. */
+function needsPromotion(type: Type, sampleType: Type, { schema, value }: Sample, isNewColumn: boolean): boolean {
+  if (type === 'int' && sampleType === 'long') return schema !== null || !isInt(value)
+  if (type === 'float' && sampleType === 'double') return schema !== null
+  // In JSON, 10 and 10.5 have the same type, but Iceberg cannot promote a stored long column to double.
+  return type === 'long' && sampleType === 'double' && schema === null && isNewColumn
 }
