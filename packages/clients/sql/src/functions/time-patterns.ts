@@ -1,4 +1,6 @@
 /** The patterns of Java's `DateTimeFormatter`, such as `yyyy-MM-dd'T'HH:mm:ssX`. */
+
+import { LruCache } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import { described } from './other.ts'
 import { NANOS_PER_MS, Time } from './time.ts'
@@ -16,12 +18,8 @@ interface Part {
 }
 
 function cached<T>(make: (key: string) => T): (key: string) => T {
-  const known = new Map<string, T>()
-  return (key) => {
-    if (known.size >= MAX_KNOWN) known.clear()
-    if (!known.has(key)) known.set(key, make(key))
-    return known.get(key)!
-  }
+  const cache = new LruCache<string, T>({ maxSize: MAX_KNOWN })
+  return (key) => cache.getOrCompute(key, make)
 }
 
 /** Throws SqlError for a letter that is not supported. */
