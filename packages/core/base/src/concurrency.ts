@@ -1,6 +1,7 @@
 import { Mutex, Semaphore } from 'async-mutex'
 
 // Both serve their waiters in FIFO order and use no timers, so they are deterministic in a simulation.
+// Keep semaphores small: a release takes time proportional to the number of free permits.
 export { Mutex, Semaphore }
 
 /** Resolves when the tasks queued so far have finished. Unlike `waitForUnlock`, later tasks cannot starve it. */
