@@ -35,7 +35,7 @@ const nodeParts: readonly string[] = below(
 )
 
 export const layers: Readonly<Record<string, Layer>> = {
-  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar', '/units'] },
+  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar', '/system-topics', '/units'] },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol'), entryPoints: ['/testing'] },
   schema: {
@@ -135,7 +135,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
-  mcp: { level: 6, pure: false, imports: below('console') },
+  mcp: { level: 6, pure: false, imports: below('base', 'console') },
   controller: {
     level: 4,
     pure: true,

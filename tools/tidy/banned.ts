@@ -1,4 +1,5 @@
 /** Finds calls that a package must not make, with a replacement for each, and forgotten notes such as TODO. */
+import * as systemTopics from '../../packages/core/base/src/system-topics.ts'
 import { layers } from '../layers.ts'
 import { type Finding, isTest, lineOf, packageOf, type SourceFile } from './files.ts'
 
@@ -36,6 +37,14 @@ const inProduction: readonly Ban[] = [
   { pattern: /\bresponse\.(?:text|json)\(\)/g, instead: 'responseText of base, which has a limit' },
 ]
 
+const systemTopicNames = Object.entries(systemTopics).flatMap(([key, value]) =>
+  key.endsWith('_TOPIC') && typeof value === 'string' ? [value] : [],
+)
+const systemTopicLiteral: Ban = {
+  pattern: new RegExp(`'(?:${systemTopicNames.join('|')})'`, 'g'),
+  instead: 'its constant in @ottla/base/system-topics',
+}
+
 /** Files that may compile a pattern, with the reason. */
 const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/core/base/src/pattern.ts': 'it wraps RE2',
@@ -69,7 +78,9 @@ export function banned(files: readonly SourceFile[]): Finding[] {
       /^packages\/[^/]+\/[^/]+\/src\//.test(file.path) &&
       !isTest(file.path) &&
       compilesPatterns[file.path] === undefined
-    for (const ban of [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]) {
+    const bans = [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]
+    if (name !== null && name !== 'base' && !isTest(file.path)) bans.push(systemTopicLiteral)
+    for (const ban of bans) {
       for (const match of code.matchAll(ban.pattern)) {
         findings.push({
           path: file.path,

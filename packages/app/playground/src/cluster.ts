@@ -1,5 +1,7 @@
 /** Three nodes. Each is a broker and a controller, so a kill can also cause an election in the quorum. */
+
 import { MetricRegistry, randomUuid, silentLogger } from '@ottla/base'
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { NodeClock, NodeRandom } from '@ottla/io-node'
 import { MemoryDisk, ProcessNetwork, SimNetwork } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
@@ -34,7 +36,7 @@ function configOf(id: number): BrokerConfig {
 }
 
 const NO_RULES = {
-  topic: '_schemas',
+  topic: SCHEMAS_TOPIC,
   marker: 'ottla',
   configuredBy: () => null,
   open: () => Promise.reject(new Error('the playground has no schema registry')),

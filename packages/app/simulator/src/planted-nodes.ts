@@ -1,5 +1,7 @@
 /** Nodes with a bug on purpose: some methods of a running node are replaced. planted.ts describes the bugs. */
+
 import { sleep, ZERO_UUID } from '@ottla/base'
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { GroupState } from '@ottla/coordinator/simulation'
 import { ErrorCode, type SyncGroupResponse } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
@@ -115,7 +117,7 @@ export function trustsOtherLeaders({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const commit = groups.offsetCommit.bind(groups)
   groups.offsetCommit = async (request, context) => {
-    const partition = broker.replicas.findByName('__consumer_offsets', groups.partitionFor(request.groupId))
+    const partition = broker.replicas.findByName(GROUP_TOPIC, groups.partitionFor(request.groupId))
     const end = typeof partition === 'number' || !partition.isLeader ? Infinity : partition.log!.endOffset
     const response = await commit(request, context)
     const errors = response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))

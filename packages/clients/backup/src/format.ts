@@ -16,7 +16,6 @@ export class BackupError extends Error {
 
 /** Format 2 introduced the keyring. Objects of format 1 remain readable. */
 export const FORMAT = 2
-export const OFFSETS_TOPIC = '__consumer_offsets'
 
 export interface OpenTransaction {
   /** An int64 in decimal. */

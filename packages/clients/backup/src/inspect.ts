@@ -1,8 +1,10 @@
 /** What can be learned about a backup without a cluster. */
+
 import { type Clock, forEachConcurrently, type ObjectStore } from '@ottla/base'
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { isCrcValid } from '@ottla/protocol'
 import { Archive } from './archive.ts'
-import { BackupError, type Chunk, OFFSETS_TOPIC, type Run } from './format.ts'
+import { BackupError, type Chunk, type Run } from './format.ts'
 import { keyringWarnings } from './keys/keyring.ts'
 import { readKeyring } from './keys/storage.ts'
 import { CONCURRENCY, type Observer, stepOf, sum } from './work.ts'
@@ -26,7 +28,7 @@ const chunksOf = ({ topics }: Run): Chunk[] =>
 export function summaryOf(run: Run): RunSummary {
   const { number, atMs, clusterId, warnings } = run
   const sizes = chunksOf(run).map(({ size }) => size)
-  const topics = run.topics.filter(({ name }) => name !== OFFSETS_TOPIC).length
+  const topics = run.topics.filter(({ name }) => name !== GROUP_TOPIC).length
   return { run: number, atMs, clusterId, topics, objects: sizes.length, bytes: sum(sizes), warnings }
 }
 

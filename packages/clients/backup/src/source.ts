@@ -1,8 +1,10 @@
 /** Reads a cluster as a client: its topics with their configs, and their batches. */
+
 import { sleep } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { ConfigEntry, Kafka, TopicPartition } from '@ottla/client'
-import { BACKUPS_TOPIC, type FetchedBatches, fetchBatches, wholeBatches } from '@ottla/client/internal'
-import { batchNextOffset, isCrcValid, MIRROR_STATUS_TOPIC } from '@ottla/protocol'
+import { type FetchedBatches, fetchBatches, wholeBatches } from '@ottla/client/internal'
+import { batchNextOffset, isCrcValid } from '@ottla/protocol'
 import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
 import { batchesOf, nameOf } from './work.ts'
@@ -10,8 +12,6 @@ import { batchesOf, nameOf } from './work.ts'
 const FETCH_BYTES = 4 << 20
 const EMPTY_TRIES = 300
 const EMPTY_PAUSE_MS = 200
-/** They describe this cluster, and would be wrong in another one. Apache Kafka does not call the first internal. */
-const NEVER: ReadonlySet<string> = new Set(['__remote_log_metadata', MIRROR_STATUS_TOPIC, BACKUPS_TOPIC])
 /** These are saved also if they are defaults. With other defaults, the target would delete what the source keeps. */
 const ALWAYS = /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms)$/
 /** These are about the brokers of a cluster. They are saved only if the topic sets them. */
@@ -28,7 +28,9 @@ export async function sourceTopics(
   isWanted: (name: string, isInternal: boolean) => boolean,
 ): Promise<SourceTopic[]> {
   const all = await kafka.admin().topics.list({ internal: true })
-  const listed = all.filter(({ name, isInternal }) => !NEVER.has(name) && isWanted(name, isInternal))
+  const listed = all.filter(
+    ({ name, isInternal }) => topicPolicy(name).backup !== 'never' && isWanted(name, isInternal),
+  )
   const described = await kafka.admin().configs.describe(listed.map(({ name }) => ({ type: 'topic', name })))
   const entries = new Map(described.map((one) => [one.name, one.entries]))
   return listed.map(({ name, id, partitions }) => ({

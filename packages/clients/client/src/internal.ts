@@ -2,17 +2,10 @@
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
 export { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
-export { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './admin/audit.ts'
-export {
-  BACKUPS_TOPIC,
-  type BackupReport,
-  readBackups,
-  reportBackup,
-} from './admin/backups.ts'
+export { type BackupReport, readBackups, reportBackup } from './admin/backups.ts'
 export {
   CATALOG_PREFIX,
-  CATALOG_TOPIC,
   type CatalogEntry,
   checkedEntry,
   NO_ENTRY,

@@ -1,5 +1,7 @@
 /** Creates and deletes topics, and adds partitions to them. */
+
 import { type Random, randomUuid, type Uuid, ZERO_UUID } from '@ottla/base'
+import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import {
   type ConfigEntry,
   ConfigResourceType,
@@ -7,7 +9,6 @@ import {
   LEADER_RECOVERED,
   type PartitionRegistration,
   partitionRecordOf,
-  REMOTE_LOG_METADATA_TOPIC,
   versionedRecord,
 } from '@ottla/metadata'
 import {

@@ -1,7 +1,7 @@
 /** The topic `_ottla_mirrors`, for one broker: it writes its own reports, and reads those of all. */
+import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import type { Producer } from '@ottla/client'
 import { MirrorReports, prepareCompacted } from '@ottla/client/internal'
-import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 import type { MirrorWorld } from './world.ts'
 
 /** Small segments are compacted soon, so a reader has little to read. */

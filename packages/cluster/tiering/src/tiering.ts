@@ -1,7 +1,8 @@
 /** The tiered storage of one broker. Each `remote.log.manager.task.interval.ms` it begins the work that is due. */
+
 import type { Logger, ObjectStore, Timer } from '@ottla/base'
+import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import type { Broker, BrokerPeers, Partition } from '@ottla/broker'
-import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/metadata'
 import { dynamicNumber, type TieringContext, type TieringSettings } from './context.ts'
 import { MetadataTopic } from './metadata/metadata-topic.ts'
 import { SegmentState } from './metadata/remote-segments.ts'

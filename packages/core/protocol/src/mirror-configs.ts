@@ -12,11 +12,6 @@ export const MIRROR_TOPIC_PREFIX = 'ottla.mirror.topic.'
 export const PRODUCER_ID_FLOOR = 'ottla.mirror.producer.id.floor'
 /** The largest floor. It leaves room for 2^52 ids. */
 export const MAX_PRODUCER_ID_FLOOR: number = 2 ** 52
-/** The compacted topic in which brokers report the progress of mirrors. */
-export const MIRROR_STATUS_TOPIC = '_ottla_mirrors'
-
-/** A worker of Kafka Connect in the target would start the connectors of the source from these topics. */
-export const DEFAULT_MIRROR_EXCLUDE = 'connect-(configs|offsets|status)|mm2-.*\\.internal'
 
 /**
  * - `promoting`: mirrors on, and goes to `stopping` when nothing is missing.

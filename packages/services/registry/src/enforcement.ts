@@ -1,7 +1,7 @@
 /** What every broker loads at its start. The code for the checks is loaded when the first schema asks for them. */
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { SchemaRules } from './rules.ts'
 
-const TOPIC = '_schemas'
 /** Brokers obey the property only in this spelling, so they need not parse a value to know that it has none. */
 export const MARKER = '"ottla.enforce"'
 /** Brokers ignore records with a longer key. */
@@ -29,7 +29,7 @@ export const schemaRules: {
   readonly open: () => Promise<Rules>
   readonly configuredBy: typeof configuredBy
 } = {
-  topic: TOPIC,
+  topic: SCHEMAS_TOPIC,
   marker: MARKER,
   open: async () => new (await import('./rules.ts')).SchemaRules(),
   configuredBy,
@@ -40,7 +40,7 @@ function configuredBy(key: Buffer, value: Buffer | null, hasRule: (topic: string
   if (key.length > MAX_KEY_LENGTH) return null
   const { keytype, subject } = fieldsOf(key.toString())
   if (typeof subject !== 'string') return null
-  if (keytype === 'NOOP') return subject.startsWith(TICKETS) ? TOPIC : null
+  if (keytype === 'NOOP') return subject.startsWith(TICKETS) ? SCHEMAS_TOPIC : null
   const topic = keytype === 'SCHEMA' || keytype === 'DELETE_SUBJECT' ? topicOf(subject) : null
   return topic !== null && (value?.includes(MARKER) === true || hasRule(topic)) ? topic : null
 }

@@ -4,6 +4,7 @@
  */
 
 import { Mutex } from '@ottla/base'
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { evasionOf, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { incompatibilities } from './compatibility.ts'
@@ -40,9 +41,11 @@ export class Registry {
   readonly #state: State
   readonly #schemas: Schemas
   readonly #log: Log
+  readonly #topic: string
   readonly #mutex = new Mutex()
 
-  constructor(state: State, log: Log) {
+  constructor(state: State, log: Log, topic: string) {
+    this.#topic = topic
     this.#state = state
     this.#log = log
     this.#schemas = new Schemas(state)
@@ -61,8 +64,11 @@ export class Registry {
       const options = { normalize: normalize || this.catalog.settings(subject).normalize === true }
       const isImport = mode === 'IMPORT'
       if (!isImport && request.id !== null) throw notPermitted(`Subject ${subject} is not in import mode`)
+      this.#checkEnforceable(request)
       const existing = request.version === null ? this.catalog.same(subject, content, options) : null
       if (existing !== null && (request.id === null || request.id === existing.id)) return existing
+      // Inherited metadata is checked only for a new version, so that producers can still re-register an existing one.
+      this.#checkEnforceable(content)
       // An import can replace any version.
       if (isImport) this.#checkNotEnforced(subject, may)
       const latest = isImport ? undefined : this.catalog.versions(subject).at(-1)
@@ -237,6 +243,13 @@ export class Registry {
       if (error instanceof SchemaError) return true
       throw error
     }
+  }
+
+  #checkEnforceable(schema: Pick<Content, 'metadata'>): void {
+    if (this.#topic === SCHEMAS_TOPIC || levelOf(schema) === null) return
+    throw notPermitted(
+      `Brokers enforce only the schemas in ${SCHEMAS_TOPIC}, but this registry uses ${this.#topic}. Use a registry without --topic, or set ottla.enforce to off`,
+    )
   }
 
   #checkWritable(subject: string): Mode {

@@ -148,3 +148,18 @@ describe('the registry', () => {
     expect(await call('DELETE', '/subjects/a')).toMatchObject({ body: { error_code: 42205 } })
   })
 })
+
+it('refuses enforcement if it stores its schemas in a topic that brokers do not read', async () => {
+  const call = await serve('_my_schemas')
+  const register = (level?: string): ReturnType<Call> =>
+    call('POST', '/subjects/t-value/versions', {
+      schema: record(id),
+      ...(level && { metadata: { properties: { 'ottla.enforce': level } } }),
+    })
+  const refusal = { status: 422, body: { error_code: 42205, message: expect.stringContaining('--topic') as string } }
+  expect(await register('id')).toMatchObject(refusal)
+  expect(await register('value')).toMatchObject(refusal)
+  await call('PUT', '/config/t-value', { defaultMetadata: { properties: { 'ottla.enforce': 'id' } } })
+  expect(await register()).toMatchObject(refusal)
+  expect(await register('off')).toMatchObject({ status: 200, body: { version: 1 } })
+})

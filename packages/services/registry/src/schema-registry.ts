@@ -1,3 +1,4 @@
+import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { Election, type Identity } from './election.ts'
 import { type RegistryApp, registryApp } from './http/app.ts'
@@ -22,7 +23,7 @@ export interface SchemaRegistryOptions {
    * Default: every member of the group does.
    */
   readonly checksPeers?: boolean
-  /** Default: `_schemas`, as in Confluent's registry. */
+  /** Default: `_schemas`, as in Confluent's registry. Brokers enforce only the schemas in that topic. */
   readonly topic?: string
   /** The group of the registries that share the topic. Default: `schema-registry`, as in Confluent's registry. */
   readonly groupId?: string
@@ -37,11 +38,11 @@ export class SchemaRegistry {
 
   private constructor(kafka: Kafka, registry: Registry, peers: Peers, topic: string) {
     // Registries with different topics have different primaries, so they must not share their keys.
-    const suffix = topic === '_schemas' ? '' : `_${topic}`
-    const dataKeys = new DataKeys(kafka, `_dek_registry_keys${suffix}`)
+    const suffix = topic === SCHEMAS_TOPIC ? '' : `_${topic}`
+    const dataKeys = new DataKeys(kafka, `${DATA_KEY_TOPIC}${suffix}`)
     const keyRoutes = [
       ...dataKeyRoutes(dataKeys),
-      ...personKeyRoutes(new PersonKeys(kafka, `_ottla_person_keys${suffix}`, dataKeys)),
+      ...personKeyRoutes(new PersonKeys(kafka, `${PERSON_KEY_TOPIC}${suffix}`, dataKeys)),
     ]
     this.app = registryApp(registry, peers, async () => (await kafka.admin().cluster.describe()).clusterId, keyRoutes)
     this.#kafka = kafka
@@ -51,14 +52,14 @@ export class SchemaRegistry {
   /** Resolves when all schemas are read. `close` also closes the client. */
   static async open(
     kafka: Kafka,
-    { address, tls, checksPeers = false, topic = '_schemas', groupId = 'schema-registry' }: SchemaRegistryOptions,
+    { address, tls, checksPeers = false, topic = SCHEMAS_TOPIC, groupId = 'schema-registry' }: SchemaRegistryOptions,
   ): Promise<SchemaRegistry> {
     const state = new State()
     const log = await SchemaLog.open(kafka, topic, state)
     const { members = null, tickets = null } = checksPeers ? log.proofs : {}
     const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, members)
     election.start()
-    return new SchemaRegistry(kafka, new Registry(state, log), { election, tickets, tls }, topic)
+    return new SchemaRegistry(kafka, new Registry(state, log, topic), { election, tickets, tls }, topic)
   }
 
   async close(): Promise<void> {

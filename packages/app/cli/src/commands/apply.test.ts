@@ -178,3 +178,15 @@ it('takes units in the other commands', async () => {
   expect((await run('topic', 'create', 'u', '-c', 'retention=1000')).err).toContain('Did you mean retention.ms')
   expect(await run('topic', 'create', 'u', '-c', 'retention.ms=7x')).toMatchObject({ code: 2 })
 })
+
+it('prunes neither redrive ledgers nor the topics that Streams creates', async () => {
+  const managed = [
+    'pay.dead.redriven',
+    'shop-topology-reports',
+    'shop-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000006-topic',
+  ]
+  await using cluster = await startKafka({ topics: ['pay.dead', 'obsolete', ...managed] })
+  use(cluster)
+  const { out } = await apply('topics: { pay.dead: {} }', '--prune', '--yes')
+  expect(out.match(/delete topic \S+/g)).toEqual(['delete topic obsolete'])
+})

@@ -1,8 +1,8 @@
 /** `ottla asyncapi`: the topics of a cluster with their contracts, as a document of AsyncAPI. */
+import { isManagedTopic } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { NO_ENTRY, readCatalog } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
-import { isInternalTopic } from '@ottla/project'
 import { RegistryClient } from '@ottla/schema'
 import type { Command } from 'commander'
 import { asyncApiOf, type Channel } from '../asyncapi/document.ts'
@@ -52,7 +52,7 @@ async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: 
   const { topics, configs } = kafka.admin()
   const infos =
     names.length === 0
-      ? (await topics.list()).filter(({ name }) => !isInternalTopic(name) && !name.endsWith('-topology-reports'))
+      ? (await topics.list()).filter(({ name }) => !isManagedTopic(name))
       : await suggestingTopics(kafka, () => topics.describe(names))
   if (infos.length === 0) return []
   const [entries, readers, described] = await Promise.all([

@@ -1,6 +1,7 @@
 /** `ottla connect start`: a worker that runs connectors. */
+import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import { Kafka } from '@ottla/client'
-import { CONNECTORS_TOPIC, startConnect } from '@ottla/host'
+import { startConnect } from '@ottla/host'
 import { CONNECT_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
@@ -36,7 +37,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   if (listener.hasTls && tls === undefined) {
     throw new CliError('`listeners` has https: name a certificate with --certificate', { exitCode: 2 })
   }
-  const topic = all.get('config.storage.topic') ?? CONNECTORS_TOPIC
+  const topic = all.get('config.storage.topic') ?? CONNECT_CONFIG_TOPIC
   const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users, options.trustedProxies)
   if (login === null && !isLoopback(host) && options.allowPlaintext !== true) {
     throw new CliError(

@@ -1,11 +1,12 @@
 /** `ottla dev --brokers N`: a cluster of N processes on this machine, to see how clients go on when a broker dies. */
+
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { CONNECT_CONFIG_TOPIC, SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import { Kafka, partial } from '@ottla/client'
-import { CONNECTORS_TOPIC, type DevServices, runConnectors, runQueries, startDevServices } from '@ottla/host'
+import { type DevServices, runConnectors, runQueries, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/process'
 import { lineLogger, NodeClock } from '@ottla/server'
-import { COMMANDS_TOPIC } from '@ottla/sql/client'
 import { type Style, styleFor } from '../dev/banner.ts'
 import {
   configOf,
@@ -135,8 +136,8 @@ async function runStored(
 ): Promise<void> {
   await using kafka = new Kafka({ brokers, logger: 'error' })
   const topics = (await kafka.admin().topics.list({ internal: true })).map(({ name }) => name)
-  if (connectors && topics.includes(CONNECTORS_TOPIC)) runConnectors(connect)
-  if (topics.includes(COMMANDS_TOPIC)) runQueries(sql)
+  if (connectors && topics.includes(CONNECT_CONFIG_TOPIC)) runConnectors(connect)
+  if (topics.includes(SQL_COMMANDS_TOPIC)) runQueries(sql)
 }
 
 function json({ brokers, registry, gateway, connect, sql, dir, readyMs }: Ready): string {

@@ -1,16 +1,11 @@
 /**
  * `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event.
  */
+
 import { join, resolve } from 'node:path'
 import { type Disk, DiskError, formatAddress, MetricRegistry, type ObjectStore } from '@ottla/base'
-import {
-  CONNECTORS_TOPIC,
-  type DevServices,
-  RunningNode,
-  runConnectors,
-  runQueries,
-  startDevServices,
-} from '@ottla/host'
+import { CONNECT_CONFIG_TOPIC, SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
+import { type DevServices, RunningNode, runConnectors, runQueries, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand } from '@ottla/host/process'
 import { BrokerConfig } from '@ottla/metadata'
 import {
@@ -23,7 +18,6 @@ import {
   NodeDisk,
   type TopicSpec,
 } from '@ottla/server'
-import { COMMANDS_TOPIC } from '@ottla/sql/client'
 import { activityLines } from '../dev/activity.ts'
 import { banner, bannerJson, type Started, styleFor } from '../dev/banner.ts'
 import {
@@ -92,9 +86,9 @@ export async function dev(options: DevOptions): Promise<void> {
   const started = startedOf(running, services, dataDir, topics)
   if (applied !== undefined) process[isQuiet ? 'stderr' : 'stdout'].write(applied)
   process.stdout.write(isQuiet ? bannerJson(started) : banner(started, styleFor(process.stdout, process.env)))
-  const hasConnectors = running.node.broker.metadata.image.topics.topic(CONNECTORS_TOPIC) !== undefined
+  const hasConnectors = running.node.broker.metadata.image.topics.topic(CONNECT_CONFIG_TOPIC) !== undefined
   if (hasConnectors && options.connectors) runConnectors(services.connect)
-  if (running.node.broker.metadata.image.topics.topic(COMMANDS_TOPIC) !== undefined) runQueries(services.sql)
+  if (running.node.broker.metadata.image.topics.topic(SQL_COMMANDS_TOPIC) !== undefined) runQueries(services.sql)
   process.exitCode = await running.untilStopped((why) => {
     if (!isQuiet) process.stdout.write(`  stopping (${why})\n`)
   })

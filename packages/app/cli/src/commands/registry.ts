@@ -1,4 +1,5 @@
 /** `ottla registry`: a schema registry for any Kafka cluster. */
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { Kafka } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { REGISTRY_PORT } from '@ottla/host/addresses'
@@ -27,7 +28,7 @@ export function registry(command: Command): void {
       port,
       REGISTRY_PORT,
     )
-    .option('--topic <name>', 'the topic that has the schemas', '_schemas')
+    .option('--topic <name>', 'the topic that has the schemas', SCHEMAS_TOPIC)
     .option('--group <id>', 'the group of all registries with this topic', 'schema-registry')
     .option('--host <address>', 'the address of the registry for its clients', '127.0.0.1')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the registry has HTTPS')

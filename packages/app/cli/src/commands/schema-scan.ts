@@ -1,4 +1,5 @@
 /** `ottla schema scan`: proposes tags for fields that look like personal data. It prints no value. */
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { allFields, checkContract, type Finding, type RegistryClient, registerContract } from '@ottla/schema'
@@ -41,7 +42,7 @@ export function addScan(command: Command): void {
 async function run(kafka: Kafka, named: readonly string[], records: number, options: ScanOptions): Promise<void> {
   const { topics: admin } = kafka.admin()
   const all = named.length > 0 ? await admin.describe([...new Set(named)]) : await admin.list()
-  const topics = all.map(({ name }) => name).filter((name) => named.length > 0 || !name.startsWith('_'))
+  const topics = all.map(({ name }) => name).filter((name) => named.length > 0 || topicPolicy(name).erase !== 'skip')
   const registry = registryOf(options)
   const progress = new Progress('scanning topics', topics.length)
   const samples = new Map<string, Sample>()

@@ -4,6 +4,7 @@
  */
 
 import { type Position, readUnsignedVarint } from '@ottla/base'
+import { GROUP_TOPIC, REMOTE_LOG_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import {
   groupRecordTypes,
   groupRecordTypesById,
@@ -55,11 +56,11 @@ export function decoderOfDirectory(name: string): RecordDecoderName {
 }
 
 const TOPIC_DECODERS: ReadonlyMap<string, RecordDecoderName> = new Map<string, RecordDecoderName>([
-  ['__consumer_offsets', 'offsets'],
-  ['__transaction_state', 'transaction-log'],
-  ['__share_group_state', 'share-group-state'],
+  [GROUP_TOPIC, 'offsets'],
+  [TRANSACTION_TOPIC, 'transaction-log'],
+  [SHARE_STATE_TOPIC, 'share-group-state'],
   ['__cluster_metadata', 'cluster-metadata'],
-  ['__remote_log_metadata', 'remote-log-metadata'],
+  [REMOTE_LOG_METADATA_TOPIC, 'remote-log-metadata'],
 ])
 
 const DECODERS: Readonly<Record<RecordDecoderName, RecordDecoder>> = {

@@ -1,6 +1,8 @@
 /** What `ottla dev` takes, with one broker and with several. */
+
 import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { relative } from 'node:path'
+import { DEV_AUDIT_TOPIC } from '@ottla/base/system-topics'
 import { CliError } from '@ottla/host/process'
 import type { TopicSpec } from '@ottla/server'
 
@@ -33,7 +35,7 @@ export function configOf({ durability, audit }: DevOptions): Record<string, stri
   return {
     'ottla.durability': durability,
     'ottla.console.search.bytes.per.second': 'unlimited',
-    ...(audit === true && { 'ottla.audit.topic': '_ottla_audit', 'ottla.audit.interval.ms': '2000' }),
+    ...(audit === true && { 'ottla.audit.topic': DEV_AUDIT_TOPIC, 'ottla.audit.interval.ms': '2000' }),
   }
 }
 

@@ -1,8 +1,10 @@
 /** The steps of an erasure, with what remains after each. Making the plan changes nothing. */
+
 import { erasePersonFromBackup } from '@ottla/backup'
 import type { Pattern } from '@ottla/base/pattern'
+import { BACKUPS_TOPIC, PERSON_KEY_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { BACKUPS_TOPIC, readBackups, rightsOfTopics } from '@ottla/client/internal'
+import { readBackups, rightsOfTopics } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
 import { counted } from '../client/print.ts'
@@ -41,8 +43,6 @@ interface PersonKeys {
   readonly keys: readonly { readonly subject: string }[]
 }
 
-const KEY_TOPIC = '_ottla_person_keys'
-
 /** The first step destroys the keys. Rejects if the registry, the cluster or a backup cannot be used. */
 export async function planErasure(kafka: Kafka, registry: RegistryClient, erasure: Erasure): Promise<Step[]> {
   const cluster = await clusterOf(kafka, registry)
@@ -50,7 +50,7 @@ export async function planErasure(kafka: Kafka, registry: RegistryClient, erasur
   const path = `/person-keys/v1/persons/${person}`
   const found = await registry.call<PersonKeys>('GET', path)
   const keys = await keySteps(cluster, found, () => registry.call('DELETE', path))
-  const backups = await backupSteps(kafka, erasure.backups, { topic: found.topic ?? KEY_TOPIC, person })
+  const backups = await backupSteps(kafka, erasure.backups, { topic: found.topic ?? PERSON_KEY_TOPIC, person })
   const mirrors: Step = {
     kind: 'mirrors',
     place: 'mirrors of this cluster',
@@ -80,8 +80,8 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
   const { marks } = await kafka.admin().mirrors.stored()
   const mirrored = [...marks].filter(([, mark]) => mark.writableTopicId === undefined)
   const sources = new Map(mirrored.map(([topic, { from }]) => [topic, from]))
-  if (sources.has(KEY_TOPIC))
-    throw new CliError(`the keys of this cluster are a mirror. Erase in the source, ${sources.get(KEY_TOPIC)}`)
+  if (sources.has(PERSON_KEY_TOPIC))
+    throw new CliError(`the keys of this cluster are a mirror. Erase in the source, ${sources.get(PERSON_KEY_TOPIC)}`)
   const configs = await Promise.all(brokers.map(({ id }) => configsOf(kafka, 'broker', String(id))))
   return { kafka, brokers: configs, sources }
 }
@@ -92,16 +92,20 @@ async function keySteps(
   destroy: () => Promise<unknown>,
 ): Promise<Step[]> {
   // A registry with another topic for its schemas has a suffix.
-  const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => name.startsWith(KEY_TOPIC))
+  const names = (await kafka.admin().topics.list())
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(PERSON_KEY_TOPIC))
   // DESCRIBE_CONFIGS does not put a topic into the list.
   const topics = await Promise.all(
-    (names.length === 0 ? [KEY_TOPIC] : names).map((name) => configsOf(kafka, 'topic', name).catch(withoutBound)),
+    (names.length === 0 ? [PERSON_KEY_TOPIC] : names).map((name) =>
+      configsOf(kafka, 'topic', name).catch(withoutBound),
+    ),
   )
   const subjects = keys.map(({ subject }) => subject).join(', ')
   return [
     {
       kind: 'keys',
-      place: KEY_TOPIC,
+      place: PERSON_KEY_TOPIC,
       action: keys.length === 0 ? 'no key to destroy' : `destroy ${counted(keys.length, 'key')}: ${subjects}`,
       run: destroy,
       remains: 'destroyed keys, in old segments',
@@ -117,7 +121,7 @@ async function keySteps(
 async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<Step[]> {
   const { kafka } = cluster
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).sort()
-  const chosen = names.filter((name) => !name.startsWith('_') && topics?.matches(name) === true)
+  const chosen = names.filter((name) => topicPolicy(name).erase !== 'skip' && topics?.matches(name) === true)
   const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka.engine, chosen)
   const readable = chosen.filter((_, at) => rights[at]!.mayRead)
   const found = await search(kafka, readable, id)
@@ -142,7 +146,7 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Fo
   if (found.records === 0) return [tombstone]
   if (sources.has(place)) return [{ ...step, remains: `${records}. Erase in the source, ${sources.get(place)}` }]
   // The application would keep the entry in its store, and write it again.
-  if (place.endsWith('-changelog'))
+  if (topicPolicy(place).erase === 'report')
     return [{ ...step, remains: `${records}. Its Streams application must delete them` }]
   const run = async (): Promise<void> => {
     await using producer = kafka.producer()

@@ -1,6 +1,7 @@
 /** `ottla mirror reverse`. */
+
 import { open } from 'node:fs/promises'
-import { isKeyTopic } from '@ottla/backup'
+import { isKeyTopic } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { beginReverse, planReverse, type ReversePlan, readRanges } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'

@@ -1,11 +1,12 @@
 /** `ottla mirror create`, `update`, `pause` and `resume`. */
+
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseSize } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
+import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/base/system-topics'
 import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/protocol'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { counted, escaped, note, print } from '../client/print.ts'

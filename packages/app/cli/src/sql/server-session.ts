@@ -1,10 +1,11 @@
 /** Statements that go to a SQL server, so that declarations and persistent queries outlive the command. */
+import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { topicRights } from '@ottla/client/internal'
 import { defaultSql } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { Catalog, type Environment, type Outcome, Query, SqlError, type Statement, withSetting } from '@ottla/sql'
-import { COMMANDS_TOPIC, type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
+import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
 
 import { type ClusterOptions, clusterOf, propertiesOf } from '../client/cluster.ts'
 import { note } from '../client/print.ts'
@@ -29,7 +30,7 @@ export async function serverFor(
   onNote: (message: string) => void = note,
 ): Promise<SqlClient | null> {
   if (options.server === false) return null
-  const { isMissing, mayRead } = await topicRights(kafka.engine, COMMANDS_TOPIC).catch(() => OLD_BROKER)
+  const { isMissing, mayRead } = await topicRights(kafka.engine, SQL_COMMANDS_TOPIC).catch(() => OLD_BROKER)
   if (isMissing && !changes && options.server === undefined) return null
   const named = options.server ?? (await propertiesOf(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
   const url = named ?? defaultSql()

@@ -83,9 +83,6 @@ export async function startDevServices(
   return services
 }
 
-/** If this topic exists, somebody has created connectors. */
-export const CONNECTORS_TOPIC = 'connect-configs'
-
 /** Connectors must run even if nobody asks for their state. */
 export function runConnectors(connect: LazyService): void {
   connect.open().catch((error: unknown) => {

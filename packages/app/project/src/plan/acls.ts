@@ -1,7 +1,7 @@
+import { isManagedTopic } from '@ottla/base/system-topics'
 import { type Acl, KafkaError } from '@ottla/client'
 import { aclInWords } from '../acl-words.ts'
 import type { Project } from '../read/project.ts'
-import { isInternalTopic } from './topics.ts'
 import type { Draft } from './types.ts'
 
 export async function planAcls(project: Project, draft: Draft): Promise<void> {
@@ -45,7 +45,7 @@ function planDeletions(existing: readonly Acl[], wanted: ReadonlyMap<string, Acl
     ...onCluster(['cluster-action', 'all']),
     ...allowed.filter(
       ({ resource, name, operation }) =>
-        resource === 'topic' && isInternalTopic(name) && ['write', 'all'].includes(operation),
+        resource === 'topic' && isManagedTopic(name) && ['write', 'all'].includes(operation),
     ),
     // Whoever deletes ACLs is a super user, or may alter the cluster. So an unknown caller is one of these.
     ...(draft.principal === undefined ? onCluster(['alter']) : []),

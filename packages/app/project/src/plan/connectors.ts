@@ -1,4 +1,5 @@
 import { HIDDEN, responseText, webAddress } from '@ottla/base'
+import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import { type ConsumerRecord, KafkaError } from '@ottla/client'
 import { readRanges, topicRights } from '@ottla/client/internal'
 import { messageOf, ProjectError } from '../error.ts'
@@ -11,7 +12,6 @@ interface Validation {
   readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } | null }[]
 }
 
-const CONFIG_TOPIC = 'connect-configs'
 const TIMEOUT_MS = 90_000
 
 export async function planConnectors({ connectors, sections }: Project, draft: Draft): Promise<void> {
@@ -90,9 +90,9 @@ async function differences(
 }
 
 async function storedConfig(name: string, { kafka }: Draft): Promise<Props | null> {
-  if (!(await topicRights(kafka.engine, CONFIG_TOPIC)).mayRead) return null
-  const [start] = await kafka.admin().offsets.list(CONFIG_TOPIC, 'start')
-  const [end] = await kafka.admin().offsets.list(CONFIG_TOPIC, 'end', { isolation: 'committed' })
+  if (!(await topicRights(kafka.engine, CONNECT_CONFIG_TOPIC)).mayRead) return null
+  const [start] = await kafka.admin().offsets.list(CONNECT_CONFIG_TOPIC, 'start')
+  const [end] = await kafka.admin().offsets.list(CONNECT_CONFIG_TOPIC, 'end', { isolation: 'committed' })
   const values: (Buffer | null)[] = []
   const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
     for (const { key, value } of records) if (key?.toString() === `connector-${name}`) values[0] = value

@@ -1,8 +1,8 @@
+import { isManagedTopic } from '@ottla/base/system-topics'
 import { incompatibilities } from '@ottla/registry/compatibility'
 import { contractChanges, RegistryClient, registerContract, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Project } from '../read/project.ts'
 import type { DeclaredSchema, Level } from '../read/schemas.ts'
-import { isInternalTopic } from './topics.ts'
 import type { Draft } from './types.ts'
 
 interface Config {
@@ -18,7 +18,7 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
   const { registry } = subjects
   const isKept = (subject: string): boolean => {
     const topic = subject.replace(/-(key|value)$/, '')
-    return project.schemas.some((one) => one.subject === subject) || keptTopics.has(topic) || isInternalTopic(topic)
+    return project.schemas.some((one) => one.subject === subject) || keptTopics.has(topic) || isManagedTopic(topic)
   }
   for (const subject of await registry.call<string[]>('GET', '/subjects')) {
     if (isKept(subject)) continue

@@ -1,21 +1,14 @@
 import { sleep } from '@ottla/base'
 import { didYouMean } from '@ottla/base/similar'
+import { isManagedTopic, MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError, PartialError, partial, type TopicInfo } from '@ottla/client'
-import { MIRROR_STATUS_TOPIC } from '@ottla/client/internal'
 import { topicConfigs } from '@ottla/metadata'
 import type { DeclaredTopic, Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
-/** The topics of Kafka, of the registry, of Connect, of Streams applications, and the retry topics of consumers. */
-const INTERNAL =
-  /^_|connect.*[-_.](configs?|offsets?|status(es)?)$|-(changelog|repartition)$|-subscription-(registration|response)(-.*)?-topic$|\.retry\.\w+$|^mm2-|\.internal$/
 const MIN_ISR = 'min.insync.replicas'
 /** Brokers of Apache Kafka learn of a change a moment after the response. */
 const VISIBLE = { attempts: 100, pauseMs: 50 }
-
-export function isInternalTopic(name: string): boolean {
-  return INTERNAL.test(name)
-}
 
 /** Returns the names of the topics that exist after the plan. */
 export async function planTopics({ topics, sections }: Project, draft: Draft): Promise<ReadonlySet<string>> {
@@ -48,7 +41,7 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   const isPruned = draft.prune === true && sections.has('topics')
   const audit = isPruned ? await auditTopic(draft, brokers[0]!.id) : null
   for (const { name, isInternal } of existing.values()) {
-    if (!isPruned || isInternal || isInternalTopic(name) || name === audit || mirrored.has(name)) kept.add(name)
+    if (!isPruned || isInternal || isManagedTopic(name) || name === audit || mirrored.has(name)) kept.add(name)
     if (kept.has(name)) continue
     const apply = (): Promise<unknown> => admin.topics.delete(name)
     draft.changes.push({ action: 'delete', kind: 'topic', name, details: ['with all its records'], apply })

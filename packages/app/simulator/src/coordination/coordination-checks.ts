@@ -2,6 +2,7 @@
  * Watches the logs and the coordinators in the memory of all brokers, and passes what they commit and load to the
  * rules. It changes nothing.
  */
+import { GROUP_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { GroupShard, groupRecordCodec } from '@ottla/coordinator'
 import { ShardHosts, TransactionShard } from '@ottla/coordinator/simulation'
 import { PartitionLog } from '@ottla/log'
@@ -16,8 +17,6 @@ import { GroupRules } from './group-rules.ts'
 import { differenceOfGroups, differenceOfTransactions, transactionCodec } from './loaded-state.ts'
 import { TransactionRules } from './transaction-rules.ts'
 
-const GROUP_TOPIC = '__consumer_offsets'
-const TRANSACTION_TOPIC = '__transaction_state'
 /** These topics have no transactions and no groups. The workloads also delete them, and use their names again. */
 const IGNORED = /^(topic-|__cluster_metadata|__share_group_state)/
 

@@ -1,12 +1,13 @@
 import { forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
+import { GROUP_TOPIC, isKeyTopic } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { committedOffsets, fetchBatches, reportBackup } from '@ottla/client/internal'
 import { Archive, hasCode } from '../archive.ts'
-import { BackupError, OFFSETS_TOPIC, padded, type Run, type SavedGroup } from '../format.ts'
+import { BackupError, padded, type Run, type SavedGroup } from '../format.ts'
 import { type RunSummary, summaryOf } from '../inspect.ts'
 import { backUpKeys } from '../keys/operations.ts'
-import { isKeyTopic, readClusterKeys } from '../keys/topics.ts'
+import { readClusterKeys } from '../keys/topics.ts'
 import { CONCURRENCY, type Observer } from '../work.ts'
 import { RecordsBackup } from './records.ts'
 
@@ -54,10 +55,10 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     { kafka, archive, prefix, chunkBytes: options.chunkBytes ?? 8 << 20, warn },
     previous,
     (name, isInternal) =>
-      name === OFFSETS_TOPIC ? hasOffsetsLog : !isInternal && !isKeyTopic(name) && !excluded.matches(name),
+      name === GROUP_TOPIC ? hasOffsetsLog : !isInternal && !isKeyTopic(name) && !excluded.matches(name),
     options,
   ).run(() => groupsOf(kafka, hasOffsetsLog, warn))
-  if (records.topics.every(({ name }) => name === OFFSETS_TOPIC)) {
+  if (records.topics.every(({ name }) => name === GROUP_TOPIC)) {
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
   // After the records, so that each of them has its key.
@@ -117,9 +118,9 @@ async function aclsOf(kafka: Kafka): Promise<Run['acls']> {
 }
 
 async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
-  if (!(await kafka.admin().topics.list({ internal: true })).some(({ name }) => name === OFFSETS_TOPIC)) return false
+  if (!(await kafka.admin().topics.list({ internal: true })).some(({ name }) => name === GROUP_TOPIC)) return false
   try {
-    await fetchBatches(kafka.engine, { topic: OFFSETS_TOPIC, partition: 0 }, 0, 1)
+    await fetchBatches(kafka.engine, { topic: GROUP_TOPIC, partition: 0 }, 0, 1)
     return true
   } catch (error) {
     if (hasCode(error, 'OFFSET_OUT_OF_RANGE')) return true
@@ -141,7 +142,7 @@ async function groupsOf(kafka: Kafka, hasOffsetsLog: boolean, warn: (text: strin
   })
   if (groups.some(({ isShared }) => !isShared)) {
     warn(
-      `without READ on the topic ${OFFSETS_TOPIC}, the offsets of groups are a little older than the records. After a restore, applications with exactly-once may process records twice`,
+      `without READ on the topic ${GROUP_TOPIC}, the offsets of groups are a little older than the records. After a restore, applications with exactly-once may process records twice`,
     )
   }
   return groups

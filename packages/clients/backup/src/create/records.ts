@@ -2,7 +2,9 @@
  * Copies the records of a run. The cluster deletes and compacts meanwhile, so the time between the cut and its copy
  * must be short: first the bulk is copied, then the cut is taken, and then the rest is copied.
  */
+
 import { forEachConcurrently, sleep } from '@ottla/base'
+import { CUT_PHASES, topicPolicy } from '@ottla/base/system-topics'
 import { BackupError, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
 import { isCompacted, offsetsOf, type SourceTopic, sourceTopics } from '../source.ts'
 import { CONCURRENCY, nameOf, type Observer, stepOf, sum } from '../work.ts'
@@ -13,12 +15,6 @@ const BULK_OFFSETS = 10_000
 const CUT_TRIES = 5
 /** The time in which a coordinator usually writes all markers of a transaction. */
 const MARKERS_MS = 200
-
-/**
- * The order in which the cut is taken. The offsets of groups and connectors come first, so that the cut has all that
- * was written before they were committed. Schemas come last, so that each record has its schema.
- */
-const turnOf = (topic: string): number => (topic.includes('offsets') ? 0 : topic === '_schemas' ? 2 : 1)
 
 export class RecordsBackup {
   readonly #attempt: Attempt
@@ -53,8 +49,10 @@ export class RecordsBackup {
       const groups = await readGroups()
       const atMs = Math.max(Math.floor(clock.now()), (this.#previous?.atMs ?? 0) + 1)
       const cuts = new Map<string, number>()
-      for (const turn of [0, 1, 2]) {
-        const due = all.filter(({ topic }) => turnOf(topic) === turn)
+      for (const phase of CUT_PHASES) {
+        const due = topics
+          .filter(({ name }) => topicPolicy(name).cutPhase === phase)
+          .flatMap(({ partitions }) => partitions)
         for (const [name, end] of await offsetsOf(kafka, due, 'end')) cuts.set(name, end)
       }
       await sleep(clock, MARKERS_MS)

@@ -1,4 +1,5 @@
 /** Reads the topics that hold encryption keys. */
+import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
 import { AbortedBatches, batchNextOffset, isControlBatch } from '@ottla/protocol'
 import { fetchFrom, offsetsOf, sourceTopics } from '../source.ts'
@@ -6,12 +7,8 @@ import { recordsOf } from '../transactions.ts'
 import { nameOf } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
-export const DATA_KEY_TOPIC = '_dek_registry_keys'
-export const PERSON_KEY_TOPIC = '_ottla_person_keys'
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
 const DEFAULT_NAMES = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
-
-export const isKeyTopic = (name: string): boolean => DEFAULT_NAMES.some((prefix) => name.startsWith(prefix))
 
 export interface ClusterKeys {
   readonly topics: readonly KeyTopic[]

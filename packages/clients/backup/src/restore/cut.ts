@@ -8,9 +8,10 @@
  */
 
 import { forEachConcurrently } from '@ottla/base'
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { batchBaseOffset, batchMaxTimestamp, batchNextOffset } from '@ottla/protocol'
 import type { Archive } from '../archive.ts'
-import { type Marker, OFFSETS_TOPIC, type OpenTransaction, type SavedGroup } from '../format.ts'
+import { type Marker, type OpenTransaction, type SavedGroup } from '../format.ts'
 import { isTransactionData, markerOf, OpenTransactions, producerOf, transactionOf } from '../transactions.ts'
 import { CONCURRENCY, nameOf } from '../work.ts'
 import { GroupOffsets } from './group-offsets.ts'
@@ -70,7 +71,7 @@ export class Cuts {
     for (let hasChanged = true; hasChanged; ) {
       while ([...this.all.values()].filter((cut) => this.#settle(cut, firstMarkers)).length > 0);
       for (const cut of this.all.values()) {
-        if (cut.log.topic === OFFSETS_TOPIC) await groups.readTo(cut.log, cut.offset, endingsOf(cut))
+        if (cut.log.topic === GROUP_TOPIC) await groups.readTo(cut.log, cut.offset, endingsOf(cut))
       }
       hasChanged = groups.commits().filter((commit) => commit.isTransactional && this.#include(commit)).length > 0
     }

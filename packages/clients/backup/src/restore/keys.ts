@@ -1,9 +1,10 @@
 /** Chooses the encryption keys of a restore, and writes them to the target. */
+import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
 import { BackupError, type KeyRecord, type Keyring, type SavedKey, type TopicSettings } from '../format.ts'
 import { describeKeys, identityOf, propertiesOf, selectKeys, wasCurrentAt } from '../keys/keyring.ts'
-import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC, readClusterKeys } from '../keys/topics.ts'
+import { readClusterKeys } from '../keys/topics.ts'
 import { PartitionRestore } from './partition-restore.ts'
 import { listed } from './target.ts'
 

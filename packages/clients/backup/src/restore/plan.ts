@@ -1,6 +1,7 @@
 /** Reads from a backup what a restore will write. The same id always gives the same batches, except for keys. */
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import type { Archive } from '../archive.ts'
-import { BackupError, type Keyring, OFFSETS_TOPIC, type Run, type SavedGroup } from '../format.ts'
+import { BackupError, type Keyring, type Run, type SavedGroup } from '../format.ts'
 import { isCompacted } from '../source.ts'
 import { nameOf, type Observer, stepOf, timeText } from '../work.ts'
 import { type Cut, Cuts } from './cut.ts'
@@ -63,7 +64,7 @@ export async function planOf(
   if (saved.length < state.groups.length)
     warn(`the backup has no offsets from this time for: ${listed(state.groups.map(({ groupId }) => groupId))}`)
   const groups = new Map([...saved, ...replayed].map((group) => [group.groupId, group]))
-  const topics = all.filter(({ name }) => name !== OFFSETS_TOPIC)
+  const topics = all.filter(({ name }) => name !== GROUP_TOPIC)
   return {
     topics,
     keys: planKeys(keyring, { before: state.keys, after: last.keys, requested: options.keyGeneration }, warn),

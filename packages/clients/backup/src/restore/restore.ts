@@ -1,5 +1,7 @@
 /** The steps of a restore. Each of them can be repeated, so a restore that has crashed is simply run again. */
+
 import { forEachConcurrently, type ObjectStore } from '@ottla/base'
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import type { Acl, Kafka } from '@ottla/client'
 import { auditTopicOf, commitOffsets, setShareOffsets } from '@ottla/client/internal'
 import type { MirrorMark } from '@ottla/protocol'
@@ -139,7 +141,7 @@ function checkAuditTopic({ topics }: Plan, auditTopic: string | null): void {
 async function checkComplete(kafka: Kafka, { runs, atMs }: Point): Promise<void> {
   const names = new Set((await kafka.admin().topics.list({ internal: true })).map(({ name }) => name))
   const { topics } = runs.findLast((run) => run.atMs <= atMs) ?? runs[0]!
-  const gone = topics.map(({ name }) => name).filter((name) => !names.has(name) && !name.startsWith('__'))
+  const gone = topics.map(({ name }) => name).filter((name) => !names.has(name) && name !== GROUP_TOPIC)
   if (gone.length > 0)
     throw new BackupError(
       `this cluster was restored before, and has lost ${listed(gone)} since. A restore needs an empty cluster`,

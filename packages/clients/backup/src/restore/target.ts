@@ -1,16 +1,14 @@
 /** Checks the target of a restore, and creates its topics. */
 
 import { forEachConcurrently } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
-import { BACKUPS_TOPIC } from '@ottla/client/internal'
 import { topicConfigs } from '@ottla/metadata'
-import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 import { BackupError, type TopicSettings } from '../format.ts'
 import { offsetsOf } from '../source.ts'
 import { CONCURRENCY, nameOf } from '../work.ts'
 
 const TIERED = /^(remote\.|local\.retention\.)/
-const OWN: ReadonlySet<string> = new Set([BACKUPS_TOPIC, MIRROR_STATUS_TOPIC, '__remote_log_metadata'])
 const TOPICS_AT_ONCE = 50
 const NAMED = 5
 
@@ -19,7 +17,9 @@ export const listed = (names: readonly string[]): string =>
 
 /** The topics that have or had records, except those that `isKnown`. */
 export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolean): Promise<string[]> {
-  const topics = (await kafka.admin().topics.list()).filter(({ name }) => !OWN.has(name) && !isKnown(name))
+  const topics = (await kafka.admin().topics.list()).filter(
+    ({ name }) => topicPolicy(name).backup !== 'never' && !isKnown(name),
+  )
   const partitions = topics.flatMap(({ name, partitions: all }) =>
     all.map((_, partition) => ({ topic: name, partition })),
   )

@@ -1,12 +1,12 @@
 /** Each backup leaves a note in the cluster, so that people can see its age without access to the store. */
+
 import { type Uuid, ZERO_UUID } from '@ottla/base'
+import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
 import { readRanges } from '../consumer/read-ranges.ts'
 import { prepareCompacted } from '../consumer/topic-log.ts'
 import { KafkaError } from '../errors.ts'
 import type { Kafka } from '../kafka.ts'
 
-/** Compacted. The key is the URL of a backup. */
-export const BACKUPS_TOPIC = '_ottla_backups'
 const NO_NOTES: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED'])
 
 export interface BackupReport {

@@ -1,12 +1,11 @@
 /** The owner, the description and the tags of topics. They are in a compacted topic, so any Kafka can keep them. */
+import { CATALOG_TOPIC } from '@ottla/base/system-topics'
 import { readRanges } from '../consumer/read-ranges.ts'
 import { checkCompacted, prepareCompacted } from '../consumer/topic-log.ts'
 import { topicRights } from '../engine/topic-rights.ts'
 import { KafkaError } from '../errors.ts'
 import type { Kafka } from '../kafka.ts'
 
-/** The key of a record is `CATALOG_PREFIX` and the name of a topic. Its value is an entry as JSON. */
-export const CATALOG_TOPIC = '_ottla_catalog'
 export const CATALOG_PREFIX = 'topic/'
 const MAX_OWNER = 100
 const MAX_DESCRIPTION = 2000

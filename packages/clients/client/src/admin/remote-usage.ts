@@ -1,12 +1,13 @@
 /** What tiered topics have in their object store. No request tells that, so it reads `__remote_log_metadata`. */
+
 import type { Uuid } from '@ottla/base'
+import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import { decodeRemoteLogRecord, type RemoteLogRecord } from '@ottla/protocol'
 import { readRanges } from '../consumer/read-ranges.ts'
 import { KafkaError } from '../errors.ts'
 import type { Kafka } from '../kafka.ts'
 import type { AdminCallOptions } from './partial.ts'
 
-const TOPIC = '__remote_log_metadata'
 const [STARTED, FINISHED] = [0, 1]
 
 export interface RemotePartition {
@@ -41,9 +42,9 @@ export class RemoteUsage {
   /** Reads what is new. Resolves to false if the user may not read the topic. Throws KafkaError. */
   async refresh(options: AdminCallOptions = {}): Promise<boolean> {
     try {
-      const ends = await this.#kafka.admin().offsets.list(TOPIC, 'end', options)
+      const ends = await this.#kafka.admin().offsets.list(REMOTE_LOG_METADATA_TOPIC, 'end', options)
       const ranges = ends.map(({ partition, offset: to }) => {
-        return { topic: TOPIC, partition, from: this.#positions.get(partition) ?? 0, to }
+        return { topic: REMOTE_LOG_METADATA_TOPIC, partition, from: this.#positions.get(partition) ?? 0, to }
       })
       await readRanges(this.#kafka, ranges, async (records) => {
         for (const { partition, offset, value } of records) {

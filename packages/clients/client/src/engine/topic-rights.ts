@@ -1,4 +1,5 @@
 import { settledWithin } from '@ottla/base'
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { createMetadataRequestTopic, ErrorCode, MetadataRequestType } from '@ottla/protocol'
 import { anyBroker } from './destination.ts'
 import type { Engine } from './engine.ts'
@@ -57,7 +58,7 @@ export async function unmaskRefusal(engine: Engine, topic: string, user: string 
 /** True if the user can see that no schema registry has used this cluster. False if no broker says so soon. */
 export async function hasNoSchemas(engine: Engine): Promise<boolean> {
   let isMissing = false
-  const asking = topicRights(engine, '_schemas').then((rights) => (isMissing = rights.isMissing))
+  const asking = topicRights(engine, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
   await settledWithin(engine.world.clock, TIMEOUT_MS, asking)
   return isMissing
 }

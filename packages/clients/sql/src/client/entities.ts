@@ -1,7 +1,5 @@
 /** What a SQL server responds. The shapes are those of ksqlDB's REST API, except where a comment says "Ottla". */
 
-/** The topic of a server's statements. If it is missing, nothing is declared. */
-export const COMMANDS_TOPIC = '_sql-commands'
 /** Ottla: a server of another cluster refuses a request with this header, with the code 40900. */
 export const CLUSTER_HEADER = 'ottla-cluster-id'
 /** Ottla: with this type in `Accept`, `/query-stream` sends a `QueryEvent` in each line. */

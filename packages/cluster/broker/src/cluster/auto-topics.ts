@@ -3,7 +3,9 @@
  * allows it. FindCoordinator requests create internal topics. These requests wait a short time until the topic exists.
  * Heartbeats of Streams applications create the internal topics of the application, and do not wait.
  */
+
 import { type Clock, type Logger, settledWithin } from '@ottla/base'
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { ActiveController } from '@ottla/controller'
 import type { BaseCall } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -14,7 +16,7 @@ import {
   createCreateTopicsRequestCreatableTopicConfig,
   ErrorCode,
 } from '@ottla/protocol'
-import { GROUP_TOPIC, INTERNAL_TOPICS, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
+import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import type { BrokerEvents } from '../telemetry/events.ts'
 import type { MetadataView } from './metadata-view.ts'
 

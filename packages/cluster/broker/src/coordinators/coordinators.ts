@@ -5,13 +5,14 @@
  *
  * A new coordinator needs one line here: `register`.
  */
+
 import type { Logger } from '@ottla/base'
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { Coordinator, GroupCoordinator, ShareCoordinator, TransactionCoordinator } from '@ottla/coordinator'
 import type { MetadataDelta, MetadataImage } from '@ottla/metadata'
 import type { Partition } from '../replication/partition.ts'
 import type { LeadershipListener } from '../replication/replica-manager.ts'
 import { CoordinatorLog } from './coordinator-log.ts'
-import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from './internal-topics.ts'
 
 interface Registered {
   readonly coordinator: Pick<Coordinator<never>, 'onResignation' | 'onMetadataUpdate' | 'close'>

@@ -1,6 +1,7 @@
 /** Connects the coordinators with the other parts of the broker. */
 
 import { type Clock, type Logger, type Metrics, type Random } from '@ottla/base'
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { GroupCoordinator, ShareCoordinator, TransactionCoordinator } from '@ottla/coordinator'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { AutoTopics } from '../cluster/auto-topics.ts'
@@ -13,7 +14,6 @@ import { MarkerSender } from '../transactions/markers.ts'
 import type { ProducerIds } from '../transactions/producer-ids.ts'
 import { groupConfigOf, shareConfigOf, transactionConfigOf } from './configs.ts'
 import { Coordinators } from './coordinators.ts'
-import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from './internal-topics.ts'
 
 export interface CoordinatorsOptions {
   readonly id: number

@@ -12,7 +12,9 @@
  * - Brokers ask for the share coordinator of a partition in a share group. The key is `group:topic id:partition`, and
  *   the topic is `__share_group_state`.
  */
+
 import { settledWithin } from '@ottla/base'
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { isShareCoordinatorKey } from '@ottla/coordinator'
 import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'
 import {
@@ -27,7 +29,6 @@ import {
   FindCoordinatorResponseType,
 } from '@ottla/protocol'
 import { endpointOf } from '../cluster/leader-endpoint.ts'
-import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
 const BATCHED_SINCE = 4

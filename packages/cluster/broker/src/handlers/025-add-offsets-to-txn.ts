@@ -5,6 +5,7 @@
  * - The client needs WRITE on the transactional id and READ on the group.
  * - A producer with an old epoch gets PRODUCER_FENCED. Below v2 it gets INVALID_PRODUCER_EPOCH instead.
  */
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { isAllowed } from '@ottla/dispatch'
 import {
   type AddOffsetsToTxnRequest,
@@ -14,7 +15,6 @@ import {
   createAddOffsetsToTxnResponse,
   ErrorCode,
 } from '@ottla/protocol'
-import { GROUP_TOPIC } from '../coordinators/internal-topics.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { fencedError } from '../transactions/errors.ts'
 

@@ -8,6 +8,7 @@
  * - v5: this request also adds the group to the transaction. Below v5 the client must send AddOffsetsToTxn first.
  * - v6: topics by id.
  */
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { isAllowed } from '@ottla/dispatch'
 import {
   createTxnOffsetCommitResponse,
@@ -22,7 +23,6 @@ import {
   TxnOffsetCommitResponseType,
 } from '@ottla/protocol'
 import { groupContext } from '../coordinators/group-context.ts'
-import { GROUP_TOPIC } from '../coordinators/internal-topics.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { txnOffsetCommitError } from '../transactions/errors.ts'
 

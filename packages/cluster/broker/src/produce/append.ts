@@ -1,5 +1,6 @@
 /** The end of a Produce request: appends its batches, waits for the acknowledgements, and builds the response. */
 
+import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import type { AppendResult, RecordError } from '@ottla/log'
 import type { TopicImage } from '@ottla/metadata'
@@ -11,7 +12,6 @@ import {
   createProduceResponsePartitionProduceResponse,
   createProduceResponseTopicProduceResponse,
   ErrorCode,
-  MIRROR_STATUS_TOPIC,
   type ProduceRequestPartitionProduceData,
   type ProduceResponse,
   type ProduceResponseBatchIndexAndErrorMessage,

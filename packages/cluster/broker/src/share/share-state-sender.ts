@@ -2,7 +2,9 @@
  * Sends the state of share groups to their coordinator. This is the leader of a partition of `__share_group_state`, and
  * may be this broker itself. If the coordinator is moving or loading, the request is repeated for some time.
  */
+
 import { type Clock, type Logger, sleep } from '@ottla/base'
+import { SHARE_STATE_TOPIC } from '@ottla/base/system-topics'
 import { type FailedPartition, type ShareCoordinator, shareCoordinatorKey } from '@ottla/coordinator'
 import {
   ErrorCode,
@@ -14,7 +16,6 @@ import {
 import type { AutoTopics } from '../cluster/auto-topics.ts'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import { SHARE_STATE_TOPIC } from '../coordinators/internal-topics.ts'
 import { type AnyRequest, failed, readShareState, type ShareStateApi, writeShareState } from './share-state-apis.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
 

@@ -5,7 +5,9 @@
  * Newer clients let the leader tell the coordinator (`adds`). Older clients tell it themselves, and the leader only
  * checks.
  */
+
 import { type Clock, sleep } from '@ottla/base'
+import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { contains, type ProducerIdentity, type TopicPartitions, type TransactionCoordinator } from '@ottla/coordinator'
 import type { BrokerConfig } from '@ottla/metadata'
 import { UnsupportedRequestError } from '@ottla/net'
@@ -21,7 +23,6 @@ import {
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { RequestBatcher } from '../cluster/request-batcher.ts'
-import { TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
 
 export interface VerificationRequest {
   readonly transactionalId: string

@@ -4,6 +4,7 @@
  */
 
 import type { Logger } from '@ottla/base'
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import type { GroupCoordinator, TopicPartitions, WriteMarkers } from '@ottla/coordinator'
 import {
   createWriteTxnMarkersRequest,
@@ -21,7 +22,6 @@ import type { EndTransaction } from '@ottla/state-machine'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { RequestBatcher } from '../cluster/request-batcher.ts'
-import { GROUP_TOPIC } from '../coordinators/internal-topics.ts'
 import { ACKS_ALL } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 

@@ -34,7 +34,7 @@ export {
   type QuorumVoter,
   SECURITY_PROTOCOLS,
 } from './listeners.ts'
-export { isFlagSet, REMOTE_LOG_METADATA_TOPIC, validateRemoteStorage } from './remote-storage.ts'
+export { isFlagSet, validateRemoteStorage } from './remote-storage.ts'
 export {
   type BrokerConfigLayers,
   type ConfigEntry,

@@ -1,9 +1,7 @@
 /** The rules for the configs of a topic with tiered storage (KIP-405, KIP-950, KIP-1241). */
+import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import { ConfigError } from './definition.ts'
 import type { ConfigResolver } from './resolver.ts'
-
-/** Has a record for each change of a remote segment. */
-export const REMOTE_LOG_METADATA_TOPIC = '__remote_log_metadata'
 
 const ENABLE = 'remote.storage.enable'
 const UNLIMITED = -1

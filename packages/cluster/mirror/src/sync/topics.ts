@@ -1,8 +1,9 @@
 /** Creates mirror topics, and gives them the partitions and configs of their sources. */
+
 import { ZERO_UUID } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
+import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
-import { BACKUPS_TOPIC } from '@ottla/client/internal'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   CreatePartitionsRequestType,
@@ -10,35 +11,23 @@ import {
   createCreatePartitionsRequestCreatePartitionsTopic,
   ErrorCode,
   errorInfo,
-  MIRROR_STATUS_TOPIC,
   type MirrorMark,
 } from '@ottla/protocol'
 import { configsOf } from '../world.ts'
 import { chunksOf, type Round } from './round.ts'
 import { isCopied, KEEP_ALL, sourceConfigs } from './topic-configs.ts'
 
-/** The topics of the registry. Without its keys, nobody could read the encrypted fields of the copied records. */
-const REGISTRY_TOPICS: readonly string[] = ['_schemas', '_dek_registry_keys', '_ottla_person_keys']
-/** They describe the cluster that has them. */
-const OWN_TOPICS: ReadonlySet<string> = new Set([MIRROR_STATUS_TOPIC, BACKUPS_TOPIC])
 const TOPICS_AT_ONCE = 50
 
 export async function syncTopics(round: Round, source: Kafka): Promise<void> {
   const { broker } = round.world
-  const [pattern, excluded] = [new Pattern(round.link.topics), new Pattern(round.link.exclude ?? '')]
   const { clusterId } = await source.admin().cluster.describe(round.call)
   if (clusterId === broker.clusterId) throw new Error(`the source ${round.link.from} is this cluster itself`)
   const other = round.topics().find(({ mark }) => mark.sourceClusterId !== clusterId)
   if (other !== undefined)
     throw new Error(`the source is now the cluster ${clusterId}, and was ${other.mark.sourceClusterId}`)
   const mirrored = new Map(round.topics().map((one) => [one.topic.name, one]))
-  const isWanted = (name: string): boolean =>
-    REGISTRY_TOPICS.includes(name)
-      ? round.link.schemas
-      : pattern.matches(name) && !excluded.matches(name) && !name.startsWith('__') && !OWN_TOPICS.has(name)
-  const listed = (await source.admin().topics.list(round.call)).filter(
-    ({ name }) => mirrored.has(name) || isWanted(name),
-  )
+  const listed = selectTopics(round, await source.admin().topics.list(round.call), new Set(mirrored.keys()))
   if (listed.length === 0) round.warnings.push(`the source has no topic that matches ${round.link.topics}, or hides it`)
   const configs = await sourceConfigs(
     round,
@@ -60,6 +49,33 @@ export async function syncTopics(round: Round, source: Kafka): Promise<void> {
       await changeConfigs(round, info.name, configs.get(info.name))
     })
   }
+}
+
+/** Applies the link's patterns and the system topic policy. A topic that is already mirrored stays selected. */
+function selectTopics(
+  { link, warnings }: Round,
+  topics: readonly TopicInfo[],
+  mirrored: ReadonlySet<string>,
+): TopicInfo[] {
+  const included = new Pattern(link.topics)
+  const excluded = new Pattern(link.exclude ?? '')
+  const selected: TopicInfo[] = []
+  for (const topic of topics) {
+    const { name } = topic
+    const { mirror, owner } = topicPolicy(name)
+    const isRequested = mirror === 'with-schemas' ? link.schemas : included.matches(name) && !excluded.matches(name)
+    if (!isRequested && !mirrored.has(name)) continue
+    if (mirror !== 'never') selected.push(topic)
+    else if (owner === null)
+      warnings.push(
+        `topic ${name} is not mirrored, because the prefix __ is reserved. Add it to --exclude to silence this warning`,
+      )
+    if (mirror === 'opt-in')
+      warnings.push(
+        `topic ${name} is mirrored. Do not run ${owner} in this cluster before the switch: it would start the source's workload`,
+      )
+  }
+  return selected
 }
 
 /** Removes the marks of topics that were deleted here. If the source still has such a topic, it is copied anew. */
@@ -115,7 +131,7 @@ async function checkFree(round: Round, { name, partitions }: TopicInfo): Promise
   if (round.world.broker.metadata.image.topics.topic(name) === undefined) return
   const ends = await round.local.offsets.list(name, 'end', round.call)
   if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return
-  const option = REGISTRY_TOPICS.includes(name) ? '--no-schemas' : '--exclude REGEX'
+  const option = topicPolicy(name).mirror === 'with-schemas' ? '--no-schemas' : '--exclude REGEX'
   throw new Error(
     `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${round.name} ${option}`,
   )

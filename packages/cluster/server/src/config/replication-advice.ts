@@ -2,6 +2,7 @@
  * Finds internal topics that this cluster cannot create, because `server.properties` requires more replicas than there
  * are brokers. Kafka's default is three. Clients that need such a topic wait for ever, without an error message.
  */
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
 
 interface InternalTopic {
@@ -17,21 +18,21 @@ interface InternalTopic {
 
 const INTERNAL_TOPICS: readonly InternalTopic[] = [
   {
-    topic: '__consumer_offsets',
+    topic: GROUP_TOPIC,
     users: 'consumer groups',
     replicationFactor: 'offsets.topic.replication.factor',
     minInsyncReplicas: null,
     feature: null,
   },
   {
-    topic: '__transaction_state',
+    topic: TRANSACTION_TOPIC,
     users: 'transactions',
     replicationFactor: 'transaction.state.log.replication.factor',
     minInsyncReplicas: 'transaction.state.log.min.isr',
     feature: null,
   },
   {
-    topic: '__share_group_state',
+    topic: SHARE_STATE_TOPIC,
     users: 'share groups',
     replicationFactor: 'share.coordinator.state.topic.replication.factor',
     minInsyncReplicas: 'share.coordinator.state.topic.min.isr',

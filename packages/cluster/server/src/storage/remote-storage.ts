@@ -1,12 +1,8 @@
 /** What a broker does for tiered storage at its start, before `@ottla/tiering` is loaded. */
+
 import { type ObjectStore, ObjectStoreError, settledWithin } from '@ottla/base'
-import {
-  ConfigError,
-  ConfigResourceType,
-  isFlagSet,
-  type MetadataImage,
-  REMOTE_LOG_METADATA_TOPIC,
-} from '@ottla/metadata'
+import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
+import { ConfigError, ConfigResourceType, isFlagSet, type MetadataImage } from '@ottla/metadata'
 import type { RemoteStorage } from '../config/remote-storage.ts'
 import type { NodeWorld } from '../node-options.ts'
 

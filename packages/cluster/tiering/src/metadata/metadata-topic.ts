@@ -1,7 +1,8 @@
 /** Creates, writes and follows `__remote_log_metadata`. Each broker reads all of it. */
+
 import { type Logger, settledWithin, type Uuid } from '@ottla/base'
+import { REMOTE_LOG_METADATA_TOPIC as METADATA_TOPIC } from '@ottla/base/system-topics'
 import { type Broker, type BrokerPeers, writeToTopic } from '@ottla/broker'
-import { REMOTE_LOG_METADATA_TOPIC as METADATA_TOPIC } from '@ottla/metadata'
 import {
   BatchBuilder,
   CreateTopicsRequestType,

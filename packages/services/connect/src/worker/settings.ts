@@ -1,4 +1,5 @@
 /** The settings of a worker: Kafka's `connect-distributed.properties`. */
+import { CONNECT_CONFIG_TOPIC, CONNECT_OFFSETS_TOPIC, CONNECT_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import { implemented, noEffect, type OtherSettings, refused } from '../config/other-settings.ts'
 import { type ConfigDefOf, type Props, withPrefix } from '../config/read.ts'
@@ -45,13 +46,17 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'heartbeat.interval.ms': int('The time between two signs of life.', { default: 3000 }),
   'rebalance.timeout.ms': int('The time that workers have to stop tasks when the group changes.', { default: 60_000 }),
   'config.storage.topic': string('The topic with the configurations of the connectors.', {
-    default: 'connect-configs',
+    default: CONNECT_CONFIG_TOPIC,
   }),
   'config.storage.replication.factor': replicas('this topic'),
-  'offset.storage.topic': string('The topic that says how far each source has read.', { default: 'connect-offsets' }),
+  'offset.storage.topic': string('The topic that says how far each source has read.', {
+    default: CONNECT_OFFSETS_TOPIC,
+  }),
   'offset.storage.partitions': int('The partitions of this topic.', { default: 25, importance: 'LOW' }),
   'offset.storage.replication.factor': replicas('this topic'),
-  'status.storage.topic': string('The topic with the states of connectors and tasks.', { default: 'connect-status' }),
+  'status.storage.topic': string('The topic with the states of connectors and tasks.', {
+    default: CONNECT_STATUS_TOPIC,
+  }),
   'status.storage.partitions': int('The partitions of this topic.', { default: 5, importance: 'LOW' }),
   'status.storage.replication.factor': replicas('this topic'),
   'key.converter': className('The form of keys, if a connector has none of its own.', {

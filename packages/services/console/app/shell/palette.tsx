@@ -1,4 +1,5 @@
 /** Jumps to a page, to something with a name, or to an action. */
+import { CONNECT_CONFIG_TOPIC, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
@@ -44,10 +45,10 @@ const SOURCES: readonly ((topics: Topics) => Promise<readonly Goal[]>)[] = [
   withEntries,
   async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupGoals),
   async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerGoal),
-  ifUsed('_schemas', async () =>
+  ifUsed(SCHEMAS_TOPIC, async () =>
     (await call<SubjectList>('/api/schemas')).subjects.map(({ name }) => namedGoal('schema', '/schemas', name)),
   ),
-  ifUsed('connect-configs', async () =>
+  ifUsed(CONNECT_CONFIG_TOPIC, async () =>
     (await call<ConnectorList>('/api/connectors')).connectors.map(({ name }) =>
       namedGoal('connector', '/connectors', name),
     ),

@@ -1,5 +1,6 @@
 /** The calls about the schemas in a registry. */
 
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { topicRights } from '@ottla/client/internal'
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
@@ -10,8 +11,6 @@ import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import type { NewSchema, Subjects } from '../schemas/subjects.ts'
 import { done } from './topics.ts'
 
-/** Its ACLs say who may read and change schemas, as in `ottla registry`. */
-const TOPIC = '_schemas'
 const NEW_SCHEMA = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and maybe with `references`'
 
 type Permission = 'READ' | 'WRITE'
@@ -125,7 +124,7 @@ export const schemaRoutes: readonly Route[] = [
  */
 export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
   if (call.isAdministrator) return { mayRead: true, mayWrite: true }
-  const { mayRead, mayWrite } = await topicRights(call.kafka.engine, TOPIC)
+  const { mayRead, mayWrite } = await topicRights(call.kafka.engine, SCHEMAS_TOPIC)
   return { mayRead, mayWrite }
 }
 
@@ -135,7 +134,7 @@ export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayW
 export async function checkSchemaRight(call: Call, permission: Permission): Promise<boolean> {
   const { mayRead, mayWrite } = await schemaRights(call)
   if (permission === 'READ' ? mayRead : mayWrite) return mayWrite
-  throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${TOPIC}`)
+  throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${SCHEMAS_TOPIC}`)
 }
 
 function needing(

@@ -1,11 +1,11 @@
 /** The calls about the filters that all users of a cluster share. */
 
+import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { checkReader, EntryStore } from '../team/entry-store.ts'
 import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
-import { TEAM_TOPIC } from '../team/topic.ts'
 import type { NamedFilter, SharedFilters } from '../team-types.ts'
 import { checkFilter } from './records.ts'
 
@@ -85,7 +85,7 @@ export const sharedFilterRoutes: readonly Route[] = [
 async function storeOf(call: Call): Promise<EntryStore<NamedFilter>> {
   const topic = call.path['topic']!
   await checkReader(call, topic)
-  return new EntryStore(call, TEAM_TOPIC, `filter/${topic}/`, FilterBody)
+  return new EntryStore(call, CONSOLE_TOPIC, `filter/${topic}/`, FilterBody)
 }
 
 /** Nobody could delete a filter whose key has another name. */

@@ -1,4 +1,5 @@
 /** Shows the records of Kafka's coordinators as JSON. */
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import {
   groupRecordTypes,
   interpret,
@@ -17,9 +18,9 @@ interface RecordType {
 }
 
 const TYPES = new Map<string, readonly RecordType[]>([
-  ['__consumer_offsets', Object.values(groupRecordTypes)],
-  ['__transaction_state', Object.values(transactionRecordTypes)],
-  ['__share_group_state', Object.values(shareRecordTypes)],
+  [GROUP_TOPIC, Object.values(groupRecordTypes)],
+  [TRANSACTION_TOPIC, Object.values(transactionRecordTypes)],
+  [SHARE_STATE_TOPIC, Object.values(shareRecordTypes)],
 ])
 
 /**

@@ -1,4 +1,5 @@
-import { CATALOG_PREFIX, CATALOG_TOPIC, type CatalogEntry, checkedEntry, topicRights } from '@ottla/client/internal'
+import { CATALOG_TOPIC } from '@ottla/base/system-topics'
+import { CATALOG_PREFIX, type CatalogEntry, checkedEntry, topicRights } from '@ottla/client/internal'
 import * as v from 'valibot'
 import type { Call } from '../http/route.ts'
 import { EntryStore } from './entry-store.ts'

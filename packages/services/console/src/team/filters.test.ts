@@ -1,3 +1,4 @@
+import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
@@ -5,7 +6,6 @@ import type { Overview, TopicList } from '../api-types.ts'
 import { openConsole, serveConsole } from '../console.test-support.ts'
 import { MAX_FILTERS } from './filter-limits.ts'
 import { ask, openGuardedConsole } from './team.test-support.ts'
-import { TEAM_TOPIC } from './topic.ts'
 
 /** A guard against hanging, not a measurement. */
 const LONG = { timeout: 30_000 }
@@ -25,7 +25,7 @@ it('shows a shared filter in the consoles of all brokers, until somebody deletes
   const second = await serveConsole(cluster.brokers[2]!)
   await expect.poll(() => filtersOf(second), LONG).toEqual({ filters: [LARGE], problem: null })
   expect(await filtersOf(second, 'orders2')).toEqual({ filters: [], problem: null })
-  expect((await kafka.admin().topics.describe(TEAM_TOPIC))[0]!.partitions[0]!.replicas).toHaveLength(3)
+  expect((await kafka.admin().topics.describe(CONSOLE_TOPIC))[0]!.partitions[0]!.replicas).toHaveLength(3)
   await ask(second, 'orders/filters', 'DELETE', { name: LARGE.name })
   expect(await filtersOf(first)).toEqual({ filters: [], problem: null })
 })
@@ -41,7 +41,7 @@ it('creates its topic only for the first shared filter, and treats it as interna
   const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/api/${path}`)).json()) as T
   await expect
     .poll(() => get<TopicList>('topics'), LONG)
-    .toMatchObject({ topics: [{ name: TEAM_TOPIC, isInternal: true, cleanup: 'compact' }] })
+    .toMatchObject({ topics: [{ name: CONSOLE_TOPIC, isInternal: true, cleanup: 'compact' }] })
   expect(await get<Overview>('overview')).toMatchObject({ topics: 0 })
 })
 
@@ -62,7 +62,7 @@ it('leaves out records that it does not understand', async () => {
   const values = ['{', 'null', '[]', '{"name":"a","filter":1}', Buffer.from([0, 0, 0, 0, 1, 255]), 'x'.repeat(500_000)]
   await kafka
     .producer()
-    .sendBatch(TEAM_TOPIC, [
+    .sendBatch(CONSOLE_TOPIC, [
       ...values.map((value) => ({ key: `filter/orders/${LARGE.name}`, value })),
       { key: 'filter/orders/b', value: '{"name":"another name","filter":"a"}' },
       { key: Buffer.from([255]), value: 'foreign' },
@@ -71,7 +71,7 @@ it('leaves out records that it does not understand', async () => {
 })
 
 it('does not write to a topic that would lose the filters', async () => {
-  const { url } = await openConsole(['orders', TEAM_TOPIC])
+  const { url } = await openConsole(['orders', CONSOLE_TOPIC])
   expect(await ask(url, 'orders/filters', 'POST', LARGE)).toMatchObject(refusal('cleanup.policy=compact'))
 })
 
@@ -79,25 +79,25 @@ it('names the missing permission, and hides the filters of a topic that the user
   const { url, allowOnly } = await openGuardedConsole(['orders'])
   const save = (name: string): Promise<unknown> => ask(url, 'orders/filters', 'POST', { name, filter: 'secret' })
   await save('a')
-  await allowOnly(TEAM_TOPIC, 'read')
-  expect(await save('b')).toMatchObject({ status: 403, ...refusal(`WRITE for the topic ${TEAM_TOPIC}`) })
+  await allowOnly(CONSOLE_TOPIC, 'read')
+  expect(await save('b')).toMatchObject({ status: 403, ...refusal(`WRITE for the topic ${CONSOLE_TOPIC}`) })
   for (const operations of [[], ['describe']] as const) {
-    await allowOnly(TEAM_TOPIC, ...operations)
+    await allowOnly(CONSOLE_TOPIC, ...operations)
     expect(await filtersOf(url)).toEqual({
       filters: [],
-      problem: `You need the permission READ for the topic ${TEAM_TOPIC}.`,
+      problem: `You need the permission READ for the topic ${CONSOLE_TOPIC}.`,
     })
   }
-  await allowOnly(TEAM_TOPIC, 'read', 'write')
+  await allowOnly(CONSOLE_TOPIC, 'read', 'write')
   expect(await save('b')).toMatchObject({ body: { filters: [{ name: 'a' }, { name: 'b' }] } })
   await allowOnly('orders', 'describe')
   for (const response of [
     await ask(url, 'orders/filters'),
     await ask(url, 'orders/filters', 'DELETE', { name: 'c' }),
-    await ask(url, `${TEAM_TOPIC}/records`),
-    await ask(url, `${TEAM_TOPIC}/export`),
-    await ask(url, `${TEAM_TOPIC}/records/0/0`),
-    await ask(url, `${TEAM_TOPIC}/redrive`, 'POST', { toOriginal: 'orders' }),
+    await ask(url, `${CONSOLE_TOPIC}/records`),
+    await ask(url, `${CONSOLE_TOPIC}/export`),
+    await ask(url, `${CONSOLE_TOPIC}/records/0/0`),
+    await ask(url, `${CONSOLE_TOPIC}/redrive`, 'POST', { toOriginal: 'orders' }),
   ])
     expect(response.status).toBe(403)
 })

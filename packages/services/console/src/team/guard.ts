@@ -1,6 +1,5 @@
-import { CATALOG_TOPIC } from '@ottla/client/internal'
+import { CATALOG_TOPIC, CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { ApiError, type Route } from '../http/route.ts'
-import { TEAM_TOPIC } from './topic.ts'
 
 /**
  * The shared topics have entries about all topics, also about those that a user may not see. So only administrators get
@@ -9,7 +8,7 @@ import { TEAM_TOPIC } from './topic.ts'
 export function withoutTeamTopic(route: Route): Route {
   const run: Route['run'] = (call) => {
     const { topic } = call.path
-    if ((topic !== TEAM_TOPIC && topic !== CATALOG_TOPIC) || call.isAdministrator) return route.run(call)
+    if ((topic !== CONSOLE_TOPIC && topic !== CATALOG_TOPIC) || call.isAdministrator) return route.run(call)
     const message = `The console shows the records of ${topic} only to users with the permission ALTER for the cluster.`
     throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', message)
   }

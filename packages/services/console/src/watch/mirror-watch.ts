@@ -1,6 +1,6 @@
 /** Asks for the status of the mirrors beside the rounds, and finds their problems. */
+import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { type Admin, type Kafka, KafkaError } from '@ottla/client'
-import { MIRROR_STATUS_TOPIC } from '@ottla/protocol'
 import type { MirrorRow } from '../mirror-types.ts'
 import type { ClusterProblem } from './problems.ts'
 import { CALL, type Round } from './round.ts'

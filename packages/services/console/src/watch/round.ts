@@ -1,5 +1,7 @@
 /** Asks the cluster for everything that the pages show all the time. */
+
 import type { Clock } from '@ottla/base'
+import { CONNECT_CONFIG_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import {
   type Admin,
   type ClusterDescription,
@@ -84,12 +86,6 @@ const SHARE_CALL = { ...CALL, lane: 'console-share-groups' } as const
 /** While a broker is silent, a round waits only so long for the groups. */
 const GROUPS_MS = 1000
 const SLOW_MS = 10_000
-/**
- * The schema registry, Kafka Connect, mirrors, backups and the console keep their state in these topics. For Kafka,
- * they are like all others.
- */
-const SERVICE_TOPIC =
-  /^(_schemas|_dek_registry_keys|_ottla_person_keys|_ottla-console|_ottla_(mirrors|backups|catalog)|connect-(configs|offsets|status))$/
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500
@@ -151,7 +147,7 @@ async function contentOf(
   const listed = await admin.topics.list({ internal: true, ...CALL })
   // The client must know the same leaders.
   await kafka.engine.refresh()
-  const infos = listed.map((info) => (SERVICE_TOPIC.test(info.name) ? { ...info, isInternal: true } : info))
+  const infos = listed.map((info) => (topicPolicy(info.name).isHidden ? { ...info, isInternal: true } : info))
   const byName = new Map(infos.map((info) => [info.name, info]))
   const isLed = ({ topic, partition }: TopicPartition): boolean =>
     brokers.includes(byName.get(topic)?.partitions[partition]?.leader ?? -1)
@@ -184,7 +180,7 @@ async function contentOf(
       groups.set(id, { ...group, isDescribed: false, lag: null })
   }
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
-  const hasConnect = topics.has('connect-configs') || (answered ?? before)?.hasConnect === true
+  const hasConnect = topics.has(CONNECT_CONFIG_TOPIC) || (answered ?? before)?.hasConnect === true
   const hasAllGroups = before?.hasAllGroups === true || (silent.size === 0 && answered !== null)
   return { topics, groups, hasAllGroups, slow, hasConnect }
 }

@@ -1,5 +1,7 @@
 /** The tools that read records. None of them joins a group, commits an offset, or can unmask a field. */
+
 import { isUtf8 } from 'node:buffer'
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { FoundRecords, Payload, RecordRow, WholeRecord } from '@ottla/console'
 import * as v from 'valibot'
 import { integer, PARTITION, TOPIC, type Tool, type ToolCall, text, tool } from './tool.ts'
@@ -53,9 +55,9 @@ export const recordTools: readonly Tool[] = [
   ),
 ]
 
-/** They hold the passwords of connectors, encryption keys, and the audit log. None of that belongs into a prompt. */
+/** Keeps connector passwords, encryption keys and the audit log out of prompts. */
 export function checkTopic(topic: string): void {
-  if (!topic.startsWith('_') && !/connect.*configs?$|^mm2-configs\./i.test(topic)) return
+  if (!topicPolicy(topic).isSecret) return
   throw new Error(
     `${topic} is an internal topic, which can hold secrets. This server neither reads nor writes its records`,
   )

@@ -1,9 +1,11 @@
 /** The topic that all servers of a cluster share. Each command has a key of its own, so compaction keeps all. */
+
 import { randomUuid, type Timer } from '@ottla/base'
+import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { TopicLog, topicRights } from '@ottla/client/internal'
 import { Catalog, type Command } from '@ottla/sql'
-import { COMMANDS_TOPIC, type CommandStatus } from '@ottla/sql/client'
+import { type CommandStatus } from '@ottla/sql/client'
 
 /** While the topic is missing, a server looks for it after each such time in ms. */
 const POLL_INTERVAL_MS = 2000
@@ -54,7 +56,7 @@ export class CommandLog {
 
   /** Resolves when the catalog has all commands of all servers. Only the first command creates the topic. */
   async catchUp(): Promise<void> {
-    if (this.#log === null && (await topicRights(this.#kafka.engine, COMMANDS_TOPIC)).isMissing) return
+    if (this.#log === null && (await topicRights(this.#kafka.engine, SQL_COMMANDS_TOPIC)).isMissing) return
     await (await this.#open()).catchUp()
   }
 
@@ -93,7 +95,7 @@ export class CommandLog {
     const apply = (key: string, value: string | null, { offset }: { offset: number }): void => {
       if (value !== null) this.#apply(key, JSON.parse(value), offset)
     }
-    this.#log ??= TopicLog.open(this.#kafka, { topic: COMMANDS_TOPIC, apply }).then(
+    this.#log ??= TopicLog.open(this.#kafka, { topic: SQL_COMMANDS_TOPIC, apply }).then(
       (log) => {
         this.#isOpen = true
         this.onChange()

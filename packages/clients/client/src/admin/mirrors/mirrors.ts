@@ -1,6 +1,6 @@
 import { type OptionRules, option, type Random, sleep } from '@ottla/base'
+import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/base/system-topics'
 import {
-  DEFAULT_MIRROR_EXCLUDE,
   MAX_PRODUCER_ID_FLOOR,
   MIRROR_LINK_PREFIX,
   MIRROR_TOPIC_PREFIX,

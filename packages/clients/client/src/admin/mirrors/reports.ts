@@ -2,14 +2,8 @@
  * The records of the topic `_ottla_mirrors`. Each broker reports the mirrored partitions that it leads, and one broker
  * reports about the mirror as a whole. Times are in ms since 1970, by the clock of the broker.
  */
-import {
-  batchNextOffset,
-  ErrorCode,
-  isControlBatch,
-  MIRROR_STATUS_TOPIC,
-  nextBatch,
-  RecordCursor,
-} from '@ottla/protocol'
+import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
+import { batchNextOffset, ErrorCode, isControlBatch, nextBatch, RecordCursor } from '@ottla/protocol'
 import type { Engine } from '../../engine/engine.ts'
 import { fetchBatches } from '../../engine/fetch-batches.ts'
 import { KafkaError } from '../../errors.ts'

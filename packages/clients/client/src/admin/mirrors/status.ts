@@ -15,7 +15,7 @@ export interface MirrorSettings {
   readonly configFile?: string
   /** A regular expression (RE2) for the whole names of topics. Internal topics never match. */
   readonly topics: string
-  /** The same for topics that are left out. Default: those of Kafka Connect and MirrorMaker, with their usual names. */
+  /** The same for topics that are left out. Default: the state of Kafka Connect, MirrorMaker and the SQL server. */
   readonly exclude?: string
   /** The same for the groups whose offsets are copied. Default: none. */
   readonly groups?: string

@@ -1,0 +1,154 @@
+/**
+ * The topics that the platform creates, and how each tool treats them. Clusters store data under these names, so they
+ * must not change. This module has no imports, because the console also loads it in the browser.
+ */
+
+export const GROUP_TOPIC = '__consumer_offsets'
+export const TRANSACTION_TOPIC = '__transaction_state'
+export const SHARE_STATE_TOPIC = '__share_group_state'
+export const REMOTE_LOG_METADATA_TOPIC = '__remote_log_metadata'
+export const SCHEMAS_TOPIC = '_schemas'
+export const DATA_KEY_TOPIC = '_dek_registry_keys'
+export const PERSON_KEY_TOPIC = '_ottla_person_keys'
+/** The three Connect names are defaults, which a worker can override. */
+export const CONNECT_CONFIG_TOPIC = 'connect-configs'
+export const CONNECT_OFFSETS_TOPIC = 'connect-offsets'
+export const CONNECT_STATUS_TOPIC = 'connect-status'
+export const SQL_COMMANDS_TOPIC = '_sql-commands'
+/** Compacted. Brokers report the progress of mirrors here. */
+export const MIRROR_STATUS_TOPIC = '_ottla_mirrors'
+/** Compacted. Keyed by the URL of a backup. */
+export const BACKUPS_TOPIC = '_ottla_backups'
+/** Catalog entries as JSON, keyed by `topic/NAME`. */
+export const CATALOG_TOPIC = '_ottla_catalog'
+/** Compacted. Stores shared filters. */
+export const CONSOLE_TOPIC = '_ottla-console'
+/** The value of `ottla.audit.topic` in development. Other clusters choose their own name. */
+export const DEV_AUDIT_TOPIC = '_ottla_audit'
+
+/**
+ * The order in which a backup reads end offsets. Committed offsets come first, so that the cut contains everything that
+ * was written before their commit. Schemas come last, so that it contains the schema of every record.
+ */
+export const CUT_PHASES = ['offsets', 'possible-offsets', 'data', 'schemas'] as const
+
+export interface TopicPolicy {
+  /** The feature that creates the topic. null if the name does not identify one. */
+  readonly owner:
+    | 'brokers'
+    | 'Schema Registry'
+    | 'Kafka Connect'
+    | 'MirrorMaker'
+    | 'the SQL server'
+    | 'Streams'
+    | 'consumers'
+    | 'mirroring'
+    | 'backup'
+    | 'catalog'
+    | 'console'
+    | null
+  /** The records may contain credentials, keys or audit events. MCP neither reads nor writes them. */
+  readonly isSecret: boolean
+  /** The console lists the topic as internal, even if Kafka does not. */
+  readonly isHidden: boolean
+  /**
+   * - `by-pattern`: the mirror's `topics` and `exclude` decide.
+   * - `opt-in`: likewise, but the default `exclude` matches, because the owner would start the source's workload.
+   * - `with-schemas`: only the mirror's `schemas` setting decides.
+   */
+  readonly mirror: 'by-pattern' | 'opt-in' | 'with-schemas' | 'never'
+  /** `keyring`: stored separately, so that keys can be erased. `never`: also ignored in the target of a restore. */
+  readonly backup: 'records' | 'keyring' | 'never'
+  readonly cutPhase: (typeof CUT_PHASES)[number]
+  /** What `ottla apply --prune` does if the project file does not declare the topic. */
+  readonly prune: 'delete' | 'keep'
+  /** How `ottla erase` treats a person's records. `report`: only the owner can delete them. `skip`: not searched. */
+  readonly erase: 'tombstone' | 'report' | 'skip'
+}
+
+interface Row extends Partial<TopicPolicy> {
+  /** Exact names, or patterns. Patterns of `opt-in` rows must be valid RE2 and match the whole name. */
+  readonly topics: readonly (string | RegExp)[]
+}
+
+const USER_TOPIC: TopicPolicy = {
+  owner: null,
+  isSecret: false,
+  isHidden: false,
+  mirror: 'by-pattern',
+  backup: 'records',
+  cutPhase: 'data',
+  prune: 'delete',
+  erase: 'tombstone',
+}
+
+/** State that describes one cluster and would be wrong in any other. */
+const CLUSTER_LOCAL = { mirror: 'never', backup: 'never' } as const
+const KEYS = { owner: 'Schema Registry', isSecret: true, isHidden: true, backup: 'keyring' } as const
+const CONNECT = { owner: 'Kafka Connect', isHidden: true, mirror: 'opt-in', prune: 'keep' } as const
+
+/** Every matching row applies, and later rows override earlier ones. */
+const TABLE: readonly Row[] = [
+  // Names derived from an application id, a group or a dead letter topic. They are copied like user topics.
+  { topics: [/-changelog$/], owner: 'Streams', prune: 'keep', erase: 'report' },
+  {
+    topics: [/-(repartition|topology-reports)$/, /-subscription-(registration|response)(-.*)?-topic$/i],
+    owner: 'Streams',
+    prune: 'keep',
+  },
+  { topics: [/\.retry\.\d+$/, /\.redriven$/], owner: 'consumers', prune: 'keep' },
+
+  // Naming conventions, which cover configurable names and other vendors' topics. User topics can match too, so these
+  // rows never exclude a topic from a backup, and a mirror warns when it skips a topic that has no owner.
+  { topics: [/^_/], isSecret: true, prune: 'keep', erase: 'skip' },
+  { topics: [/^__/], owner: null, mirror: 'never' },
+  {
+    topics: [/connect.*[-_.](configs?|offsets?|status(es)?)$/, /^mm2-/, /\.internal$/, /\.retry\.\w+$/],
+    prune: 'keep',
+  },
+  { topics: [/connect.*configs?$/i, /^mm2-configs\./i], isSecret: true },
+  { topics: [/offsets/], cutPhase: 'possible-offsets' },
+
+  { topics: [GROUP_TOPIC], owner: 'brokers', mirror: 'never', cutPhase: 'offsets' },
+  { topics: [TRANSACTION_TOPIC, SHARE_STATE_TOPIC, REMOTE_LOG_METADATA_TOPIC], owner: 'brokers', ...CLUSTER_LOCAL },
+  { topics: [DEV_AUDIT_TOPIC], owner: 'brokers', isSecret: true },
+  { topics: [MIRROR_STATUS_TOPIC], owner: 'mirroring', isHidden: true, ...CLUSTER_LOCAL },
+  { topics: [BACKUPS_TOPIC], owner: 'backup', isHidden: true, ...CLUSTER_LOCAL },
+  { topics: [CATALOG_TOPIC], owner: 'catalog', isHidden: true },
+  { topics: [CONSOLE_TOPIC], owner: 'console', isHidden: true },
+  { topics: [SCHEMAS_TOPIC], owner: 'Schema Registry', isHidden: true, mirror: 'with-schemas', cutPhase: 'schemas' },
+  // Without the keys, the encrypted fields of mirrored records would be unreadable.
+  { topics: [DATA_KEY_TOPIC, PERSON_KEY_TOPIC], ...KEYS, mirror: 'with-schemas' },
+  // A registry with a custom schema topic appends that topic's name.
+  { topics: [/^_dek_registry_keys_/, /^_ottla_person_keys_/], ...KEYS },
+  { topics: [CONNECT_CONFIG_TOPIC], ...CONNECT, isSecret: true },
+  { topics: [CONNECT_OFFSETS_TOPIC], ...CONNECT, cutPhase: 'offsets' },
+  { topics: [CONNECT_STATUS_TOPIC], ...CONNECT },
+  { topics: [/^mm2-.*\.internal$/], owner: 'MirrorMaker', mirror: 'opt-in' },
+  { topics: [SQL_COMMANDS_TOPIC], owner: 'the SQL server', isHidden: true, mirror: 'opt-in' },
+]
+
+/** The default `exclude` pattern of a mirror, in RE2 syntax. */
+export const DEFAULT_MIRROR_EXCLUDE: string = TABLE.filter(({ mirror }) => mirror === 'opt-in')
+  .flatMap(({ topics }) => topics.map((topic) => (typeof topic === 'string' ? topic : topic.source)))
+  .join('|')
+
+export function topicPolicy(name: string): TopicPolicy {
+  const policy = { ...USER_TOPIC }
+  for (const row of TABLE) {
+    if (!row.topics.some((topic) => (typeof topic === 'string' ? topic === name : topic.test(name)))) continue
+    const { topics: _, ...overrides } = row
+    Object.assign(policy, overrides)
+  }
+  return policy
+}
+
+/** True if a service or library manages the topic, so that a project file is not expected to declare it. */
+export function isManagedTopic(name: string): boolean {
+  return topicPolicy(name).prune === 'keep'
+}
+
+/** True if the topic stores the keys of encrypted fields. */
+export function isKeyTopic(name: string): boolean {
+  return topicPolicy(name).backup === 'keyring'
+}
