@@ -1,5 +1,6 @@
-import type { Logger } from '@ottla/base'
-import type { Broker } from '@ottla/broker'
+import type { Clock, Logger, Random } from '@ottla/base'
+import type { MetadataView, Partition, ReplicaManager } from '@ottla/broker'
+import type { BrokerConfig } from '@ottla/metadata'
 import type { MetadataTopic } from './metadata/metadata-topic.ts'
 import type { TieringMetrics } from './metrics.ts'
 import type { SegmentStore } from './store/segment-store.ts'
@@ -21,9 +22,26 @@ export interface TieringSettings {
   }
 }
 
+/** The static and dynamic configuration of the broker. */
+export interface ConfigSource {
+  readonly config: Pick<BrokerConfig, 'number'>
+  readonly metadata: { readonly configs: Pick<MetadataView['configs'], 'brokerValue'> }
+}
+
+/** The broker services that uploads, retention, deletions and reads use. */
+export interface TieringBroker extends ConfigSource {
+  readonly id: number
+  readonly clock: Clock
+  readonly random: Random
+  readonly metadata: Pick<MetadataView, 'configs' | 'image' | 'isCurrent' | 'newest' | 'topicConfig'>
+  readonly replicas: Pick<ReplicaManager, 'all' | 'get'>
+  readonly fetchWaiters: { readonly wake: (partition: Partition) => void }
+  readonly shares: { readonly wake: (partition: Partition) => void }
+}
+
 /** What all parts of this package share. */
 export interface TieringContext {
-  readonly broker: Broker
+  readonly broker: TieringBroker
   readonly logger: Logger
   readonly settings: TieringSettings
   readonly store: SegmentStore
@@ -32,6 +50,6 @@ export interface TieringContext {
 }
 
 /** The current value of a config that may change while the broker runs. */
-export function dynamicNumber({ metadata }: Broker, name: string): number {
+export function dynamicNumber({ metadata }: ConfigSource, name: string): number {
   return Number(metadata.configs.brokerValue(name))
 }

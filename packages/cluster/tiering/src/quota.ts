@@ -1,6 +1,5 @@
-import { WindowedRate } from '@ottla/base'
-import type { Broker } from '@ottla/broker'
-import { dynamicNumber } from './context.ts'
+import { type Clock, WindowedRate } from '@ottla/base'
+import { type ConfigSource, dynamicNumber } from './context.ts'
 
 const KEYS = {
   copy: {
@@ -15,15 +14,19 @@ const KEYS = {
   },
 }
 
+export interface QuotaBroker extends ConfigSource {
+  readonly clock: Clock
+}
+
 /** The limit of a broker for the bytes to or from the object store (KIP-956). */
 export class StoreQuota {
-  readonly #broker: Broker
+  readonly #broker: QuotaBroker
   readonly #limit: string
   readonly #otherLimit: number
   readonly #rate: WindowedRate
 
   /** `otherLimit` is in bytes per second. The lower limit counts. */
-  constructor(broker: Broker, kind: keyof typeof KEYS, otherLimit: number = Infinity) {
+  constructor(broker: QuotaBroker, kind: keyof typeof KEYS, otherLimit: number = Infinity) {
     const { limit, windows, seconds } = KEYS[kind]
     this.#broker = broker
     this.#limit = limit

@@ -2,14 +2,14 @@
 
 import type { Logger, ObjectStore, Timer } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
-import type { Broker, BrokerPeers, Partition } from '@ottla/broker'
-import { dynamicNumber, type TieringContext, type TieringSettings } from './context.ts'
-import { MetadataTopic } from './metadata/metadata-topic.ts'
+import type { BrokerPeers, Partition } from '@ottla/broker'
+import { dynamicNumber, type TieringBroker, type TieringContext, type TieringSettings } from './context.ts'
+import { MetadataTopic, type MetadataTopicBroker } from './metadata/metadata-topic.ts'
 import { SegmentState } from './metadata/remote-segments.ts'
 import { type PartitionGauges, TieringMetrics } from './metrics.ts'
 import { StoreQuota } from './quota.ts'
 import { AdmissionControl } from './read/admission-control.ts'
-import { DownloadCache } from './read/download-cache.ts'
+import { type CacheBroker, DownloadCache } from './read/download-cache.ts'
 import { RemotePart } from './read/remote-part.ts'
 import { SegmentStore } from './store/segment-store.ts'
 import { DeletedTopics } from './write/deleted-topics.ts'
@@ -22,7 +22,7 @@ import { notUploaded, Uploads } from './write/uploads.ts'
 const CONCURRENT_RETENTION = 4
 
 export interface TieringOptions {
-  readonly broker: Broker
+  readonly broker: TieringBroker & MetadataTopicBroker & CacheBroker
   readonly logger: Logger
   readonly settings: TieringSettings
   /** Both are closed with the tiering. */

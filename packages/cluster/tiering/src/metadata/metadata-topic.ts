@@ -21,9 +21,11 @@ import { TopicFollower } from './topic-follower.ts'
 /** How long in ms a write may take until this broker has read it. */
 const WRITE_TIMEOUT_MS = 60_000
 
+export type MetadataTopicBroker = Pick<Broker, 'clock' | 'controller' | 'id' | 'metadata' | 'replicas'>
+
 export class MetadataTopic {
   readonly segments: RemoteSegments = new RemoteSegments()
-  readonly #broker: Broker
+  readonly #broker: MetadataTopicBroker
   readonly #peers: BrokerPeers
   readonly #logger: Logger
   readonly #settings: TieringSettings['metadataTopic']
@@ -33,7 +35,12 @@ export class MetadataTopic {
   #isClosed = false
 
   /** `peers` must be its own, because its fetches wait. */
-  constructor(broker: Broker, peers: BrokerPeers, logger: Logger, settings: TieringSettings['metadataTopic']) {
+  constructor(
+    broker: MetadataTopicBroker,
+    peers: BrokerPeers,
+    logger: Logger,
+    settings: TieringSettings['metadataTopic'],
+  ) {
     this.#broker = broker
     this.#peers = peers
     this.#logger = logger

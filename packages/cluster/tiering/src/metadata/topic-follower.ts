@@ -1,6 +1,8 @@
 /** Reads all partitions of a topic from their beginning, and goes on. There is one fetch at a time for each leader. */
-import { type Logger, LoopBudget, type Timer, type Uuid } from '@ottla/base'
-import { type Broker, type BrokerPeers, storedRecords } from '@ottla/broker'
+
+import { type Clock, type Logger, LoopBudget, type Timer, type Uuid } from '@ottla/base'
+import { type BrokerPeers, storedRecords } from '@ottla/broker'
+import type { TopicsImage } from '@ottla/metadata'
 import {
   batchBaseOffset,
   batchError,
@@ -31,6 +33,11 @@ const RETRY_MS = 200
 /** After so many failures in a row, the log gets one warning. */
 const WARN_AFTER = 50
 
+interface FollowerBroker {
+  readonly clock: Clock
+  readonly metadata: { readonly image: { readonly topics: Pick<TopicsImage, 'topicById'> } }
+}
+
 interface Listener {
   /** Throws an error if the value makes no sense. */
   replay(value: Buffer): void
@@ -46,8 +53,8 @@ interface Position {
 }
 
 export class TopicFollower {
-  readonly #broker: Broker
-  readonly #peers: BrokerPeers
+  readonly #broker: FollowerBroker
+  readonly #peers: Pick<BrokerPeers, 'request'>
   readonly #logger: Logger
   readonly #topicId: Uuid
   readonly #listener: Listener
@@ -57,7 +64,13 @@ export class TopicFollower {
   #failures = 0
   #isClosed = false
 
-  constructor(broker: Broker, peers: BrokerPeers, logger: Logger, topicId: Uuid, listener: Listener) {
+  constructor(
+    broker: FollowerBroker,
+    peers: Pick<BrokerPeers, 'request'>,
+    logger: Logger,
+    topicId: Uuid,
+    listener: Listener,
+  ) {
     this.#broker = broker
     this.#peers = peers
     this.#logger = logger

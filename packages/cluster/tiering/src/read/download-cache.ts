@@ -4,9 +4,9 @@
  * A read is a generator that yields what it needs. So the same code serves a fetch, which must not wait (`attempt`),
  * and other callers, which may (`complete`).
  */
-import type { Broker } from '@ottla/broker'
+import type { Metrics } from '@ottla/base'
 import { dynamicNumber } from '../context.ts'
-import { StoreQuota } from '../quota.ts'
+import { type QuotaBroker, StoreQuota } from '../quota.ts'
 import { BadObjectError } from '../store/layout.ts'
 
 export interface Download<T = unknown> {
@@ -41,9 +41,13 @@ interface Pending {
   readonly wake: Set<() => void>
 }
 
+export interface CacheBroker extends QuotaBroker {
+  readonly metrics: Metrics
+}
+
 export class DownloadCache {
   readonly limitBytes: number
-  readonly #broker: Broker
+  readonly #broker: CacheBroker
   readonly #quota: StoreQuota
   readonly #entries = new Map<string, Entry>()
   readonly #pending = new Map<string, Pending>()
@@ -54,7 +58,7 @@ export class DownloadCache {
   #bytes = 0
   #isThrottled = false
 
-  constructor(broker: Broker, limitBytes: number) {
+  constructor(broker: CacheBroker, limitBytes: number) {
     this.#broker = broker
     this.limitBytes = limitBytes
     this.#quota = new StoreQuota(broker, 'fetch')

@@ -1,5 +1,5 @@
 /** The remote part of one replica's log. */
-import { ObjectStoreError } from '@ottla/base'
+import { type Logger, ObjectStoreError } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import {
   type AbortedTransaction,
@@ -13,20 +13,26 @@ import {
   type RemoteStart,
 } from '@ottla/log'
 import { batchMagic, batchSizeInBytes, ErrorCode, isTransactional } from '@ottla/protocol'
-import type { TieringContext } from '../context.ts'
+import type { TieringBroker, TieringContext } from '../context.ts'
 import { remoteSpans, type Span, spanFrom, uploadedEnd } from '../metadata/lineage.ts'
 import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segments.ts'
 import { BadObjectError } from '../store/layout.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
-import { CHUNK_BYTES, SegmentReader, type Wanted } from './segment-reader.ts'
+import { CHUNK_BYTES, type ReaderContext, SegmentReader, type Wanted } from './segment-reader.ts'
 
 const CHUNKS_AHEAD = 4
 /** The log gets at most one line for each partition in this time in ms. */
 const LOG_INTERVAL_MS = 60_000
 
+interface RemotePartContext extends ReaderContext {
+  readonly broker: Pick<TieringBroker, 'clock' | 'fetchWaiters' | 'shares'>
+  readonly logger: Logger
+  readonly topic: Pick<TieringContext['topic'], 'isLoaded' | 'segments'>
+}
+
 export class RemotePart implements RemoteLog {
-  readonly #context: TieringContext
+  readonly #context: RemotePartContext
   readonly #cache: DownloadCache
   readonly #admissionControl: AdmissionControl
   readonly #partition: Partition
@@ -34,7 +40,12 @@ export class RemotePart implements RemoteLog {
   readonly #segments: PartitionSegments
   #quietUntilMs = 0
 
-  constructor(context: TieringContext, cache: DownloadCache, admissionControl: AdmissionControl, partition: Partition) {
+  constructor(
+    context: RemotePartContext,
+    cache: DownloadCache,
+    admissionControl: AdmissionControl,
+    partition: Partition,
+  ) {
     this.#context = context
     this.#cache = cache
     this.#admissionControl = admissionControl

@@ -47,11 +47,13 @@ export interface SegmentRead {
   readonly position: number
 }
 
+export type ReaderContext = Pick<TieringContext, 'metrics' | 'settings' | 'store'>
+
 export class SegmentReader {
-  readonly #context: TieringContext
+  readonly #context: ReaderContext
   readonly #segment: RemoteSegment
 
-  constructor(context: TieringContext, segment: RemoteSegment) {
+  constructor(context: ReaderContext, segment: RemoteSegment) {
     this.#context = context
     this.#segment = segment
   }

@@ -1,6 +1,6 @@
 /** Which remote segments nobody needs any more, and their deletion. */
 
-import type { Partition } from '@ottla/broker'
+import type { MetadataView, Partition } from '@ottla/broker'
 import { ConfigResourceType, isFlagSet } from '@ottla/metadata'
 import type { TieringContext } from '../context.ts'
 import { uploadedEnd } from '../metadata/lineage.ts'
@@ -23,12 +23,17 @@ export function obsoleteSegments({ broker, topic }: TieringContext, partition: P
   })
 }
 
+interface DeletionContext extends Pick<TieringContext, 'metrics' | 'store'> {
+  readonly broker: { readonly metadata: Pick<MetadataView, 'image' | 'isCurrent'> }
+  readonly topic: Pick<TieringContext['topic'], 'write'>
+}
+
 /**
  * Deletes the segments that `choose` returns, which are of one partition. It asks again when this broker's metadata is
  * known to be current: with old configs or an old role, it could delete records that the cluster still has.
  */
 export async function deleteSegments(
-  { broker, topic, store, metrics }: TieringContext,
+  { broker, topic, store, metrics }: DeletionContext,
   choose: () => readonly RemoteSegment[],
 ): Promise<void> {
   while (choose().length > 0 && (await broker.metadata.isCurrent())) {
