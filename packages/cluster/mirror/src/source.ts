@@ -1,21 +1,25 @@
 /** The connection of one broker to the source of one mirror. */
 import type { Kafka } from '@ottla/client'
 import type { MirrorLink } from '@ottla/protocol'
-import type { MirrorWorld } from './world.ts'
+import type { MirrorBroker, MirrorWorld } from './world.ts'
 
 /** Without a response for this time in ms, the client is replaced. The new one has the current password. */
 const RECONNECT_MS = 30_000
 
+interface SourceWorld extends Pick<MirrorWorld, 'connect'> {
+  readonly broker: Pick<MirrorBroker, 'clock'>
+}
+
 export class Source {
   /** The last response, in ms since 1970. */
   lastContactMs: number | null = null
-  readonly #world: MirrorWorld
+  readonly #world: SourceWorld
   readonly #link: MirrorLink
   #client: Promise<Kafka> | null = null
   #trustedUntilMs = 0
   #isClosed = false
 
-  constructor(world: MirrorWorld, link: MirrorLink) {
+  constructor(world: SourceWorld, link: MirrorLink) {
     this.#world = world
     this.#link = link
   }

@@ -3,11 +3,17 @@ import type { Partition } from '@ottla/broker'
 import type { PartitionReport, ReportedState } from '@ottla/client/internal'
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode, errorInfo, type MirrorMark, type MirrorOrder } from '@ottla/protocol'
-import type { MirrorWorld } from '../world.ts'
+import type { MirrorBroker, MirrorWorld } from '../world.ts'
 
 /** An error that does not go away by itself. The next leader of the partition takes it over from the report. */
 export class Divergence extends Error {
   override name = 'Divergence'
+}
+
+interface PartitionWorld extends Pick<MirrorWorld, 'logger'> {
+  readonly broker: Pick<MirrorBroker, 'betweenImages' | 'clock' | 'id'> & {
+    readonly replicas: Pick<MirrorBroker['replicas'], 'truncateAsLeader'>
+  }
 }
 
 export class MirroredPartition {
@@ -19,7 +25,7 @@ export class MirroredPartition {
   /** Why nothing is copied at the moment. */
   obstacle: string | null = 'the source has not responded yet'
   gap: string | null
-  readonly #world: MirrorWorld
+  readonly #world: PartitionWorld
   #failure: string | null
   #sourceEnd: number | null
   #lastContactMs: number | null
@@ -30,7 +36,7 @@ export class MirroredPartition {
 
   /** `before` is the last report of an earlier leader. */
   constructor(
-    world: MirrorWorld,
+    world: PartitionWorld,
     partition: Partition,
     mark: MirrorMark,
     order: MirrorOrder,
