@@ -93,7 +93,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/testing'],
   },
   // A backup is made and restored by a client, so no broker reads a URL. `metadata` has the names of the configs.
-  backup: { level: 4, pure: true, imports: below('base', 'protocol', 'client', 'metadata') },
+  backup: { level: 4, pure: true, imports: below('base', 'protocol', 'client', 'metadata'), tests: below('testing') },
   // The registry needs only a client, so it works with every Kafka cluster.
   registry: {
     level: 4,
@@ -163,10 +163,15 @@ export const layers: Readonly<Record<string, Layer>> = {
       'controller',
       'coordinator',
     ),
-    entryPoints: ['/simulation'],
+    entryPoints: ['/simulation', '/test-support'],
   },
   // A mirror is a client of its source, and appends to the partitions of its broker.
-  mirror: { level: 6, pure: true, imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker') },
+  mirror: {
+    level: 6,
+    pure: true,
+    imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker'),
+    tests: below('testing'),
+  },
   tiering: { level: 6, pure: true, imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker') },
   server: {
     level: 6,

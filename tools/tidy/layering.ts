@@ -48,6 +48,7 @@ function importProblem(
   if (match[2] !== undefined && table[to]?.entryPoints?.includes(match[2]) !== true) {
     return `imports a file inside ${to}: import from @ottla/${to} instead`
   }
+  if (match[2] === '/test-support' && !isTest(path)) return `only tests may import ${target}`
   if (layer.imports.includes(to) || to === from) return null
   if (isTest(path) && (testOnlyImports.includes(to) || layer.tests?.includes(to) === true)) return null
   return `${from} may not import ${to} (tools/layers.ts)`

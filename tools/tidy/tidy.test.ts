@@ -59,6 +59,11 @@ describe('layering', () => {
       1,
     )
   })
+  it('keeps test support out of production code', () => {
+    const text = `import { lead } from '@ottla/broker/test-support'\n`
+    expect(layering([file('packages/cluster/mirror/src/a.test.ts', text)])).toEqual([])
+    expect(layering([file('packages/cluster/mirror/src/a.ts', text)])).toHaveLength(1)
+  })
   it('checks package.json against the table', () => {
     expect(layering([file('packages/core/base/package.json', '{"dependencies":{"@ottla/log":"0.1.0"}}')])).toHaveLength(
       1,
