@@ -1,0 +1,63 @@
+import type { Kafka, TopicPartition } from '@ottla/client'
+import { SimBucket } from '@ottla/io-sim'
+import { expect, it, vi } from 'vitest'
+import { Archive } from '../archive.ts'
+import { BackupError } from '../format.ts'
+import { startSource } from '../source.test-support.ts'
+import { RecordsBackup } from './records.ts'
+
+/** Backs up all topics. `beforeCut` runs after the topics are listed and before their end offsets are read. */
+function backUp(kafka: Kafka, beforeCut: () => unknown = () => {}): ReturnType<RecordsBackup['run']> {
+  const { clock } = kafka.engine.world
+  const archive = new Archive(new SimBucket().connect(clock), clock)
+  const attempt = { kafka, archive, prefix: 'records/', chunkBytes: 1 << 20, warn: () => {} }
+  return new RecordsBackup(attempt, null, () => true, {}).run(async () => {
+    await beforeCut()
+    return []
+  })
+}
+
+it.each(['request', 'reverse'])('takes a causally consistent cut when leaders respond in %s order', async (order) => {
+  const topicsInWriteOrder = ['_schemas', 'orders', 'connect-offsets']
+  const kafka = await startSource(topicsInWriteOrder)
+  const admin = kafka.admin()
+  const producer = kafka.producer()
+  let written = 0
+  // The nth order needs the nth schema, and the nth commit of the connector and of the group refers to the nth order.
+  const processOrder = async (): Promise<void> => {
+    for (const topic of topicsInWriteOrder) await producer.send(topic, { key: String(written), value: '{}' })
+    await admin.groups.commit('billing', [{ topic: 'orders', partition: 0, offset: ++written }])
+  }
+  await processOrder()
+
+  // Listing offsets is not atomic across partitions: applications keep writing between the responses.
+  const list = admin.offsets.list.bind(admin.offsets)
+  const listDuringWrites: typeof list = async (selection, position) => {
+    const partitions = selection as readonly TopicPartition[]
+    const offsets = []
+    for (const partition of order === 'reverse' ? partitions.toReversed() : partitions) {
+      await processOrder()
+      offsets.push(...(await list(partition, position)))
+    }
+    return offsets
+  }
+  vi.spyOn(kafka, 'admin').mockReturnValue(admin)
+  const { topics } = await backUp(kafka, () => vi.spyOn(admin.offsets, 'list').mockImplementation(listDuringWrites))
+
+  const cutOf = (topic: string): number => topics.find(({ name }) => name === topic)!.partitions[0]!.cut
+  expect(cutOf('orders')).toBeGreaterThan(1)
+  expect(cutOf('__consumer_offsets')).toBeLessThanOrEqual(cutOf('orders'))
+  expect(cutOf('connect-offsets')).toBeLessThanOrEqual(cutOf('orders'))
+  expect(cutOf('orders')).toBeLessThanOrEqual(cutOf('_schemas'))
+})
+
+it('fails if a topic is recreated during the run, and succeeds on the next run', async () => {
+  const kafka = await startSource(['orders'])
+  const recreate = async (): Promise<void> => {
+    await kafka.admin().topics.delete('orders')
+    await kafka.admin().topics.create({ name: 'orders' })
+    await kafka.producer().send('orders', { value: 'new' })
+  }
+  await expect(backUp(kafka, recreate)).rejects.toThrow(BackupError)
+  expect((await backUp(kafka)).topics).toMatchObject([{ name: 'orders', partitions: [{ cut: 1 }] }])
+})
