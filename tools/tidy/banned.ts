@@ -94,7 +94,7 @@ export function banned(files: readonly SourceFile[]): Finding[] {
 }
 
 /** Replaces comments by spaces of the same length. Notes such as TODO are kept, because they are in comments. */
-function withoutComments(text: string): string {
+export function withoutComments(text: string): string {
   return text.replace(/\/\*[\s\S]*?\*\/|(^|[^:'"`\\])\/\/[^\n]*/g, (comment) =>
     /FIXME|XXX|TODO/.test(comment) ? comment : comment.replace(/[^\n]/g, ' '),
   )

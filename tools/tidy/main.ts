@@ -1,9 +1,11 @@
 /** Prints all violations of the project's own rules, and fails if there are any. */
+
 import { join } from 'node:path'
 import { banned } from './banned.ts'
 import { comments } from './comments.ts'
 import { apis, documents, scripts } from './completeness.ts'
 import { cycles } from './cycles.ts'
+import { errorWording } from './error-wording.ts'
 import { type Finding, readFiles } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
@@ -15,6 +17,7 @@ const findings: Finding[] = [
   layering,
   cycles,
   banned,
+  errorWording,
   functions,
   foreignWords,
   apis,

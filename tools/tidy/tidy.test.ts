@@ -3,6 +3,7 @@ import { banned } from './banned.ts'
 import { comments } from './comments.ts'
 import { apis, documents, scripts } from './completeness.ts'
 import { cycles } from './cycles.ts'
+import { errorWording } from './error-wording.ts'
 import type { Finding, SourceFile } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
@@ -158,5 +159,28 @@ describe('completeness', () => {
     expect(documents([manifest, ...rest])).toEqual([])
     const loose = file('packages/cluster/log/package.json', '{"dependencies":{"left-pad":"^1.0.0"}}')
     expect(messages(documents([loose, ...rest]))).toEqual(['left-pad ^1.0.0: pin it exactly'])
+  })
+})
+
+describe('errorWording', () => {
+  it.each([
+    "error.message.startsWith('the rule')",
+    "(error as Error).message === 'GONE'",
+    '/gone/.test((error as Error).message)',
+    '/^(.*) is/.exec(message)',
+    "String(error).includes('gone')",
+    "error?.includes('permission')",
+    "error.message.split(', ')",
+  ])('rejects %s outside tests', (code) => {
+    expect(errorWording([file('packages/services/console/app/a.tsx', code)])).toHaveLength(1)
+    expect(errorWording([file('packages/core/net/src/a.test.ts', code)])).toEqual([])
+  })
+  it.each([
+    '/^E/.test(error.code)',
+    "error.message === ''",
+    "typeof body.message === 'string'",
+    "error.message.split('\\n')",
+  ])('accepts %s', (code) => {
+    expect(errorWording([file('packages/core/net/src/a.ts', code)])).toEqual([])
   })
 })

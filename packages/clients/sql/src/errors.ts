@@ -10,6 +10,11 @@ export class SqlError extends Error {
   }
 }
 
+/** The text ends inside a string or a quoted identifier, so more input may complete it. */
+export class UnterminatedQuoteError extends SqlError {
+  readonly code = 'UNTERMINATED_QUOTE'
+}
+
 /** Adds the place in the query to the message of an error. */
 export function withSourceLocation<T>(query: string, work: () => T): T {
   try {

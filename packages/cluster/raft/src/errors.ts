@@ -1,3 +1,5 @@
+import { CONFIG_OPTION } from '@ottla/base'
+
 /** This node is not a voter, and knows no other controller. The message says what to do. */
 export class NotVoterError extends Error {
   override name = 'NotVoterError'
@@ -19,7 +21,7 @@ export class DivergedMetadataError extends Error {
 
   constructor(reason: string) {
     super(
-      `${reason}. There are two clusters with one id, perhaps because controllers were started with empty disks. This node keeps its metadata and its partitions, and stops. If its metadata is the right one, stop all nodes and run \`ottla storage recover-quorum -c server.properties\` on a controller that has it. If the others are right, run \`ottla storage reset-metadata -c server.properties\` here`,
+      `${reason}. There are two clusters with one id, perhaps because controllers were started with empty disks. This node keeps its metadata and its partitions, and stops. If its metadata is the right one, stop all nodes and run \`ottla storage recover-quorum ${CONFIG_OPTION}\` on a controller that has it. If the others are right, run \`ottla storage reset-metadata ${CONFIG_OPTION}\` here`,
     )
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Opens the files on the disk: quorum-state, snapshots, the log, and the voters in them. Repairs the damage of a crash.
  */
-import { METADATA_TOPIC_ID, parentOf } from '@ottla/base'
+import { CONFIG_OPTION, METADATA_TOPIC_ID, parentOf } from '@ottla/base'
 import { CorruptLogError, DEFAULT_LOG_CONFIG, PartitionLog } from '@ottla/log'
 import { newControlState } from './control-batches.ts'
 import { DamagedMetadataError } from './errors.ts'
@@ -35,7 +35,7 @@ export async function openStoredLog(options: StoredLogOptions): Promise<StoredPa
   const quorumState = await readQuorumState(disk, dir).catch((error: unknown) => {
     if (!(error instanceof DamagedMetadataError) || options.canReplicate !== true) throw error
     // This is not done automatically: without the file, a voter could vote twice in an epoch.
-    const advice = 'While the other controllers have a leader, run `ottla storage reset-metadata -c server.properties`'
+    const advice = `While the other controllers have a leader, run \`ottla storage reset-metadata ${CONFIG_OPTION}\``
     throw new DamagedMetadataError(`${error.message}. ${advice}`, { cause: error })
   })
   const records = await openRecords(options, dir).catch(async (error: unknown) => {

@@ -3,6 +3,7 @@ export { readFetchedBatches } from './quorum/fetched-batches.ts'
 export type { ControlEntry, ElectionState, QuorumWatcher, ReplicaKey } from './quorum/interface.ts'
 export {
   Invariants,
+  InvariantViolation,
   type Replay,
   RULES,
   type StoredBatch,

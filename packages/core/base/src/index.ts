@@ -8,6 +8,7 @@ export { ByAddress } from './by-address.ts'
 export { refuseChangedByJson } from './changed-by-json.ts'
 export { type Clock, scheduleAt, settledWithin, sleep, type Timer } from './clock.ts'
 export { drained, forEachConcurrently, KeyedMutex, Mutex, Semaphore } from './concurrency.ts'
+export { CONFIG_OPTION, withConfigPath } from './config-option.ts'
 export {
   type ConfigReference,
   configReferencesIn,
@@ -60,6 +61,7 @@ export {
 } from './metrics.ts'
 export {
   type Address,
+  ConnectFailedError,
   formatAddress,
   type Listener,
   type Network,

@@ -71,8 +71,15 @@ export interface TransportOwner {
 export class NetworkError extends Error {
   override name = 'NetworkError'
   readonly code: string
+  /** True for a ConnectFailedError. The code cannot tell: both connecting and a request can end in ETIMEDOUT. */
+  readonly whileConnecting: boolean = false
   constructor(message: string, code: string, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause })
     this.code = code
   }
+}
+
+/** A TCP connection attempt has failed or timed out. */
+export class ConnectFailedError extends NetworkError {
+  override readonly whileConnecting = true
 }

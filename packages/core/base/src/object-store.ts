@@ -52,10 +52,17 @@ export type ObjectStoreFailure = 'missing' | 'short' | 'exists' | 'unavailable' 
 export class ObjectStoreError extends Error {
   override readonly name = 'ObjectStoreError'
   readonly code: ObjectStoreFailure
+  /** The error code in the response of the service, such as S3's `AccessDenied`. null if there is none. */
+  readonly serviceCode: string | null
 
-  constructor(code: ObjectStoreFailure, message: string, options?: ErrorOptions) {
+  constructor(
+    code: ObjectStoreFailure,
+    message: string,
+    options?: ErrorOptions & { serviceCode?: string | undefined },
+  ) {
     super(message, options)
     this.code = code
+    this.serviceCode = options?.serviceCode ?? null
   }
 
   get retriable(): boolean {

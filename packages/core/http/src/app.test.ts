@@ -4,7 +4,17 @@ import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
 import { beforeAll, expect, it } from 'vitest'
-import { type Context, checked, createApi, type HttpError, jsonObject, listenerOf, readBody, respond } from './index.ts'
+import {
+  type Context,
+  checked,
+  createApi,
+  type HttpError,
+  jsonObject,
+  listenerOf,
+  readBody,
+  respond,
+  verbatim,
+} from './index.ts'
 
 const globals = [Request, Response]
 let port: number
@@ -79,4 +89,9 @@ it.each([
 ])('names the wrong field of %j', (body, message) => {
   const schema = jsonObject({ users: v.array(jsonObject({ role: v.picklist(['reader', 'writer']) })) })
   expect(() => checked(schema, body)).toThrow(expect.objectContaining({ status: 400, message }) as Error)
+})
+
+it('prefixes a message with its field unless it is verbatim, whatever its wording', () => {
+  expect(() => checked(jsonObject({ id: v.string('is invalid') }), { id: 1 })).toThrow(/^`id` is invalid$/)
+  expect(() => checked(jsonObject({ id: v.string(verbatim('must do')) }), { id: 1 })).toThrow(/^must do$/)
 })

@@ -23,9 +23,17 @@ export function jsonObject<const E extends v.ObjectEntries>(
   return v.pipe(anyObject as v.GenericSchema, v.object(entries, 'must be there') as v.GenericSchema) as never
 }
 
+/** A validation message that is a complete sentence, so `checked` does not prefix it with the path of the field. */
+export function verbatim(message: string): (issue: v.BaseIssue<unknown>) => string {
+  return (issue) => {
+    Object.assign(issue, { isVerbatim: true })
+    return message
+  }
+}
+
 /**
- * Returns the output of the schema, or throws the error for the first wrong field. A message that begins with "must"
- * gets the path of its field in front. No message has the wrong value, because it may be a secret.
+ * Returns the output of the schema, or throws the error for the first invalid field. The message is prefixed with the
+ * path of the field, unless it is `verbatim`. No message quotes the invalid value, because it may be a secret.
  */
 export function checked<T>(
   schema: v.GenericSchema<unknown, T>,
@@ -37,7 +45,7 @@ export function checked<T>(
   const [issue] = result.issues
   const field = v.getDotPath(issue) ?? ''
   const name = field === '' ? 'the body' : `\`${field}\``
-  throw errorOf(issue.message.startsWith('must ') ? `${name} ${issue.message}` : issue.message, field)
+  throw errorOf('isVerbatim' in issue ? issue.message : `${name} ${issue.message}`, field)
 }
 
 function defaultMessage({ type, expected }: v.BaseIssue<unknown>): string {

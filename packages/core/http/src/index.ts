@@ -1,5 +1,5 @@
 export { type App, type Context, checkPath, createApi, createApp, listenerOf, type Middleware } from './app.ts'
 export { readBody } from './body.ts'
-export { anyObject, checked, jsonObject } from './checked.ts'
+export { anyObject, checked, jsonObject, verbatim } from './checked.ts'
 export { HttpError } from './http-error.ts'
 export { respond } from './respond.ts'

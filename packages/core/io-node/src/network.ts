@@ -1,6 +1,14 @@
 import net from 'node:net'
 import tls, { type ConnectionOptions } from 'node:tls'
-import { type Address, formatAddress, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
+import {
+  type Address,
+  ConnectFailedError,
+  formatAddress,
+  type Listener,
+  type Network,
+  NetworkError,
+  type Transport,
+} from '@ottla/base'
 import { type SecureListening, tlsHandshakes } from './secure-server.ts'
 import { NO_CERTIFICATE, NodeTransport, stripMapped } from './transport.ts'
 
@@ -101,7 +109,7 @@ export class NodeNetwork implements Network {
     return new Promise((resolve, reject) => {
       const fail = (error: NodeJS.ErrnoException): void => {
         socket.destroy()
-        reject(networkError(`connect ${formatAddress(address)}`, error))
+        reject(connectError(address, error))
       }
       socket.once('error', fail)
       socket.setTimeout(this.#connectTimeoutMs, () =>
@@ -157,8 +165,13 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
     const message = `TLS with ${formatAddress(address)}: the other side refuses the connection. It may want a client certificate`
     return new NetworkError(message, NO_CERTIFICATE, error)
   }
-  if (/^E[A-Z]+$/.test(code)) return networkError(`connect ${formatAddress(address)}`, error)
+  if (/^E[A-Z]+$/.test(code)) return connectError(address, error)
   return new NetworkError(`TLS with ${formatAddress(address)}: ${error.message} (${code})`, 'ETLS', error)
+}
+
+function connectError(address: Address, error: NodeJS.ErrnoException): NetworkError {
+  const code = error.code ?? 'EUNKNOWN'
+  return new ConnectFailedError(`connect ${formatAddress(address)}: ${code}`, code, error)
 }
 
 function networkError(what: string, error: NodeJS.ErrnoException): NetworkError {

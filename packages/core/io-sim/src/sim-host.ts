@@ -1,4 +1,11 @@
-import { type Address, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
+import {
+  type Address,
+  ConnectFailedError,
+  type Listener,
+  type Network,
+  NetworkError,
+  type Transport,
+} from '@ottla/base'
 import type { SimNetwork } from './sim-network.ts'
 import { SimTransport } from './sim-transport.ts'
 
@@ -56,7 +63,7 @@ export class SimHost implements Network {
         if (this.#incarnation === incarnation) this.run(run)
       }
       const timer = this.#network.clock.schedule(this.#network.connectTimeoutMs, () =>
-        settle(() => reject(new NetworkError(`connect ${name}:${address.port}: ETIMEDOUT`, 'ETIMEDOUT'))),
+        settle(() => reject(new ConnectFailedError(`connect ${name}:${address.port}: ETIMEDOUT`, 'ETIMEDOUT'))),
       )
       // One trip for the request to connect, one for the response.
       this.#network.carry(this.name, name, 0, 0, () => {
@@ -66,7 +73,7 @@ export class SimHost implements Network {
           timer.cancel()
           settle(() => {
             if (response !== null) resolve(response)
-            else reject(new NetworkError(`connect ${name}:${address.port}: ECONNREFUSED`, 'ECONNREFUSED'))
+            else reject(new ConnectFailedError(`connect ${name}:${address.port}: ECONNREFUSED`, 'ECONNREFUSED'))
           })
         })
       })

@@ -3,6 +3,7 @@ import {
   type BufferPool,
   backoffMs,
   type Clock,
+  ConnectFailedError,
   formatAddress,
   type Logger,
   type LogLevel,
@@ -373,7 +374,7 @@ export class Channel {
       let late = false
       const timer = clock.schedule(connectTimeoutMs, () => {
         late = true
-        reject(new NetworkError(`connect ${formatAddress(address)}: ETIMEDOUT`, 'ETIMEDOUT'))
+        reject(new ConnectFailedError(`connect ${formatAddress(address)}: ETIMEDOUT`, 'ETIMEDOUT'))
       })
       PeerConnection.connect(this.#options).then(
         (connection) => {

@@ -30,3 +30,31 @@ export class RetriableError extends Error {
     return hasName(value, 'RetriableError')
   }
 }
+
+/** A data contract rule has rejected a record. The schema library has already redacted the message. */
+export class RuleFailedError extends DataError {
+  readonly code = 'RULE_FAILED'
+
+  /** @internal */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return hasName(value, 'DataError') && (value as { readonly code?: unknown }).code === 'RULE_FAILED'
+  }
+}
+
+/** A ConfigError that validation can attribute to one setting. */
+export class SettingError extends ConfigError {
+  readonly code = 'INVALID_SETTING'
+  readonly setting: string
+  readonly problem: string
+
+  constructor(setting: string, problem: string) {
+    super(`${setting}: ${problem}`)
+    this.setting = setting
+    this.problem = problem
+  }
+
+  /** @internal */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return value instanceof ConfigError && 'code' in value && value.code === 'INVALID_SETTING'
+  }
+}

@@ -132,3 +132,7 @@ function short(value: number): string {
     .replace(/(\.\d)0$/, '$1')
     .replace(/\.0$/, '')
 }
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
+}

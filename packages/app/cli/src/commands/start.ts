@@ -1,6 +1,6 @@
 /** `ottla start`: starts a node with a server.properties for Apache Kafka. */
 import { hostname } from 'node:os'
-import { type Address, formatAddress, type Logger, MetricRegistry } from '@ottla/base'
+import { type Address, formatAddress, type Logger, MetricRegistry, withConfigPath } from '@ottla/base'
 import { RunningNode } from '@ottla/host'
 import { CliError } from '@ottla/host/process'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
@@ -28,8 +28,7 @@ export async function start(options: StartOptions, onReady: (nodeId: number) => 
   try {
     await run(options, onReady)
   } catch (error) {
-    // Other packages do not know the name of the file, so their messages contain `server.properties`.
-    if (error instanceof Error) error.message = error.message.replace('-c server.properties`', `-c ${options.config}\``)
+    if (error instanceof Error) error.message = withConfigPath(error.message, options.config)
     throw error
   }
 }

@@ -98,7 +98,7 @@ function wholeStatement(text: string): string | null {
     return tokens.map(({ at, end }, n) => (n > 0 && at > tokens[n - 1]!.end ? ' ' : '') + text.slice(at, end)).join('')
   } catch (error) {
     // Inside a quote, a `;` ends nothing. Other mistakes are reported when the statement runs.
-    return (error as Error).message.endsWith('has no end') || !/;\s*$/.test(text)
+    return (error as { readonly code?: string }).code === 'UNTERMINATED_QUOTE' || !/;\s*$/.test(text)
       ? null
       : text.trim().replaceAll('\n', ' ')
   }

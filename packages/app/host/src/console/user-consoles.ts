@@ -48,10 +48,15 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
   const app = createApp().all('*', async ({ req, env }) => {
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
     if (sender === null) return await sendPage(req.path)
-    const onExport = (name: string, details: object, error: string | null): void => {
+    const onExport = (name: string, details: object, errorCode: string | null): void => {
       const who = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
-      const event = error?.endsWith('AUTHORIZATION_FAILED') === true ? 'refused' : 'export'
-      const what = { api: 'Export', resource: { type: 'TOPIC', name }, errors: error === null ? [] : [error], details }
+      const event = errorCode?.endsWith('AUTHORIZATION_FAILED') === true ? 'refused' : 'export'
+      const what = {
+        api: 'Export',
+        resource: { type: 'TOPIC', name },
+        errors: errorCode === null ? [] : [errorCode],
+        details,
+      }
       parent('record', { event, ...who, ...what } satisfies AuditEventInit).catch(() => {})
     }
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })

@@ -2,7 +2,7 @@
 import { AssertionError, sleep } from '@ottla/base'
 import type { MetadataImage } from '@ottla/metadata'
 import type { QuorumWatcher } from '@ottla/raft'
-import { Invariants, type WatchedReplica } from '@ottla/raft/simulation'
+import { Invariants, InvariantViolation, type WatchedReplica } from '@ottla/raft/simulation'
 import type { Violation } from '../checkers/index.ts'
 import type { NodeProcess } from '../node-process.ts'
 import type { World } from '../world.ts'
@@ -119,8 +119,8 @@ export class QuorumChecks {
       rule()
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error
-      const [name, ...rest] = error.message.split(', ')
-      if (!this.#violations.has(name!)) this.#violations.set(name!, rest.join(', '))
+      const violation = error instanceof InvariantViolation ? error : { rule: error.message, details: '' }
+      if (!this.#violations.has(violation.rule)) this.#violations.set(violation.rule, violation.details)
     }
   }
 }

@@ -32,7 +32,7 @@ export function reasonOf(error: unknown): Error {
   if (!(error instanceof KafkaError)) return error instanceof Error ? error : new Error(String(error))
   const { errorCode, address, cause } = error
   if (cause instanceof NetworkError) {
-    if (cause.code === 'ETIMEDOUT' && error.request !== null && !cause.message.startsWith('connect')) {
+    if (cause.code === 'ETIMEDOUT' && error.request !== null && !cause.whileConnecting) {
       return new KafkaJSRequestTimeoutError(error, address === null ? {} : { broker: address })
     }
     return connectionError(cause, address)

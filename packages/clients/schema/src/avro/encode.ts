@@ -1,7 +1,9 @@
 /** Writes values in Avro's binary format. */
+
 import { Decimal } from '@ottla/base'
 import { ByteWriter } from '../bytes.ts'
 import { bytesOf, floatOf } from '../json-forms.ts'
+import { isMismatch, MismatchError } from '../mismatch.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
 import { fromDefault } from './defaults.ts'
@@ -65,16 +67,9 @@ function write(type: Avro, value: unknown, out: ByteWriter, path: string): void 
       out.long(0)
       break
     }
-    case 'map': {
-      const entries = Object.entries(value as object)
-      if (entries.length > 0) out.long(entries.length)
-      for (const [key, one] of entries) {
-        write({ kind: 'string', props: {} }, key, out, path)
-        write(type.values, one, out, `${path}.${key}`)
-      }
-      out.long(0)
+    case 'map':
+      writeMap(type.values, value as object, out, path)
       break
-    }
     case 'record':
       writeRecord(type, value as object, out, path)
       break
@@ -92,7 +87,22 @@ function bytesFor(type: Avro, value: unknown, path: string): Uint8Array {
   if (stored.compare(exact) === 0 && stored.precision <= precision && bytes.length === (size ?? bytes.length))
     return bytes
   const wanted = `at most ${precision} digits, ${scale} of them after the point`
-  throw new TypeError(`${path === '' ? 'the value' : path} is ${String(exact)}, but the schema wants ${wanted}`)
+  throw new MismatchError(path, `is ${String(exact)}, but the schema wants ${wanted}`)
+}
+
+function writeMap(values: Avro, map: object, out: ByteWriter, path: string): void {
+  const entries = Object.entries(map)
+  if (entries.length > 0) out.long(entries.length)
+  try {
+    for (const [key, value] of entries) {
+      write({ kind: 'string', props: {} }, key, out, path)
+      write(values, value, out, `${path}.${key}`)
+    }
+  } catch (error) {
+    if (isMismatch(error)) error.field = path
+    throw error
+  }
+  out.long(0)
 }
 
 function writeRecord(type: RecordType, value: object, out: ByteWriter, path: string): void {
@@ -198,16 +208,18 @@ function isNumber(value: unknown): boolean {
 }
 
 /** Says which field is missing or unknown. */
-function wrongName(type: RecordType, value: object): string | null {
+function wrongName(type: RecordType, value: object): { problem: string; quotesData: boolean } | null {
   let known = 0
   for (const { name, type: inner, default: fallback } of type.fields) {
     if (Object.hasOwn(value, name)) known++
-    else if (fallback === undefined && !fits(inner, null)) return `has no "${name}", which "${type.name}" needs`
+    else if (fallback === undefined && !fits(inner, null))
+      return { problem: `has no "${name}", which "${type.name}" needs`, quotesData: false }
   }
   if (Object.keys(value).length <= known) return null
   const names = new Set(type.fields.map(({ name }) => name))
   const unknown = Object.entries(value).find(([name, one]) => one !== undefined && !names.has(name))
-  return unknown === undefined ? null : `has "${unknown[0]}", but "${type.name}" has no such field`
+  if (unknown === undefined) return null
+  return { problem: `has "${unknown[0]}", but "${type.name}" has no such field`, quotesData: true }
 }
 
 /** Properties that the value inherits, for example `constructor`, are not fields. */
@@ -216,14 +228,14 @@ function partOf(value: object, name: string): unknown {
 }
 
 function mismatch(type: Avro, value: unknown, path: string): TypeError {
-  const place = path === '' ? 'the value' : path
   const wrong = type.kind === 'record' && isPlainObject(value) ? wrongName(type, value) : null
-  if (wrong !== null) return new TypeError(`${place} ${wrong}`)
+  // A nested path may contain a map key.
+  if (wrong !== null) return new MismatchError(path, wrong.problem, wrong.quotesData || path !== '')
   const wanted = type.kind === 'union' ? type.branches.map(({ kind }) => kind).join(' or ') : type.kind
   const isWholeType = type.kind === 'int' || type.kind === 'long'
   const rule =
     isNumber(value) && isWholeType ? `, ${wholeRule(BITS[type.kind])}` : type.kind === 'map' ? ' as an object' : ''
-  return new TypeError(`${place} is ${shown(value)}, but the schema wants ${wanted}${rule}`)
+  return new MismatchError(path, `is ${shown(value)}, but the schema wants ${wanted}${rule}`)
 }
 
 function shown(value: unknown): string {

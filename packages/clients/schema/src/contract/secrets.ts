@@ -1,5 +1,7 @@
 /** Keeps the plain values of encrypted fields out of errors and dead letters. */
+
 import { SchemaError } from '../format.ts'
+import { isMismatch } from '../mismatch.ts'
 import { readableText } from '../serde/decode.ts'
 import { type Described, mapFields } from './fields.ts'
 import { appliesTo, hasSecrets, isEncryption, rulesFor } from './rule-set.ts'
@@ -14,10 +16,9 @@ export const HIDDEN = 'The details are hidden, because the schema has encrypted 
 export function withoutValues(error: unknown, { ruleSet }: Pick<Described['known'], 'ruleSet'>): unknown {
   if (error instanceof SchemaError || !hasSecrets(ruleSet)) return error
   if (error instanceof SyntaxError) return new SyntaxError(`the value is not JSON. ${HIDDEN}`)
-  const message = error instanceof Error ? error.message : ''
-  const missing = /^the value has no "\w+", which "[\w.]+" needs$/.exec(message)?.[0]
-  const place = /^(\S+) is .*, but the schema wants /s.exec(message)?.[1] ?? 'the value'
-  return new TypeError(missing ?? `${place} does not fit the schema. ${HIDDEN}`)
+  if (isMismatch(error) && !error.quotesData) return error
+  const place = isMismatch(error) && error.field !== '' ? error.field : 'the value'
+  return new TypeError(`${place} does not fit the schema. ${HIDDEN}`)
 }
 
 /** The value of a dead letter: JSON, with a mark in each field that would have been encrypted. */

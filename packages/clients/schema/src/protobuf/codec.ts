@@ -2,6 +2,7 @@
 
 import protobuf from 'protobufjs'
 import { bytesOf, floatOf } from '../json-forms.ts'
+import { MismatchError } from '../mismatch.ts'
 import { isPlainObject } from '../plain-object.ts'
 import type { MakeTime } from '../times.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
@@ -76,7 +77,7 @@ function writeMessage(
         writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
       }
     } else if (field.label === LABEL.repeated) {
-      if (!Array.isArray(given)) throw new TypeError(`${at} is ${shown(given)}, but the schema wants a list`)
+      if (!Array.isArray(given)) throw new MismatchError(at, `is ${shown(given)}, but the schema wants a list`)
       writeList(parsed, field, given as readonly unknown[], writer, at)
     } else if (!isImplicit(parsed, message, field, given)) writeField(parsed, field, null, given, writer, at)
   }
@@ -147,7 +148,7 @@ function writeValue(
     const isFloat = type === 'float' || type === 'double'
     const plain = isFloat ? floatOf(value, type) : type === 'bytes' ? bytesOf(value) : value
     const wanted = plain === null ? type : problemOf(type, plain)
-    if (wanted !== null) throw new TypeError(`${path} is ${shown(value)}, but the schema wants ${wanted}`)
+    if (wanted !== null) throw new MismatchError(path, `is ${shown(value)}, but the schema wants ${wanted}`)
     const simple = writer as unknown as Simple
     // protobufjs takes large numbers as strings.
     const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))

@@ -1,4 +1,4 @@
-import { SqlError } from '../errors.ts'
+import { SqlError, UnterminatedQuoteError } from '../errors.ts'
 
 export interface Token {
   /** `word`: a name or keyword. `name`: a name in double quotes or backquotes. `text`: a text in single quotes. */
@@ -41,7 +41,7 @@ function tokenAt(query: string, at: number): Token {
     if (whole !== undefined) return { type, text: withoutQuotes(type, whole), at, end: at + whole.length }
   }
   const quote = query[at]!
-  if (`'"\``.includes(quote)) throw new SqlError(`the quote ${quote} has no end`, at)
+  if (`'"\``.includes(quote)) throw new UnterminatedQuoteError(`the quote ${quote} has no end`, at)
   throw new SqlError(`"${quote}" has no meaning here`, at)
 }
 

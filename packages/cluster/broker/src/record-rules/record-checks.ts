@@ -7,9 +7,11 @@
  * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not
  *   stop all others. Then only the topics that had a check before refuse their records, until the rules are known.
  */
+
 import { backoffMs, type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
 import type { TopicImage } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
+import { OperationError } from '@ottla/state-machine'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { checkBatch, type Refusal, refusalOf } from './batch-check.ts'
@@ -262,7 +264,7 @@ export class RecordChecks {
       result = await readFrom(this.#options.peers, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0, this.#budget)
     } catch (error) {
       // The leader may have lost or deleted the records at this place.
-      if ((error as Error).message === 'OFFSET_OUT_OF_RANGE') this.#next = null
+      if (error instanceof OperationError && error.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#next = null
       throw error
     }
     if (result.error !== null) {

@@ -1,4 +1,5 @@
 /** Reads a topic with one partition, from the broker that leads it. */
+
 import { type LoopBudget, NetworkError } from '@ottla/base'
 import type { TopicImage } from '@ottla/metadata'
 import {
@@ -14,6 +15,7 @@ import {
   inOnePiece,
   ListOffsetsRequestType,
 } from '@ottla/protocol'
+import { OperationError } from '@ottla/state-machine'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import { type StoredRecords, storedRecords } from '../fetch/stored-records.ts'
 
@@ -69,5 +71,5 @@ function leaderOf(topic: TopicImage): number {
 }
 
 function check(errorCode: number): void {
-  if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
+  if (errorCode !== ErrorCode.NONE) throw new OperationError(errorCode, errorInfo(errorCode).name)
 }

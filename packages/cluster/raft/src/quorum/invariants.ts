@@ -319,7 +319,7 @@ export class Invariants {
   }
 
   #must(rule: Rule, isKept: boolean, text: string): void {
-    if (!isKept) throw new AssertionError(`${rule}, ${RULES[rule]}: ${text}`)
+    if (!isKept) throw new InvariantViolation(rule, `${RULES[rule]}: ${text}`)
   }
 }
 
@@ -381,4 +381,16 @@ function grantOf(
   const { preVote, replicaEpoch: epoch } = request.body.topics[0]!.partitions[0]!
   if (preVote) return null
   return { epoch, candidate: message === request ? keyOf(key) : candidateOf(request) }
+}
+
+export class InvariantViolation extends AssertionError {
+  /** The id of the invariant, such as `R1`. */
+  readonly rule: string
+  readonly details: string
+
+  constructor(rule: string, details: string) {
+    super(`${rule}, ${details}`)
+    this.rule = rule
+    this.details = details
+  }
 }

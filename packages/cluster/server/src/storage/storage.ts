@@ -2,7 +2,7 @@
  * The directories of a node. Checks that they belong to this node, formats them if that is allowed, and locks them. If
  * a check fails, nothing has changed.
  */
-import { type Address, type Disk, DiskError, randomUuid, type Uuid } from '@ottla/base'
+import { type Address, CONFIG_OPTION, type Disk, DiskError, randomUuid, type Uuid } from '@ottla/base'
 import { bootstrapRecords } from '@ottla/controller'
 import {
   isNoSpace,
@@ -109,7 +109,7 @@ export function hasOtherControllers(config: BrokerConfig, hostname?: string): bo
 /** Returns the command that formats this node's directories, for a message. */
 function formatCommand(config: BrokerConfig, clusterId = 'CLUSTER_ID'): string {
   const isDynamic = config.isController && config.quorumVoters.length === 0
-  const command = (quorum: string): string => `\`ottla storage format -t ${clusterId}${quorum} -c server.properties\``
+  const command = (quorum: string): string => `\`ottla storage format -t ${clusterId}${quorum} ${CONFIG_OPTION}\``
   if (!isDynamic) return command('')
   return `${command(' --no-initial-controllers')} if the cluster exists. Only for a new cluster, give all controllers the same --initial-controllers instead`
 }
@@ -228,7 +228,7 @@ async function unformattedText(config: BrokerConfig, disk: Disk, dir: string): P
   }
   const others = await Promise.all(directoriesOf(config).map(async (other) => await readMeta(disk, other)))
   const clusterId = others.find((meta) => meta !== null)?.clusterId ?? '$(ottla storage random-uuid)'
-  return `${dir} is not formatted: if a disk belongs there, mount it; if the directory is new, run \`ottla storage format --ignore-formatted${quorumOptionOf(config)} -t ${clusterId} -c server.properties\``
+  return `${dir} is not formatted: if a disk belongs there, mount it; if the directory is new, run \`ottla storage format --ignore-formatted${quorumOptionOf(config)} -t ${clusterId} ${CONFIG_OPTION}\``
 }
 
 /** With `--standalone`, a node that has other controllers would start a second cluster with the same id. */

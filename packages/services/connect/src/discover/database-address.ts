@@ -1,9 +1,11 @@
 /** Reads the address of a database. */
+
 import { stat } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { basename, resolve } from 'node:path'
 import type { Props } from '../config/read.ts'
-import { type Database, openDatabase, problemOfUrl } from '../connectors/jdbc/database.ts'
+import { type Database, openDatabase, parseServerUrl } from '../connectors/jdbc/database.ts'
+import { problemOfParameters } from '../connectors/jdbc/url-parameters.ts'
 import { ConfigError } from '../errors.ts'
 import { explained } from './failures.ts'
 
@@ -50,14 +52,14 @@ async function fileAt(path: string): Promise<DatabaseAddress> {
 
 /** The worker has other variables and maybe another user, so user and password are always settings. */
 function serverAt(address: string): DatabaseAddress {
-  const problem = problemOfUrl(address)
-  if (problem?.includes('the parameter') === true) throw new ConfigError(problem)
-  if (problem !== null) {
+  const url = parseServerUrl(address)
+  if (url === null) {
     throw new ConfigError(
       'the address cannot be read. Write it as postgres://USER:PASSWORD@HOST/DATABASE, and special characters in the password as in web addresses (@ is %40)',
     )
   }
-  const url = new URL(address)
+  const problem = problemOfParameters(url)
+  if (problem !== null) throw new ConfigError(problem)
   const kind = url.protocol.startsWith('postgres') ? 'postgres' : 'mysql'
   const variables = kind === 'postgres' ? (['PGUSER', 'PGPASSWORD'] as const) : (['USER', 'MYSQL_PWD'] as const)
   const user = decodeURIComponent(url.username) || (process.env[variables[0]] ?? userInfo().username)

@@ -1,11 +1,11 @@
 /** `/admin/loggers`: the levels of the log of a running worker (KIP-495, KIP-976). */
 import { LogLevels } from '@ottla/base'
-import { checked, HttpError, jsonObject } from '@ottla/http'
+import { checked, HttpError, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Call, Route } from './routes.ts'
 
 const NO_LEVEL = "Desired 'level' parameter was not specified in request."
-const NewLevel = jsonObject({ level: v.optional(v.string(NO_LEVEL)) })
+const NewLevel = jsonObject({ level: v.optional(v.string(verbatim(NO_LEVEL))) })
 
 function shown({ worker }: Call, name: string): object {
   const { level, changedAt } = worker.loggers.get(name) ?? {}

@@ -1,5 +1,5 @@
 /** The bodies of requests. */
-import { anyObject, jsonObject } from '@ottla/http'
+import { anyObject, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Props } from '../config/read.ts'
 import { type Fields, settingsOf } from '../data/values.ts'
@@ -32,7 +32,7 @@ export interface ShownOffset {
   readonly offset: Fields | null
 }
 
-const NO_OFFSETS = 'Partitions / offsets need to be provided for an alter offsets request'
+const NO_OFFSETS = verbatim('Partitions / offsets need to be provided for an alter offsets request')
 
 export const Offsets: v.GenericSchema<unknown, { offsets: ShownOffset[] }> = jsonObject({
   offsets: v.pipe(
@@ -41,7 +41,7 @@ export const Offsets: v.GenericSchema<unknown, { offsets: ShownOffset[] }> = jso
   ),
 })
 
-const WRONG_PARTITION = 'The partition of a sink needs `kafka_topic` and `kafka_partition`'
+const WRONG_PARTITION = verbatim('The partition of a sink needs `kafka_topic` and `kafka_partition`')
 
 export const SinkPartition: v.GenericSchema<unknown, { topic: string; partition: number }> = v.pipe(
   v.object(

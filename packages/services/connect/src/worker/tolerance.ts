@@ -1,6 +1,6 @@
 /** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
 import { backoffMs, sleep } from '@ottla/base'
-import { ConfigError, DataError, RetriableError } from '../errors.ts'
+import { ConfigError, DataError, RetriableError, RuleFailedError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import type { Task, TaskHost } from './task.ts'
 
@@ -35,8 +35,7 @@ export class StageError extends Error {
 /** The message of a transformation or a database may quote a value that was encrypted in the record. */
 export function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
-  const isSafe =
-    reason instanceof ConfigError || reason instanceof RetriableError || reason.message.startsWith('the rule "')
+  const isSafe = reason instanceof ConfigError || reason instanceof RetriableError || reason instanceof RuleFailedError
   if (isSafe) return error
   const hidden = new DataError('the record has failed. The details are hidden, because it has encrypted data')
   return new StageError(stage, hidden, transformation)

@@ -10,3 +10,9 @@ export function Failure({ text, children }: { readonly text: string; readonly ch
     </div>
   )
 }
+
+/** A failed API call. Pages choose their explanation by `code`. */
+export interface FailedCall {
+  readonly text: string
+  readonly code: string | undefined
+}

@@ -1,7 +1,7 @@
 /** The mirrors that copy topics of other clusters into this one. */
 import type { VNode } from 'preact'
 import type { MirrorList, MirrorPartitionRow, MirrorRow } from '../../src/mirror-types.ts'
-import { count, plural } from '../format.ts'
+import { capitalized, count, plural } from '../format.ts'
 import { Command } from '../parts/command.tsx'
 import { Ago, Duration } from '../parts/duration.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -14,7 +14,7 @@ type State = MirrorRow['state'] | MirrorPartitionRow['state']
 const SHAPES: Readonly<Partial<Record<State, string>>> = { mirroring: 'ok', waiting: 'warn', failed: 'bad' }
 
 function Status({ state }: { readonly state: State }): VNode {
-  return <span class={`is ${SHAPES[state] ?? 'idle'}`}>{state.charAt(0).toUpperCase() + state.slice(1)}</span>
+  return <span class={`is ${SHAPES[state] ?? 'idle'}`}>{capitalized(state)}</span>
 }
 
 const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [

@@ -15,6 +15,11 @@ export class CallError extends Error {
   }
 }
 
+/** The API's code for a failed call. '' if the failure did not come from the API. */
+export function errorCodeOf(error: unknown): string {
+  return error instanceof CallError ? error.code : ''
+}
+
 /** True while the pages cannot show anything, because nobody has logged in. */
 export const needsLogin: Signal<boolean> = signal(false)
 

@@ -1,13 +1,15 @@
 /** Data that is loaded again and again while a page shows it. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { call, changes } from './api.ts'
+import { call, changes, errorCodeOf } from './api.ts'
 
 export interface Live<T> {
   /** null until the first response. Stays when a later call fails. */
   readonly data: T | null
   /** The failure of the last call. */
   readonly error: string | null
+  /** The API's code for `error`. */
+  readonly errorCode?: string
 }
 
 const INTERVAL_MS = 2000
@@ -22,10 +24,10 @@ export function follow<T>(path: string, update: (change: Partial<Live<T>>) => vo
     while (!end.signal.aborted) {
       const begin = performance.now()
       try {
-        update({ data: await call<T>(path, { signal: end.signal }), error: null })
+        update({ data: await call<T>(path, { signal: end.signal }), error: null, errorCode: '' })
       } catch (error) {
         if (end.signal.aborted) return
-        update({ error: (error as Error).message })
+        update({ error: (error as Error).message, errorCode: errorCodeOf(error) })
       }
       const rest = (performance.now() - begin) / MAX_SHARE
       await pause(Math.max(INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest)), end.signal)

@@ -1,7 +1,7 @@
 /** The calls about the filters that all users of a cluster share. */
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
-import { checked, jsonObject } from '@ottla/http'
+import { checked, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { checkReader, EntryStore } from '../team/entry-store.ts'
@@ -17,14 +17,14 @@ const FilterBody = jsonObject({
     v.trim(),
     v.check(
       (name) => name !== '' && name.length <= MAX_NAME && !/[\p{Cc}\p{Cs}]/u.test(name),
-      `The name must be one line with 1 to ${MAX_NAME} characters.`,
+      verbatim(`The name must be one line with 1 to ${MAX_NAME} characters.`),
     ),
   ),
   filter: v.pipe(
     v.string(),
     v.check(
       (filter) => filter !== '' && filter.length <= MAX_FILTER,
-      `A shared filter must have 1 to ${MAX_FILTER} characters.`,
+      verbatim(`A shared filter must have 1 to ${MAX_FILTER} characters.`),
     ),
   ),
 })

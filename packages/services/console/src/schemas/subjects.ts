@@ -159,7 +159,8 @@ export class Subjects {
 /** Turns a failure of the registry into one of the API. */
 export function asApiError(error: unknown): unknown {
   if (!(error instanceof SchemaError)) return error
-  if (error.retriable) return new ApiError(502, 'NO_REGISTRY', error.message)
+  if (error.retriable)
+    return new ApiError(502, error.status === null ? 'REGISTRY_UNREACHABLE' : 'UNAVAILABLE', error.message)
   if (error.status === NOT_FOUND) return new ApiError(404, 'NOT_FOUND', error.reason)
   if (error.status !== 401) return new ApiError(400, 'REGISTRY_REFUSES', error.reason)
   return new ApiError(

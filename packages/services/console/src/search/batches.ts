@@ -12,7 +12,7 @@ import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import { type MaskedRecord, type Masking, type MaskJob, withMasks } from './masking.ts'
-import { replacesRecord, type SchemaTexts, schemaHeader } from './schema-texts.ts'
+import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
 export interface SearchJob extends MaskJob {
@@ -184,23 +184,24 @@ function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decode
   const valueText = internalText(topic, record, 'value') ?? texts.read(value, schemaHeader(headers, 'value'))
   if (keyText === null && valueText === null) return record
   for (const text of [valueText, keyText]) {
-    if (typeof text === 'string' && replacesRecord(text)) return { ...record, problem: text }
+    if (isUndecoded(text) && text.replacesRecord) return { ...record, problem: text.problem }
   }
   const decoded = { ...record, key: bytesFor(key, keyText), value: bytesFor(value, valueText) }
-  return typeof valueText === 'string' ? { ...decoded, undecoded: valueText } : decoded
+  return isUndecoded(valueText) ? { ...decoded, undecoded: valueText.problem } : decoded
 }
 
 /** The part without tags is decoded as usual. */
 function withMaskedTexts(topic: string, raw: Candidate, masked: MaskedRecord, texts: SchemaTexts): Decoded {
   const others = { ...raw, key: masked.key === null ? raw.key : null, value: masked.value === null ? raw.value : null }
   const record = { ...withMasks(withTexts(topic, others, texts), masked), isMasked: true }
-  const problem = masked.value?.problem ?? null
-  if (problem === null) return record
-  return replacesRecord(problem) ? { ...record, problem } : { ...record, undecoded: problem }
+  const undecoded = masked.value?.undecoded ?? null
+  if (undecoded === null) return record
+  const { problem, replacesRecord } = undecoded
+  return replacesRecord ? { ...record, problem } : { ...record, undecoded: problem }
 }
 
-function bytesFor(stored: Buffer | null, read: SchemaText | string | null): Buffer | null {
-  return read === null || typeof read === 'string' ? stored : Buffer.from(read.text)
+function bytesFor(stored: Buffer | null, read: SchemaText | Undecoded | null): Buffer | null {
+  return read === null || isUndecoded(read) ? stored : Buffer.from(read.text)
 }
 
 function finite(time: number): number | null {

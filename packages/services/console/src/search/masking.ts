@@ -6,7 +6,7 @@ import type { Mask, MaskSource, Masks } from '@ottla/schema'
 import type { Candidate } from '../filter/fields.ts'
 import { checkJson, MAX_DECODED } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
-import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 
 /** A search waits so long for each response about tags. */
 const TIMEOUT_MS = 8000
@@ -18,7 +18,7 @@ export interface MaskedPart {
   readonly bytes: Buffer
   readonly decoded: SchemaText | null
   /** Why all of it is masked. */
-  readonly problem: string | null
+  readonly undecoded: Undecoded | null
 }
 
 /** What is null has no tags, and stays as it is. */
@@ -95,15 +95,14 @@ export class Masking {
     if (mask.problem !== null) return this.#whole(part, `its tags are not known: ${mask.problem}`)
     // The schema may have tags that the topic does not have.
     if (typeof known === 'string' && library.isLikelySchema(named!))
-      return { ...this.#whole(part, known), problem: this.#texts.read(bytes, header, part === 'key') as string }
+      return { ...this.#whole(part, known), undecoded: this.#texts.read(bytes, header, part === 'key') as Undecoded }
     if (!mask.isNeeded) return null
     const decoded = named && this.#texts.read(bytes, header, part === 'key', (value, by) => mask.apply(value, by))
-    if (decoded !== null && typeof decoded !== 'string')
-      return { bytes: Buffer.from(decoded.text), decoded, problem: null }
+    if (decoded !== null && !isUndecoded(decoded)) return { bytes: Buffer.from(decoded.text), decoded, undecoded: null }
     // The reason may quote the bytes.
     const text = named === null ? this.#plainText(bytes, mask) : null
     if (text === null) return this.#whole(part, 'it may have tagged fields, and cannot be decoded')
-    return { bytes: Buffer.from(text), decoded: null, problem: null }
+    return { bytes: Buffer.from(text), decoded: null, undecoded: null }
   }
 
   #plainText(bytes: Buffer, mask: Mask): string | null {
@@ -118,7 +117,8 @@ export class Masking {
 
   #whole(part: 'key' | 'value', reason: string): MaskedPart {
     const bytes = Buffer.from(this.#tools.library.MASKED)
-    return { bytes, decoded: null, problem: `The whole ${part} is masked, because ${reason}.` }
+    const problem = `The whole ${part} is masked, because ${reason}.`
+    return { bytes, decoded: null, undecoded: { problem, replacesRecord: false } }
   }
 
   #maskOf(part: 'key' | 'value', origin: string | null, named: Library.Named | null): Mask | null {

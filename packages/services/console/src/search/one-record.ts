@@ -5,7 +5,7 @@ import type { Payload, SchemaText, TransactionState, WholeRecord } from '../reco
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import type { Masking, MaskJob } from './masking.ts'
-import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
 export interface RecordJob extends MaskJob {
@@ -50,13 +50,13 @@ function resultOf(
   const problem = headerProblem(found)
   if (problem !== null) return { code: 'TOO_MANY_HEADERS', problem }
   const { partition, offset, timestamp, headers } = found
-  const decoded = (part: 'key' | 'value'): SchemaText | string | null =>
+  const decoded = (part: 'key' | 'value'): SchemaText | Undecoded | null =>
     internalText(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
   const masked = masking?.of(found) ?? null
   const shown = (part: 'key' | 'value'): Payload | null => {
     const own = masked?.[part] ?? null
     if (own === null) return payload(found[part], limit, decoded(part))
-    return { ...payload(own.bytes, limit, own.problem ?? own.decoded)!, isMasked: true }
+    return { ...payload(own.bytes, limit, own.undecoded ?? own.decoded)!, isMasked: true }
   }
   return {
     partition,
@@ -69,8 +69,9 @@ function resultOf(
   }
 }
 
-function payload(bytes: Buffer | null, limit: number, read: SchemaText | string | null): Payload | null {
-  const [decoded, problem] = typeof read === 'string' ? [null, read] : [read, null]
+function payload(bytes: Buffer | null, limit: number, read: SchemaText | Undecoded | null): Payload | null {
+  const decoded = isUndecoded(read) ? null : read
+  const problem = isUndecoded(read) ? read.problem : null
   return bytes === null
     ? null
     : { size: bytes.length, decoded, problem, base64: bytes.subarray(0, limit).toString('base64') }

@@ -16,6 +16,13 @@ const TOO_LARGE = 'the record is too large to decode'
 
 const NAMES: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
 
+/** Why a key or value is not decoded. */
+export interface Undecoded {
+  readonly problem: string
+  /** True if a list shows the problem instead of the record. Otherwise it shows the bytes, which may just be binary. */
+  readonly replacesRecord: boolean
+}
+
 export class SchemaTexts {
   readonly #url: string | null
   /** Loaded with the first record that seems to have a schema. */
@@ -35,7 +42,7 @@ export class SchemaTexts {
   }
 
   /**
-   * Returns null if the bytes name no schema, and a sentence if they name one but are not decoded. `header` is the one
+   * Returns null if the bytes name no schema, and the reason if they name one but are not decoded. `header` is the one
    * that names the schema. Many binary keys only look as if they had a schema. With `isDoubtful`, such bytes leave room
    * for the questions about other schemas. `shown` changes the decoded value.
    */
@@ -44,7 +51,7 @@ export class SchemaTexts {
     header: Buffer | null | undefined,
     isDoubtful = false,
     shown?: (value: unknown, writer: Framed) => unknown,
-  ): SchemaText | string | null {
+  ): SchemaText | Undecoded | null {
     // Most records begin with a letter or a bracket.
     if (bytes === null || (header === undefined && !(bytes[0]! <= 1 && bytes.length > 4))) return null
     this.#mayHaveSchemas = true
@@ -54,8 +61,8 @@ export class SchemaTexts {
     // No registry gives out this id. Such bytes are usually a small number with 64 bits.
     if (id === '0') return null
     const known = this.schemaOf(named, isDoubtful)
-    if (typeof known === 'string') return `The bytes name schema ${id}, but ${known}.`
-    if (known === null) return `The bytes name schema ${id}, but the schema registry does not have it.`
+    if (typeof known === 'string') return undecoded(`The bytes name schema ${id}, but ${known}.`, this.#overdue > 0)
+    if (known === null) return undecoded(`The bytes name schema ${id}, but the schema registry does not have it.`)
     try {
       const { decoded, framed, readableText } = this.#library!
       if (bytes.length > MAX_DECODED) throw new TooLarge()
@@ -70,9 +77,12 @@ export class SchemaTexts {
         text: readableText(shown === undefined ? value : shown(value, stored)),
       }
     } catch (error) {
-      if (error instanceof TooLarge) return `The bytes name schema ${id}, but ${TOO_LARGE}.`
-      if (error instanceof this.#library!.RuleError) return `The bytes name schema ${id}, but ${error.message}.`
-      return `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`
+      if (error instanceof TooLarge) return undecoded(`The bytes name schema ${id}, but ${TOO_LARGE}.`, true)
+      if (error instanceof this.#library!.RuleError)
+        return undecoded(`The bytes name schema ${id}, but ${error.message}.`)
+      return undecoded(
+        `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`,
+      )
     }
   }
 
@@ -143,12 +153,12 @@ function idOf({ frame: { schema } }: Named): string {
   return 'id' in schema ? String(schema.id) : schema.guid
 }
 
-/**
- * True if a list must show this sentence of `read` in place of the record. With other reasons, the record may just be
- * binary, so the list shows its bytes.
- */
-export function replacesRecord(reason: string): boolean {
-  return reason.endsWith(`${SILENT}.`) || reason.endsWith(`${TOO_LARGE}.`)
+function undecoded(problem: string, replacesRecord = false): Undecoded {
+  return { problem, replacesRecord }
+}
+
+export function isUndecoded(result: SchemaText | Undecoded | null): result is Undecoded {
+  return result !== null && 'problem' in result
 }
 
 /** Returns the header with the name of a schema. */

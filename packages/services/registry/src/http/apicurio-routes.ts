@@ -2,7 +2,7 @@
  * The calls that the serializers of Apicurio Registry 3 make. They use the same subjects and ids as all other clients.
  * An artifact is a subject. Both the content id and the global id are the id of the schema.
  */
-import { checked, jsonObject } from '@ottla/http'
+import { checked, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Version } from '../entities.ts'
 import { noSchema, RegistryError } from '../errors.ts'
@@ -108,7 +108,7 @@ const ArtifactBody = jsonObject({
   artifactId: v.string(),
   artifactType: v.nullish(v.string()),
   firstVersion: jsonObject({
-    version: v.nullish(v.never('this registry counts the versions itself, so do not name one')),
+    version: v.nullish(v.never(verbatim('this registry counts the versions itself, so do not name one'))),
     content: jsonObject({
       content: v.string(),
       references: v.nullish(

@@ -145,10 +145,16 @@ export function problemOfUrl(text: string): string | null {
   // SQLite itself reads the parameters of a `file:` URI.
   if (url.startsWith('sqlite:file:')) return null
   if (/^sqlite:./.test(url)) return url.includes('?') ? 'Ottla does not support parameters in a URL for SQLite' : null
-  if (!/^(postgres|postgresql|mysql|mariadb):\/\//.test(url) || !URL.canParse(url)) return WRONG_URL
+  const parsed = parseServerUrl(url)
+  return parsed === null ? WRONG_URL : problemOfParameters(parsed)
+}
+
+/** Returns null unless the text is a well-formed URL of a PostgreSQL or MySQL server. */
+export function parseServerUrl(url: string): URL | null {
+  if (!/^(postgres|postgresql|mysql|mariadb):\/\//.test(url) || !URL.canParse(url)) return null
   // A password with one of these characters would end up in the name of the host or of the database.
   const parsed = new URL(url)
-  return parsed.hash === '' && !parsed.pathname.includes('@') ? problemOfParameters(parsed) : WRONG_URL
+  return parsed.hash === '' && !parsed.pathname.includes('@') ? parsed : null
 }
 
 export function quoted(name: string): string {

@@ -2,7 +2,7 @@
 import type { SinkRecord } from '../../connector.ts'
 import { toJson } from '../../converters/json-value.ts'
 import type { Schema } from '../../data/schema.ts'
-import { ConfigError, DataError } from '../../errors.ts'
+import { DataError, SettingError } from '../../errors.ts'
 import type { S3Config } from './config.ts'
 import { avroFile } from './formats/avro.ts'
 import { parquetFile } from './formats/parquet.ts'
@@ -73,11 +73,14 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
   },
 }
 
-/** Throws a ConfigError that begins with the name of the setting. */
+/** Throws a SettingError that begins with the name of the setting. */
 export function fileFormatOf(config: S3Config): FileFormat {
   const name = config['format.class']
   const format = FORMATS[shortClass(name)]
   if (format === FORMATS['ByteArrayFormat']) return { ...format!, extension: config['format.bytearray.extension'] }
   if (format !== undefined) return format
-  throw new ConfigError(`format.class: there is no format ${name}. Known formats: ${Object.keys(FORMATS).join(', ')}`)
+  throw new SettingError(
+    'format.class',
+    `there is no format ${name}. Known formats: ${Object.keys(FORMATS).join(', ')}`,
+  )
 }

@@ -1,7 +1,7 @@
 /** The folders below a topic. Names and settings are those of Confluent's partitioners. */
 import type { SinkRecord } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
-import { ConfigError, DataError } from '../../errors.ts'
+import { DataError, SettingError } from '../../errors.ts'
 import { type DateFormat, dateFormat } from '../../transforms/date-format.ts'
 import { fieldAt, stepsOf, valueAt } from '../../transforms/field-path.ts'
 import type { S3Config } from './config.ts'
@@ -31,7 +31,7 @@ export function shortClass(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1)
 }
 
-/** Throws a ConfigError that begins with the name of the setting. */
+/** Throws a SettingError that begins with the name of the setting. */
 export function partitionerOf(config: S3Config): Partitioner {
   const name = shortClass(config['partitioner.class'])
   const delimiter = config['directory.delim']
@@ -40,7 +40,8 @@ export function partitionerOf(config: S3Config): Partitioner {
       return { ...BY_RECORD, folderOf: ({ partition }) => `partition=${partition}` }
     case 'FieldPartitioner': {
       const fields = config['partition.field.name']
-      if (fields.length === 0) throw new ConfigError('partition.field.name: FieldPartitioner needs at least one field')
+      if (fields.length === 0)
+        throw new SettingError('partition.field.name', 'FieldPartitioner needs at least one field')
       const folderOf = (record: SinkRecord): string =>
         fields.map((field) => `${field}=${fieldText(record, field)}`).join(delimiter)
       return { ...BY_RECORD, folderOf }
@@ -51,12 +52,12 @@ export function partitionerOf(config: S3Config): Partitioner {
       return timeBased(config, `${DAILY}/'hour'=HH`, HOUR_MS)
     case 'TimeBasedPartitioner': {
       const { 'path.format': format, 'partition.duration.ms': duration } = config
-      if (format === null) throw new ConfigError('path.format: TimeBasedPartitioner needs a format')
-      if (duration <= 0) throw new ConfigError('partition.duration.ms: TimeBasedPartitioner needs a duration')
+      if (format === null) throw new SettingError('path.format', 'TimeBasedPartitioner needs a format')
+      if (duration <= 0) throw new SettingError('partition.duration.ms', 'TimeBasedPartitioner needs a duration')
       return timeBased(config, format, duration)
     }
     default:
-      throw new ConfigError(`partitioner.class: there is no partitioner ${name}`)
+      throw new SettingError('partitioner.class', `there is no partitioner ${name}`)
   }
 }
 
@@ -80,7 +81,7 @@ function formatOf(pattern: string): DateFormat {
   try {
     return dateFormat(pattern.replaceAll(/'[^']*'|Y/g, (part) => (part === 'Y' ? 'y' : part)))
   } catch (error) {
-    throw new ConfigError(`path.format: ${(error as Error).message}`)
+    throw new SettingError('path.format', (error as Error).message)
   }
 }
 
@@ -88,7 +89,7 @@ function extractorOf({ 'timestamp.extractor': extractor, 'timestamp.field': fiel
   const name = shortClass(extractor).replace(/TimestampExtractor$/, '')
   if (name === 'Wallclock') return wallClock
   if (name === 'Record') return recordTime
-  if (name !== 'RecordField') throw new ConfigError('timestamp.extractor: must be Wallclock, Record or RecordField')
+  if (name !== 'RecordField') throw new SettingError('timestamp.extractor', 'must be Wallclock, Record or RecordField')
   return (record) => {
     const value = fieldValue(record, field)
     const time = typeof value === 'string' ? Date.parse(value) : Number(value)
@@ -112,7 +113,7 @@ export function localTime(zone: string): (time: number) => number {
   try {
     format = new Intl.DateTimeFormat('en', { timeZone: zone, timeZoneName: 'longOffset' })
   } catch {
-    throw new ConfigError(`timezone: there is no time zone ${zone}`)
+    throw new SettingError('timezone', `there is no time zone ${zone}`)
   }
   return (time) => {
     const name = format.formatToParts(time).find(({ type }) => type === 'timeZoneName')!.value

@@ -1,8 +1,9 @@
 /** Stores records as files in S3. Settings and names of files are those of Confluent's S3 sink. */
 
+import { ObjectStoreError } from '@ottla/base'
 import { checkObjectStore, type ObjectStoreOptions } from '@ottla/object-store'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
-import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import { DataError, RetriableError, SettingError } from '../../errors.ts'
 import { connectorErrorOf, openStore } from '../object-store.ts'
 import { type S3Config, s3Config } from './config.ts'
 import { fileFormatOf } from './format.ts'
@@ -20,7 +21,7 @@ export const s3Sink: Connector = sinkConnector({
     const store = await openStore(`s3://${config['s3.bucket.name']}`, optionsOf(config), signal)
     // A role may be allowed to write only. So the check may be denied.
     await checkObjectStore(store, { write: false }).catch((error: Error) => {
-      if (!error.message.includes('AccessDenied')) connectorErrorOf(error)
+      if (!(error instanceof ObjectStoreError) || error.serviceCode !== 'AccessDenied') connectorErrorOf(error)
     })
     const settings: FileSettings = {
       config,
@@ -99,9 +100,8 @@ function problemsOf(config: S3Config): Readonly<Record<string, string>> {
     try {
       check()
     } catch (error) {
-      if (!(error instanceof ConfigError)) throw error
-      const [, setting, message] = /^([\w.]+): (.*)$/s.exec(error.message)!
-      problems[setting!] = message!
+      if (!(error instanceof SettingError)) throw error
+      problems[error.setting] = error.problem
     }
   }
   return problems

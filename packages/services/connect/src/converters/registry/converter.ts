@@ -15,6 +15,7 @@ import {
   prefix,
   RegistryClient,
   type RuleContext,
+  RuleError,
   recordNameOf,
   SchemaError,
   schemaForWriter,
@@ -22,7 +23,7 @@ import {
   writerVersion,
 } from '@ottla/schema'
 import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
-import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import { ConfigError, DataError, RetriableError, RuleFailedError } from '../../errors.ts'
 import type { Converter } from '../converter.ts'
 import { addressesOf, type RegistryConfig, subjectOf } from './config.ts'
 
@@ -176,6 +177,7 @@ export class RegistryConverter implements Converter {
       }
       // Without the key, every record would be dropped.
       if ((error as { readonly code?: string }).code === 'NO_KEY') throw new ConfigError(error.message)
+      if (error instanceof RuleError) throw new RuleFailedError(error.message)
       if (!error.retriable) throw new DataError(error.message)
       this.#clients.push(this.#clients.shift()!)
       throw new RetriableError(error.message)

@@ -57,8 +57,8 @@ interface Asked {
 function Verdict({ asked }: { readonly asked: Asked }): VNode | null {
   const { user, operation, resource, name } = asked
   const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name })
-  const { data, error } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
-  if (error !== null) return <AccessFailure text={error} />
+  const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
+  if (error !== null) return <AccessFailure text={error} code={errorCode} />
   if (data === null) return null
   const rule = {
     principal: `User:${user}`,

@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact'
-import { Failure } from '../../parts/notice.tsx'
+import { type FailedCall, Failure } from '../../parts/notice.tsx'
 import { Tabs } from '../../parts/tabs.tsx'
 
 const TABS = [
@@ -9,8 +9,8 @@ const TABS = [
 ]
 
 /** Says why the page cannot show anything. */
-export function AccessFailure({ text }: { readonly text: string }): VNode {
-  if (!text.includes('CLUSTER_AUTHORIZATION_FAILED')) return <Failure text={text} />
+export function AccessFailure({ text, code }: FailedCall): VNode {
+  if (code !== 'CLUSTER_AUTHORIZATION_FAILED') return <Failure text={text} />
   return (
     <section class="empty">
       <h2>You may not see users and permissions</h2>

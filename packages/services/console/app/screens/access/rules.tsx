@@ -41,7 +41,7 @@ function Delete({ acl }: { readonly acl: AclRow }): VNode {
 const keyOf = (acl: AclRow): string => Object.values(acl).join(' ')
 
 export function Rules(): VNode {
-  const { data, error } = useLive<AclList>('/api/acls').value
+  const { data, error, errorCode } = useLive<AclList>('/api/acls').value
   const acls = data?.acls ?? null
   const isWanted = filterOfPage()
   const fitting = acls?.filter((acl) => isWanted(sentence(acl))) ?? null
@@ -56,7 +56,7 @@ export function Rules(): VNode {
           </a>
         )}
       </AccessHead>
-      {error !== null && <AccessFailure text={error} />}
+      {error !== null && <AccessFailure text={error} code={errorCode} />}
       {data !== null && acls === null && <NoAuthorizer />}
       {(acls !== null || (data === null && error === null)) && (
         <>

@@ -56,7 +56,7 @@ function Password(): VNode {
 }
 
 export function Users(): VNode {
-  const { data, error } = useLive<UserList>('/api/users').value
+  const { data, error, errorCode } = useLive<UserList>('/api/users').value
   const isWanted = filterOfPage()
   const users = data?.users.filter(({ name }) => isWanted(name)) ?? null
   return (
@@ -72,7 +72,7 @@ export function Users(): VNode {
           </Action>
         )}
       </AccessHead>
-      {error !== null && <AccessFailure text={error} />}
+      {error !== null && <AccessFailure text={error} code={errorCode} />}
       {(data !== null || error === null) && (
         <>
           <div class="bar tools">

@@ -59,8 +59,8 @@ const KINDS = [
 const TABS: Readonly<Record<string, string>> = { access: 'read', export: 'read', dropped: 'failed' }
 
 export function Audit(): VNode {
-  const { data, error } = useLive<AuditList>('/api/audit').value
-  const isRefused = error?.includes('permission ALTER') === true
+  const { data, error, errorCode } = useLive<AuditList>('/api/audit').value
+  const isRefused = errorCode === 'CLUSTER_AUTHORIZATION_FAILED'
   return (
     <>
       <div class="head">

@@ -1,7 +1,7 @@
 /** One connector: what its tasks do, why they have failed, and how far it is. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { ConnectorPage, ConnectorPart, ConnectorPosition, ConnectorRow } from '../../../src/api-types.ts'
-import { count, exact, rate } from '../../format.ts'
+import { capitalized, count, exact, rate } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Duration } from '../../parts/duration.tsx'
 import { ConnectorState } from '../../parts/status.tsx'
@@ -67,9 +67,7 @@ const taskColumns: readonly Column<ConnectorPart>[] = [
   {
     id: 'state',
     head: 'State',
-    cell: ({ state }) => (
-      <span class={`is ${STATES[state] ?? 'idle'}`}>{state.slice(0, 1).toUpperCase() + state.slice(1)}</span>
-    ),
+    cell: ({ state }) => <span class={`is ${STATES[state] ?? 'idle'}`}>{capitalized(state)}</span>,
   },
   { id: 'worker', head: 'Worker', kind: 'data', cell: ({ worker }) => worker },
 ]
@@ -107,7 +105,7 @@ interface FrameProps {
 
 function ConnectorFrame({ name, children }: FrameProps): VNode {
   const path = `/connectors/${encodeURIComponent(name)}`
-  const { data, error } = useLive<ConnectorPage>(`/api${path}`).value
+  const { data, error, errorCode } = useLive<ConnectorPage>(`/api${path}`).value
   return (
     <>
       <div class="head">
@@ -126,7 +124,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
       />
       {error !== null && (
         <section>
-          <ConnectFailure text={error} />
+          <ConnectFailure text={error} code={errorCode} />
         </section>
       )}
       {data !== null && children(data)}

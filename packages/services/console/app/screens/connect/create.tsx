@@ -35,7 +35,7 @@ export function CreateConnector(): VNode {
 }
 
 function Kinds(): VNode {
-  const { data, error } = useLive<ConnectorKinds>('/api/connector-kinds').value
+  const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds').value
   const isWanted = filterOfPage()
   const shown = data?.kinds.filter((one) => isWanted(one.name, one.type, explanationOf(one.name))) ?? null
   return (
@@ -44,7 +44,7 @@ function Kinds(): VNode {
         <h1>Create a connector</h1>
       </div>
       <p class="facts">What should it bring?</p>
-      {error !== null && <ConnectFailure text={error} />}
+      {error !== null && <ConnectFailure text={error} code={errorCode} />}
       {(data !== null || error === null) && (
         <>
           <div class="bar tools">

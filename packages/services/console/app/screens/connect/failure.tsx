@@ -1,12 +1,13 @@
 import type { VNode } from 'preact'
+import { capitalized } from '../../format.ts'
 import { Command } from '../../parts/command.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { type FailedCall, Failure } from '../../parts/notice.tsx'
 import { overview } from '../../state/overview.ts'
 
 /** Without a worker, the page says how to start one. */
-export function ConnectFailure({ text }: { readonly text: string }): VNode {
+export function ConnectFailure({ text, code }: FailedCall): VNode {
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
-  if (/^(Connectors can read the files|This cluster has no worker)/.test(text)) {
+  if (code === 'NO_CONNECT') {
     return (
       <section class="empty">
         <h2>This console does not manage connectors</h2>
@@ -14,11 +15,11 @@ export function ConnectFailure({ text }: { readonly text: string }): VNode {
       </section>
     )
   }
-  if (!text.startsWith('no worker')) return <Failure text={text} />
+  if (code !== 'NO_WORKER') return <Failure text={text} />
   return (
     <section class="empty">
       <h2>Kafka Connect does not run here</h2>
-      <p>{text.replace('no worker', 'No worker')}. This command starts one:</p>
+      <p>{capitalized(text)}. This command starts one:</p>
       <Command text={`${command} connect start -b ${bootstrap}`} />
     </section>
   )

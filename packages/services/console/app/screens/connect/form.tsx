@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
 import { Command, quoted } from '../../parts/command.tsx'
 import { Failure } from '../../parts/notice.tsx'
-import { call } from '../../state/api.ts'
+import { call, errorCodeOf } from '../../state/api.ts'
 import { overview } from '../../state/overview.ts'
 import { go } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
@@ -31,7 +31,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   /** Fields that were wrong before the user has done anything. */
   const untouched = useSignal<ReadonlySet<string>>(new Set())
   const isSent = useSignal(false)
-  const error = useSignal<string | null>(null)
+  const error = useSignal<Error | null>(null)
   const name = kind.slice(kind.lastIndexOf('.') + 1).replace(/Connector$/, '')
 
   const check = async (signal: AbortSignal): Promise<readonly FormField[]> => {
@@ -49,7 +49,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
     const left = new AbortController()
     const run = (): void => {
       check(left.signal).catch((failure: Error) => {
-        if (!left.signal.aborted) error.value = failure.message
+        if (!left.signal.aborted) error.value = failure
       })
     }
     const timer = setTimeout(run, fields.value === null ? 0 : CHECK_MS)
@@ -75,7 +75,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       await call('/api/connectors', { method: 'POST', body: { name: connector, settings } })
       go(`/connectors/${encodeURIComponent(connector)}`)
     } catch (failure) {
-      error.value = (failure as Error).message
+      error.value = failure as Error
     }
   }
   const set = (field: string, value: string): void => {
@@ -107,7 +107,11 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
         </a>
       </p>
       {error.value !== null &&
-        (fields.value === null ? <ConnectFailure text={error.value} /> : <Failure text={error.value} />)}
+        (fields.value === null ? (
+          <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
+        ) : (
+          <Failure text={error.value.message} />
+        ))}
       {fields.value !== null && (
         <form class="form" noValidate onSubmit={(event) => void create(event)}>
           {main.map(show)}

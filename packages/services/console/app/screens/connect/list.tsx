@@ -49,7 +49,7 @@ const columns: readonly Column<ConnectorRow>[] = [
 ]
 
 export function Connectors(): VNode {
-  const { data, error } = useLive<ConnectorList>('/api/connectors').value
+  const { data, error, errorCode } = useLive<ConnectorList>('/api/connectors').value
   const connectors = data?.connectors ?? null
   const isWanted = filterOfPage()
   const shown = connectors?.filter(({ name, kind, topics }) => isWanted(name, kind, ...topics)) ?? null
@@ -69,7 +69,7 @@ export function Connectors(): VNode {
         <span>{connectors === null ? '' : plural(connectors.length, 'connector')}</span>
         {failed.length > 0 && <span class="bad-text">{failed.length} failed</span>}
       </p>
-      {error !== null && <ConnectFailure text={error} />}
+      {error !== null && <ConnectFailure text={error} code={errorCode} />}
       {failed.length > 0 && <Failed connectors={failed} />}
       {connectors?.length === 0 && (
         <section class="empty">

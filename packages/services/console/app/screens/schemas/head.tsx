@@ -17,7 +17,7 @@ interface FrameProps {
 
 export function SubjectFrame({ name, children }: FrameProps): VNode {
   const path = subjectPath(name)
-  const { data, error } = useLive<SubjectPage>(`/api${path}`).value
+  const { data, error, errorCode } = useLive<SubjectPage>(`/api${path}`).value
   return (
     <>
       <div class="head subject">
@@ -37,7 +37,7 @@ export function SubjectFrame({ name, children }: FrameProps): VNode {
       />
       {error !== null && (
         <section>
-          <RegistryFailure text={error} />
+          <RegistryFailure text={error} code={errorCode} />
         </section>
       )}
       {data !== null && children(data)}

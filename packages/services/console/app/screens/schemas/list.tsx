@@ -37,7 +37,7 @@ const columns: readonly Column<SubjectRow>[] = [
 ]
 
 export function Subjects(): VNode {
-  const { data, error } = useLive<SubjectList>('/api/schemas').value
+  const { data, error, errorCode } = useLive<SubjectList>('/api/schemas').value
   const isWanted = filterOfPage()
   const shown = data?.subjects.filter(({ name, type }) => isWanted(name, TYPES[type])) ?? null
   const hasTable = data === null ? error === null : data.subjects.length > 0
@@ -62,7 +62,7 @@ export function Subjects(): VNode {
           </>
         )}
       </p>
-      {error !== null && <RegistryFailure text={error} />}
+      {error !== null && <RegistryFailure text={error} code={errorCode} />}
       {data?.subjects.length === 0 && (
         <section class="empty">
           <h2>No schemas yet</h2>

@@ -1,9 +1,10 @@
 /** What the pages about schemas show if something is wrong. */
+
 import type { VNode } from 'preact'
 import type { SchemaProblem } from '../../../src/schema-types.ts'
-import { NO_REGISTRY } from '../../../src/schemas/no-registry.ts'
+import { capitalized } from '../../format.ts'
 import { Command } from '../../parts/command.tsx'
-import { Failure } from '../../parts/notice.tsx'
+import { type FailedCall, Failure } from '../../parts/notice.tsx'
 import { overview } from '../../state/overview.ts'
 
 /** The broken rules of compatibility, each with its place. */
@@ -12,7 +13,7 @@ export function Problems({ problems }: { readonly problems: readonly SchemaProbl
     <ul class="problems">
       {problems.map(({ message, rule, path }) => (
         <li key={`${message} ${path}`}>
-          <p>{message.slice(0, 1).toUpperCase() + message.slice(1)}</p>
+          <p>{capitalized(message)}</p>
           {rule !== null && (
             <p class="data soft">
               {rule} at {path}
@@ -25,9 +26,9 @@ export function Problems({ problems }: { readonly problems: readonly SchemaProbl
 }
 
 /** Without a registry, the page says how to start one. */
-export function RegistryFailure({ text }: { readonly text: string }): VNode {
+export function RegistryFailure({ text, code }: FailedCall): VNode {
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
-  if (text.startsWith('You need the permission')) {
+  if (code === 'NO_SCHEMAS') {
     return (
       <section class="empty">
         <h2>You may not see schemas</h2>
@@ -35,19 +36,19 @@ export function RegistryFailure({ text }: { readonly text: string }): VNode {
       </section>
     )
   }
-  if (text === NO_REGISTRY) {
+  if (code === 'NO_REGISTRY') {
     return (
       <section class="empty">
         <h2>No schema registry</h2>
-        <p>T{text.slice(1)}.</p>
+        <p>{capitalized(text)}.</p>
       </section>
     )
   }
-  if (!/^the schema registry .* does not respond/.test(text)) return <Failure text={text} />
+  if (code !== 'REGISTRY_UNREACHABLE') return <Failure text={text} />
   return (
     <section class="empty">
       <h2>No schema registry responds</h2>
-      <p>T{text.slice(1)}. This command starts one:</p>
+      <p>{capitalized(text)}. This command starts one:</p>
       <Command text={`${command} registry -b ${bootstrap}`} />
     </section>
   )

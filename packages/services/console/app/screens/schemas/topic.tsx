@@ -15,8 +15,8 @@ export function TopicSchemas({ name }: { readonly name: string }): VNode {
 }
 
 function Schemas({ topic }: { readonly topic: string }): VNode | null {
-  const { data, error } = useLive<TopicSubjects>(`/api/topics/${encodeURIComponent(topic)}/subjects`).value
-  if (error !== null) return <RegistryFailure text={error} />
+  const { data, error, errorCode } = useLive<TopicSubjects>(`/api/topics/${encodeURIComponent(topic)}/subjects`).value
+  if (error !== null) return <RegistryFailure text={error} code={errorCode} />
   if (data === null) return null
   if (data.key === null && data.value === null) {
     return (

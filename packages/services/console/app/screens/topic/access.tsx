@@ -21,8 +21,8 @@ export function TopicAccess({ name }: { readonly name: string }): VNode {
 }
 
 function Permissions({ topic }: { readonly topic: string }): VNode | null {
-  const { data, error } = useLive<Access>(`/api/topics/${encodeURIComponent(topic)}/access`).value
-  if (error !== null) return <AccessFailure text={error} />
+  const { data, error, errorCode } = useLive<Access>(`/api/topics/${encodeURIComponent(topic)}/access`).value
+  if (error !== null) return <AccessFailure text={error} code={errorCode} />
   if (data === null) return null
   const { rules, users, knowsSuperUsers } = data
   if (rules === null) return <NoAuthorizer />

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import type { AvroSchema } from '../avro/avro.ts'
+import { encodeAvro } from '../avro/encode.ts'
+import { formats } from '../index.ts'
+import { HIDDEN, withoutValues } from './secrets.ts'
+
+const ruleSet = { encodingRules: [{ name: 'all', type: 'ENCRYPT_PAYLOAD' }] }
+const fields = [
+  { name: 'pin', type: 'int' },
+  { name: 'cards', type: { type: 'map', values: { type: 'map', values: 'int' } }, default: {} },
+]
+const schema = formats['AVRO']!.parse(JSON.stringify({ type: 'record', name: 'User', fields }), []) as AvroSchema
+
+it.each([
+  [{ pin: 'secret' }, `pin does not fit the schema. ${HIDDEN}`],
+  [{ pin: 1, cards: { secret: { secret: 'secret' } } }, `cards does not fit the schema. ${HIDDEN}`],
+  [{ pin: 1, secret: 1 }, `the value does not fit the schema. ${HIDDEN}`],
+  [{}, 'the value has no "pin", which "User" needs'],
+])('reports only names from the schema for %j', (value, message) => {
+  const encode = (): Buffer => {
+    try {
+      return encodeAvro(schema.type, value)
+    } catch (error) {
+      throw withoutValues(error, { ruleSet })
+    }
+  }
+  expect(encode).toThrow(expect.objectContaining({ message }) as Error)
+})
+
+it.each(['secret is 1, but the schema wants 2', 'the value has no "secret", which "User" needs'])(
+  'redacts a foreign error with the wording of an encoder: %s',
+  (message) => {
+    expect(String(withoutValues(new TypeError(message), { ruleSet }))).not.toContain('secret')
+  },
+)
