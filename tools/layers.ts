@@ -72,7 +72,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'protocol', 'net', 'io-node'),
     tests: below('testing'),
-    entryPoints: ['/dead-letter-headers', '/internal', '/kafkajs', '/moves'],
+    entryPoints: ['/connect-rest', '/dead-letter-headers', '/internal', '/kafkajs', '/moves'],
   },
   dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net') },
   // The console needs only what a client can know, so it works with every Kafka cluster.

@@ -1,5 +1,5 @@
-/** Talks to a worker of Kafka Connect, also of Apache Kafka. */
-import { responseText, webAddress } from '@ottla/base'
+/** The options, hints and exit codes of commands that call a Kafka Connect worker. */
+import { type ConnectFailure, connectRequest } from '@ottla/client/connect-rest'
 import { defaultConnect } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -7,19 +7,6 @@ import { exitCodeOfStatus } from '../exit-codes.ts'
 
 export interface WorkerOptions {
   readonly url?: string
-}
-
-interface PartStatus {
-  readonly state: string
-  readonly worker_id: string
-  readonly trace?: string
-}
-
-export interface ConnectorStatus {
-  readonly name: string
-  readonly type: string
-  readonly connector: PartStatus
-  readonly tasks: readonly (PartStatus & { readonly id: number })[]
 }
 
 export function withWorker(command: Command): Command {
@@ -35,34 +22,20 @@ export function hint({ url }: WorkerOptions, words: string): string {
 }
 
 export async function ask(
-  { url: given = defaultConnect() }: WorkerOptions,
+  { url = defaultConnect() }: WorkerOptions,
   method: string,
   path: string,
   body?: object,
 ): Promise<unknown> {
-  if (!URL.canParse(given))
-    throw new CliError('the worker needs an address such as http://127.0.0.1:8083', { exitCode: 2 })
-  const { url: address, authorization } = webAddress(given)
-  const url = address.replace(/\/$/, '')
-  const headers = { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) }
-  const sent = body === undefined ? {} : { body: JSON.stringify(body) }
-  const response = await fetch(url + path, { method, headers, ...sent }).catch((error: unknown) => {
-    const reason = ((error as Error).cause as Error | undefined)?.message ?? (error as Error).message
-    throw new CliError(
-      `no worker responds at ${url}: ${reason}. Start \`ottla dev\` or \`ottla connect start\`, or name yours with -u`,
-      {
-        exitCode: 7,
-      },
-    )
-  })
-  const text = await responseText(response)
-  const answer = text === '' ? null : (JSON.parse(text) as { message?: string })
-  const exitCode = exitCodeOfStatus(response.status)
-  if (response.status === 401 && authorization === null) {
-    throw new CliError(`the worker wants a login: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`, {
-      exitCode,
-    })
+  return await connectRequest(url, { method, path, body }, cliErrorOf)
+}
+
+function cliErrorOf({ code, reason, url, status }: ConnectFailure): CliError {
+  if (code === 'INVALID_URL') return new CliError(reason, { exitCode: 2 })
+  if (code === 'UNREACHABLE') {
+    const advice = 'Start `ottla dev` or `ottla connect start`, or name yours with -u'
+    return new CliError(`no worker responds at ${url}: ${reason}. ${advice}`, { exitCode: 7 })
   }
-  if (!response.ok) throw new CliError(answer?.message ?? `the worker responded with ${response.status}`, { exitCode })
-  return answer
+  const login = `the worker wants a login: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`
+  return new CliError(code === 'LOGIN_REQUIRED' ? login : reason, { exitCode: exitCodeOfStatus(status) })
 }

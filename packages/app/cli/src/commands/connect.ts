@@ -1,8 +1,10 @@
 /** `ottla connect`: starts a worker, and manages the connectors of a running one. */
+
+import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Command } from 'commander'
 import { collect, withCluster } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { ask, type ConnectorStatus, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
+import { ask, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { addCreate } from './connect-create.ts'
 import type { ConnectStartOptions } from './connect-start.ts'

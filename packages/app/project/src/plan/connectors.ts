@@ -1,6 +1,7 @@
-import { HIDDEN, responseText, webAddress } from '@ottla/base'
+import { HIDDEN } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import { type ConsumerRecord, KafkaError } from '@ottla/client'
+import { type ConnectFailure, connectRequest } from '@ottla/client/connect-rest'
 import { readRanges, topicRights } from '@ottla/client/internal'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredConnector, type Project, REGISTRY_URL } from '../read/project.ts'
@@ -11,8 +12,6 @@ type Props = Readonly<Record<string, string>>
 interface Validation {
   readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } | null }[]
 }
-
-const TIMEOUT_MS = 90_000
 
 export async function planConnectors({ connectors, sections }: Project, draft: Draft): Promise<void> {
   const isPruned = draft.prune === true && sections.has('connectors')
@@ -105,24 +104,12 @@ async function storedConfig(name: string, { kafka }: Draft): Promise<Props | nul
 }
 
 async function ask<T>({ connectUrl }: Draft, method: string, path: string, body?: object): Promise<T> {
-  if (!URL.canParse(connectUrl))
-    throw new ProjectError(['Kafka Connect needs an address such as http://127.0.0.1:8083'])
-  const { url, authorization } = webAddress(connectUrl)
-  const base = url.replace(/\/$/, '')
-  const response = await fetch(base + path, {
-    method,
-    headers: { 'content-type': 'application/json', ...(authorization !== null && { authorization }) },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-    ...(body !== undefined && { body: JSON.stringify(body) }),
-  }).catch((error: Error) => {
-    const reason = messageOf(error.cause ?? error)
-    throw new KafkaError('NETWORK_EXCEPTION', `no worker of Kafka Connect responds at ${base}: ${reason}`)
-  })
-  const text = await responseText(response)
-  const isJson = response.headers.get('content-type')?.includes('json') === true && text !== ''
-  const parsed = (isJson ? JSON.parse(text) : null) as { message?: string } | null
-  if (response.ok) return parsed as T
-  throw new ProjectError([
-    `the worker at ${base} refuses: ${parsed?.message ?? response.statusText} (${response.status})`,
-  ])
+  return await connectRequest(connectUrl, { method, path, body }, errorOf)
+}
+
+function errorOf({ code, reason, url, status }: ConnectFailure): Error {
+  if (code === 'INVALID_URL' || code === 'INVALID_RESPONSE') return new ProjectError([reason])
+  if (code === 'UNREACHABLE')
+    return new KafkaError('NETWORK_EXCEPTION', `no worker of Kafka Connect responds at ${url}: ${reason}`)
+  return new ProjectError([`the worker at ${url} refuses: ${reason} (${status})`])
 }

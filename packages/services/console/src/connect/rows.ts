@@ -1,10 +1,12 @@
 /** Turns the responses of a worker into what the pages show. */
+
+import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { ConnectorRow, ConnectorStatusWord, FormField } from '../api-types.ts'
 import type { Call } from '../http/route.ts'
 import { timeLagOf, unreadOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
 import { reasonOf } from './reason.ts'
-import type { ConfigInfo, ConnectorStatus, Expanded } from './worker.ts'
+import type { ConfigInfo, Expanded } from './worker.ts'
 
 export function connectorRow(
   name: string,

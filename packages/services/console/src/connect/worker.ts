@@ -1,20 +1,8 @@
 /** Talks to a worker of Kafka Connect: of Ottla, or of Apache Kafka. */
-import { responseText, webAddress } from '@ottla/base'
+import { type ConnectFailure, type ConnectorStatus, connectRequest } from '@ottla/client/connect-rest'
 import { ApiError } from '../http/route.ts'
 
-const LIMIT_MS = 15_000
-
-export interface PartStatus {
-  readonly state: string
-  readonly worker_id: string
-  readonly trace?: string
-}
-
-export interface ConnectorStatus {
-  readonly connector: PartStatus
-  readonly tasks: readonly (PartStatus & { readonly id: number })[]
-  readonly type: 'source' | 'sink' | 'unknown'
-}
+const TIMEOUT_MS = 15_000
 
 /** What `?expand=status&expand=info` returns for each connector. */
 export interface Expanded {
@@ -42,45 +30,32 @@ export interface ConfigInfo {
 }
 
 interface Request {
-  readonly method?: 'POST' | 'PUT' | 'DELETE'
+  readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE'
   readonly body?: object
   readonly signal: AbortSignal
 }
 
 export class ConnectWorker {
-  readonly #url: string
-  readonly #headers: Readonly<Record<string, string>>
+  readonly #address: string
 
-  /** The address may have a name and a password. With one that is no address, each request fails. */
+  /** The address may contain credentials. If it is not a URL, each request fails. */
   constructor(address: string) {
-    const { url, authorization } = URL.canParse(address) ? webAddress(address) : { url: address, authorization: null }
-    this.#url = url.replace(/\/$/, '')
-    this.#headers = { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) }
+    this.#address = address
   }
 
   /** Throws an ApiError with the reason of the worker. */
   async ask<T>(path: string, { method = 'POST', body, signal }: Request): Promise<T> {
-    return (await this.#answer(path, method, body, signal)) as T
+    return await connectRequest(this.#address, { method, path, body, signal, timeoutMs: TIMEOUT_MS }, apiErrorOf)
   }
 
   async get<T>(path: string, signal: AbortSignal): Promise<T> {
-    return (await this.#answer(path, 'GET', undefined, signal)) as T
+    return await this.ask(path, { method: 'GET', signal })
   }
+}
 
-  async #answer(path: string, method: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
-    const sent = body === undefined ? {} : { body: JSON.stringify(body) }
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(LIMIT_MS)])
-    let response: Response
-    try {
-      response = await fetch(this.#url + path, { method, headers: this.#headers, ...sent, signal: limit })
-    } catch (error) {
-      if (signal.aborted) throw error
-      throw new ApiError(502, 'NO_WORKER', `no worker of Kafka Connect responds at ${this.#url}`)
-    }
-    const text = await responseText(response)
-    const answer: unknown = text === '' ? null : JSON.parse(text)
-    if (response.ok) return answer
-    const { message = `the worker responds with ${response.status}` } = (answer ?? {}) as { message?: string }
-    throw new ApiError(response.status === 404 ? 404 : 400, 'CONNECT_REFUSES', message)
-  }
+function apiErrorOf({ code, reason, url, status }: ConnectFailure): ApiError {
+  if (code === 'UNREACHABLE') return new ApiError(502, 'NO_WORKER', `no worker of Kafka Connect responds at ${url}`)
+  if (code === 'INVALID_URL') return new ApiError(502, 'NO_WORKER', reason)
+  if (code === 'INVALID_RESPONSE') return new ApiError(502, 'UNAVAILABLE', reason)
+  return new ApiError(status === 404 ? 404 : 400, 'CONNECT_REFUSES', reason)
 }
