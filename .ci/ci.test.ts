@@ -50,7 +50,7 @@ describe('the selection', () => {
     ['packages/clients/sql/src/', SQL],
     ['packages/services/sql-server/src/', SQL],
     ['packages/clients/streams/src/', ['streams/dsl', ...SQL]],
-    ['packages/clients/backup/src/', ['cluster/backup']],
+    ['packages/services/backup/src/', ['cluster/backup']],
     ['CHANGELOG.md', ['docs']],
     ['packages/app/cli/src/node/', DURABILITY],
     ['tools/bootstrap.mjs', ['npm-start', 'packages']],

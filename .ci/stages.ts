@@ -102,7 +102,7 @@ export const stages: readonly Stage[] = [
   interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
   interop('clients/share-groups', 50, { relatedTo: BROKER }),
   interop('cluster/backup', 60, {
-    requiredBy: ['packages/clients/backup/', 'packages/core/object-store/'],
+    requiredBy: ['packages/services/backup/', 'packages/core/object-store/'],
     relatedTo: CLUSTER,
   }),
   interop('cluster/controller-failover', 80, { requiredBy: BROKER }),

@@ -8,8 +8,11 @@ import { type Finding, isTest, lineOf, packageOf, type SourceFile } from './file
 export const IMPORT: RegExp =
   /(?:^|\n)\s*(?:import|export)\b[^'"\n]*(?:\n[^'"]*?)?from\s*['"]([^'"]+)['"]|import\(\s*['"]([^'"]+)['"]\s*\)/g
 
+/** The folders of `packages`, from the bottom up. */
+const GROUPS: readonly string[] = ['core', 'clients', 'cluster', 'services', 'app']
+
 export function layering(files: readonly SourceFile[], table: Readonly<Record<string, Layer>> = layers): Finding[] {
-  const findings: Finding[] = []
+  const findings = groupOrder(files, table)
   for (const file of files) {
     const from = packageOf(file.path)
     if (from === null) continue
@@ -28,6 +31,20 @@ export function layering(files: readonly SourceFile[], table: Readonly<Record<st
     }
   }
   return findings
+}
+
+/** The table must not allow an import from a higher group. */
+function groupOrder(files: readonly SourceFile[], table: Readonly<Record<string, Layer>>): Finding[] {
+  const ranks = new Map(files.map(({ path }) => [packageOf(path), GROUPS.indexOf(path.split('/')[1] ?? '')]))
+  return Object.entries(table).flatMap(([from, { imports }]) =>
+    imports
+      .filter((to) => (ranks.get(to) ?? -1) > (ranks.get(from) ?? Infinity))
+      .map((to) => ({
+        path: 'tools/layers.ts',
+        line: 0,
+        message: `${from} imports ${to}, which is in a higher group`,
+      })),
+  )
 }
 
 function importProblem(

@@ -184,3 +184,8 @@ describe('errorWording', () => {
     expect(errorWording([file('packages/core/net/src/a.ts', code)])).toEqual([])
   })
 })
+
+it('rejects a layer table in which a package imports from a higher group', () => {
+  const files = [file('packages/clients/backup/src/a.ts', ''), file('packages/cluster/metadata/src/a.ts', '')]
+  expect(messages(layering(files))).toEqual(['backup imports metadata, which is in a higher group'])
+})

@@ -73,7 +73,7 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
   },
 }
 
-/** Throws a SettingError that begins with the name of the setting. */
+/** Throws a SettingError. */
 export function fileFormatOf(config: S3Config): FileFormat {
   const name = config['format.class']
   const format = FORMATS[shortClass(name)]

@@ -31,7 +31,7 @@ export function shortClass(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1)
 }
 
-/** Throws a SettingError that begins with the name of the setting. */
+/** Throws a SettingError. */
 export function partitionerOf(config: S3Config): Partitioner {
   const name = shortClass(config['partitioner.class'])
   const delimiter = config['directory.delim']
