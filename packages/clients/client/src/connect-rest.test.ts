@@ -34,7 +34,7 @@ it('times out on a body that never ends', async () => {
 })
 
 it('limits the decompressed size of a response', async () => {
-  const bomb = Buffer.concat(new Array<Buffer>(1024).fill(gzipSync(Buffer.alloc(1 << 20))))
+  const bomb = Buffer.concat(Array.from<Buffer>({ length: 1024 }).fill(gzipSync(Buffer.alloc(1 << 20))))
   const response = request((_, out) => out.writeHead(200, { 'content-encoding': 'gzip' }).end(bomb))
   await expect(response).rejects.toThrow('the response has more than')
 })
