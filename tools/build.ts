@@ -160,16 +160,16 @@ function firstCommentOf(file: string): string {
 
 /** The licence texts of all bundled third-party packages. Their licences require this. */
 function licencesOf(bundles: readonly Metafile[]): string {
-  const names = new Set<string>()
+  // A nested node_modules can hold a different version, under a different licence, than the one at the root.
+  const folders = new Set<string>()
   for (const input of bundles.flatMap(({ inputs }) => Object.keys(inputs))) {
-    const match = /(?:^|\/)node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(input)
-    if (match?.[1] !== undefined) names.add(match[1])
+    const match = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(input)
+    if (match !== null) folders.add(join(root, match[0]))
   }
   const parts: string[] = []
-  for (const name of [...names].sort()) {
-    const folder = join(root, 'node_modules', name)
+  for (const folder of [...folders].sort()) {
     const file = readdirSync(folder).find((path) => /^licen[cs]e(\.\w+)?$/i.test(path))
-    const { version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest
+    const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest
     // Some packages of AWS only name their licence. Its text is the same for everybody, and it is ours too.
     const notice = NOTICES[name] === undefined ? '' : firstCommentOf(join(folder, NOTICES[name]))
     if (file === undefined && license !== 'Apache-2.0' && notice === '')
