@@ -24,3 +24,9 @@ it('does not skip intact batches because the last offset of an earlier batch is 
   const read = await storedRecords(Buffer.concat([damaged, intact]), 0, Infinity, LoopBudget.of(new SimClock()))
   expect(read).toMatchObject({ next: 2, isCorrupt: true })
 })
+
+it('skips a damaged batch in one step if its header is consistent', async () => {
+  const damaged = batch(['a', 'b', 'c'])
+  damaged.write('x', damaged.lastIndexOf('c'))
+  expect(await storedRecords(damaged, 0, Infinity, LoopBudget.of(new SimClock()))).toMatchObject({ next: 3 })
+})

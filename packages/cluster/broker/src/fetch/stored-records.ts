@@ -1,8 +1,11 @@
 /** Reads stored records for the broker itself. Any client may have written them, so each call has a budget. */
 import type { LoopBudget } from '@ottla/base'
 import {
+  BATCH_HEADER_SIZE,
   batchBaseOffset,
+  batchLastOffsetDelta,
   batchMagic,
+  batchRecordCount,
   isControlBatch,
   isCrcValid,
   lastOffsetOf,
@@ -54,8 +57,8 @@ export async function storedRecords(
   for (let at = 0, size = nextBatch(bytes, 0); size > 0 && next <= last; at += size, size = nextBatch(bytes, at)) {
     while (budget.isSpent) await budget.refilled()
     if (!isCrcValid(bytes, at, size)) {
-      // A leader serves a damaged batch if no other replica is in sync. Its last offset may be the damaged part.
-      const following = nextBatch(bytes, at + size) > 0 ? batchBaseOffset(bytes, at + size) : 0
+      // A leader serves a damaged batch if no other replica is in sync.
+      const following = offsetAfterDamaged(bytes, at, size) ?? 0
       budget.spend(size)
       return { records, next: Math.max(next + 1, following), error: 'the checksum is wrong', isCorrupt: true }
     }
@@ -78,4 +81,11 @@ export async function storedRecords(
     if (error !== null) return { records, next, error }
   }
   return { records, next, error: null }
+}
+
+/** The batch's last offset may be the damaged field, so it counts only if the record count confirms it. */
+function offsetAfterDamaged(bytes: Buffer, at: number, size: number): number | null {
+  if (nextBatch(bytes, at + size) > 0) return batchBaseOffset(bytes, at + size)
+  if (batchMagic(bytes, at) < 2 || size < BATCH_HEADER_SIZE) return null
+  return batchLastOffsetDelta(bytes, at) + 1 === batchRecordCount(bytes, at) ? lastOffsetOf(bytes, at) + 1 : null
 }

@@ -1,4 +1,4 @@
-import { readRecords } from '@ottla/protocol'
+import { ErrorCode, readRecords } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import type { TestNode } from '../handler.test-support.ts'
 import { batch } from '../replication/partition.test-support.ts'
@@ -52,6 +52,20 @@ describe('the dead letter queue of a share group', () => {
     const marked = [null, { 'payload.omitted': 'the checksum is wrong' }]
     expect(await deadLettersIn(node)).toMatchObject([marked, marked])
     expect(node.warnings).toMatchObject([{ first: 1, last: 2, reason: 'the checksum is wrong' }])
+  })
+
+  it('copies the records that follow an unreadable one', async () => {
+    const { node, member } = await started({ 'errors.deadletterqueue.copy.record.enable': 'true' })
+    await makeTopic(node, QUEUE, { configs: { 'errors.deadletterqueue.group.enable': 'true' } })
+    const log = partitionOf(node, 'orders').log!
+    const read = log.read.bind(log)
+    log.read = async (offset, ...rest) => {
+      const result = await read(offset, ...rest)
+      return offset === 0 ? { ...result, errorCode: ErrorCode.KAFKA_STORAGE_ERROR } : result
+    }
+    expect(await member.acknowledge({ '0-2': REJECT })).toBe(0)
+    await node.settle()
+    expect((await deadLettersIn(node)).map(([value]) => value)).toEqual([null, 'b', 'c'])
   })
 
   it('marks the copy of a record that is too large for the queue', async () => {

@@ -30,7 +30,8 @@ export async function originalsOf(
     return { records: new Map(), end: Math.min(last, log.logStartOffset - 1), missingReason: DELETED }
   }
   const bytes = await copyBatches(log, first, MAX_BYTES)
-  if (bytes === null) return { records: new Map(), end: last, missingReason: 'the log cannot be read' }
+  // The extent of the damage is unknown, and later batches may be intact. The in-flight limit bounds the attempts.
+  if (bytes === null) return { records: new Map(), end: first, missingReason: 'the log cannot be read' }
   if (bytes.length === 0) return { records: new Map(), end: last, missingReason: DELETED }
   const { records, next, error } = await storedRecords(bytes, first, last, budget)
   return {
