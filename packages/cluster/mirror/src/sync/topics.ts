@@ -68,7 +68,7 @@ function selectTopics(
     if (mirror !== 'never') selected.push(topic)
     else if (owner === null)
       warnings.push(
-        `topic ${name} is not mirrored, because the prefix __ is reserved. Add it to --exclude to silence this warning`,
+        `topic ${name} is not mirrored, because the prefix __ is reserved. To silence this warning, use --exclude '${link.exclude ? `${link.exclude}|` : ''}__.*'`,
       )
     if (mirror === 'opt-in')
       warnings.push(
