@@ -111,7 +111,6 @@ export interface LogWorld {
 
 /** Limits that all logs of a broker share. A log without a broker, such as the metadata log, has its own. */
 export interface SharedLimits {
-  /** The number of flushes that run at the same time. */
   /** A flush blocks a thread of the pool. Without a limit, busy partitions would leave no thread for reads. */
   readonly flushPermits: Semaphore
   /** The memory in bytes for the newest records of all logs. */

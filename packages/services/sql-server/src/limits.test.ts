@@ -41,7 +41,7 @@ it.each([{ queryBytes: 200_000 }, { allQueriesBytes: 200_000 }])('ends a query b
 })
 
 it('cuts off a client that does not read', async () => {
-  const { sql } = await setUp({}, { limits: { queries: 1, timeoutMs: 500 } })
+  const { sql } = await setUp({}, { limits: { queries: 1, clientTimeoutMs: 500 } })
   await sql.execute(ORDERS + inserts('EU'))
   const large = "select explode(generate_series(1, 400)), rpad('x', 40000, 'x') from orders emit changes"
   const sent = request(`${sql.url}/query-stream`, { method: 'POST' }).on('error', () => {})

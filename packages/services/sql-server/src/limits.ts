@@ -13,7 +13,7 @@ export interface Limits {
   /** The same for all of them. If it is full, the largest one ends. */
   readonly allQueriesBytes: number
   /** A client that takes nothing of a response for this time in ms, or needs it for its request, is cut off. */
-  readonly timeoutMs: number
+  readonly clientTimeoutMs: number
 }
 
 const MIB = 1024 * 1024
@@ -25,7 +25,7 @@ export const DEFAULT_LIMITS: Limits = {
   queriesPerUser: 20,
   queryBytes: 128 * MIB,
   allQueriesBytes: 512 * MIB,
-  timeoutMs: 30_000,
+  clientTimeoutMs: 30_000,
 }
 
 /** Counts what runs at the same time. */

@@ -7,7 +7,6 @@ import { notServedLines } from '../node/not-served.ts'
 
 /** For each client, at most one line is printed in this time, in ms. */
 const QUIET_MS = 60_000
-/** When the list of clients is this long, it is emptied, so that it cannot fill the memory. */
 const MAX_CLIENTS = 1000
 
 /** `write` gets whole lines; `now` is the wall clock in ms. */

@@ -4,7 +4,6 @@ import { LruCache } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
 
-/** When this many lines are remembered, all are forgotten, so that they cannot fill the memory. */
 const MAX_REMEMBERED = 1000
 
 /** `write` gets each text once, without a line end. */

@@ -17,7 +17,7 @@ const SHARE_BYTES = 256 * 1024
 const WINDOW_BYTES = 16 * 1024 * 1024
 const SMALL_SHARE_BYTES = 4096
 const MAX_NAME = 1000
-/** With more pairs of user and topic, all are forgotten, and their next access is an event again. */
+/** Beyond this many pairs of user and topic, the oldest is evicted, and its next access is logged again. */
 const MAX_ACCESSES = 100_000
 
 const MESSAGES: Readonly<Record<AuditEvent['event'], readonly ['info' | 'warn', string]>> = {

@@ -109,7 +109,7 @@ async function select(
   }
   const { sql, properties, sessionVariables } = await read()
   const type = typeFor(path, c.req.header('accept') ?? '')
-  const writer = new BodyWriter(c.env.outgoing, type, options.clock, limits.timeoutMs)
+  const writer = new BodyWriter(c.env.outgoing, type, options.clock, limits.clientTimeoutMs)
   const output = outputFor(path, type, writer)
   try {
     const [statement, ...others] = statementsOf(sql, sessionVariables)
@@ -133,7 +133,7 @@ async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
     queries.map(({ sink }) => sink.topic),
   )
   const timeout = new AbortController()
-  const timer = options.clock.schedule(limits.timeoutMs, () => timeout.abort())
+  const timer = options.clock.schedule(limits.clientTimeoutMs, () => timeout.abort())
   const until = AbortSignal.any([signal, timeout.signal])
   try {
     for (const { id } of queries.filter(({ sink }) => rights.maySee(sink.topic))) {

@@ -19,7 +19,7 @@ export async function insertStream(c: Context<Bindings>, call: Call): Promise<vo
     outgoing,
     isArray ? 'application/json' : DELIMITED_TYPE,
     options.clock,
-    limits.timeoutMs,
+    limits.clientTimeoutMs,
   )
   let encode: Awaited<ReturnType<typeof rowEncoder>> | null = null
   let [seq, acks] = [0, 0]

@@ -51,7 +51,7 @@ export async function bodyOf<T>(
   { server }: Call,
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T> {
-  const timer = server.options.clock.schedule(server.limits.timeoutMs, () => c.env.incoming.destroy())
+  const timer = server.options.clock.schedule(server.limits.clientTimeoutMs, () => c.env.incoming.destroy())
   const bytes = await readBody(c, MAX_BODY_BYTES).finally(() => timer.cancel())
   try {
     return checked(schema, JSON.parse(bytes.toString()))

@@ -57,7 +57,7 @@ async function check(command: Command, catalog: Catalog, { caller, server }: Cal
 }
 
 async function finish(command: Command, before: Catalog, { server, environment }: Call): Promise<void> {
-  await server.runners.cleanUp(server.limits.timeoutMs)
+  await server.runners.cleanUp(server.limits.clientTimeoutMs)
   if (command.type !== 'drop' || !command.deletesTopic) return
   await deleteTopic(before.sources.get(command.name)!, environment).catch((error: unknown) => {
     const { code, message } = serverError(error)
