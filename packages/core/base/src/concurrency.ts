@@ -1,10 +1,23 @@
-import { Mutex, Semaphore } from 'async-mutex'
+import { Mutex as AsyncMutex, Semaphore as AsyncSemaphore } from 'async-mutex'
 
-// Both serve their waiters in FIFO order and use no timers, so they are deterministic in a simulation.
-// Keep semaphores small: a release takes time proportional to the number of free permits.
-export { Mutex, Semaphore }
+// The library is bundled, so the published type declarations must not refer to it.
 
-/** Resolves when the tasks queued so far have finished. Unlike `waitForUnlock`, later tasks cannot starve it. */
+/** Serves its waiters in FIFO order and uses no timers, so it is deterministic in a simulation. Not reentrant. */
+export interface Mutex {
+  runExclusive<T>(task: () => T | Promise<T>): Promise<T>
+  acquire(): Promise<unknown>
+  release(): void
+}
+export const Mutex: new () => Mutex = AsyncMutex
+
+/** Keep the number of permits small: a release takes time proportional to the number of free ones. */
+export interface Semaphore extends Mutex {
+  /** The number of free permits. */
+  getValue(): number
+}
+export const Semaphore: new (permits: number) => Semaphore = AsyncSemaphore
+
+/** Resolves when the tasks queued so far have finished. Later tasks cannot delay it. */
 export function drained(mutex: Mutex): Promise<void> {
   return mutex.runExclusive(() => {})
 }
