@@ -93,7 +93,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/testing'],
   },
   // A backup is made and restored by a client, so no broker reads a URL. `metadata` has the names of the configs.
-  backup: { level: 4, pure: true, imports: below('base', 'protocol', 'client', 'metadata'), tests: below('testing') },
+  backup: {
+    level: 4,
+    pure: true,
+    imports: below('base', 'protocol', 'client', 'metadata'),
+    tests: below('server', 'streams', 'testing'),
+  },
   // The registry needs only a client, so it works with every Kafka cluster.
   registry: {
     level: 4,
@@ -135,7 +140,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
-  mcp: { level: 6, pure: false, imports: below('base', 'console') },
+  mcp: { level: 6, pure: false, imports: below('base', 'console'), tests: below('cli', 'client', 'schema', 'testing') },
   controller: {
     level: 4,
     pure: true,
@@ -170,15 +175,22 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 6,
     pure: true,
     imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker'),
-    tests: below('testing'),
+    tests: below('server', 'testing'),
+    entryPoints: ['/test-support'],
   },
-  tiering: { level: 6, pure: true, imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker') },
+  tiering: {
+    level: 6,
+    pure: true,
+    imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker'),
+    entryPoints: ['/test-support'],
+    tests: below('backup', 'mirror', 'server'),
+  },
   server: {
     level: 6,
     pure: false,
     imports: below(...nodeParts, 'io-node', 'object-store', 'client', 'mirror', 'tiering'),
-    tests: below('backup', 'registry', 'streams'),
-    entryPoints: ['/portable'],
+    tests: below('registry'),
+    entryPoints: ['/portable', '/test-support'],
   },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
   project: {
@@ -186,6 +198,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'client', 'metadata', 'registry', 'schema'),
     entryPoints: ['/acls'],
+    tests: below('cli', 'testing'),
   },
   testing: {
     level: 7,
@@ -217,7 +230,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       'server',
       'sql-server',
     ),
-    entryPoints: ['/addresses', '/login', '/process', '/services'],
+    entryPoints: ['/addresses', '/login', '/process', '/services', '/test-support'],
+    tests: below('cli', 'schema', 'testing'),
   },
   cli: {
     level: 7,
@@ -239,7 +253,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       'io-sim',
       'testing',
     ),
-    tests: below('http', 'registry', 'streams'),
+    tests: below('http', 'registry', 'streams', 'testing'),
+    entryPoints: ['/test-support'],
   },
   playground: {
     level: 7,

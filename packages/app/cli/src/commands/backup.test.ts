@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { startWorker } from '@ottla/host/test-support'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
 import { output, run } from '../commands.test-support.ts'
-import { startWorker } from '../host-tests/connect.test-support.ts'
 
 const LONG_TIMEOUT = { timeout: 60_000 }
 afterAll(removeScratch)

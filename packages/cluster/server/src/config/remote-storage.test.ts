@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { silentLogger } from '@ottla/base'
 import { NodeClock } from '@ottla/io-node'
 import { BrokerConfig } from '@ottla/metadata'
+import { AT, TieredCluster } from '@ottla/tiering/test-support'
 import { expect, it, onTestFinished } from 'vitest'
-import { devProperties } from '../config/dev-properties.ts'
-import { type RemoteStorage, remoteStorageOf } from '../config/remote-storage.ts'
 import type { NodeWorld } from '../node-options.ts'
 import { checkStore } from '../storage/remote-storage.ts'
-import { AT, TieredCluster } from './tiered.test-support.ts'
+import { devProperties } from './dev-properties.ts'
+import { type RemoteStorage, remoteStorageOf } from './remote-storage.ts'
 
 function read(config: Record<string, string>): RemoteStorage | null {
   return remoteStorageOf(new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: 9092, config })))

@@ -4,8 +4,8 @@ import type { Admin, Kafka, OffsetPosition, Producer } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import type { SimBucket } from '@ottla/io-sim'
 import type { PartitionLog } from '@ottla/log'
-import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
-import { loadOptionalParts } from '../roles/on-demand.ts'
+import { loadOptionalParts } from '@ottla/server'
+import { type Roles, SimCluster } from '@ottla/server/test-support'
 
 export const AT = { topic: 'history', partition: 0 }
 type Texts = Readonly<Record<string, string>>

@@ -1,13 +1,12 @@
 /** One data contract in each part that reads or writes records with a schema. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Ottla, output, removeScratch, run, runWith, scratchDir } from '@ottla/cli/test-support'
 import { Kafka } from '@ottla/client'
 import { converterOf } from '@ottla/connect'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
-import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
-import { output, run, runWith } from '../commands.test-support.ts'
 
 const SECRET = 'ada@secret.example'
 const ADA = { id: 'ada', email: SECRET, age: 36 }

@@ -1,12 +1,11 @@
 /** The client of the official SDK talks to `ottla mcp`. */
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client'
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
+import { failureOf, MAIN, Ottla, runWith } from '@ottla/cli/test-support'
 import { Kafka } from '@ottla/client'
 import { MASKED, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
-import { failureOf, MAIN, Ottla } from '../child.test-support.ts'
-import { runWith } from '../commands.test-support.ts'
 
 const server = await startKafka({
   brokers: 3,

@@ -2,10 +2,10 @@
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { ask } from '@ottla/cli/test-support'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { ServiceLogin } from '@ottla/host/login'
 import { expect, it, onTestFinished } from 'vitest'
-import { ask } from '../client/connect-worker.ts'
 import { startWorker } from './connect.test-support.ts'
 import { ADMIN, startBroker } from './users.test-support.ts'
 
@@ -15,7 +15,7 @@ it('S58 S60 S62: the console runs no foreign scripts, shows no other files, and 
   // `fetch` would remove the dots from the path.
   const page = async (path: string): Promise<IncomingMessage> =>
     ((await once(get(url, { path, headers: ADMIN }), 'response')) as [IncomingMessage])[0]
-  for (const up of ['../', '%2e%2e%2f', '%252e%252e%252f', '..\\']) {
+  for (const up of ['../../../cli/src/', '%2e%2e%2f', '%252e%252e%252f', '..\\']) {
     const response = await page(`/assets/${up.repeat(12)}etc/passwd`)
     expect(await text(response), up).not.toContain('root:')
   }

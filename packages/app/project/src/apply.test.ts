@@ -1,10 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { output, type Ran, removeScratch, run, scratchDir } from '@ottla/cli/test-support'
 import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterEach, expect, it, vi } from 'vitest'
-import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { output, type Ran, run } from '../commands.test-support.ts'
 
 afterEach(() => {
   vi.unstubAllEnvs()
@@ -101,7 +100,7 @@ it.each([
 
 it('takes topics and schemas from typed topics, and resolves references', async () => {
   const sources = ['client/src/index.ts', 'schema/src/serde/serdes.ts'].map(
-    (path) => new URL(`../../../../clients/${path}`, import.meta.url).href,
+    (path) => new URL(`../../../clients/${path}`, import.meta.url).href,
   )
   const project = fileWith(
     `topicsFrom: ./events.mjs

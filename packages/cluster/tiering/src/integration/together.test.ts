@@ -7,9 +7,9 @@ import { createBackup } from '@ottla/backup'
 import { Kafka } from '@ottla/client'
 import { RemoteUsage } from '@ottla/client/internal'
 import { SimBucket } from '@ottla/io-sim'
+import { TwoClusters } from '@ottla/mirror/test-support'
+import { addressOf, startSecured } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
-import { TwoClusters } from '../mirror-tests/mirror.test-support.ts'
-import { addressOf, startSecured } from '../security/secured.test-support.ts'
 import { AT, TieredCluster } from './tiered.test-support.ts'
 
 const configs = { 'remote.storage.enable': 'true', 'local.retention.ms': '1' }

@@ -1,6 +1,7 @@
 /** The console with the real registry of `ottla dev`: made-up records, the schemas of a topic, and the demo. */
+
+import { Ottla, removeScratch, scratchDir } from '@ottla/cli/test-support'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
-import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
 
 afterAll(removeScratch)
 

@@ -1,13 +1,12 @@
 /** From a scan to masked fields in the console and in SQL, with users and ACLs. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { output, removeScratch, run, runWith, scratchDir } from '@ottla/cli/test-support'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
 import { MASKED, RegistryClient } from '@ottla/schema'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
-import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { output, run, runWith } from '../commands.test-support.ts'
 import { ALICE, startBroker } from './users.test-support.ts'
 
 const EMAIL = 'ada@secret.example'

@@ -8,7 +8,7 @@ import { type Kafka, KafkaError, type Producer } from '@ottla/client'
 import { beginReverse, comparePartition, fetchBatches, planReverse } from '@ottla/client/internal'
 import { SimRandom } from '@ottla/io-sim'
 import { batchLeaderEpoch, nextBatch } from '@ottla/protocol'
-import { hostOf, type SimCluster } from '../cluster-tests/cluster.test-support.ts'
+import { hostOf, type SimCluster } from '@ottla/server/test-support'
 import { addressOf, TwoClusters } from './mirror.test-support.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }

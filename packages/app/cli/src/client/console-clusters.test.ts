@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { startKafka } from '@ottla/testing'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
-import { type ClusterChoice, chosenClusters } from '../client/console-clusters.ts'
+import { type ClusterChoice, chosenClusters } from './console-clusters.ts'
 
 afterEach(() => {
   vi.unstubAllEnvs()

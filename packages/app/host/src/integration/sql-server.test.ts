@@ -1,10 +1,9 @@
 import { once } from 'node:events'
 import { type ClientHttp2Stream, connect } from 'node:http2'
+import { CertificateAuthority, output, run } from '@ottla/cli/test-support'
 import { startSql } from '@ottla/host'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { output, run } from '../commands.test-support.ts'
-import { CertificateAuthority } from '../secure/certificates.ts'
 
 it.each(['http', 'https'])(
   'has HTTP/2 with %s, behind the same guard, and ends the query of a reset stream',

@@ -3,12 +3,10 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { ask as askWorker, output, removeScratch, scratchDir } from '@ottla/cli/test-support'
 import { resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { ask as askWorker } from '../client/connect-worker.ts'
-import { output } from '../commands.test-support.ts'
 import { startWorker } from './connect.test-support.ts'
 
 const PROVIDERS = {

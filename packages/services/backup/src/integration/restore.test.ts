@@ -1,8 +1,8 @@
 import { cancelRestore, createBackup, listBackup } from '@ottla/backup'
 import type { Kafka } from '@ottla/client'
 import { readBackups, setShareOffsets } from '@ottla/client/internal'
+import { loadOptionalParts } from '@ottla/server'
 import { describe, expect, it } from 'vitest'
-import { loadOptionalParts } from '../roles/on-demand.ts'
 import { OPEN_ACLS, Site, WITH_ACLS } from './backup.test-support.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }

@@ -1,10 +1,11 @@
 /** `ottla erase` and `ottla audit` work with the permissions that docs/governance.md names, and no others. */
+
+import { output, run } from '@ottla/cli/test-support'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
 import { personOf, RegistryClient } from '@ottla/schema'
 import { expect, it, onTestFinished } from 'vitest'
-import { output, run } from '../commands.test-support.ts'
 import { startBroker } from './users.test-support.ts'
 
 const principal = 'User:alice'

@@ -1,11 +1,10 @@
 import { topicPolicy } from '@ottla/base/system-topics'
+import { output, removeScratch, scratchDir } from '@ottla/cli/test-support'
 import { Kafka, string, topic } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { afterEach, expect, it, vi } from 'vitest'
-import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { output } from '../commands.test-support.ts'
 
 afterEach(() => {
   vi.unstubAllEnvs()

@@ -4,7 +4,7 @@ import type { ObjectStore } from '@ottla/base'
 import type { Acl, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { SimBucket } from '@ottla/io-sim'
-import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
+import { type Roles, SimCluster } from '@ottla/server/test-support'
 
 type Properties = Readonly<Record<string, string>>
 

@@ -2,8 +2,8 @@
 import type { Kafka, MirrorSettings, MirrorStatus } from '@ottla/client'
 import { fetchBatches, readRanges } from '@ottla/client/internal'
 import { nextBatch, setLeaderEpoch } from '@ottla/protocol'
-import { hostOf, type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
-import { loadOptionalParts } from '../roles/on-demand.ts'
+import { loadOptionalParts } from '@ottla/server'
+import { hostOf, type Roles, SimCluster } from '@ottla/server/test-support'
 
 const PROPERTIES = {
   'offsets.topic.num.partitions': '1',

@@ -1,11 +1,11 @@
 /** Nodes whose users have passwords. */
 import { MetricRegistry, silentLogger } from '@ottla/base'
+import { CHILD_CODE } from '@ottla/cli/test-support'
 import { RunningNode } from '@ottla/host'
 import { MemoryDisk } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { devProperties, NodeClock } from '@ottla/server'
 import { onTestFinished } from 'vitest'
-import { CHILD_CODE } from '../child.test-support.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 export const USERS: string = `${PLAIN} username="admin" password="admin-secret" user_admin="admin-secret" user_alice="alice-secret";`

@@ -1,0 +1,3 @@
+/** Fixtures for the tests of other packages. */
+export { hostOf, type Roles, SimCluster } from './cluster-tests/cluster.test-support.ts'
+export { addressOf, startSecured } from './security/secured.test-support.ts'
