@@ -1,6 +1,7 @@
 /** The cases in which a checker accepts what its invariant forbids. The report shows how often each one was needed. */
 export const EXCUSES = {
-  'stale-read': 'a read during the run may come from a leader or coordinator that has been replaced',
+  'stale-read': 'a read may come from a follower, or from a broker that did not know the current leader epoch',
+  'new-leader': 'a Fetch may report a lower high watermark until it reaches the start of the leader epoch (KIP-207)',
   'leader-only': 'a batch with acks=1 may be lost if there are several replicas. Counts all such batches',
   'old-offset': 'the committed offsets of a deleted topic may stay if its coordinator is disturbed',
   'older-topic': 'a slow broker may return an offset of the deleted topic with the same name',

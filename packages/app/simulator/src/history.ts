@@ -210,6 +210,18 @@ export type OpBody =
   | CompactedOp
   | ProbeOp
 
+/** The state of the partition that serves an operation. Clients cannot observe it. */
+export interface Leadership {
+  /** According to the committed metadata. */
+  readonly leaderEpoch: number
+  /** The hosts of running brokers whose replica is still in an earlier epoch. */
+  readonly staleBrokers: readonly string[]
+  /** The hosts of the followers in the current epoch. */
+  readonly followers: readonly string[]
+  /** True once the leader's high watermark has reached the start of its epoch (KIP-207). */
+  readonly isHighWatermarkCurrent: boolean
+}
+
 export interface OpTimes {
   readonly client: string
   /** The place in the order of the history. */
@@ -224,14 +236,18 @@ export interface OpTimes {
   error: string | null
   /** The machine of the broker that answered, for operations whose result can be different on each broker. */
   broker: string | null
+  /** null if no existing partition serves the operation. */
+  readonly leadershipAtStart: Leadership | null
+  leadershipAtEnd: Leadership | null
 }
 
 export type Op<B extends OpBody = OpBody> = B & OpTimes
 
-interface Sizes {
+interface ClusterView {
   readonly brokers: number
   /** Replicas of each partition. */
   readonly copies: number
+  readonly leadershipOf?: (op: OpBody) => Leadership | null
 }
 
 export class History {
@@ -243,13 +259,15 @@ export class History {
   readonly isReplicated: boolean
   readonly #trace: Trace | null
   readonly #nowMs: () => number
+  readonly #leadershipOf: (op: OpBody) => Leadership | null
   readonly #byKind = new Map<OpBody['kind'], Op[]>()
   #places = 0
 
-  constructor(nowMs: () => number, trace: Trace | null = null, cluster: Sizes = { brokers: 1, copies: 1 }) {
+  constructor(nowMs: () => number, trace: Trace | null = null, cluster: ClusterView = { brokers: 1, copies: 1 }) {
     this.#nowMs = nowMs
     this.hasSeveralBrokers = cluster.brokers > 1
     this.isReplicated = cluster.copies > 1
+    this.#leadershipOf = cluster.leadershipOf ?? (() => null)
     this.#trace = trace
   }
 
@@ -264,6 +282,8 @@ export class History {
       outcome: 'unknown',
       error: null,
       broker: null,
+      leadershipAtStart: this.#leadershipOf(body),
+      leadershipAtEnd: null,
     }
     const op = { ...body, ...times }
     this.ops.push(op)
@@ -279,6 +299,7 @@ export class History {
     op.completedMs = this.#nowMs()
     op.outcome = outcome
     op.error = error
+    op.leadershipAtEnd = this.#leadershipOf(op)
     this.#trace?.event('complete', op.client, op.kind, op.invoked, outcome, error ?? '', responseOf(op))
     if (op.kind !== 'read' || this.#trace === null) return
     for (const { offset, key, value, timestamp } of op.records) {

@@ -24,8 +24,8 @@ export function plantedSeeds(): PlantedSeed[] {
 const NOT_CHECKED: readonly string[] = [
   '## Not checked',
   '',
-  '- Reads in the middle of a run, if partitions have several replicas. A leader that is cut off serves them without the newest records, as in',
-  '  Kafka. All reads at the end are checked.',
+  '- The freshness of reads from a follower or a deposed leader, and the high watermark in the first Fetch responses of a new leader. Both lag in Kafka too.',
+  '- T11 on a replicated partition after its first leader change, because a follower reloads its producer state when it truncates.',
   '- Records that one of several replicas acknowledged with acks=1, because Kafka may lose them.',
   '',
 ]

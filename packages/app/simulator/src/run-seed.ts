@@ -6,6 +6,7 @@ import { Cluster } from './cluster.ts'
 import { CoordinationChecks } from './coordination/coordination-checks.ts'
 import { ageTransactionalIds } from './coordination/old-ids.ts'
 import { History } from './history.ts'
+import { leadershipOf } from './leadership.ts'
 import { Nemesis } from './nemesis.ts'
 import type { Plant } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
@@ -61,9 +62,10 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const minIsr = copies > 2 ? swarm.minIsr : 1
   const world = makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines, tiered })
   if (tiered) await loadOptionalParts()
-  const history = new History(() => world.clock.monotonic(), world.trace, {
+  const history: History = new History(() => world.clock.monotonic(), world.trace, {
     brokers: hostsOf(shape, 'broker').length,
     copies,
+    leadershipOf: (op) => leadershipOf(cluster, quorum.image, op),
   })
   const quorum = new QuorumChecks((before, after) => replicas.changed(before, after))
   const cluster = new Cluster(world, {

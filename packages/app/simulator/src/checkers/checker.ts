@@ -55,11 +55,33 @@ export function deletableBelow(
 }
 
 /**
- * True if the response may lack the newest changes. A leader or coordinator that is cut off does not know that another
- * one has taken over, and answers reads until it does. At the end of a run, everybody knows the leader.
+ * True if the response may come from a deposed leader or coordinator, which serves reads until it learns of the new
+ * leader epoch, or if a follower served a Fetch (KIP-392). The final read of a run is never excused.
  */
-export function mayBeStale(history: History, { client }: Op): boolean {
-  return history.isReplicated && client !== LAST_READER && history.excuses.allow('stale-read')
+export function mayBeStale(history: History, op: Op): boolean {
+  return (
+    history.isReplicated && op.client !== LAST_READER && mayReachStaleBroker(op) && history.excuses.allow('stale-read')
+  )
+}
+
+function mayReachStaleBroker({ kind, broker, leadershipAtStart }: Op): boolean {
+  // A broker also serves a deleted topic until it learns of the deletion.
+  if (leadershipAtStart === null) return true
+  const { staleBrokers, followers } = leadershipAtStart
+  if (broker === null) return staleBrokers.length > 0
+  return staleBrokers.includes(broker) || (kind === 'read' && followers.includes(broker))
+}
+
+/** The leader epoch in which the operation was served, or null if it overlapped with a leader change. */
+export function servingEpoch(op: Op): number | null {
+  const epoch = op.leadershipAtEnd?.leaderEpoch
+  return epoch === undefined || epoch !== op.leadershipAtStart?.leaderEpoch || mayReachStaleBroker(op) ? null : epoch
+}
+
+/** Splits observations of state that a leader holds only in memory, and that its successor may therefore lack. */
+export function byLeaderEpoch<O extends Observed>(observations: readonly O[]): O[][] {
+  const stable = observations.filter(({ op }) => servingEpoch(op) !== null)
+  return [...groupBy(stable, ({ op }) => String(servingEpoch(op))).values()]
 }
 
 export function groupBy<T>(items: Iterable<T>, keyOfItem: (item: T) => string): Map<string, T[]> {

@@ -4,6 +4,7 @@ import type { CompactedValue } from '../compaction-op.ts'
 import {
   type CommitOp,
   History,
+  type Leadership,
   type Op,
   type OpBody,
   type Outcome,
@@ -22,15 +23,23 @@ const AT: PartitionRef = { topic: 'orders', topicId: 'orders-id', partition: 0 }
 class Script {
   #nowMs = 0
   #at = AT
+  #leadership: Leadership = { leaderEpoch: 0, staleBrokers: [], followers: [], isHighWatermarkCurrent: true }
   #held: Op | null = null
   readonly history: History
 
-  constructor(brokers = 1) {
-    this.history = new History(() => this.#nowMs, null, { brokers, copies: 1 })
+  constructor(brokers = 1, copies = 1) {
+    this.history = new History(() => this.#nowMs, null, { brokers, copies, leadershipOf: () => this.#leadership })
+  }
+
+  /** Starts a new leader epoch that `staleBrokers` do not know yet. Clients talk to the broker `b1`. */
+  elect(...staleBrokers: string[]): this {
+    this.#leadership = { ...this.#leadership, leaderEpoch: this.#leadership.leaderEpoch + 1, staleBrokers }
+    return this
   }
 
   op<B extends OpBody>(body: B, outcome: Outcome = 'ok', error: string | null = null, client = 'c'): this {
     const op = this.history.begin(client, body)
+    op.broker = 'b1'
     this.history.end(op as Op, outcome, error)
     return this
   }
@@ -248,6 +257,7 @@ function seen(id: string, offset: number, timestamp = 100, leaderEpoch = 0): See
   return { offset, key: null, value: valueOf(id), headers: [], timestamp, logAppendTime: false, leaderEpoch }
 }
 
+const replicated = (): Script => new Script(3, 3)
 const run = (): Script => new Script()
 /** Reads everything one last time, like at the end of a run. */
 const end = (script: Script, ids: string): Script => script.read(0, ids, { final: true }).topics([0], true)
@@ -790,6 +800,36 @@ const CASES: readonly Case[] = [
     breach: 'a repeated commit is refused',
     sound: run().probes('commit 1', 'commit 1', 'commit 2 INVALID_TXN_STATE'),
     broken: run().probes('commit 1', 'commit 1 PRODUCER_FENCED'),
+  },
+  {
+    invariant: 'T11',
+    breach: 'the first leader of a replicated partition does not recognize a retried batch',
+    sound: replicated().elect().produce('a', -1, OUT_OF_ORDER),
+    broken: replicated().produce('a', -1, OUT_OF_ORDER),
+  },
+  {
+    invariant: 'watermark-never-goes-back',
+    breach: 'the current leader serves a stale read',
+    sound: replicated().elect('b1').produce('a', 0).read(0, '', { highWatermark: 0 }),
+    broken: replicated().elect('b2').produce('a', 0).read(0, '', { highWatermark: 0 }),
+  },
+  {
+    invariant: 'log-start-never-goes-back',
+    breach: 'the log start offset decreases within one leader epoch',
+    sound: replicated().retention().read(5, '', { logStartOffset: 5 }).elect().read(5, '', { logStartOffset: 0 }),
+    broken: replicated().retention().read(5, '', { logStartOffset: 5 }).read(5, '', { logStartOffset: 0 }),
+  },
+  {
+    invariant: 'G2',
+    breach: 'the generation decreases without a coordinator change',
+    sound: replicated().join('m', 2).elect().join('m', 1),
+    broken: replicated().join('m', 2).join('m', 1),
+  },
+  {
+    invariant: 'G2',
+    breach: 'a loaded coordinator accepts a heartbeat from an old generation',
+    sound: replicated().join('m', 2).sync('m', 2, '').elect().heartbeat('n', 1),
+    broken: replicated().join('m', 2).sync('m', 2, '').heartbeat('n', 1),
   },
 ]
 

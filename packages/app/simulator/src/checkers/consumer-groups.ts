@@ -1,7 +1,7 @@
 /** Groups with the consumer protocol (KIP-848). */
 import { CONSUMER_SESSION_MS, type ConsumerHeartbeatOp, type HoldOp } from '../consumer-ops.ts'
 import { type History, keyOf, type Op } from '../history.ts'
-import { type Checker, groupBy, setbacks } from './checker.ts'
+import { type Checker, groupBy, servingEpoch, setbacks } from './checker.ts'
 
 const REMOVED: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
@@ -77,10 +77,20 @@ const removalIsDeserved: Checker = {
       ops
         .filter((op, n) => REMOVED.has(op.error) && op.epoch > 0 && wasThere(ops.slice(0, n), op))
         .filter(
-          (op) => !(history.isReplicated && wasSilentBefore(ops, op) && history.excuses.allow('moved-coordinator')),
+          (op) =>
+            !(
+              history.isReplicated &&
+              hasCoordinatorChanged(ops[0]!, op) &&
+              wasSilentBefore(ops, op) &&
+              history.excuses.allow('moved-coordinator')
+            ),
         )
         .map(({ group, memberId, error }) => `${memberId} of ${group} got ${error}, although it was never silent`),
     ),
+}
+
+function hasCoordinatorChanged(earlier: Op, later: Op): boolean {
+  return servingEpoch(earlier) === null || servingEpoch(earlier) !== servingEpoch(later)
 }
 
 /** False if a response was lost, because then the member may have an old epoch. */

@@ -5,7 +5,15 @@
  */
 import type { GroupOp } from '../group-ops.ts'
 import type { CommitOp, History, Op } from '../history.ts'
-import { type Checker, interruptions, livesBetween, type Observed, setbacks } from './checker.ts'
+import {
+  byLeaderEpoch,
+  type Checker,
+  interruptions,
+  livesBetween,
+  mayBeStale,
+  type Observed,
+  setbacks,
+} from './checker.ts'
 import { heardHeartbeats } from './heartbeats.ts'
 
 export const generationsRise: Checker = {
@@ -16,12 +24,12 @@ export const generationsRise: Checker = {
       ...each,
       promises: each.promises && each.op.kind === 'sync',
       // A coordinator that is cut off answers joins from memory, as in Kafka. But it cannot store an assignment.
-      keeps: each.op.kind !== 'join' || !(history.isReplicated && history.excuses.allow('stale-read')),
+      keeps: each.op.kind !== 'join' || !mayBeStale(history, each.op),
     }))
     const found = [...setbacks(lasting, groupOf)]
     const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
-    const lives = mayMove ? [] : livesBetween(interruptions(history), seen)
-    for (const life of lives) found.push(...setbacks(life, groupOf))
+    const lives = livesBetween(interruptions(history), seen)
+    for (const life of mayMove ? lives.flatMap(byLeaderEpoch) : lives) found.push(...setbacks(life, groupOf))
     const texts = found.map(({ observation, promised }) => {
       const { op, value } = observation
       return `${groupOf(observation)}: a ${op.kind} of ${op.client} is accepted in generation ${value}, after ${promised}`

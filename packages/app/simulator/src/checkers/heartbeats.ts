@@ -1,11 +1,11 @@
 /**
  * Heartbeats that a group has really answered. A coordinator that is still loading accepts every heartbeat, as in
  * Kafka. So an accepted heartbeat counts only if the group gave another response since the last fault. With several
- * brokers, a group can move and load again long after a fault, so there accepted heartbeats never count.
+ * brokers, a group can move and load again long after a fault, so that response must be from the same leader epoch.
  */
 import type { HeartbeatOp } from '../group-ops.ts'
 import type { History, Op } from '../history.ts'
-import { groupBy, interruptions } from './checker.ts'
+import { groupBy, interruptions, servingEpoch } from './checker.ts'
 
 /** Errors that only a loaded group returns. */
 const OF_A_GROUP: ReadonlySet<string | null> = new Set([
@@ -22,12 +22,14 @@ export function heardHeartbeats(history: History): Op<HeartbeatOp>[] {
   const signs = groupBy([...history.of('join'), ...history.of('sync')], ({ group }) => group)
   return history.of('heartbeat').filter((op) => {
     if (op.error !== null) return true
-    if (history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')) return false
+    const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
+    const epoch = servingEpoch(op)
+    if (mayMove && epoch === null) return false
     const disturbed = Math.max(
       -1,
       ...faults.filter(({ invoked }) => invoked < op.completed).map((fault) => fault.completed),
     )
-    const group = signs.get(op.group) ?? []
+    const group = (signs.get(op.group) ?? []).filter((sign) => !mayMove || servingEpoch(sign) === epoch)
     return group.some(
       ({ outcome, error, invoked, completed }) =>
         outcome !== 'unknown' && OF_A_GROUP.has(error) && invoked > disturbed && completed < op.invoked,

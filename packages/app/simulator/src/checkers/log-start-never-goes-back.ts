@@ -6,6 +6,7 @@
 import { type History, keyOf, nameOf, type Op } from '../history.ts'
 import { certain } from '../names.ts'
 import {
+  byLeaderEpoch,
   type Checker,
   deaths,
   deletableBelow,
@@ -32,8 +33,9 @@ function* lowered(history: History): Generator<string> {
   for (const { observation, promised } of setbacks([...deletions, ...kept], placeOf))
     yield textOf(observation, promised)
   // While the node runs, the log start must also not go back below a value that a client saw.
-  const lives = history.isReplicated && history.excuses.allow('moved-leader') ? [] : livesBetween(deaths(history), seen)
-  for (const life of lives) {
+  const lives = livesBetween(deaths(history), seen)
+  const mayMove = history.isReplicated && history.excuses.allow('moved-leader')
+  for (const life of mayMove ? lives.flatMap(byLeaderEpoch) : lives) {
     for (const { observation, promised } of setbacks(life, placeOf)) yield textOf(observation, promised)
   }
 }

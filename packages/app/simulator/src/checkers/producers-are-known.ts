@@ -23,13 +23,12 @@ export const producersAreKnown: Checker = {
 }
 
 /**
- * A broker that has not loaded its log again knows the last five batches of each producer. A follower loads it after a
- * truncation.
+ * A broker knows the last five batches of each producer until it reloads its producer state. A follower reloads that
+ * state when it truncates, so a replicated partition is checked until its first leader change.
  */
 export const repetitionsAreKnown: Checker = {
   name: 'T11',
   check: (history) => {
-    if (history.isReplicated && history.excuses.allow('forgotten-batch')) return []
     const firstLoad = interruptions(history)[0]?.invoked ?? Infinity
     const deleted = deletedBefore(history, Infinity)
     const deletions = deletionsOf(history)
@@ -38,6 +37,10 @@ export const repetitionsAreKnown: Checker = {
       .of('produce')
       .filter(({ error, attempts, completed }) => BROKEN.has(error) && attempts > 1 && completed < firstLoad)
       .filter(({ at }) => !deleted.has(at.topicId) && !deletions.has(keyOf(at)) && !expiring.has(at.topic))
+      .filter(
+        (op) =>
+          !(history.isReplicated && op.leadershipAtEnd?.leaderEpoch !== 0 && history.excuses.allow('forgotten-batch')),
+      )
       .map(({ at, error, records }) => `${nameOf(at)} answers a repetition of ${records[0]!.id} with ${error}`)
   },
 }

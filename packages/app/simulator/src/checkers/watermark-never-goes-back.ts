@@ -10,9 +10,11 @@ import {
   deletedBefore,
   deletionsOf,
   expiringSince,
+  LAST_READER,
   mayBeStale,
   type Observation,
   placeOf,
+  servingEpoch,
   setbacks,
 } from './checker.ts'
 
@@ -30,7 +32,8 @@ function* lowered(history: History): Generator<string> {
 function* observations(history: History): Generator<Observation> {
   for (const op of certain(history, 'read')) {
     if (op.outcome === 'ok' && op.highWatermark >= 0) {
-      yield { op, at: op.at, value: op.highWatermark, promises: true, keeps: !mayBeStale(history, op) }
+      const keeps = !mayBeStale(history, op) && !mayBeFromNewLeader(history, op)
+      yield { op, at: op.at, value: op.highWatermark, promises: true, keeps }
     }
   }
   for (const op of certain(history, 'offsets')) {
@@ -42,6 +45,13 @@ function* observations(history: History): Generator<Observation> {
     if (op.outcome !== 'ok' || op.acks !== -1) continue
     yield { op, at: op.at, value: op.baseOffset + op.records.length, promises: true, keeps: false }
   }
+}
+
+/** A follower's high watermark trails the leader's. KIP-207 hides that after an election, but only in ListOffsets. */
+function mayBeFromNewLeader(history: History, op: Op<ReadOp>): boolean {
+  if (!history.isReplicated || op.client === LAST_READER) return false
+  const isSettled = servingEpoch(op) !== null && op.leadershipAtStart?.isHighWatermarkCurrent === true
+  return !isSettled && history.excuses.allow('new-leader')
 }
 
 /** Positions of consumers that became out of range although nobody deleted records there. */

@@ -90,7 +90,7 @@ export class OffsetsClient {
     const partition = createListOffsetsRequestListOffsetsPartition({ partitionIndex: at.partition, timestamp })
     await this.#once(op, async () => {
       const types = { request: ListOffsetsRequestType, response: ListOffsetsResponseType }
-      const { answer } = await this.#client.call(
+      const { answer, broker } = await this.#client.call(
         types,
         1,
         () =>
@@ -101,6 +101,7 @@ export class OffsetsClient {
         await this.#client.leader(at),
       )
       const found = answer.topics[0]!.partitions[0]!
+      op.broker = broker
       op.offset = found.offset
       op.timestamp = Number(found.timestamp)
       op.leaderEpoch = found.leaderEpoch
@@ -175,6 +176,7 @@ export class OffsetsClient {
     const coordinator = await this.#client.coordinator(group)
     const body: CommittedOp = { kind: 'committed', at, byName: false, group, offset: -1 }
     const op = this.#history.begin(this.#client.name, body)
+    op.broker = coordinator.address.host
     const { topic: name, topicId, partition } = at
     await this.#once(op, async () => {
       const types = { request: OffsetFetchRequestType, response: OffsetFetchResponseType }

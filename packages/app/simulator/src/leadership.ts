@@ -1,0 +1,35 @@
+/** The actual leadership of partitions, so that a checker excuses an anomaly only if a leader really changed. */
+import { partitionFor } from '@ottla/coordinator'
+import type { MetadataImage } from '@ottla/metadata'
+import type { Cluster } from './cluster.ts'
+import type { Leadership, OpBody } from './history.ts'
+
+/**
+ * Inspects the partition that serves `op`. For a group, that is its partition of the offsets topic. `image` is the
+ * latest committed metadata. Returns null if no existing partition serves the operation.
+ */
+export function leadershipOf(cluster: Cluster, image: MetadataImage, op: OpBody): Leadership | null {
+  const serving = servingPartition(image, op)
+  if (serving === null) return null
+  const { topicId, partition } = serving
+  const leaderEpoch = image.topics.partition(topicId, partition)?.leaderEpoch
+  if (leaderEpoch === undefined) return null
+  const staleBrokers: string[] = []
+  const followers: string[] = []
+  let isHighWatermarkCurrent = false
+  for (const { host, running } of cluster.brokers) {
+    const replica = running?.broker.replicas.get(topicId, partition)
+    if (replica === undefined) continue
+    if (replica.leaderEpoch < leaderEpoch) staleBrokers.push(host)
+    else if (replica.isLeader) isHighWatermarkCurrent = replica.highWatermark >= replica.epochStartOffset
+    else followers.push(host)
+  }
+  return { leaderEpoch, staleBrokers, followers, isHighWatermarkCurrent }
+}
+
+function servingPartition(image: MetadataImage, op: OpBody): { topicId: string; partition: number } | null {
+  if (!('group' in op)) return 'at' in op ? op.at : null
+  const offsetsTopic = image.topics.topicsByName.get('__consumer_offsets')
+  if (offsetsTopic === undefined) return null
+  return { topicId: offsetsTopic.id, partition: partitionFor(op.group, offsetsTopic.partitions.size) }
+}
