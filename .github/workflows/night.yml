@@ -21,3 +21,13 @@ jobs:
         run: |
           first=$((GITHUB_RUN_NUMBER * 100000))
           node tools/run.mjs packages/app/simulator/src/main.ts --seeds "$first..$((first + 99999))" --minutes 60 --jobs 4
+  mutation:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm run test:mutation

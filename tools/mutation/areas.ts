@@ -1,0 +1,45 @@
+/** The modules whose checks protect data or access, and the tests that must notice when a check is removed. */
+export interface Area {
+  /** Glob patterns, relative to the repository. */
+  readonly modules: readonly string[]
+  readonly tests: readonly string[]
+  /** The lowest acceptable mutation score, in percent. Raise it when the tests improve. */
+  readonly minScore: number
+}
+
+export const AREAS: Readonly<Record<string, Area>> = {
+  tiering: {
+    modules: [
+      'packages/cluster/tiering/src/write/{deleted-topics,deletions,retention,uploads}.ts',
+      'packages/cluster/tiering/src/metadata/lineage.ts',
+      'packages/cluster/tiering/src/read/remote-part.ts',
+    ],
+    tests: ['packages/cluster/tiering/src/**/*.test.ts'],
+    minScore: 0,
+  },
+  mirror: {
+    modules: [
+      'packages/cluster/mirror/src/copy/{mirrored-partition,partition-copy}.ts',
+      'packages/cluster/mirror/src/sync/{acls,promotion,switch}.ts',
+    ],
+    tests: ['packages/cluster/mirror/src/**/*.test.ts'],
+    minScore: 0,
+  },
+  backup: {
+    modules: [
+      'packages/services/backup/src/create/{partition-backup,records}.ts',
+      'packages/services/backup/src/restore/{partition-restore,target}.ts',
+      'packages/services/backup/src/{archive,transactions}.ts',
+    ],
+    tests: ['packages/services/backup/src/**/*.test.ts'],
+    minScore: 0,
+  },
+  sasl: {
+    modules: ['packages/cluster/dispatch/src/sasl/{oauthbearer,plain,scram,session}.ts'],
+    tests: [
+      'packages/cluster/dispatch/src/sasl/*.test.ts',
+      'packages/cluster/server/src/security/{sasl,sasl-attacks,*token*}.test.ts',
+    ],
+    minScore: 0,
+  },
+}
