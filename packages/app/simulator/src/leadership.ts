@@ -1,4 +1,5 @@
 /** The actual leadership of partitions, so that a checker excuses an anomaly only if a leader really changed. */
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { partitionFor } from '@ottla/coordinator'
 import type { MetadataImage } from '@ottla/metadata'
 import type { Cluster } from './cluster.ts'
@@ -29,7 +30,7 @@ export function leadershipOf(cluster: Cluster, image: MetadataImage, op: OpBody)
 
 function servingPartition(image: MetadataImage, op: OpBody): { topicId: string; partition: number } | null {
   if (!('group' in op)) return 'at' in op ? op.at : null
-  const offsetsTopic = image.topics.topicsByName.get('__consumer_offsets')
+  const offsetsTopic = image.topics.topicsByName.get(GROUP_TOPIC)
   if (offsetsTopic === undefined) return null
   return { topicId: offsetsTopic.id, partition: partitionFor(op.group, offsetsTopic.partitions.size) }
 }
