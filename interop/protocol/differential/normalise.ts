@@ -67,6 +67,10 @@ export function normalise(value: Plain, names: Names, ordered: boolean, field: s
       ]),
     )
   }
+  return normaliseScalar(value, names, field)
+}
+
+function normaliseScalar(value: Plain, names: Names, field: string): Plain {
   if (OWN.has(field)) return value === null || value === -1 ? value : `<${field}>`
   if (typeof value === 'number') return SIGN_ONLY.has(field) && value > 0 ? '<positive>' : value
   if (typeof value !== 'string') return value

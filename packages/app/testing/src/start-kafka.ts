@@ -2,6 +2,7 @@
  * Starts real brokers in a test. Only their disks are simulated: they keep the data in memory. The brokers listen on
  * free loopback ports.
  */
+
 import {
   assertOptions,
   configValueOf,
@@ -13,6 +14,7 @@ import {
 } from '@ottla/base'
 import type { ConsumerRecord, Topic } from '@ottla/client'
 import { resolveOwnReferences } from '@ottla/io-node/config-providers'
+import type { Project } from '@ottla/project'
 import { createTopics, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
 import { ClusterClock, type TestClock } from './clock.ts'
 import { keepTicksReal } from './fake-ticks.ts'
@@ -194,7 +196,11 @@ class Run {
     }
     if (wanted.registry || wanted.connect || gateway !== false || mqtt !== false)
       await (await this.loadServices()).start(wanted)
-    if (projects === null || project === undefined) return
+    if (project !== undefined) await this.#apply(project)
+  }
+
+  async #apply(project: Project): Promise<void> {
+    const projects = await import('@ottla/project')
     const services = await this.loadServices()
     await using kafka = services.client()
     const target = { kafka, registryUrl: services.registry?.url ?? '', connectUrl: services.connect?.url ?? '' }

@@ -154,25 +154,28 @@ export class Metadata {
   #learnTopic(topic: MetadataResponseTopic): boolean {
     const { name, errorCode, topicId } = topic
     if (name === null) return true
-    const known = this.#topics.get(name)
-    let replaced = known?.replaced ?? null
+    const known = this.#topics.get(name) ?? { info: null, last: null, replaced: null, usedInRound: this.#round }
+    let { replaced } = known
     // Ids have no order. If several brokers insist on the replaced id, the other one was the stale one.
     if (replaced?.id === topicId && ++replaced.reports < REPORTS_TO_GO_BACK) return false
     if (replaced !== null) replaced.reports = 0
-    const old = known?.info ?? null
-    const before = known?.last ?? null
+    const { info: old, last: before, usedInRound } = known
     // Remove the topic only if it does not exist any more. After other errors, for example without a leader, it still
     // exists.
     const gone = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const info = errorCode === ErrorCode.NONE ? topicInfo(topic, before) : gone ? null : old
     if (info !== null && before !== null && before.id !== info.id && before.id !== ZERO_UUID)
       replaced = { id: before.id, reports: 0 }
-    if (old !== null && old.id !== info?.id) this.#namesById.delete(old.id)
+    this.#indexById(name, old, info)
     const last = info ?? (before?.id === ZERO_UUID ? null : before)
-    this.#topics.set(name, { info, last, replaced, errorCode, usedInRound: known?.usedInRound ?? this.#round })
+    this.#topics.set(name, { info, last, replaced, errorCode, usedInRound })
     if (info === null) return true
-    if (info.id !== ZERO_UUID) this.#namesById.set(info.id, name)
     return topic.partitions.every((one) => one.leaderEpoch >= (info.partitions[one.partitionIndex]?.leaderEpoch ?? -1))
+  }
+
+  #indexById(name: string, old: TopicInfo | null, info: TopicInfo | null): void {
+    if (old !== null && old.id !== info?.id) this.#namesById.delete(old.id)
+    if (info !== null && info.id !== ZERO_UUID) this.#namesById.set(info.id, name)
   }
 
   #changed(change: MetadataChange): void {

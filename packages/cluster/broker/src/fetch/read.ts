@@ -224,6 +224,17 @@ function readTarget(
   if (preferredReplica !== null) {
     return { ...served(partition, log, limits, null, null), preferredReplica, hasNotice: true }
   }
+  return readRecords(partition, target, limits, read, isRemote)
+}
+
+function readRecords(
+  partition: Partition,
+  target: FetchTarget,
+  limits: FetchLimits,
+  read: FetchRead,
+  isRemote: boolean,
+): PartitionOutcome | Promise<PartitionOutcome> {
+  const log = partition.log!
   const end = limits.toLogEnd ? log.writtenOffset : log.highWatermark
   // Like Kafka, compare with the end of the log: between high watermark and end, the result is empty and not an error.
   if (target.fetchOffset > log.writtenOffset) return failed(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
@@ -231,11 +242,11 @@ function readTarget(
   const limitOffset = limits.readCommitted ? Math.min(end, log.lastStableOffset) : end
   const minOneBatch = read.bytes === 0
   if (target.fetchOffset >= limitOffset) return served(partition, log, limits, null, null)
-  const room = Math.min(target.maxBytes, read.left(limits), limits.memory?.left() ?? Infinity)
+  const maxBytes = Math.min(target.maxBytes, read.left(limits), limits.memory?.left() ?? Infinity)
   // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
-  if (room < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
-  if (room === 0 && !minOneBatch) return served(partition, log, limits, null, null)
-  const wanted = { offset: target.fetchOffset, maxBytes: room, limitOffset, minOneBatch }
+  if (maxBytes < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
+  if (maxBytes === 0 && !minOneBatch) return served(partition, log, limits, null, null)
+  const wanted = { offset: target.fetchOffset, maxBytes, limitOffset, minOneBatch }
   return isRemote ? fromStore(partition, limits, read, wanted) : fromDisk(partition, limits, read, wanted)
 }
 

@@ -113,7 +113,7 @@ class Appends {
     { index, records }: ProduceRequestPartitionProduceData,
     summary: RecordSummary | undefined,
   ): ProduceResponsePartitionProduceResponse {
-    const { broker, clientId, frame, connection } = this.#work.call
+    const { broker, clientId } = this.#work.call
     const readOnly = broker.metadata.mirrorRefusal(topic.name)
     if (readOnly !== null) return failed(index, ErrorCode.POLICY_VIOLATION, readOnly)
     if (topic.name === MIRROR_STATUS_TOPIC && !isAllowedOnCluster(this.#work.call, 'CLUSTER_ACTION')) {
@@ -137,13 +137,24 @@ class Appends {
       topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records!.length)
       return refused(index, refusal)
     }
+    return this.#appendToLog(topic, index, records!, summary)
+  }
+
+  #appendToLog(
+    topic: TopicImage,
+    index: number,
+    records: Buffer,
+    summary: RecordSummary | undefined,
+  ): ProduceResponsePartitionProduceResponse {
+    const { broker, frame } = this.#work.call
+    const { topicMetrics } = broker
     const partition = broker.replicas.get(topic.id, index)
     if (partition === undefined) return this.#movedAway(failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER), topic.id)
-    const result = partition.append(records!, this.#work.request.acks, frame.buffer, summary)
+    const result = partition.append(records, this.#work.request.acks, frame.buffer, summary)
     const errorCode = typeof result === 'number' ? result : result.errorCode
     if (errorCode !== ErrorCode.NONE) {
       topicMetrics.mark(topic.name, 'FailedProduceRequestsPerSec', 1)
-      topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records!.length)
+      topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records.length)
     }
     if (typeof result === 'number') {
       const response = failed(index, errorCode)
@@ -153,22 +164,29 @@ class Appends {
     const response = appended(index, result)
     if (errorCode !== ErrorCode.NONE) return response
     if (!result.duplicate) {
-      const count = result.lastOffset - result.baseOffset + 1
-      const writes = connection.client?.writes
-      writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
-      topicMetrics.mark(topic.name, 'BytesInPerSec', records!.length)
-      topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
-      this.#work.call.transferred({
-        api: 'Produce',
-        topic: topic.name,
-        partition: index,
-        from: result.baseOffset,
-        to: result.lastOffset + 1,
-        bytes: records!.length,
-      })
+      this.#recordAppend(topic, index, records.length, result)
     }
     this.acknowledgements.add(response, partition, result.lastOffset)
     return response
+  }
+
+  /** Updates the metrics and the audit log. */
+  #recordAppend(topic: TopicImage, index: number, bytes: number, result: AppendResult): void {
+    const { broker, connection } = this.#work.call
+    const { topicMetrics } = broker
+    const count = result.lastOffset - result.baseOffset + 1
+    const writes = connection.client?.writes
+    writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
+    topicMetrics.mark(topic.name, 'BytesInPerSec', bytes)
+    topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
+    this.#work.call.transferred({
+      api: 'Produce',
+      topic: topic.name,
+      partition: index,
+      from: result.baseOffset,
+      to: result.lastOffset + 1,
+      bytes,
+    })
   }
 
   /** Checks a batch before the partition gets it, in the same order as Kafka. Returns an error code. */

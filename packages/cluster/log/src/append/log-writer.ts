@@ -215,6 +215,11 @@ export class LogWriter implements SegmentWriter {
     while (log.epochs.dirty) await log.writeEpochs()
     // An exclusive job relies on the records before it being written.
     if (usesWal && this.#jobs.length === 0) return true
+    return await this.#writeAndFlush(segment)
+  }
+
+  async #writeAndFlush(segment: Segment): Promise<boolean> {
+    const log = this.#log
     const { sealed, nextOffset } = segment
     const isLarge = this.#hasLargeWrite(segment)
     const before = log.flushedOffset

@@ -79,11 +79,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   }
   const active = segments.at(-1)!
   const endOffset = active.nextOffset
-  const first = segments[0]!.baseOffset
-  // A tiered log gets its line in the checkpoint before it removes a segment. Until then its epochs know the start.
-  const logStartOffset = isTiered
-    ? (options.logStartOffset ?? Math.min(first, epochs.epochs.entries[0]?.startOffset ?? first))
-    : Math.max(checkpointStart, first)
+  const logStartOffset = recoverLogStartOffset(options, segments, epochs, isTiered)
   const lastSnapshotOffset = await producers.finish(endOffset)
   await epochs.finish(files, logStartOffset, endOffset)
   await files.flushNames()
@@ -100,6 +96,19 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
     lastSnapshotOffset,
     finding: findings.find(({ mayBeCompaction }) => !mayBeCompaction) ?? findings[0] ?? null,
   }
+}
+
+function recoverLogStartOffset(
+  options: OpenLogOptions,
+  segments: readonly Segment[],
+  epochs: EpochRecovery,
+  isTiered: boolean,
+): number {
+  const first = segments[0]!.baseOffset
+  // A tiered log gets its line in the checkpoint before it removes a segment. Until then its epochs know the start.
+  return isTiered
+    ? (options.logStartOffset ?? Math.min(first, epochs.epochs.entries[0]?.startOffset ?? first))
+    : Math.max(options.logStartOffset ?? 0, first)
 }
 
 function refuseIfSetAside(files: PartitionFiles): void {
@@ -136,12 +145,7 @@ async function readSegments(
   const active = segments.at(-1)
   if (active === undefined) return null
   const last = new LastBatch(epochs.epochs)
-  const scanned = new Set(damaged)
-  for (const segment of segments) {
-    const isIndexed = files.has(segment.baseOffset, INDEX_SUFFIX) && files.has(segment.baseOffset, TIME_INDEX_SUFFIX)
-    const isFlushed = isClean || segment === witness || (segment !== active && segment.nextOffset <= recoveryPoint)
-    if (!isIndexed || !isFlushed) scanned.add(segment)
-  }
+  const scanned = new Set([...damaged, ...segmentsToRecover(options, files, segments, witness)])
   if (!scanned.has(active) && !(await resumeSegment(files, active, epochs, recoveryPoint))) scanned.add(active)
   await producers.load(segments.find((segment) => scanned.has(segment))?.baseOffset ?? active.nextOffset, options)
 
@@ -170,6 +174,22 @@ async function readSegments(
   const { highWatermark = 0 } = options
   if (Math.max(highWatermark, recoveryPoint) > active.nextOffset) await beforeDoubtfulLoss?.()
   return scanned.has(active) ? last.judge(active, highWatermark) : null
+}
+
+/** The segments that lack an index or may contain unflushed bytes. */
+function* segmentsToRecover(
+  options: OpenLogOptions,
+  files: PartitionFiles,
+  segments: readonly Segment[],
+  witness: Segment | undefined,
+): Generator<Segment> {
+  const { cleanShutdown: isClean = false, recoveryPoint = 0 } = options
+  const active = segments.at(-1)
+  for (const segment of segments) {
+    const isIndexed = files.has(segment.baseOffset, INDEX_SUFFIX) && files.has(segment.baseOffset, TIME_INDEX_SUFFIX)
+    const isFlushed = isClean || segment === witness || (segment !== active && segment.nextOffset <= recoveryPoint)
+    if (!isIndexed || !isFlushed) yield segment
+  }
 }
 
 async function replaySegment(

@@ -145,12 +145,16 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled 
   } else if (!append(core, inOnePiece(partition.records ?? EMPTY_BYTES))) {
     return 'failed'
   } else if (partition.highWatermark >= 0) {
-    core.committed = Math.max(core.committed, Math.min(partition.highWatermark, core.log.endOffset))
-    if (core.catchUpOffset === Infinity) core.catchUpOffset = partition.highWatermark
-    checkCaughtUp(core)
+    updateFollowerHighWatermark(core, partition.highWatermark)
   }
   heardFromLeader(core, role)
   return 'done'
+}
+
+function updateFollowerHighWatermark(core: Core, leaderHighWatermark: number): void {
+  core.committed = Math.max(core.committed, Math.min(leaderHighWatermark, core.log.endOffset))
+  if (core.catchUpOffset === Infinity) core.catchUpOffset = leaderHighWatermark
+  checkCaughtUp(core)
 }
 
 /** Returns false if the leader lacks committed records. Then this node keeps them and does not follow that leader. */

@@ -182,6 +182,17 @@ function pollLeader(core: Core, leader: Leadership): number {
     endChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, null)
   }
   leader.forgetSilentObservers(nowMs)
+  maybeSendBeginQuorumEpoch(core, leader)
+  return Math.min(
+    isAlone ? Infinity : Math.min(leader.checkQuorumAtMs, leader.beginQuorumEpochAtMs),
+    leader.change?.expiresAtMs ?? Infinity,
+    completeParkedFetches(core, leader),
+  )
+}
+
+/** Voters that have not fetched recently may not know the leader. */
+function maybeSendBeginQuorumEpoch(core: Core, leader: Leadership): void {
+  const { nowMs, options } = core
   const beginQuorumMs = options.timeouts.fetchTimeoutMs / 2
   if (leader.beginQuorumEpochAtMs <= nowMs) {
     for (const { key, lastFetchMs } of leader.voters.values()) {
@@ -191,11 +202,6 @@ function pollLeader(core: Core, leader: Leadership): number {
     }
     leader.beginQuorumEpochAtMs = nowMs + beginQuorumMs
   }
-  return Math.min(
-    isAlone ? Infinity : Math.min(leader.checkQuorumAtMs, leader.beginQuorumEpochAtMs),
-    leader.change?.expiresAtMs ?? Infinity,
-    completeParkedFetches(core, leader),
-  )
 }
 
 function pollResigned(core: Core, role: Resigned): number {

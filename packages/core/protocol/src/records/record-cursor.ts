@@ -362,9 +362,9 @@ export class RecordCursor {
     this.timestampDelta = zigzagDecode(timestampDelta)
     this.offsetDelta = zigzagDecode(offsetDelta)
     this.keyStart = keyStart
-    this.keyLength = keyLength < 0 ? -1 : keyLength
+    this.keyLength = Math.max(keyLength, -1)
     this.valueStart = valueStart
-    this.valueLength = valueLength < 0 ? -1 : valueLength
+    this.valueLength = Math.max(valueLength, -1)
     this.headersStart = position
     this.headerCount = headerCount >>> 1
     this.headersRead = 0

@@ -70,6 +70,7 @@ const cursor = new RecordCursor({ borrows: true })
  * Reads all records of the batch at the start of `batch`, whose header must be complete. If they exceed the limits,
  * the fault is MESSAGE_TOO_LARGE. After this error a producer splits the batch.
  */
+// oxlint-disable-next-line complexity -- The loop runs for every produced record, so its checks stay inline.
 export function summarizeRecords(
   batch: Buffer,
   rules: SummaryRules,

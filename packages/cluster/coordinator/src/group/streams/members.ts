@@ -95,16 +95,25 @@ export function updatedMember(
   { clientId, clientHost }: GroupRequestContext,
 ): StreamsGroupMemberMetadataValue {
   const { instanceId, rackId, rebalanceTimeoutMs, topology, processId, userEndpoint, clientTags } = request
+  const previous = before ?? {
+    instanceId: null,
+    rackId: null,
+    rebalanceTimeoutMs: -1,
+    topologyEpoch: -1,
+    processId: '',
+    userEndpoint: null,
+    clientTags: [],
+  }
   return createStreamsGroupMemberMetadataValue({
-    instanceId: instanceId ?? before?.instanceId ?? null,
-    rackId: rackId ?? before?.rackId ?? null,
+    instanceId: instanceId ?? previous.instanceId,
+    rackId: rackId ?? previous.rackId,
     clientId,
     clientHost,
-    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? (before?.rebalanceTimeoutMs ?? -1) : rebalanceTimeoutMs,
-    topologyEpoch: topology?.epoch ?? before?.topologyEpoch ?? -1,
-    processId: processId ?? before?.processId ?? '',
-    userEndpoint: userEndpoint ?? (request.memberEpoch === 0 ? null : (before?.userEndpoint ?? null)),
-    clientTags: clientTags?.toSorted((a, b) => (a.key < b.key ? -1 : 1)) ?? before?.clientTags ?? [],
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? previous.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    topologyEpoch: topology?.epoch ?? previous.topologyEpoch,
+    processId: processId ?? previous.processId,
+    userEndpoint: userEndpoint ?? (request.memberEpoch === 0 ? null : previous.userEndpoint),
+    clientTags: clientTags?.toSorted((a, b) => (a.key < b.key ? -1 : 1)) ?? previous.clientTags,
   })
 }
 
