@@ -1,6 +1,6 @@
 /**
- * The start offset of each leader epoch. This is the content of `leader-epoch-checkpoint`, and answers
- * OffsetForLeaderEpoch.
+ * The leader epoch cache (KIP-101): the start offset of each epoch. It is stored in `leader-epoch-checkpoint` and
+ * serves OffsetForLeaderEpoch.
  */
 import { type EpochEntry, formatEpochCheckpoint } from './directory/checkpoint-file.ts'
 

@@ -1,5 +1,5 @@
 /**
- * The state that the parts of one log share: its ends, its segments, and whether it accepts records. Callers use
+ * The state shared by the components of one log: its offsets, its segments and whether it accepts records. Callers use
  * PartitionLog.
  */
 import { assert, type Disk, replaceWhole, type Timer, type Uuid } from '@ottla/base'
@@ -47,10 +47,7 @@ export class LogCore {
   damage: string | null = null
   /** True during a truncation. Appends are refused. */
   truncating = false
-  /**
-   * Grows when files of the log are replaced: by a truncation, or by a move to another directory. Then a compaction
-   * must end, and a move begins again.
-   */
+  /** Incremented when a truncation or a directory move replaces files. This aborts a compaction and restarts a move. */
   fileChanges = 0
   /** Creates the files of a log for which the disk had no space. null if they exist. */
   makeFiles: (() => Promise<LoadedLog>) | null = null
@@ -69,10 +66,7 @@ export class LogCore {
   remote: RemoteLog | null = null
 
   logStartOffset: number
-  /**
-   * The first offset of the log after a power cut at this moment. Removed segments count until the directory is
-   * flushed.
-   */
+  /** The first offset that a power loss could expose now. Deleted segments count until the directory is flushed. */
   firstOffsetOnDisk: number
   endOffset: number
   /** All records below this offset are written to a segment or to the write-ahead log. */
@@ -132,7 +126,7 @@ export class LogCore {
     this.assertOffsets()
   }
 
-  /** Call this after each change of an offset. A wrong order would become wrong records for a client. */
+  /** Call this after each change of an offset. Inconsistent offsets would serve wrong records to clients. */
   assertOffsets(): void {
     if (this.truncating) return
     assert(this.logStartOffset <= this.endOffset, 'a log does not start after its end')
@@ -184,7 +178,7 @@ export class LogCore {
     return at
   }
 
-  /** Lowers all ends to `offset` after a truncation. */
+  /** Lowers all end offsets to `offset` after a truncation. */
   setEnd(offset: number): void {
     this.endOffset = offset
     this.writtenOffset = offset

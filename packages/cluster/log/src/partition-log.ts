@@ -142,15 +142,15 @@ export class PartitionLog {
   get config(): LogConfig {
     return this.#log.config
   }
-  /** What this log demands now of the records of a client. See `AppendOptions.summary`. */
+  /** The current validation rules for client records. See `AppendOptions.summary`. */
   summaryRules(): SummaryRules {
     const { config, where, world } = this.#log
     return summaryRules(config, where, true, world.clock.now())
   }
 
   /**
-   * Turns what the start has found into `damage`: missing records, or a changed header. Call it when the settings of
-   * the topic are known, because compaction explains some gaps.
+   * Reports missing records or an altered header found during recovery as `damage`. Call it once the topic's
+   * configuration is known, because compaction explains some gaps.
    */
   judgeFindings({ cleanupCompact }: LogConfig): void {
     const finding = this.#finding
@@ -383,7 +383,7 @@ export class PartitionLog {
     return this.#log.producers.has(producerId)
   }
 
-  /** Forgets what the batches below `offset` say about this producer id. They were written in another cluster. */
+  /** Discards the producer state derived from batches below `offset`, which were written in another cluster. */
   forgetProducerBelow(producerId: number, offset: number): void {
     this.#log.producers.forgetBelow(producerId, offset)
   }

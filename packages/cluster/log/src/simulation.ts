@@ -1,4 +1,4 @@
-/** Only for the simulator. It puts bugs into these classes, to check that it finds them. */
+/** Exports for the simulator, which injects bugs into these classes to prove that its checkers detect them. */
 export { OffsetMap } from './cleaner/offset-map.ts'
 export { FlushMarkers } from './directory/flush-markers.ts'
 export { LogCore } from './log-core.ts'

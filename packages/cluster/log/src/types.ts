@@ -32,9 +32,11 @@ export interface LogConfig {
   readonly indexIntervalBytes: number
   readonly retentionBytes: number
   readonly retentionMs: number
-  /** `remote.storage.enable`. Then the two above count for the whole log, and the leader's tiering applies them. */
+  /**
+   * `remote.storage.enable`. If set, retention covers local and remote segments, and the leader's tiering applies it.
+   */
   readonly remoteStorage: boolean
-  /** With `remoteStorage`: how much of what is uploaded stays on the disk. Never -2. */
+  /** With `remoteStorage`: how much uploaded data also stays on disk. The default of -2 is already resolved. */
   readonly localRetentionBytes: number
   readonly localRetentionMs: number
   readonly fileDeleteDelayMs: number
@@ -46,7 +48,7 @@ export interface LogConfig {
   readonly maxRecordBytes: number
   readonly cleanupCompact: boolean
   readonly cleanupDelete: boolean
-  /** Compaction begins when more than this part of the log is new, from 0 to 1. */
+  /** Compaction starts when the dirty fraction of the log exceeds this ratio, from 0 to 1. */
   readonly minCleanableDirtyRatio: number
   /** Compaction does not touch records that are younger than this. */
   readonly minCompactionLagMs: number
@@ -100,7 +102,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   durability: 'fsync',
 }
 
-/** Clock, disk and other things that a log needs from outside. */
+/** The dependencies that are injected into a log, so that the simulator can replace them. */
 export interface LogWorld {
   readonly clock: Clock
   readonly disk: Disk
@@ -127,7 +129,7 @@ export interface SharedLimits {
 export type AppendOrigin = 'client' | 'coordinator' | 'raft'
 
 /**
- * Counts the users of a buffer. The log calls `retain` if it keeps bytes of the buffer, and later `release` once for
+ * The reference count of a buffer. The log calls `retain` if it keeps bytes of the buffer, and later `release` once for
  * each `retain`. After that the owner may reuse the buffer.
  */
 export interface Retainer {
@@ -165,7 +167,7 @@ export interface AppendResult {
   readonly logAppendTimeMs: number
   readonly logStartOffset: number
   /**
-   * True if the batch is a repetition of one of the producer's last five batches. Then the offsets are the original
+   * True if the batch is a duplicate of one of the producer's last five batches. Then the offsets are the original
    * ones, and nothing was appended.
    */
   readonly duplicate: boolean
@@ -281,7 +283,7 @@ export interface OpenLogOptions {
   readonly onFailure?: (error: Error) => void
   /** Called when damage is found, when the disk is full, and when it has space again. */
   readonly onConditionChanged?: () => void
-  /** Called while the log is opened, before it gives up records that may have been acknowledged. */
+  /** Called during recovery, before it discards records that may have been acknowledged. */
   readonly beforeDoubtfulLoss?: () => Promise<void>
   /** Writes the recovery point to its checkpoint. The log calls it before it truncates flushed records. */
   readonly persistRecoveryPoint?: (() => Promise<void>) | null

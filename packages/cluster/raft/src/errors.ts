@@ -15,7 +15,7 @@ export class DamagedMetadataError extends Error {
   override name = 'DamagedMetadataError'
 }
 
-/** The leader of the quorum has another history than this node. The node stops, and keeps its copy of the metadata. */
+/** The quorum leader's log has diverged from this node's committed records. The node stops and keeps its metadata. */
 export class DivergedMetadataError extends Error {
   override name = 'DivergedMetadataError'
 

@@ -1,4 +1,4 @@
-/** The metadata log for the controller of this node, while this node is the leader in one epoch. */
+/** The controller's view of the metadata log during one epoch in which this node is the leader. */
 import { assert } from '@ottla/base'
 import { ErrorCode, type MetadataRecord } from '@ottla/protocol'
 import {

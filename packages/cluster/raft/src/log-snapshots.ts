@@ -56,10 +56,7 @@ export class LogSnapshots {
     this.#bytesSinceLast += bytes
   }
 
-  /**
-   * The newest snapshot, or null if there is none. The snapshot from formatting does not count, because it contains no
-   * metadata.
-   */
+  /** The latest snapshot, or null. The bootstrap snapshot does not count, because it contains no metadata. */
   async load(): Promise<LogSnapshot<MetadataRecord> | null> {
     const latest = this.files.latest
     if (latest === null || latest.offset === 0) return null

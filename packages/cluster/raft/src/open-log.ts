@@ -61,7 +61,7 @@ async function openRecords(
   const store = await SnapshotStore.open(disk, clock, dir)
   const { kraftVersion, voters } = store.latest === null ? newControlState() : (await store.read(store.latest)).control
   const end = store.latest?.offset ?? 0
-  // The snapshot from formatting ends at 0. Its voters get the offset -1, because the log does not have them yet.
+  // The bootstrap snapshot ends at 0. Its voters get the offset -1, because they are not in the log yet.
   const history = new VoterHistory({ offset: end - 1, kraftVersion, voters })
   const log = await openLog(options, dir)
   try {

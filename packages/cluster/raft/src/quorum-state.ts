@@ -1,5 +1,5 @@
 /**
- * `quorum-state`: the data about elections that a voter must keep. JSON, version 0 with static voters, version 1 with
+ * `quorum-state`: a voter's persistent election state, as JSON. Version 0 has static voters, and version 1 follows
  * KIP-853.
  */
 import { type Disk, readWhole, replaceWhole, type Uuid, ZERO_UUID } from '@ottla/base'

@@ -1,4 +1,4 @@
-/** The way back from a lost majority of the controllers. It works offline, on the log of one surviving controller. */
+/** Recovers from the loss of a majority of the controllers. It works offline, on the log of one survivor. */
 import { ZERO_UUID } from '@ottla/base'
 import { leaderChangeBatch } from './control-batches.ts'
 import type { Voter } from './quorum/interface.ts'

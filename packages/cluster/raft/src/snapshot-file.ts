@@ -30,7 +30,7 @@ export interface SnapshotId {
   readonly epoch: number
 }
 
-/** The snapshot from formatting. It contains only the voters and replaces no records. */
+/** The snapshot that formatting writes. It contains only the voters and replaces no records. */
 export const BOOTSTRAP_SNAPSHOT_ID: SnapshotId = { offset: 0, epoch: 0 }
 
 const SUFFIX = '.checkpoint'

@@ -99,7 +99,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Resolves when the snapshot is flushed. After an earlier crash, there is no such snapshot. Throws DiskError. */
+  /** Resolves when the snapshot is durable. A crash before then leaves no snapshot. Throws DiskError. */
   async write(id: SnapshotId, content: SnapshotContent): Promise<void> {
     const file = await this.#disk.open(this.#partPath(id), 'replace')
     let sizeInBytes = 0

@@ -78,7 +78,7 @@ export class StoredLog {
     return this.#log.dir
   }
 
-  /** The stored data about elections. null if there was no election yet. */
+  /** The persistent election state. null before the first election. */
   get quorumState(): QuorumState | null {
     return this.#quorumState
   }

@@ -1,4 +1,4 @@
-/** Small helpers for the conformance tests. They cannot use a test runner, because any test runner can run them. */
+/** Assertions for the conformance suite, which must not depend on a particular test runner. */
 import { assert } from '@ottla/base'
 import type { LogUnderTest } from './log-under-test.ts'
 import type { ReplicatedLog } from './replicated-log.ts'

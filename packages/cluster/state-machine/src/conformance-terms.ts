@@ -94,8 +94,7 @@ export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>):
 export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const under = await settled(open)
   const responses: Promise<number | string>[] = []
-  // This listener hears of the end before the runtime does. The runtime could answer at once, because nothing waits for
-  // the log.
+  // This listener is notified before the runtime, which could respond immediately because nothing awaits the log.
   under.log.subscribe({ committed: () => {}, failed: fail, ended: () => responses.push(outcome(runtime.read(count))) })
   const runtime = host(under)
   await Promise.all([runtime.load(), under.settle()])

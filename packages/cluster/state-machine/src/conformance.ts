@@ -20,9 +20,9 @@ export interface LogConformanceCase {
 }
 
 export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
-  { name: 'append gives the new end and commits later', needs: null, run: appendThenCommit },
+  { name: 'append returns the new end offset and commits later', needs: null, run: appendThenCommit },
   {
-    name: 'listeners hear of commits in order, never inside append, until they unsubscribe',
+    name: 'listeners are notified of commits in order, never inside append, until they unsubscribe',
     needs: null,
     run: listeners,
   },
@@ -34,12 +34,16 @@ export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
   { name: 'appends of one turn are committed together or in order', needs: null, run: manyAppends },
   { name: 'a large append comes back whole', needs: null, run: largeAppend },
   { name: 'what was committed is there when the log is opened again', needs: null, run: reopened },
-  { name: 'the end of the term is told once, and the log takes nothing more', needs: null, run: termEnds },
-  { name: 'a state machine whose term ended answers nothing', needs: null, run: termEndsForShard },
-  { name: 'no listener of the end gets a response of the old term', needs: null, run: termEndsForListeners },
+  { name: 'the end of the term is reported once, and the log rejects further appends', needs: null, run: termEnds },
+  { name: 'a state machine whose term has ended serves no requests', needs: null, run: termEndsForShard },
+  {
+    name: 'a listener for the end of the term gets no response from that term',
+    needs: null,
+    run: termEndsForListeners,
+  },
   { name: 'a state machine whose term ends while it loads never serves', needs: null, run: termEndsWhileLoading },
   { name: 'a write that fails is reported once, and its records are gone', needs: 'failNextWrite', run: failedWrite },
-  { name: 'a crash leaves what was committed, and whole appends behind it', needs: 'crash', run: crashed },
+  { name: 'a crash preserves committed records, followed only by whole appends', needs: 'crash', run: crashed },
   { name: 'crashes one after another lose nothing', needs: 'crash', run: crashedOften },
 ]
 

@@ -3,7 +3,7 @@ import type { Clock } from '@ottla/base'
 import type { ReadBatch, ReplicatedLog } from './replicated-log.ts'
 import type { ReplayContext, Shard } from './shard.ts'
 
-/** After this number of records, other work can run. */
+/** Loading yields to the event loop after this many records. */
 const TURN_RECORDS = 1000
 
 export const NO_PRODUCER: ReplayContext = { producerId: -1, producerEpoch: -1 }

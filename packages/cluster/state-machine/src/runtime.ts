@@ -7,7 +7,7 @@
  *                          |                                |
  *                          +--(log or replay failed)--------+--(replay failed)--> failed --close--> closed
  *
- * The shard only answers requests in the state `active`. In `loading`, it has only replayed a part of the log. In
+ * The shard only serves requests in the state `active`. In `loading`, it has only replayed a part of the log. In
  * `failed`, its state may be wrong and is not used any more. In `closed`, another node may already have changed
  * something.
  */
@@ -138,15 +138,12 @@ export class Runtime<R, S extends Shard<R>> {
     })
   }
 
-  /**
-   * Runs `look` on the state, and resolves to its result when all records in this state are committed. `look` must not
-   * change anything.
-   */
+  /** Runs the read-only `query`, and resolves to its result once the state that it observed is committed. */
   read<T>(look: (shard: S, now: number) => T, name = 'read'): Promise<T> {
     return this.write((shard, now) => ({ records: [], reply: look(shard, now) }), name)
   }
 
-  /** For a test that advances the clock. See `Timers.hasten`. */
+  /** For tests that advance the clock. See `Timers.fastForward`. */
   hasten(byMs: (key: string) => number): void {
     if (this.#state === 'active') this.#timers.hasten(byMs)
   }

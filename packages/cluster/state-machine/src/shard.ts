@@ -17,7 +17,7 @@ export interface Shard<R> {
   replayMarker?(producerId: number, producerEpoch: number, committed: boolean): void
   /** The whole log has been replayed. The shard sets its timers and serves requests from now on. */
   loaded(now: number): void
-  /** The shard is closed. It must answer its waiting requests with `error`. */
+  /** The shard is closed. It must fail its pending requests with `error`. */
   unloaded(error: Error): void
 }
 

@@ -65,7 +65,7 @@ export class Timers<R> implements ShardTimers<R> {
     this.#sweep()
   }
 
-  /** Moves each deadline forward by the ms that `byMs` returns for its key, and runs the timers that are due then. */
+  /** Brings each deadline forward by the ms that `byMs` returns for its key, and fires the timers that become due. */
   hasten(byMs: (key: string) => number): void {
     const now = this.#clock.monotonic()
     for (const { key, deadline, operation } of Array.from(this.#live.values())) {

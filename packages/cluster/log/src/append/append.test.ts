@@ -56,7 +56,7 @@ function crcOf(bytes: Buffer): number {
 }
 
 describe('append', () => {
-  it('gives consecutive offsets, and the records can be read from memory at once', async () => {
+  it('assigns consecutive offsets and makes the records readable from memory immediately', async () => {
     const log = await fresh()
     expect(log.append(batch(['a', 'b']), CLIENT)).toMatchObject({ errorCode: 0, baseOffset: 0, lastOffset: 1 })
     expect(log.append(batch(['c']), CLIENT)).toMatchObject({ errorCode: 0, baseOffset: 2, lastOffset: 2 })
@@ -171,7 +171,7 @@ describe('append', () => {
     expect(log.append(batch(['a'], {}, now - 1000), CLIENT).errorCode).toBe(0)
   })
 
-  it('LogAppendTime sets bit 3, the time and the CRC, and answers the time', async () => {
+  it('LogAppendTime sets bit 3, the timestamp and the CRC, and returns the timestamp', async () => {
     const world = makeWorld()
     const log = await openLog(world, { config: config({ timestampType: 'LogAppendTime' }) })
     const result = log.append(batch(['a'], {}, 5), CLIENT)
@@ -241,7 +241,7 @@ describe('append', () => {
     expect(batches[2]!.subarray(16).equals(original.subarray(16))).toBe(true)
   })
 
-  it('answers UNKNOWN_SERVER_ERROR to bytes that cannot be decompressed and to codecs 5 and 7', async () => {
+  it('returns UNKNOWN_SERVER_ERROR for bytes that cannot be decompressed and for codecs 5 and 7', async () => {
     const log = await fresh()
     for (const codec of [1, 5, 7]) {
       const bytes = withCrc(batch(['abcdefgh']), (raw) => raw.writeInt16BE(codec, 21))
@@ -253,7 +253,7 @@ describe('append', () => {
 const P = { producerId: 7, producerEpoch: 0 }
 
 describe('producers', () => {
-  it('a repetition of one of the last five batches gets the original offset; an older one is out of order', async () => {
+  it('a retry of one of the last five batches gets the original offset; an older one is out of order', async () => {
     const log = await fresh()
     for (let i = 0; i < 6; i++) log.append(batch([`v${i}`, `w${i}`], { ...P, baseSequence: 2 * i }), CLIENT)
     for (let i = 1; i < 6; i++) {

@@ -1,7 +1,7 @@
 /**
- * Checks a producer's batch as Kafka's leader does, and prepares it for the log: timestamp type, largest timestamp,
- * codec. It is synchronous and makes no object for each record. All logs of a thread share one validator, and its
- * fields hold the result of the last check.
+ * Validates a producer's batch like Kafka's LogValidator, and sets its timestamp type, maximum timestamp and codec.
+ * Validation is synchronous and allocates nothing per record. All logs of a thread share one validator, whose fields
+ * hold the latest result.
  */
 import { crc32c } from '@ottla/base'
 import {
@@ -63,8 +63,8 @@ export class BatchValidator {
   maxTimestamp: number = NO_TIMESTAMP
 
   /**
-   * Checks the single batch in `records` and prepares it; false with `errorCode` set. `where` is `topic-partition`, for
-   * texts. For `summary` see `AppendOptions`.
+   * Validates and prepares the single batch in `records`. On failure, sets `errorCode` and returns false.
+   * `partitionName` is only used in error messages. For `summary`, see `AppendOptions`.
    */
   validate(
     records: Buffer,
@@ -158,7 +158,7 @@ export class BatchValidator {
     return true
   }
 
-  /** Checks for batches of clients only. */
+  /** These checks apply only to batches from clients. */
   #checkHeader(records: Buffer): boolean {
     const delta = batchLastOffsetDelta(records, 0)
     const count = batchRecordCount(records, 0)
@@ -182,7 +182,7 @@ export class BatchValidator {
     return true
   }
 
-  /** Takes the batch with the other codec from the summary, unless the codec of the topic has changed since. */
+  /** Reuses the recompressed batch from the summary, unless the topic's codec has changed since. */
   #replace(records: Buffer, made: Uint8Array | null, compression: Compression, config: LogConfig, nowMs: number): void {
     const bytes = made && Buffer.from(made.buffer, made.byteOffset, made.length)
     this.bytes = bytes !== null && batchCodec(bytes, 0) === compression.codec ? bytes : recompress(records, compression)
@@ -194,7 +194,7 @@ export class BatchValidator {
   }
 }
 
-/** What a log with this configuration demands of records at the time `nowMs`. */
+/** The record validation rules for this configuration at the time `nowMs`. */
 export function summaryRules(config: LogConfig, where: string, fromClient: boolean, nowMs: number): SummaryRules {
   const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs, maxRecordBytes } = config
   const createTime = config.timestampType === 'CreateTime'

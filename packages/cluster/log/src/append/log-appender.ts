@@ -1,6 +1,6 @@
 /**
- * Appends batches: checks them, gives them offsets, updates the producer state, and puts them into the tail. The writer
- * writes them later.
+ * Validates batches, assigns their offsets, updates the producer state and buffers them in the tail, from where the log
+ * writer persists them.
  */
 import { assert } from '@ottla/base'
 import {
@@ -154,7 +154,7 @@ export class LogAppender {
     return this.#accepted(baseOffset, baseOffset, -1)
   }
 
-  /** Starts a new segment. The writer makes its files later. */
+  /** Rolls a new segment. The writer creates its files later. */
   roll(): void {
     const log = this.#log
     const previous = log.active
@@ -169,14 +169,14 @@ export class LogAppender {
     this.drawJitter()
   }
 
-  /** The number of ms by which the next roll by time comes early: `segment.jitter.ms`. */
+  /** Draws the random part of `segment.jitter.ms` by which the next time-based roll comes early. */
   drawJitter(): void {
     const { config, world } = this.#log
     const limit = Math.min(config.segmentJitterMs, config.segmentMs)
     this.#rollJitterMs = limit > 0 ? world.random.below(Math.min(limit, 2 ** 32)) : 0
   }
 
-  /** Adds a checked batch with its final header. Only this function moves the end of the log forward. */
+  /** Adds a validated batch with its final header. Only this method advances the log end offset. */
   #take(batch: Buffer, size: number, lastOffset: number, maxTimestamp: number, retainer: Retainer | null): void {
     const log = this.#log
     const baseOffset = log.endOffset

@@ -211,7 +211,8 @@ export class LogWriter implements SegmentWriter {
     }
     // Waiting for the flush gate before the write, and not after it, lets the flush cover what arrives meanwhile.
     if (!usesWal && log.durability === 'fsync' && segment.size > segment.writtenSize) await this.#acquirePermit()
-    // No batch is on the disk before its epoch. So a start can check the epochs of batches, which have no checksum.
+    // An epoch reaches the disk before its batches, so recovery can verify their epoch field, which the CRC does not
+    // cover.
     while (log.epochs.dirty) await log.writeEpochs()
     // An exclusive job relies on the records before it being written.
     if (usesWal && this.#jobs.length === 0) return true

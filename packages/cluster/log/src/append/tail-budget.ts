@@ -1,8 +1,8 @@
 import { BufferPool } from '@ottla/base'
 
 /**
- * Limits the memory for the newest records of all logs of a broker. The oldest chunks are freed first, independent of
- * their log. Unwritten chunks are kept.
+ * A broker-wide memory limit for the tails of all logs. The oldest written chunks are evicted first, whichever log they
+ * belong to. Unwritten chunks are never evicted.
  */
 export class TailBudget {
   readonly limitBytes: number

@@ -57,7 +57,7 @@ export class BatchFilter {
     return aborted
   }
 
-  /** If `mustStay` is set, at least the header of the batch stays. */
+  /** If `mustStay` is set, at least the header of the batch is retained. */
   filter(buffer: Buffer, at: number, mustStay: boolean): Filtered {
     const isKept = mustStay || this.#isLastOfProducer(buffer, at)
     if (isControlBatch(buffer, at)) return this.#filterMarker(buffer, at, isKept)

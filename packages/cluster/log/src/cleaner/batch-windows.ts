@@ -11,7 +11,7 @@ import {
 import { LOG_SUFFIX, segmentFileName } from '../segment/format.ts'
 import type { Segment } from '../segment/segment.ts'
 
-/** The partition cannot be compacted until an operator does something. The message says what is wrong. */
+/** The partition cannot be compacted without an operator's intervention. */
 export class UncleanableError extends Error {
   override name = 'UncleanableError'
 }
@@ -60,8 +60,7 @@ export class BatchWindows {
   }
 
   /**
-   * Checks the batches like a start after a crash does. Otherwise a damaged key could remove the records of another
-   * key.
+   * Validates the batches as crash recovery does. Otherwise a corrupt key could supersede the records of another key.
    */
   #endOfBatches(): number {
     const { buffer } = this

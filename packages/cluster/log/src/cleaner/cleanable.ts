@@ -7,7 +7,7 @@ export interface Cleanable {
   readonly firstDirtyOffset: number
   /** Segments with records from `firstDirtyOffset` on. All of them are finished. */
   readonly dirty: readonly Segment[]
-  /** The dirty part of all bytes that can be cleaned, from 0 to 1. */
+  /** The dirty fraction of the cleanable bytes, from 0 to 1. */
   readonly dirtyRatio: number
   /** How long the oldest dirty record has waited beyond `max.compaction.lag.ms`. 0 if it has not. */
   readonly overdueMs: number

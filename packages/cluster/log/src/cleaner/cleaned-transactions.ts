@@ -1,6 +1,6 @@
 /**
- * Follows the transactions while batches are read in order. It tells which batches were aborted, and which markers are
- * not needed any more because all records of their transaction are gone.
+ * Tracks transactions during a sequential scan, to identify aborted batches and the markers of transactions that have
+ * no records left.
  */
 import {
   batchLastOffset,

@@ -35,7 +35,7 @@ export class CleanerMetrics {
     cleaner('max-buffer-utilization-percent', () => this.#bufferPercent)
   }
 
-  /** The cleaner has looked for logs to clean. */
+  /** Records the result of a scan for cleanable logs. */
   looked(cleanables: readonly Cleanable[]): void {
     this.#lastRunMs = this.#world.clock.monotonic()
     this.#dirtyPercent = Math.floor(100 * Math.max(0, ...cleanables.map(({ dirtyRatio }) => dirtyRatio)))

@@ -1,7 +1,6 @@
 /**
- * Compacts one log. First it reads the records that are new since the last compaction, and notes the last offset of
- * each key. Then it writes new segments, from the beginning of the log to the last record that it has read. It leaves
- * out each record whose key has a later record.
+ * Compacts one log in two passes. The first builds the offset map, with the latest offset of each key in the dirty
+ * section. The second rewrites the segments up to the end of that map, omitting superseded records.
  */
 import { LoopBudget } from '@ottla/base'
 import { BATCH_HEADER_SIZE, batchLastOffset, batchSizeInBytes, isControlBatch, RecordCursor } from '@ottla/protocol'
@@ -28,14 +27,14 @@ export interface CompactionOptions {
   /** `log.cleaner.io.buffer.size`: the number of bytes that are read at once. */
   readonly bufferBytes: number
   readonly throttler: Throttler
-  /** True if the compaction must end soon. */
+  /** Returns true if the compaction must abort. */
   readonly isOver: () => boolean
 }
 
 export interface CompactionResult {
   readonly bytesRead: number
   readonly bytesWritten: number
-  /** The used part of the memory for keys, from 0 to 1. */
+  /** The utilization of the offset map, from 0 to 1. */
   readonly mapUtilization: number
 }
 
@@ -88,7 +87,7 @@ export class Compaction {
       log.cleanedOffset = end
       return { bytesRead: this.#bytesRead, bytesWritten: this.#bytesWritten, mapUtilization: offsets.utilization }
     } catch (error) {
-      // If retention or the end of the partition removed a file, reading it fails.
+      // A read fails if retention or the partition's deletion has removed the file.
       const isChanged =
         this.#isAborted() || before.some((segment) => !segment.replaced && !log.segments.includes(segment))
       if (error instanceof Interrupted || isChanged) return null

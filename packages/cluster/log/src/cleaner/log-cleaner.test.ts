@@ -59,7 +59,7 @@ const checkpoint = ({ world }: Stage): string | undefined =>
   world.sim.peek('/logs/cleaner-offset-checkpoint')?.toString()
 
 describe('the log cleaner', () => {
-  it('compacts logs on its own, and remembers how far', async () => {
+  it('compacts logs in the background and checkpoints its progress', async () => {
     const here = await stage()
     const log = await filled(here, 'a')
     here.manager.start()
@@ -80,7 +80,7 @@ describe('the log cleaner', () => {
     await here.world.clock.drive(here.manager.shutdown(1))
   })
 
-  it('sets a damaged log aside by its name, and compacts the others', async () => {
+  it('marks a damaged log as uncleanable and compacts the others', async () => {
     const here = await stage()
     await filled(here, 'damaged')
     const log = await filled(here, 'sound')
@@ -125,7 +125,7 @@ describe('the log cleaner', () => {
     expect(await readValues(log)).toHaveLength(10)
   })
 
-  it('keeps to log.cleaner.io.max.bytes.per.second, also if it changes, and stops at once', async () => {
+  it('honours log.cleaner.io.max.bytes.per.second, including changes, and stops promptly', async () => {
     const here = await stage()
     here.settings.current = { ...DEFAULT_CLEANER_SETTINGS, bufferBytes: 1000, maxBytesPerSecond: 1000 }
     const log = await filled(here, 'a')
@@ -191,7 +191,7 @@ describe('the log cleaner', () => {
     expect(values).toEqual(expect.arrayContaining(expected))
   })
 
-  it('reads go on while their segment is replaced', async () => {
+  it('reads continue while their segment is replaced', async () => {
     const here = await stage()
     here.world.sim.latency = () => 1
     const log = await filled(here, 'a', 2000)

@@ -1,4 +1,4 @@
-/** Compacts the logs of a broker, one at a time, beginning with the one that has the most to clean. */
+/** Compacts the logs of a broker one at a time, dirtiest first. */
 import { DiskError } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 import { isNoSpace } from '../directory/no-space.ts'

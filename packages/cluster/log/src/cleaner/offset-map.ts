@@ -9,7 +9,7 @@ const WORDS_PER_SLOT = 4
 const BYTES_PER_SLOT = 16
 /** Offsets are stored as a distance from the first one. 0 marks a free slot. */
 const MAX_DISTANCE = 0xfffffffe
-/** If there is enough memory, at most this part of the slots is used. In a fuller map, a search takes longer. */
+/** The load factor when memory allows. A fuller map needs longer probe sequences. */
 const ROOMY_LOAD = 0.7
 
 export class OffsetMap {
@@ -40,7 +40,7 @@ export class OffsetMap {
     return this.#keys
   }
 
-  /** The used part of the allowed keys, from 0 to 1. */
+  /** The fraction of the key capacity in use, from 0 to 1. */
   get utilization(): number {
     return this.#keys / this.#maxKeys
   }

@@ -1,7 +1,4 @@
-/**
- * The remaining records of one batch, as positions in its bytes. Neighbors are one range, so that they are copied
- * together.
- */
+/** The byte ranges of a batch's retained records. Adjacent records are merged so that they are copied together. */
 export class RecordRanges {
   count = 0
   hasTombstone = false

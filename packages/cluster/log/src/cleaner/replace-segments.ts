@@ -1,12 +1,10 @@
 /**
- * Puts the output of a compaction in the place of the segments that it covers. A crash can interrupt it at any point,
- * and names that are not flushed may be lost in any order. So each step is flushed before the next one begins:
+ * Swaps the output of a compaction in for the segments that it covers. A crash can interrupt any step, and unflushed
+ * directory entries may be lost in any order, so each step is flushed before the next:
  *
- * 1. `.cleaned` files get the suffix `.swap`. As long as one is still called `.cleaned`, a start removes all of them
- *    and keeps the old segments.
- * 2. The old files are removed. From here on, a start removes all old segments that the `.swap` files cover, and goes
- *    on with step 3.
- * 3. The `.swap` files get their final names.
+ * 1. Rename the `.cleaned` files to `.swap`. While any `.cleaned` file remains, recovery keeps the old segments.
+ * 2. Delete the old files. From here on, recovery completes the swap.
+ * 3. Give the `.swap` files their final names.
  */
 import { DiskError } from '@ottla/base'
 import type { LogWriter } from '../append/log-writer.ts'

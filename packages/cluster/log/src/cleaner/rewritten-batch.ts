@@ -1,4 +1,7 @@
-/** The bytes of batches that lost records. Offsets, producer and sequence numbers never change. */
+/**
+ * Re-encodes batches from which compaction has removed records. Offsets, producer id and sequence numbers are
+ * preserved.
+ */
 import { MAX_VARLONG_BYTES, sizeOfVarlong, writeVarint, writeVarlong } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,

@@ -1,7 +1,4 @@
-/**
- * Compaction makes segments smaller. So it joins neighboring segments, as long as the result is not too large for one
- * segment.
- */
+/** Compaction shrinks segments, so it merges adjacent ones as long as the result fits in one segment. */
 import { BATCH_HEADER_SIZE } from '@ottla/protocol'
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE, TIME_INDEX_ENTRY_SIZE } from '../segment/format.ts'
 import type { Segment } from '../segment/segment.ts'

@@ -1,7 +1,7 @@
 /** Spreads the work of the cleaner over time, so that requests are served meanwhile and disks are not overloaded. */
 import { type Clock, sleep, TokenBucket } from '@ottla/base'
 
-/** A long pause has several parts. After each part, the cleaner checks whether it must stop. */
+/** Long pauses are split so that the cleaner notices a shutdown. */
 const MAX_PAUSE_MS = 100
 
 export class Throttler {

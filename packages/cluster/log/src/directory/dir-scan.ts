@@ -67,8 +67,8 @@ export async function scanDir(disk: Disk, dir: LogDir): Promise<DirScan> {
 }
 
 /**
- * Takes away a directory without a segment, and returns true if it did. Its segments were lost, or a crash came before
- * the first one was created. Either way it counts as a missing log, which does not lead before it is copied again.
+ * Removes a partition directory that contains no segment, and returns true if it did. Either its segments were lost or
+ * the broker crashed before creating one. The log then counts as missing, and cannot lead until it is replicated again.
  */
 export async function dropIfNoSegment(
   { disk, random, logger }: LogWorld,

@@ -4,7 +4,7 @@
  */
 import { type Disk, DiskError } from '@ottla/base'
 
-/** After the disk was full, a log continues when this much space is free, or a part of a small disk. */
+/** A log on a full disk resumes once this many bytes are free, or `RESUME_FRACTION` of a small disk. */
 const GO_ON_BYTES: number = 8 * 1024 * 1024
 const GO_ON_PART = 0.02
 /** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
@@ -70,7 +70,7 @@ function goOnBytes(totalBytes: number): number {
   return Math.min(GO_ON_BYTES, totalBytes * GO_ON_PART)
 }
 
-/** Less than the space that a log needs to continue. Otherwise the log would be full again at once. */
+/** Less than the resume threshold. Otherwise a resumed log would be full again immediately. */
 function keptBytes(totalBytes: number): number {
   return goOnBytes(totalBytes) / 2
 }

@@ -1,6 +1,6 @@
 /**
- * The promise of a broker that a crash loses nothing: all its logs flush before they acknowledge. After a crash, a
- * broker with this promise and no doubtful log registers as after a clean stop, and stays an eligible leader (KIP-966).
+ * Marker files that certify that all logs flush before they acknowledge, so a crash loses nothing. With a valid marker
+ * and no suspect log, a crashed broker registers as after a clean shutdown and remains an eligible leader (KIP-966).
  */
 import { DiskError, drained, Mutex } from '@ottla/base'
 import { durabilityOf } from '../log-core.ts'
@@ -12,7 +12,7 @@ export class FlushMarkers {
   readonly #dirs: readonly LogDir[]
   readonly #onFailure: (dir: LogDir, error: Error) => void
   #epoch = -1
-  /** The promise cannot be made again in this broker epoch, because unflushed records may remain. */
+  /** Once set, no marker is written again in this broker epoch, because unflushed records may remain. */
   #isBroken = false
   readonly #mutex = new Mutex()
 
@@ -27,7 +27,7 @@ export class FlushMarkers {
     return epochs.size === 1 ? [...epochs][0]! : -1
   }
 
-  /** Makes the promise for a broker epoch. Does nothing if a log does not flush. Idempotent. Never rejects. */
+  /** Writes the markers for a broker epoch, unless a log acknowledges without flushing. Idempotent. Never rejects. */
   promise(brokerEpoch: number): Promise<void> {
     if (this.#isBroken || this.#epoch === brokerEpoch) return drained(this.#mutex)
     this.#epoch = brokerEpoch
@@ -37,7 +37,7 @@ export class FlushMarkers {
   /** Call this and wait for it before a log uses a config. null if there is nothing to wait for. Never rejects. */
   admit(config: LogConfig): Promise<void> | null {
     if (durabilityOf(config) === 'fsync') return null
-    // A marker of an earlier epoch is still true.
+    // A marker from an earlier epoch remains valid.
     const isPromised = !this.#isBroken && this.#epoch >= 0
     this.#isBroken = true
     return isPromised ? this.distrust() : drained(this.#mutex)
@@ -48,7 +48,9 @@ export class FlushMarkers {
     return this.#inEachDir((dir) => dir.distrust())
   }
 
-  /** A crash before the next promise counts as an unclean stop. `intactEpoch` stays. Never rejects. */
+  /**
+   * Until the markers are written again, a crash counts as an unclean shutdown. Preserves `intactEpoch`. Never rejects.
+   */
   remove(): Promise<void> {
     return this.#inEachDir((dir) => dir.removeFlushMarker())
   }
@@ -62,7 +64,7 @@ export class FlushMarkers {
     return this.#mutex.runExclusive(async () => {
       for (const dir of this.#dirs.filter(({ online }) => online)) {
         await work(dir).catch((error: Error) => {
-          // Without a marker, the next start is only more careful.
+          // A missing marker only makes the next startup more conservative.
           if (!(error instanceof DiskError && isNoSpace(error))) this.#onFailure(dir, error)
         })
       }

@@ -83,7 +83,7 @@ describe('a full disk', () => {
     expect(log.state).toBe('failed')
   })
 
-  it('gets room by retention, and takes records again without a restart', async () => {
+  it('regains space through retention and accepts records again without a restart', async () => {
     const world = await formatted()
     const manager = await start(world, SMALL)
     const log = await create(world, manager)
@@ -115,7 +115,7 @@ describe('a full disk', () => {
     expect(log.endOffset).toBe(5)
   })
 
-  it('gets room by retention after a restart under load', async () => {
+  it('regains space through retention after a restart under load', async () => {
     for (let seed = 0; seed < 10; seed++) {
       const world = await formatted(makeWorld(seed))
       const manager = await start(world, SMALL)
@@ -136,7 +136,7 @@ describe('a full disk', () => {
     }
   })
 
-  it.each([{ segmentBytes: 50_000 }, {}])('gets room by DeleteRecords at once (%#)', async (settings) => {
+  it.each([{ segmentBytes: 50_000 }, {}])('regains space immediately through DeleteRecords (%#)', async (settings) => {
     const world = await formatted()
     const manager = await start(world, settings)
     const log = await create(world, manager)

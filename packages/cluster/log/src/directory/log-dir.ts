@@ -37,7 +37,7 @@ export class LogDir {
   #isCaseInsensitive = false
   /** Running writes. A second write of the same file waits for the first. */
   readonly #writing = new Map<CheckpointName, Promise<void>>()
-  /** Checkpoints without a line. They are not written again as long as they stay empty. */
+  /** Empty checkpoints, which are not rewritten while they stay empty. */
   readonly #empty = new Set<CheckpointName>()
 
   private constructor(

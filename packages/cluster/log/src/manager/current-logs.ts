@@ -25,7 +25,7 @@ export interface PartitionName {
 }
 
 export class CurrentLogs {
-  /** By `topic-partition`. `count` has counted them. */
+  /** By `topic-partition`. These logs are included in `countIn`. */
   readonly unopened: Map<string, UnopenedLog> = new Map()
   /** Includes logs that are unopened or being created, so the caller adds names. `remove` deletes them. */
   readonly names: DirectoryNames = new DirectoryNames()

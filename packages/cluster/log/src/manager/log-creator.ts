@@ -5,10 +5,7 @@
 import { type Disk, Semaphore } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 
-/**
- * The file system joins flushes that wait at the same time. A node has 16 threads for files, and some stay free for
- * other logs.
- */
+/** The file system combines concurrent flushes. A node has 16 file I/O threads, and some must remain for other logs. */
 const CONCURRENT = 12
 
 interface Burst {

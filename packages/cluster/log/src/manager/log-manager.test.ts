@@ -271,7 +271,7 @@ describe('log manager', () => {
     expect(world.sim.peek('/more/.kafka_cleanshutdown')).toBeNull()
   })
 
-  it('a full disk takes nothing offline, and DeleteRecords answers an error if it cannot make room', async () => {
+  it('a full disk takes nothing offline, and DeleteRecords returns an error if it cannot free space', async () => {
     const world = makeWorld()
     await formatLogDirs(world)
     const manager = await startLogManager(world)

@@ -1,6 +1,6 @@
 /**
- * All logs of a broker. Opens them at the start, creates, finds and deletes them, runs periodic tasks, and closes them
- * at the stop.
+ * Owns all logs of a broker: loads them at startup, creates and deletes them, runs their periodic tasks and closes them
+ * at shutdown.
  */
 import { DiskError, forEachConcurrently, Semaphore, type Uuid } from '@ottla/base'
 import { DEFAULT_TAIL_BYTES, TailBudget } from '../append/tail-budget.ts'
@@ -32,9 +32,9 @@ export interface LogManagerOptions {
   readonly dirs: readonly LogDir[]
   /** The settings of a topic, including defaults. */
   readonly configFor: (topic: string) => LogConfig
-  /** See `OpenLogOptions.isTiered`. For the start, when `configFor` does not know the topics yet. */
+  /** See `OpenLogOptions.isTiered`. Used at startup, before `configFor` knows the topics. */
   readonly isTiered?: (topic: string) => boolean
-  /** True if this log can wait for `openLater`. It is asked only after a clean stop. Default: always false. */
+  /** True if loading this log can be deferred to `openLater`. Only consulted after a clean shutdown. Default: false. */
   readonly mayOpenLater?: (partition: PartitionName) => boolean
   readonly world: LogWorld
   readonly concurrentFlushes?: number
@@ -176,8 +176,8 @@ export class LogManager {
   }
 
   /**
-   * Opens a log that the start has left closed. Does nothing for other logs. Call it at most once at a time for a
-   * partition. Throws DiskError, and then the directory is offline.
+   * Opens a log whose loading was deferred at startup, and ignores other logs. Calls for one partition must not
+   * overlap. Throws DiskError after taking the directory offline.
    */
   async openLater(topic: string, partition: number): Promise<void> {
     await this.#openLater(`${topic}-${partition}`)
@@ -185,7 +185,7 @@ export class LogManager {
     if (this.#knowsConfigs) log?.judgeFindings(log.config)
   }
 
-  /** Call it once, when `configFor` knows the current configs. See `PartitionLog.judgeFindings`. */
+  /** Call it once, when `configFor` knows the current configs. See `PartitionLog.reportAnomalies`. */
   judgeFindings(): void {
     this.#knowsConfigs = true
     for (const log of this.logs()) log.judgeFindings(this.#options.configFor(log.topic))

@@ -121,7 +121,7 @@ it('a partition moves while it is compacted', async () => {
   }
 })
 
-it('an interrupted move goes on at the next start', async () => {
+it('an interrupted move resumes after a restart', async () => {
   const world = await makeNode(1)
   const manager = await start(world)
   manager.place(NAME, manager.dirs[0]!)

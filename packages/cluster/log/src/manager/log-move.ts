@@ -210,7 +210,7 @@ export class LogMove {
     const oldDir = log.dir
     log.dir = target.dir
     log.options = target
-    // Other work may still use files of the old directory. A higher count ends that work, like a truncation does.
+    // Aborts other work that still uses files of the old directory, as a truncation does.
     log.fileChanges++
     const closed = log.segments.flatMap((segment) => {
       const oldFile = segment.file

@@ -1,6 +1,6 @@
 /**
- * Moves partitions to other log directories of this broker, one after the other (AlterReplicaLogDirs). A move that the
- * end of the process has interrupted begins again at the next start.
+ * Moves partitions between this broker's log directories, one at a time (AlterReplicaLogDirs). An interrupted move
+ * starts over after a restart.
  */
 import { DiskError, drained, Mutex, sleep } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'

@@ -1,7 +1,7 @@
 /**
- * The state of each producer in a partition: its last five batches (to recognize repetitions), its epoch, the epoch of
- * its coordinator, and its open transaction. Every appended or replayed batch updates it. A snapshot is written with
- * each new segment and at a clean stop.
+ * The state of each producer in a partition: its last five batches (to detect duplicates), its epoch, the epoch of its
+ * coordinator, and its open transaction. Every appended or replayed batch updates it. A snapshot is written with each
+ * new segment and at a clean stop.
  */
 import { assert } from '@ottla/base'
 import { ErrorCode, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '@ottla/protocol'

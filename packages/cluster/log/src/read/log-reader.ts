@@ -40,9 +40,7 @@ export class DamagedBatchError extends Error {
   override name = 'DamagedBatchError'
 }
 
-/**
- * True if the batch at `at` can have its stated length. `room` is the number of bytes from its beginning to the end.
- */
+/** True if the declared length of the batch at `at` is plausible, given the bytes that remain in the segment. */
 function isSizeSound(buffer: Buffer, at: number, room: number): boolean {
   const magic = batchMagic(buffer, at)
   const size = batchSizeInBytes(buffer, at)

@@ -1,4 +1,4 @@
-/** Reads all logs slowly, again and again, to find damage while other replicas can still repair it. */
+/** Scrubs all logs continuously at a low rate, to find corruption while other replicas can still repair it. */
 import type { DiskFile, Meter } from '@ottla/base'
 import { Throttler } from '../cleaner/throttler.ts'
 import type { LogCore } from '../log-core.ts'

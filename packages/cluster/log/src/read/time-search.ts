@@ -99,7 +99,7 @@ export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOf
   })
 }
 
-/** Calls `judge` for one batch after another until it returns a result. undefined means: continue. */
+/** Visits the batches in order until `visit` returns something other than undefined. */
 async function search(
   log: Batches,
   from: number,

@@ -1,4 +1,4 @@
-/** Loads the leader epochs at a start, and checks the checkpoint against every batch that the start reads. */
+/** Loads the leader epoch cache at startup, and verifies it against every batch that recovery reads. */
 import { replaceWhole } from '@ottla/base'
 import { batchBaseOffset, batchLeaderEpoch, batchMagic } from '@ottla/protocol'
 import { type EpochEntry, parseEpochCheckpoint } from '../directory/checkpoint-file.ts'
@@ -11,7 +11,7 @@ import type { PartitionFiles } from './partition-files.ts'
 
 export class EpochRecovery {
   epochs: LeaderEpochs
-  /** The checkpoint could be read. Otherwise the start has to read every batch. */
+  /** True if the checkpoint was readable. Otherwise recovery must read every batch. */
   readonly isKnown: boolean
   readonly #logStartOffset: number
   #isWrong = false

@@ -85,7 +85,7 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
     expect((await start(world)).get('t', 0)).toBeNull()
   })
 
-  it('a deleted last segment breaks the promise of the flushes, also without checkpoints', async () => {
+  it('a deleted last segment invalidates the flush marker, even without checkpoints', async () => {
     const world = await stopped(stop)
     await world.clock.drive((await start(world)).flushMarkers.promise(2))
     world.sim.kill()

@@ -1,7 +1,7 @@
 /**
- * Finds records that are missing between valid batches: a segment was deleted or cut, or a base offset has changed.
- * Compaction leaves gaps too, and a follower copies them. So a gap is damage only if another file knows a record in it,
- * or if it is at a place where a copy has none. A repair does not bring such a gap back.
+ * Detects records missing between valid batches, because a segment was deleted or truncated or a base offset was
+ * altered. Compaction leaves gaps too, and followers replicate them. A gap is therefore damage only if another file
+ * refers to a record in it, or if replication could not have produced it. Such a gap does not reappear after a repair.
  */
 import { readInt64 } from '@ottla/protocol'
 import type { LeaderEpochs } from '../leader-epochs.ts'
@@ -18,13 +18,13 @@ import type { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import type { PartitionFiles } from './partition-files.ts'
 
-/** The largest gap at the beginning of a new segment, in offsets. Its indexes can hold twice as many. */
+/** The largest offset gap at the beginning of a new segment: half the range that its indexes can address. */
 export const MAX_LEADING_GAP: number = 2 ** 30
 
-/** Damage that a start has found in a log that can still be used. */
+/** Suspected damage that recovery found in a log that is still usable. */
 export interface Finding {
   readonly problem: string
-  /** True if it is no damage in a compacted topic. The start does not know the settings of the topic yet. */
+  /** True if compaction could explain the anomaly. Recovery runs before the topic's configuration is known. */
   readonly mayBeCompaction: boolean
   /** The segment whose indexes prove the damage. They must not be rebuilt, so that the next start finds it again. */
   readonly witness?: Segment

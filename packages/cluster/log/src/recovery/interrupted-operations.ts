@@ -1,4 +1,4 @@
-/** Finishes or undoes the work of an earlier process with whole files: compaction and deletion. */
+/** Completes or rolls back compactions and deletions that a crash interrupted. */
 import { lastOffsetOf } from '@ottla/protocol'
 import {
   CLEANED_SUFFIX,

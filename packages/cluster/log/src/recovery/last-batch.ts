@@ -1,6 +1,6 @@
 /**
- * Checks the base offset and the leader epoch of the last batch of a log. The checksum does not cover them. In other
- * batches, a value that has grown contradicts the next batch.
+ * Verifies the base offset and leader epoch of a log's last batch, which the CRC does not cover. In any other batch, an
+ * inflated value would contradict the next batch.
  */
 import { batchBaseOffset, batchLeaderEpoch, batchMagic, lastOffsetOf } from '@ottla/protocol'
 import { LeaderEpochs } from '../leader-epochs.ts'

@@ -1,7 +1,4 @@
-/**
- * Opens a partition's directory. `loadLog` shows all steps in order. A crash may interrupt any step: the next start
- * repeats it with the same result.
- */
+/** Loads and recovers a partition directory. Every step is idempotent, so a crash may interrupt it at any point. */
 import type { Uuid } from '@ottla/base'
 import { formatPartitionMetadata, parsePartitionMetadata } from '../directory/partition-metadata.ts'
 import { LeaderEpochs } from '../leader-epochs.ts'

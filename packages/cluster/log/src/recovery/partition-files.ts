@@ -1,4 +1,4 @@
-/** The files in a partition's directory during a start. */
+/** The files in a partition directory during recovery. */
 import { type Disk, readExisting } from '@ottla/base'
 import {
   CORRUPT_SUFFIX,
@@ -94,10 +94,7 @@ export class PartitionFiles {
     this.#isChanged = true
   }
 
-  /**
-   * Writes a file so that it is never incomplete. A power cut can still take the whole file, until `flushNames` is
-   * called.
-   */
+  /** Writes a file atomically. A power loss can still lose the whole file until `syncDirectory` is called. */
   async add(name: string, content: Uint8Array): Promise<void> {
     await writeFlushed(this.disk, this.path(name + TEMPORARY_SUFFIX), content)
     await this.rename(name + TEMPORARY_SUFFIX, name)

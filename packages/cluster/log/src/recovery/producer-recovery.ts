@@ -1,4 +1,4 @@
-/** Loads the producer state at a start from the newest valid snapshot and the batches after it. */
+/** Rebuilds the producer state at startup from the latest valid snapshot and the batches after it. */
 import { batchBaseOffset, batchMagic } from '@ottla/protocol'
 import { decodeProducerSnapshot } from '../producer/producer-snapshot.ts'
 import { ProducerState } from '../producer/producer-state.ts'

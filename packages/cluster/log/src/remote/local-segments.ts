@@ -58,7 +58,7 @@ export function localSegments(log: LogCore): LocalSegment[] {
   })
 }
 
-/** The indexes are made again from the batches, because nothing can repair them when the local segment is gone. */
+/** The indexes are rebuilt from the batches, because they cannot be repaired once the local segment is gone. */
 async function withFiles(
   log: LogCore,
   segment: Segment,
@@ -101,7 +101,7 @@ async function withFiles(
   }
 }
 
-/** The producer state at the base offset of a segment. Without its snapshot, an older one and the batches give it. */
+/** The producer state at a segment's base offset. If that snapshot is missing, batches are replayed on an older one. */
 async function snapshotAt(log: LogCore, offset: number): Promise<Buffer> {
   const segments = log.segments.filter(({ baseOffset }) => baseOffset <= offset)
   const producers = new ProducerState()

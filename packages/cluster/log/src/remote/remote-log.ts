@@ -3,7 +3,7 @@ import type { EpochEntry } from '../directory/checkpoint-file.ts'
 import type { ProducerSnapshotEntry } from '../producer/producer-snapshot.ts'
 import type { AbortedTransaction, ReadResult } from '../types.ts'
 
-/** The part of a log that is in the object store. Only segments with the history of this replica count. */
+/** The part of a log that is in the object store. Only segments in this replica's leader epoch lineage count. */
 export interface RemoteLog {
   /** The first offset from `from` on that is not in the store. `from` while that is unknown. */
   uploadedEnd(from: number): number
@@ -21,7 +21,7 @@ export interface RemoteLog {
   rangeOfTime(timestamp: number, from: number): Promise<{ readonly from: number; readonly to: number } | null>
   /** The largest timestamp below the local start, or -1. Throws RemoteLogError. */
   maxTimestamp(): number
-  /** The ends of segments from `minOffset` on, in ascending order. They may belong to another history. */
+  /** The segment end offsets from `minOffset` on, in ascending order. They may belong to a divergent lineage. */
   startsFrom(minOffset: number): RemoteStart[]
 }
 
@@ -31,7 +31,7 @@ export interface RemoteFetch {
   readonly limitOffset: number
   readonly minOneBatch: boolean
   readonly readCommitted: boolean
-  /** Each client has a share of the downloads. */
+  /** Download capacity is shared fairly between clients. */
   readonly client: string
   /** True if the request has no other partition. */
   readonly isAlone: boolean
@@ -43,7 +43,7 @@ export interface RemoteRecords {
   readonly aborted: readonly AbortedTransaction[]
 }
 
-/** A place where a follower can begin without the older records. */
+/** An offset at which a follower can start its local log without fetching older records. */
 export interface RemoteStart {
   readonly offset: number
   /** The leader epoch of the record before `offset`. */

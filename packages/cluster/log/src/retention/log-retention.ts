@@ -88,8 +88,8 @@ export class LogRetention {
   }
 
   /**
-   * How many of the first `expired` segments have no record that exists only here. If only the active one has, it is
-   * rolled, so that it gets uploaded.
+   * Counts how many of the first `expired` segments are fully uploaded. If only the active segment is not, it is rolled
+   * so that it can be uploaded.
    */
   #countUploaded(expired: number): number {
     const { segments, localStartOffset, remote } = this.#log
@@ -210,7 +210,7 @@ export class LogRetention {
       await log.writeEpochs()
     } catch (error) {
       if (!isNoSpace(error)) throw error
-      // A start can rebuild the epochs only from local batches.
+      // Recovery can rebuild the epochs only from local batches.
       if (!log.isTiered) await log.removeEpochs()
     }
   }

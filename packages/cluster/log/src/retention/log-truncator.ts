@@ -74,7 +74,7 @@ export class LogTruncator {
   async #replaceSegments(offset: number, history: RemoteHistory | undefined): Promise<void> {
     const log = this.#log
     const old = log.segments
-    // With a producer snapshot beyond its end, a start after a crash would report the log as damaged.
+    // Recovery would report the log as damaged if it found a producer snapshot beyond its end.
     log.lastSnapshotOffset = await removeSnapshotsAbove(log.disk, log.dir, -1)
     await log.disk.syncDir(log.dir)
     log.tail.clear()
@@ -104,7 +104,7 @@ export class LogTruncator {
     throw error
   }
 
-  /** The end counts as a change too, because a move may have copied removed records since the beginning. */
+  /** Finishing a truncation counts as a change too, because a move may have copied removed records since it began. */
   #end(): void {
     this.#log.truncating = false
     this.#log.fileChanges++

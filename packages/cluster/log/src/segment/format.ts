@@ -12,7 +12,7 @@ export const CLEANED_SUFFIX = '.cleaned'
 /** Finished output of compaction. It replaces the segments that it covers. */
 export const SWAP_SUFFIX = '.swap'
 export const TEMPORARY_SUFFIX = '.tmp'
-/** Only in Ottla: a damaged segment that a start has set aside. The partition stays offline while the file exists. */
+/** Specific to Ottla: a damaged segment quarantined by recovery. The partition stays offline while the file exists. */
 export const CORRUPT_SUFFIX = '.corrupt'
 
 export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint'

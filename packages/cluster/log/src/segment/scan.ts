@@ -136,7 +136,7 @@ function faultAt(
   return null
 }
 
-/** The bytes from `position` on, as many as `judge` needs. */
+/** The bytes from `position` on, as many as `classifyFault` needs. */
 export async function readRest(file: DiskFile, position: number, size: number): Promise<Buffer> {
   const rest = Buffer.allocUnsafe(Math.min(size - position, SEARCH_BYTES))
   return rest.subarray(0, await file.read(rest, position))

@@ -1,6 +1,6 @@
 /** The votes of one election. */
 export class Ballot {
-  /** The response of each voter. null if it has not answered yet. */
+  /** The vote of each voter, or null if it has not responded yet. */
   readonly votes: Map<number, boolean | null> = new Map()
 
   /** The node must be one of the voters. It votes for itself. */
@@ -8,12 +8,12 @@ export class Ballot {
     for (const id of voterIds) this.votes.set(id, id === ownId ? true : null)
   }
 
-  /** Answers of nodes that are not voters are ignored. */
+  /** Ignores responses from nodes that are not voters. */
   record(voterId: number, granted: boolean): void {
     if (this.votes.has(voterId)) this.votes.set(voterId, granted)
   }
 
-  /** Voters that have not answered yet. */
+  /** Voters that have not responded yet. */
   get open(): number[] {
     return this.#idsOf(null)
   }
@@ -26,7 +26,7 @@ export class Ballot {
     return this.granting.length >= this.#majority
   }
 
-  /** True if there is no majority even if all other voters say yes. */
+  /** True if a majority is out of reach even if all remaining voters grant their vote. */
   get isLost(): boolean {
     return this.granting.length + this.open.length < this.#majority
   }

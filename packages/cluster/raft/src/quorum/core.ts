@@ -1,4 +1,4 @@
-/** The state that all parts of the machine share, and the work that a step collects. */
+/** The shared state of the quorum state machine, and the effects that the current step has collected for the driver. */
 import type { ControllerEndpoint } from '../voters.ts'
 import type {
   ControlRecord,
@@ -38,7 +38,10 @@ export class Core {
   isStopping = false
   /** The log has lost records because its disk is full, and has stored nothing since then. */
   isDiskFull = false
-  /** Not null while the log may lack acknowledged records: the offset to reach. Infinity until a leader names it. */
+  /**
+   * The offset to reach while the log may lack acknowledged records, and null otherwise. Infinity until a leader
+   * reports its high watermark.
+   */
   catchUpOffset: number | null
 
   #stored: ElectionState | null

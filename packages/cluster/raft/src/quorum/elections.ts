@@ -1,4 +1,4 @@
-/** Votes, and the messages with which a leader announces the begin or end of its epoch. KIP-595, KIP-996. */
+/** Handles Vote, BeginQuorumEpoch and EndQuorumEpoch (KIP-595), including pre-votes (KIP-996). */
 import { ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Core } from './core.ts'

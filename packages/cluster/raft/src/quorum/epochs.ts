@@ -27,7 +27,7 @@ export function voterRequestError(core: Core, remoteId: number, epoch: number): 
   return remoteId < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE
 }
 
-/** Checks a request that only the leader of exactly this epoch may answer. */
+/** Checks a request that only the leader of exactly this epoch may serve. */
 export function leaderRequestError(core: Core, epoch: number): number {
   if (epoch < core.epoch) return ErrorCode.FENCED_LEADER_EPOCH
   if (epoch > core.epoch) return ErrorCode.UNKNOWN_LEADER_EPOCH
@@ -69,7 +69,7 @@ export function learnLeader(core: Core, epoch: number, namedId: number, named: r
 export function handleReportedLeader(core: Core, answered: ReportedLeader): Handled {
   const { errorCode, leaderId, leaderEpoch, endpoint } = answered
   const endpoints = endpoint === null ? [] : [{ name: core.options.listenerName, ...endpoint }]
-  // Do not ask a node with older data again at once. Otherwise both would send messages without end.
+  // Back off from a node with a stale epoch. Otherwise the two would exchange messages in a tight loop.
   if (leaderEpoch < core.epoch || errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH) return 'failed'
   const isOutdated = errorCode === ErrorCode.FENCED_LEADER_EPOCH || errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER
   if (leaderEpoch > core.epoch || isOutdated) {

@@ -81,9 +81,7 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   }
 }
 
-/**
- * Answers the waiting fetches that have new records or have waited long enough. Returns the time of the next timeout.
- */
+/** Completes the delayed fetches that have new records or have expired. Returns the time of the next expiration. */
 export function completeParkedFetches(core: Core, leader: Leadership): number {
   const isDue = ({ fetchOffset, expiresAtMs }: ParkedFetch): boolean =>
     fetchOffset < core.log.flushedOffset || expiresAtMs <= core.nowMs

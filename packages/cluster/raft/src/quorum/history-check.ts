@@ -35,7 +35,7 @@ interface Witness {
 /** `same`: nothing contradicts this log. `unknown`: the node no longer leads this epoch. */
 export type History = 'same' | 'different' | 'unknown'
 
-/** `ask` sends a request to the leader of `leaderEpoch`. Throws its errors. */
+/** `send` sends a request to the leader of `leaderEpoch`. Throws its errors. */
 export async function compareHistory(
   log: StoredLog,
   clusterId: string,
@@ -57,7 +57,7 @@ export async function compareHistory(
   return verdict(isSamePlace && batchCrc(batch, 0) === witness.crc)
 }
 
-/** Of the latest epoch that has metadata batches. null if the log has none. */
+/** The first metadata batch of the latest epoch that has any. null if the log has none. */
 async function witnessOf(log: StoredLog): Promise<Witness | null> {
   for (const { epoch, startOffset: epochStart } of log.epochs.toReversed()) {
     if (epochStart >= log.flushedOffset) continue

@@ -65,7 +65,7 @@ export interface SizedSnapshot extends SnapshotId {
  * A change of `kraft.version` or of the voters by a control record. Fields that the record does not change are null.
  */
 export interface ControlEntry {
-  /** For a snapshot, the last offset that it contains. -1 for the snapshot from formatting. */
+  /** For a snapshot, the last offset that it contains. -1 for the bootstrap snapshot. */
   readonly offset: number
   readonly kraftVersion: number | null
   readonly voters: VoterSet | null
@@ -281,7 +281,7 @@ export type QuorumWork =
   /** The process may end. */
   | { readonly type: 'stopped' }
 
-/** The leader's data about a replica. Times are monotonic, in ms, and -Infinity means never. */
+/** The leader's view of a replica. Times are monotonic, in ms, and -Infinity means never. */
 export interface ReplicaDescription extends ReplicaKey {
   /** -1 if it has not fetched from this leader. */
   readonly logEndOffset: number

@@ -117,7 +117,7 @@ export class Invariants {
   readonly #votes: Map<string, string> = new Map()
   /** By replica. */
   readonly #seen: Map<string, Seen> = new Map()
-  /** The replicas that said yes to the pre-vote of a node in an epoch. */
+  /** The replicas that granted a node's pre-vote in an epoch. */
   readonly #preVotes: Map<string, Set<string>> = new Map()
   readonly #shownEpochs: Map<string, number> = new Map()
   /** By replica: the committed records below this offset were compared since its last start. */
@@ -149,7 +149,7 @@ export class Invariants {
 
   /**
    * Call this when a node sends a message, before its next step. `request` is the message itself, or the request that
-   * it answers. Throws AssertionError.
+   * it responds to. Throws AssertionError.
    */
   sent({ key, disk }: WatchedReplica, message: RaftRequest | RaftResponse, request: RaftRequest, voters: number): void {
     const epoch = epochOf(message)
@@ -328,7 +328,7 @@ function isReachable(from: Role, to: Role): boolean {
   return next.includes(to) || next.some((one) => WITHIN_EPOCH[one].includes(to) && one !== 'Candidate')
 }
 
-/** True if the disk has the batch, or a snapshot that replaces it. */
+/** A replica whose disk may contain a batch. */
 interface Holder {
   readonly key: ReplicaKey
   readonly disk: Pick<WatchedDisk, 'startOffset' | 'flushedOffset' | 'batches'>

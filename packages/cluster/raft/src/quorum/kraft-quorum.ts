@@ -36,7 +36,7 @@ import { failedResponse, type ResponseApi } from './responses.ts'
 import { checkStart } from './start-check.ts'
 import { voterOf, voterSetOf } from './voter-set.ts'
 
-/** The listener answers ApiVersions. */
+/** The listener handles ApiVersions itself. */
 type AnsweredRequest = Extract<RaftRequest, { api: ResponseApi }>
 
 /** Kafka's defaults. */
@@ -92,7 +92,7 @@ export class KRaftQuorum implements Quorum {
   #toldSnapshots: StoredLog['snapshots']['files']['all']
   #toldStart: number
   #timer: Timer | null = null
-  /** Runs after a failed append. At its end, the machine learns that the records are missing in the log. */
+  /** Started by a failed append. When it fires, the state machine learns that the records were lost. */
   #missing: Timer | null = null
   #lastNote = { message: '', untilMs: 0 }
   #hasAdvised = false
@@ -195,7 +195,7 @@ export class KRaftQuorum implements Quorum {
     this.#tell({ type: 'resign', epoch })
   }
 
-  /** Answers a request that another node sent to a listener of this one. A Fetch may wait for records. */
+  /** Handles a request from another node. A Fetch may wait for records. */
   handle(request: AnsweredRequest, version: number, listenerName: string): Promise<RaftResponse> {
     const { api } = request
     if (this.#closed || !this.#started || this.#isSilent) {
@@ -405,7 +405,7 @@ export class KRaftQuorum implements Quorum {
     )
   }
 
-  /** Resolves when the election is stored. If the disk is full, this takes until there is room. */
+  /** Resolves when the election state is durable. On a full disk, waits for space. */
   async #storeElection({ epoch, leaderId, voted }: ElectionState): Promise<void> {
     const { kraftVersion, voters } = this.#machine.describe()
     const state: QuorumState = {

@@ -1,6 +1,6 @@
 /**
- * The leader's data about its replicas in one epoch. The high watermark follows from it, and whether this node may stay
- * the leader.
+ * The leader's replica state in one epoch, like Kafka's LeaderState. It determines the high watermark and drives the
+ * check-quorum timer.
  */
 import { ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -10,7 +10,7 @@ import { isSameVoter } from './voter-set.ts'
 
 /** An observer that has not fetched for this many ms is removed. */
 const OBSERVER_SESSION_MS = 300_000
-/** An observer counts as caught up if it has fetched within this time, and had everything once. */
+/** An observer counts as caught up if it has fetched within this time and has reached the log end at least once. */
 const CAUGHT_UP_MS = 3_600_000
 
 export interface Replica {
@@ -39,7 +39,7 @@ export interface ParkedFetch {
 /** A change of the voters that a client waits for. */
 export interface PendingChange {
   readonly api: 'AddRaftVoter' | 'RemoveRaftVoter'
-  /** null if the request was already answered. */
+  /** null once the response is sent. */
   requestId: number | null
   readonly expiresAtMs: number
   /** The new voter. null for a removal. */
@@ -68,8 +68,7 @@ export class Leadership {
   readonly parked: ParkedFetch[] = []
   change: PendingChange | null = null
   /**
-   * With kraft.version 0: the data that the voters have sent since this leader was elected. An upgrade writes it to the
-   * log.
+   * With kraft.version 0: the voter details reported since this leader was elected. An upgrade writes them to the log.
    */
   reportedVoters: VoterSet
   /** The requested kraft.version, if an upgrade is appended. */

@@ -47,7 +47,7 @@ export class LogView {
     return this.#flushedOffset
   }
 
-  /** Of the last record; 0 in an empty log. */
+  /** The epoch of the last record, or 0 in an empty log. */
   get lastEpoch(): number {
     return this.#epochs.at(-1)?.epoch ?? this.latestSnapshot?.epoch ?? 0
   }
@@ -121,7 +121,7 @@ export class LogView {
   /** Compares the end of a follower's log with this one. */
   positionOf(offset: number, epoch: number): Position {
     const latest = this.latestSnapshot
-    // The snapshot from formatting has no records and is never sent.
+    // The bootstrap snapshot has no records and is never sent.
     if (offset === 0 && latest !== null && latest.offset > 0) return { type: 'snapshot', id: latest }
     if (offset === 0 && this.#startOffset === 0) return { type: 'valid' }
     const [oldest] = this.#snapshots

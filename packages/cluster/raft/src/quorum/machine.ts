@@ -122,7 +122,7 @@ export class QuorumMachine {
   }
 }
 
-/** False if too few other voters are there. This is so when a whole cluster stops. */
+/** False if too few other voters are reachable, as during the shutdown of a whole cluster. */
 function othersCanElect({ role, log }: Core): boolean {
   const count = log.voters.length
   return role.name !== 'Resigned' || count - 1 - role.absent.size > count / 2
@@ -174,7 +174,7 @@ function handle(core: Core, input: QuorumInput): void {
 
 function onRequest(core: Core, { id, version, listenerName, request }: Inbound): void {
   const { api, body } = request
-  assert(api !== 'ApiVersions', 'ApiVersions is answered by the listener, not by the quorum')
+  assert(api !== 'ApiVersions', 'ApiVersions is handled by the listener, not by the quorum')
   if (body.clusterId !== null && body.clusterId !== core.options.clusterId) {
     return core.answer(id, failedResponse(api, ErrorCode.INCONSISTENT_CLUSTER_ID))
   }

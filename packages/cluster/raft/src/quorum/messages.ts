@@ -1,5 +1,5 @@
 /**
- * Raft's requests and answers. All of them are about the only partition of the metadata log, `__cluster_metadata-0`.
+ * Raft's requests and responses. All of them are about the only partition of the metadata log, `__cluster_metadata-0`.
  */
 import { METADATA_TOPIC_ID } from '@ottla/base'
 import {
@@ -33,7 +33,7 @@ const PARTITION = 0
 const MAX_BYTES: number = 8 * 1024 * 1024
 /** The leader returns the first batch even if it is larger. */
 const PROBE_BYTES = 1024
-/** If there are no new records, the leader answers a Fetch after this many ms. */
+/** Without new records, the leader responds to a Fetch after this many ms. */
 const FETCH_WAIT_MS = 500
 
 /** The sender of a request, and its epoch. */

@@ -43,7 +43,7 @@ export interface KnownLeader {
   readonly address: { readonly host: string; readonly port: number } | null
 }
 
-/** The listener answers ApiVersions, not the quorum. */
+/** The listener handles ApiVersions itself. */
 export type ResponseApi = Exclude<RaftApi, 'ApiVersions'>
 
 /** A response with only an error code. With NONE, it is the successful response to a change of voters. */

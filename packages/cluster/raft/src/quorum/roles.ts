@@ -13,7 +13,7 @@ export interface Unattached {
   readonly electionAtMs: number
 }
 
-/** The node asks whether it could win an election. Nothing changes until it knows. */
+/** The node is collecting pre-votes (KIP-996), without raising its epoch. */
 export interface Prospective {
   readonly name: 'Prospective'
   readonly leaderId: number
@@ -37,7 +37,7 @@ export interface Follower {
   leaderEndpoints: readonly ControllerEndpoint[]
   /** At this time a voter starts an election, unless a fetch has succeeded before. */
   fetchAtMs: number
-  /** The next time to check if the leader needs new data about this node. */
+  /** The next time to check whether this node must send UpdateRaftVoter. */
   updateVoterAtMs: number
   hasFetched: boolean
   /** True if the leader already has this voter's directory and versions. Only with kraft.version 0. */
@@ -53,8 +53,8 @@ export interface Follower {
 }
 
 /**
- * The node was the leader, and asks the voters to elect another one. Also after a crash of the leader, because it may
- * have lost records.
+ * The former leader asks the voters to elect a successor. A leader also restarts in this role, because it may have lost
+ * records.
  */
 export interface Resigned {
   readonly name: 'Resigned'

@@ -21,7 +21,7 @@ export function onFetchSnapshot(core: Core, { id, version, listenerName, body }:
   const error = leaderRequestError(core, asked.currentLeaderEpoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return fail(error)
   const snapshot = core.log.snapshot({ offset: asked.snapshotId.endOffset, epoch: asked.snapshotId.epoch })
-  // The snapshot from formatting belongs only to the formatted node.
+  // The bootstrap snapshot is local to the formatted node.
   if (snapshot === null || snapshot.offset === 0) return fail(ErrorCode.SNAPSHOT_NOT_FOUND)
   const { position } = asked
   if (position < 0 || position >= snapshot.sizeInBytes) return fail(ErrorCode.POSITION_OUT_OF_RANGE)

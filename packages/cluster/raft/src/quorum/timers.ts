@@ -98,7 +98,7 @@ function pollFollower(core: Core, role: Follower): number {
   return Math.min(timeoutsMs, role.updateVoterAtMs, fetchFromLeader(core, role, leader, isStoring))
 }
 
-/** The request with new data about this voter for the leader. null if nothing has changed. */
+/** The request that brings this node's entry in the voter set up to date. null if nothing has changed. */
 function voterRequest(core: Core, role: Follower): RaftRequest | null {
   const { clusterId, autoJoin, isController, timeouts, endpoints } = core.options
   const { id: voterId, directoryId: voterDirectoryId } = core.self

@@ -166,7 +166,7 @@ function change(core: Core, epoch: number, next: Role): void {
   endChange(core, before, ErrorCode.NOT_LEADER_OR_FOLLOWER, null)
 }
 
-/** Answers the client that waits for a change of voters, so that the next change can begin. */
+/** Responds to the client that awaits the voter change, so that the next change can begin. */
 export function endChange(core: Core, leader: Leadership, errorCode: number, message: string | null): void {
   const pending = leader.change
   leader.change = null

@@ -1,4 +1,4 @@
-/** Sets of voters: values that never change. KIP-853. */
+/** Immutable voter sets (KIP-853). */
 import { ZERO_UUID } from '@ottla/base'
 import {
   createVotersRecord,
