@@ -13,7 +13,7 @@ export function commitsByCount(): () => void {
 }
 
 export function takesSeveralVoterChanges(): () => void {
-  return replaceMethod(Leadership.prototype, 'refusalOfChange', () => null)
+  return replaceMethod(Leadership.prototype, 'checkVoterChange', () => null)
 }
 
 export function addsOffsetsToSnapshots(): () => void {

@@ -147,7 +147,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   /** For a test that has advanced the clock by `ms`. Ends the sessions of gone members, and expires offsets. */
   async skipTime(ms: number, gone: readonly GoneMember[]): Promise<void> {
-    await this.#hosts.hasten((key) => skippedMsOf(key, ms, gone, this.#config))
+    await this.#hosts.fastForward((key) => skippedMsOf(key, ms, gone, this.#config))
   }
 
   /** Resolves when the group's partition is loaded or cannot be loaded; at once if another broker leads it. */

@@ -109,12 +109,12 @@ export class ShardHosts<R, S extends Shard<R>> {
   }
 
   /** Moves timers forward, see `Timers.hasten`. Resolves when their records are committed or lost. */
-  async hasten(byMs: (key: string) => number): Promise<void> {
-    const hasten = async (runtime: Runtime<R, S>): Promise<void> => {
-      runtime.hasten(byMs)
+  async fastForward(byMs: (key: string) => number): Promise<void> {
+    const fastForward = async (runtime: Runtime<R, S>): Promise<void> => {
+      runtime.fastForward(byMs)
       await runtime.read(() => {})
     }
-    await Promise.all(this.partitions().map((partition) => this.#run(partition, hasten)))
+    await Promise.all(this.partitions().map((partition) => this.#run(partition, fastForward)))
   }
 
   /** Writes the marker that ends a producer's transaction in this partition. Resolves to NONE or an error code. */

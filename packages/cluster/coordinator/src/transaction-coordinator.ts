@@ -86,7 +86,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
 
   /** For a test that has advanced the clock. Aborts transactions that have timed out. */
   async skipTime(expiresIds: boolean): Promise<void> {
-    await this.#hosts.hasten((key) => (expiresIds || key === ABORT_TIMER ? Infinity : 0))
+    await this.#hosts.fastForward((key) => (expiresIds || key === ABORT_TIMER ? Infinity : 0))
     await this.#markers.whenAllDone()
   }
 

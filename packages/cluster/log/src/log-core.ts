@@ -50,7 +50,7 @@ export class LogCore {
   /** Incremented when a truncation or a directory move replaces files. This aborts a compaction and restarts a move. */
   fileChanges = 0
   /** Creates the files of a log for which the disk had no space. null if they exist. */
-  makeFiles: (() => Promise<LoadedLog>) | null = null
+  createDeferredFiles: (() => Promise<LoadedLog>) | null = null
 
   /** Never empty. `active` is the last one. */
   segments: Segment[]
@@ -87,7 +87,7 @@ export class LogCore {
   /** Called after `writtenOffset` moved forward. */
   writtenListeners: (() => void)[] = []
   flushTimer: Timer | null = null
-  roomTimer: Timer | null = null
+  spaceTimer: Timer | null = null
   /** Timers that will remove `.deleted` files. */
   readonly removals: Set<Timer> = new Set()
 
@@ -207,9 +207,9 @@ export class LogCore {
 
   stopTimers(): void {
     this.flushTimer?.cancel()
-    this.roomTimer?.cancel()
+    this.spaceTimer?.cancel()
     this.flushTimer = null
-    this.roomTimer = null
+    this.spaceTimer = null
     for (const timer of this.removals) timer.cancel()
     this.removals.clear()
   }

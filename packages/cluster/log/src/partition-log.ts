@@ -20,7 +20,7 @@ import { encodeProducerSnapshot } from './producer/producer-snapshot.ts'
 import { FileReads } from './read/file-reads.ts'
 import { scrub } from './read/scrub.ts'
 import { findByTimestamp, findMaxTimestamp, findRemoteByTimestamp, type TimeSearchView } from './read/time-search.ts'
-import type { Finding } from './recovery/gaps.ts'
+import type { Anomaly } from './recovery/gaps.ts'
 import { emptyLog, type LoadedLog, loadLog } from './recovery/loader.ts'
 import { CorruptLogError } from './recovery/partition-files.ts'
 import { type LocalSegment, localSegments } from './remote/local-segments.ts'
@@ -64,13 +64,13 @@ export class PartitionLog {
   readonly #appender: LogAppender
   readonly #retention: LogRetention
   readonly #files: FileReads
-  #finding: Finding | null
+  #anomaly: Anomaly | null
 
   private constructor(options: OpenLogOptions, loaded: LoadedLog) {
     this.topic = options.topic
     this.partition = options.partition
     this.#log = new LogCore(options, loaded)
-    this.#finding = loaded.finding
+    this.#anomaly = loaded.anomaly
     this.#truncator = new LogTruncator(this.#log, (error) => this.#writer.failDirectory(error))
     this.#writer = new LogWriter(this.#log, this.#truncator)
     this.#appender = new LogAppender(this.#log, this.#writer)
@@ -104,17 +104,17 @@ export class PartitionLog {
    * Creates the log of a new partition on a full disk. It is empty, in state `full` and without files. When the disk
    * has space, the log runs `prepare`, creates its files and goes online.
    */
-  static withoutRoom(options: OpenLogOptions, prepare: () => Promise<void>): PartitionLog {
+  static onFullDisk(options: OpenLogOptions, prepare: () => Promise<void>): PartitionLog {
     const { world, topic, partition, dir } = options
     const log = new PartitionLog(options, emptyLog(0, options.topicId ?? null))
     log.#log.state = 'full'
-    log.#log.makeFiles = async () => {
+    log.#log.createDeferredFiles = async () => {
       await prepare()
       const loaded = await loadLog(options)
       await world.disk.syncDir(parentOf(dir))
       return loaded
     }
-    log.#writer.watchRoom()
+    log.#writer.pollForSpace()
     const remedy = 'free space on the disk; then the partition accepts records without a restart'
     world.logger.log('error', 'the disk is full, the files of a new partition cannot be created', {
       log: `${topic}-${partition}`,
@@ -152,11 +152,11 @@ export class PartitionLog {
    * Reports missing records or an altered header found during recovery as `damage`. Call it once the topic's
    * configuration is known, because compaction explains some gaps.
    */
-  judgeFindings({ cleanupCompact }: LogConfig): void {
-    const finding = this.#finding
-    this.#finding = null
-    if (finding === null || (finding.mayBeCompaction && cleanupCompact)) return
-    this.#log.foundDamage(finding.problem, 'the files of a log are damaged')
+  reportAnomalies({ cleanupCompact }: LogConfig): void {
+    const anomaly = this.#anomaly
+    this.#anomaly = null
+    if (anomaly === null || (anomaly.mayBeCompaction && cleanupCompact)) return
+    this.#log.foundDamage(anomaly.problem, 'the files of a log are damaged')
   }
 
   /** Applies new settings from the next append on. */
@@ -348,7 +348,7 @@ export class PartitionLog {
 
   async #readRemote(offset: number, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
     try {
-      const result = await this.#needRemote().read(offset, maxBytes)
+      const result = await this.#requireRemote().read(offset, maxBytes)
       if (result.sizeInBytes > 0) return result
       const next = this.read(result.nextOffset, maxBytes, options)
       if (next instanceof Promise) return await next
@@ -360,7 +360,7 @@ export class PartitionLog {
     }
   }
 
-  #needRemote(): RemoteLog {
+  #requireRemote(): RemoteLog {
     const { remote, where } = this.#log
     if (remote !== null) return remote
     throw new RemoteLogError(ErrorCode.REPLICA_NOT_AVAILABLE, `the remote segments of ${where} are not known yet`)
@@ -410,7 +410,7 @@ export class PartitionLog {
   /** The first record with a timestamp of at least `timestamp`, or null. Throws DiskError and RemoteLogError. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampOffset | null> {
     return await this.#search(async (view) => {
-      const remote = this.#hasRemotePart() ? await findRemoteByTimestamp(view, this.#needRemote(), timestamp) : null
+      const remote = this.#hasRemotePart() ? await findRemoteByTimestamp(view, this.#requireRemote(), timestamp) : null
       return remote ?? (await findByTimestamp(view, timestamp))
     })
   }
@@ -419,9 +419,9 @@ export class PartitionLog {
   async offsetOfMaxTimestamp(): Promise<TimestampOffset | null> {
     return await this.#search(async (view) => {
       const local = await findMaxTimestamp(view)
-      const latest = this.#hasRemotePart() ? this.#needRemote().maxTimestamp() : -1
+      const latest = this.#hasRemotePart() ? this.#requireRemote().maxTimestamp() : -1
       if (latest < Math.max(0, local?.timestamp ?? 0)) return local
-      return (await findRemoteByTimestamp(view, this.#needRemote(), latest)) ?? local
+      return (await findRemoteByTimestamp(view, this.#requireRemote(), latest)) ?? local
     })
   }
 
@@ -564,7 +564,7 @@ export class PartitionLog {
    * Copies the records from `offset` on into a new directory beside the log, and resolves to its path. Call it before a
    * truncation that removes committed records. Throws DiskError, also if the disk has no space for the copy.
    */
-  keepFrom(offset: number): Promise<string> {
+  preserveFrom(offset: number): Promise<string> {
     return preserveTruncatedRecords(this.#log, offset)
   }
 

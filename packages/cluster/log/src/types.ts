@@ -264,7 +264,7 @@ export interface OpenLogOptions {
    * The free space of the disk, which all partitions in the directory share. Without it, like for the metadata log, the
    * log may use the whole disk.
    */
-  readonly room?: DiskSpaceGuard
+  readonly spaceGuard?: DiskSpaceGuard
   /** The write-ahead log of the directory. Without it, the log writes and flushes its own segments for every append. */
   readonly wal?: WriteAheadLog
   /** From `recovery-point-offset-checkpoint`: all records below it are flushed. Default: 0. */
@@ -284,7 +284,7 @@ export interface OpenLogOptions {
   /** Called when damage is found, when the disk is full, and when it has space again. */
   readonly onConditionChanged?: () => void
   /** Called during recovery, before it discards records that may have been acknowledged. */
-  readonly beforeDoubtfulLoss?: () => Promise<void>
+  readonly beforePossibleLoss?: () => Promise<void>
   /** Writes the recovery point to its checkpoint. The log calls it before it truncates flushed records. */
   readonly persistRecoveryPoint?: (() => Promise<void>) | null
   /**

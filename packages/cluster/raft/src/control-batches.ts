@@ -34,7 +34,7 @@ import { DamagedMetadataError } from './errors.ts'
 const VERSION = 0
 
 /** The offset, epoch and time of a batch. */
-export interface BatchPlace {
+export interface BatchPosition {
   readonly baseOffset: number
   readonly leaderEpoch: number
   readonly timestampMs: number
@@ -47,35 +47,39 @@ export interface DynamicQuorum {
 }
 
 /** The first batch of an epoch in which `nodeId` is the leader and the only voter. */
-export function leaderChangeBatch(place: BatchPlace, nodeId: number, quorum: DynamicQuorum | null): Buffer {
-  const builder = controlBuilder(place)
+export function leaderChangeBatch(batchPosition: BatchPosition, nodeId: number, quorum: DynamicQuorum | null): Buffer {
+  const builder = controlBuilder(batchPosition)
   const voters = [createLeaderChangeMessageVoter({ voterId: nodeId })]
   const message = createLeaderChangeMessage({ leaderId: nodeId, voters, grantingVoters: voters })
   const value = encodeMessage(LeaderChangeMessageType, message, VERSION)
-  builder.appendControl(place.timestampMs, ControlRecordType.LEADER_CHANGE, value)
-  if (quorum !== null) appendQuorum(builder, place.timestampMs, quorum)
+  builder.appendControl(batchPosition.timestampMs, ControlRecordType.LEADER_CHANGE, value)
+  if (quorum !== null) appendQuorum(builder, batchPosition.timestampMs, quorum)
   return builder.build()
 }
 
-export function snapshotHeaderBatch(place: BatchPlace, logTimeMs: number, quorum: DynamicQuorum | null): Buffer {
-  const builder = controlBuilder(place)
+export function snapshotHeaderBatch(
+  batchPosition: BatchPosition,
+  logTimeMs: number,
+  quorum: DynamicQuorum | null,
+): Buffer {
+  const builder = controlBuilder(batchPosition)
   const message = createSnapshotHeaderRecord({ lastContainedLogTimestamp: logTimeMs })
   const value = encodeMessage(SnapshotHeaderRecordType, message, VERSION)
-  builder.appendControl(place.timestampMs, ControlRecordType.SNAPSHOT_HEADER, value)
-  if (quorum !== null) appendQuorum(builder, place.timestampMs, quorum)
+  builder.appendControl(batchPosition.timestampMs, ControlRecordType.SNAPSHOT_HEADER, value)
+  if (quorum !== null) appendQuorum(builder, batchPosition.timestampMs, quorum)
   return builder.build()
 }
 
-export function snapshotFooterBatch(place: BatchPlace): Buffer {
-  const builder = controlBuilder(place)
+export function snapshotFooterBatch(batchPosition: BatchPosition): Buffer {
+  const builder = controlBuilder(batchPosition)
   const value = encodeMessage(SnapshotFooterRecordType, createSnapshotFooterRecord(), VERSION)
-  builder.appendControl(place.timestampMs, ControlRecordType.SNAPSHOT_FOOTER, value)
+  builder.appendControl(batchPosition.timestampMs, ControlRecordType.SNAPSHOT_FOOTER, value)
   return builder.build()
 }
 
 /** Metadata records have no keys. */
-export function metadataBatch(place: BatchPlace, records: readonly MetadataRecord[]): Buffer {
-  const { baseOffset, leaderEpoch, timestampMs } = place
+export function metadataBatch(batchPosition: BatchPosition, records: readonly MetadataRecord[]): Buffer {
+  const { baseOffset, leaderEpoch, timestampMs } = batchPosition
   const builder = new BatchBuilder({ baseOffset, leaderEpoch })
   for (const record of records) builder.append(timestampMs, null, encodeMetadataRecord(record))
   return builder.build()
@@ -136,7 +140,7 @@ export function* verifiedBatchPositions(buffer: Buffer, source: string): Generat
   }
 }
 
-function controlBuilder({ baseOffset, leaderEpoch }: BatchPlace): BatchBuilder {
+function controlBuilder({ baseOffset, leaderEpoch }: BatchPosition): BatchBuilder {
   return new BatchBuilder({ baseOffset, leaderEpoch, control: true, initialCapacity: 256 })
 }
 

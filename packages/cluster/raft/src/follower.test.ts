@@ -174,7 +174,7 @@ describe('a snapshot of the leader', () => {
 
   async function receive(log: StoredLog, id: { offset: number; epoch: number }, bytes: Buffer): Promise<void> {
     for (let at = 0; at < bytes.length; at += 700) {
-      await log.snapshots.files.writePiece(id, at, bytes.subarray(at, at + 700))
+      await log.snapshots.files.writeChunk(id, at, bytes.subarray(at, at + 700))
     }
     await log.installSnapshot(id)
   }

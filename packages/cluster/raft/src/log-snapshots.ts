@@ -52,7 +52,7 @@ export class LogSnapshots {
   }
 
   /** Call this when the log has grown by this many bytes. */
-  grown(bytes: number): void {
+  recordAppend(bytes: number): void {
     this.#bytesSinceLast += bytes
   }
 

@@ -119,7 +119,7 @@ export class SnapshotStore {
    * Writes a part of a snapshot that comes from another node. A part at position 0 begins the file again. Throws
    * DiskError.
    */
-  async writePiece(id: SnapshotId, position: number, bytes: Buffer): Promise<void> {
+  async writeChunk(id: SnapshotId, position: number, bytes: Buffer): Promise<void> {
     const file = await this.#disk.open(this.#partPath(id), position === 0 ? 'replace' : 'write')
     try {
       await file.write([bytes], position)
@@ -132,7 +132,7 @@ export class SnapshotStore {
    * Call this when all parts of the snapshot are written. Resolves to the content when the file is flushed. If the file
    * is not valid, deletes it and throws DamagedMetadataError. Throws DiskError.
    */
-  async finishPieces(id: SnapshotId): Promise<DecodedSnapshot> {
+  async finishChunks(id: SnapshotId): Promise<DecodedSnapshot> {
     const part = this.#partPath(id)
     const file = await this.#disk.open(part, 'write')
     try {

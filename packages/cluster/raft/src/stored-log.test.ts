@@ -28,7 +28,7 @@ import { SnapshotStore } from './snapshot-store.ts'
 
 const META = `${DIR}/__cluster_metadata-0`
 
-function note(n: number): MetadataRecord {
+function logMessage(n: number): MetadataRecord {
   const topicId = Buffer.from(`record ${String(n).padStart(9, '0')}`.padEnd(16)).toString('base64url')
   return metadataRecord('TopicRecord', 0, createTopicRecord({ name: `topic-${n}`, topicId }))
 }
@@ -45,7 +45,12 @@ function open(on: Machine, directoryId: string, options: Partial<NodeOptions> = 
 function formatting(on: Machine, changes: Partial<FormatOptions> = {}): Promise<FormattedDir[]> {
   const { sim, clock, random } = on
   const directories = { logDirs: [DIR], metadataLogDir: DIR }
-  const identity = { nodeId: 1, clusterId: CLUSTER_ID, controllerEndpoints: ENDPOINTS, bootstrapRecords: [note(0)] }
+  const identity = {
+    nodeId: 1,
+    clusterId: CLUSTER_ID,
+    controllerEndpoints: ENDPOINTS,
+    bootstrapRecords: [logMessage(0)],
+  }
   return formatStorage({ disk: sim.mount(), clock, random, ...directories, ...identity, ...changes })
 }
 
@@ -62,12 +67,12 @@ function stateAt(node: TestNode, count: number): LogSnapshot<MetadataRecord> {
     lastContainedOffset: node.log.highWatermark - 1,
     lastContainedEpoch: node.term.epoch,
     lastContainedLogTimeMs: 1_795_228_200_500,
-    records: Array.from({ length: count }, (_, n) => note(n)),
+    records: Array.from({ length: count }, (_, n) => logMessage(n)),
   }
 }
 
 async function write(machine: Machine, node: TestNode, from: number, count: number): Promise<void> {
-  for (let n = from; n < from + count; n++) node.term.append([note(n)], machine.clock.now())
+  for (let n = from; n < from + count; n++) node.term.append([logMessage(n)], machine.clock.now())
   await machine.clock.runFor(10)
 }
 
@@ -364,13 +369,15 @@ describe('failures', () => {
       ended: ({ errorCode }) => ended.push(errorCode),
     })
     machine.sim.faults.add({ operation: 'sync', code: 'EIO' })
-    node.term.append([note(0)], machine.clock.now())
+    node.term.append([logMessage(0)], machine.clock.now())
     await machine.clock.runFor(10)
     expect(ended).toEqual([56])
     expect(node.log.highWatermark).toBe(3)
     expect(node.quorum.leader).toEqual({ leaderId: -1, epoch: 1 })
     expect(failures).toHaveLength(1)
-    expect(() => node.term.append([note(1)], machine.clock.now())).toThrow(expect.objectContaining({ errorCode: 56 }))
+    expect(() => node.term.append([logMessage(1)], machine.clock.now())).toThrow(
+      expect.objectContaining({ errorCode: 56 }),
+    )
   })
 
   it('a batch that is too large is refused, and nothing is appended', async () => {
@@ -427,8 +434,8 @@ it('bootstrap.checkpoint is the same after reading and writing. If it is missing
   const { sim, clock } = makeMachine()
   expect(await readBootstrapRecords(sim, '/nowhere')).toBeNull()
   await sim.makeDir('/some')
-  await writeBootstrapCheckpoint(sim, clock, '/some', [note(1), note(2)])
-  expect(await readBootstrapRecords(sim, '/some')).toEqual([note(1), note(2)])
+  await writeBootstrapCheckpoint(sim, clock, '/some', [logMessage(1), logMessage(2)])
+  expect(await readBootstrapRecords(sim, '/some')).toEqual([logMessage(1), logMessage(2)])
 })
 
 it('an empty log begins with the records of the snapshot from formatting, as in Apache Kafka 4.4', async () => {
@@ -442,10 +449,10 @@ it('an empty log begins with the records of the snapshot from formatting, as in 
   const formatted = (records: MetadataRecord[]) => store.write(BOOTSTRAP_SNAPSHOT_ID, { ...content, records })
   await formatted([])
   expect(await readBootstrapRecords(sim, DIR)).toBeNull()
-  await writeBootstrapCheckpoint(sim, clock, DIR, [note(1)])
-  expect(await readBootstrapRecords(sim, DIR)).toEqual([note(1)])
-  await formatted([note(2), note(3)])
-  expect(await readBootstrapRecords(sim, DIR)).toEqual([note(2), note(3)])
+  await writeBootstrapCheckpoint(sim, clock, DIR, [logMessage(1)])
+  expect(await readBootstrapRecords(sim, DIR)).toEqual([logMessage(1)])
+  await formatted([logMessage(2), logMessage(3)])
+  expect(await readBootstrapRecords(sim, DIR)).toEqual([logMessage(2), logMessage(3)])
 })
 
 it('snapshots of Apache Kafka can be read, and are refused if they are incomplete', () => {
@@ -466,7 +473,7 @@ it('lists the epochs while a batch is not written yet', async () => {
   const { machine, node } = await opened()
   await write(machine, node, 1, 1)
   const written = node.log.epochs
-  node.term.append([note(2)], machine.clock.now())
+  node.term.append([logMessage(2)], machine.clock.now())
   expect(node.log.flushedOffset).toBeLessThan(node.log.endOffset)
   expect(node.log.epochs).toEqual(written)
 })

@@ -170,7 +170,7 @@ export class StoredLog {
       if (isControlBatch(batches, at)) this.#voters.read(batches, at, this.dir)
       last = lastOffsetOf(batches, at)
     }
-    this.snapshots.grown(at)
+    this.snapshots.recordAppend(at)
     return this.#end
   }
 
@@ -206,7 +206,7 @@ export class StoredLog {
    */
   async installSnapshot(id: SnapshotId): Promise<void> {
     assert(id.offset >= this.highWatermark, 'a snapshot does not take back committed records')
-    const { kraftVersion, voters } = (await this.snapshots.files.finishPieces(id)).control
+    const { kraftVersion, voters } = (await this.snapshots.files.finishChunks(id)).control
     this.#voters = new VoterHistory({ offset: id.offset - 1, kraftVersion, voters })
     await this.#truncate(() => this.#log.truncateFullyAndStartAt(id.offset))
     for (const { committed } of this.#listeners) committed?.(id.offset)

@@ -5,30 +5,30 @@ import type { ReplicatedLog } from './replicated-log.ts'
 
 /** Opens a new log, and waits until it has finished its own work. */
 export async function settled<R>(open: () => Promise<LogUnderTest<R>>): Promise<LogUnderTest<R>> {
-  const under = await open()
-  await under.settle()
-  return under
+  const fixture = await open()
+  await fixture.settle()
+  return fixture
 }
 
 /**
  * Returns the numbers of the records in each batch from an offset on. Leaves out batches that the log has written by
  * itself.
  */
-export async function numbers<R>(under: LogUnderTest<R>, fromOffset: number): Promise<number[][]> {
+export async function numbers<R>(fixture: LogUnderTest<R>, fromOffset: number): Promise<number[][]> {
   const found: number[][] = []
-  const log: ReplicatedLog<R> = under.log
+  const log: ReplicatedLog<R> = fixture.log
   let before = -1
   for await (const batch of log.read(fromOffset)) {
     assert(batch.endOffset > fromOffset, 'a batch below the offset asked for')
     assert(batch.baseOffset >= before, 'batches out of order')
     before = batch.endOffset
-    const own = batch.records.map(({ record }) => under.numberOf(record)).filter((n) => n !== null)
+    const own = batch.records.map(({ record }) => fixture.numberOf(record)).filter((n) => n !== null)
     if (own.length > 0) found.push(own)
   }
   return found
 }
 
-export function same(actual: unknown, expected: unknown, what: string): void {
+export function assertEqual(actual: unknown, expected: unknown, what: string): void {
   const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)]
   if (a !== b) throw new Error(`${what}: ${a}, expected ${b}`)
 }

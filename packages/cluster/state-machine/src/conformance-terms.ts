@@ -1,6 +1,6 @@
 /** The conformance tests for the end of a term. */
 import { assert, silentLogger, Timeline } from '@ottla/base'
-import { same, settled } from './conformance-checks.ts'
+import { assertEqual, settled } from './conformance-checks.ts'
 import type { LogUnderTest } from './log-under-test.ts'
 import { OperationError } from './operation-error.ts'
 import { AppendError, type ReplicatedLog } from './replicated-log.ts'
@@ -33,28 +33,28 @@ class Counter<R> implements Shard<R> {
 }
 
 export async function termEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const under = await settled(open)
-  const { log, clock } = under
-  same(log.ended, null, 'a term that lasts')
-  const told: string[] = []
+  const fixture = await settled(open)
+  const { log, clock } = fixture
+  assertEqual(log.ended, null, 'a term that lasts')
+  const notifications: string[] = []
   log.subscribe({
-    committed: () => told.push('committed'),
-    failed: () => told.push('failed'),
-    ended: (error) => told.push(error === log.ended ? 'ended' : 'another error'),
+    committed: () => notifications.push('committed'),
+    failed: () => notifications.push('failed'),
+    ended: (error) => notifications.push(error === log.ended ? 'ended' : 'another error'),
   })
-  log.append([under.record(0)], clock.now())
-  await under.settle()
-  same(told.at(-1), 'committed', 'before the end of the term')
-  told.length = 0
-  log.append([under.record(1)], clock.now())
+  log.append([fixture.record(0)], clock.now())
+  await fixture.settle()
+  assertEqual(notifications.at(-1), 'committed', 'before the end of the term')
+  notifications.length = 0
+  log.append([fixture.record(1)], clock.now())
   const end = log.endOffset
-  under.endTerm()
-  under.endTerm()
-  await under.settle()
-  same(told, ['ended'], 'calls from the end of the term on')
+  fixture.endTerm()
+  fixture.endTerm()
+  await fixture.settle()
+  assertEqual(notifications, ['ended'], 'calls from the end of the term on')
   let refusal: unknown = null
   try {
-    log.append([under.record(2)], clock.now())
+    log.append([fixture.record(2)], clock.now())
   } catch (error) {
     refusal = error
   }
@@ -62,59 +62,63 @@ export async function termEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise
     refusal instanceof AppendError && refusal.errorCode !== 0,
     'an append after the end of the term must be refused',
   )
-  same(log.endOffset, end, 'the end after a refused append')
+  assertEqual(log.endOffset, end, 'the end after a refused append')
   log.subscribe({ committed: fail, failed: fail, ended: fail })
-  await under.settle()
+  await fixture.settle()
 }
 
 export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const under = await settled(open)
-  const runtime = host(under)
-  await Promise.all([runtime.load(), under.settle()])
-  const written = runtime.write(() => ({ records: [under.record(0)], reply: 'written' }))
-  await under.settle()
-  same(await outcome(written), 'written', 'a write while the term lasts')
+  const fixture = await settled(open)
+  const runtime = host(fixture)
+  await Promise.all([runtime.load(), fixture.settle()])
+  const written = runtime.write(() => ({ records: [fixture.record(0)], reply: 'written' }))
+  await fixture.settle()
+  assertEqual(await outcome(written), 'written', 'a write while the term lasts')
   const seen = runtime.shard.count
-  same(await outcome(runtime.read(count)), seen, 'a read while the term lasts')
+  assertEqual(await outcome(runtime.read(count)), seen, 'a read while the term lasts')
   const waiting = [
-    outcome(runtime.write(() => ({ records: [under.record(1)], reply: 'written' }))),
+    outcome(runtime.write(() => ({ records: [fixture.record(1)], reply: 'written' }))),
     outcome(runtime.read(count)),
   ]
   runtime.shard.timers.schedule('key', 1, fail)
-  under.endTerm()
+  fixture.endTerm()
   const refused = `error ${CLOSED}`
-  same(await Promise.all(waiting), [refused, refused], 'requests that waited when the term ended')
-  same(runtime.shard.gaveUpWith.length, 1, 'how often the shard gave up its parked requests')
+  assertEqual(await Promise.all(waiting), [refused, refused], 'requests that waited when the term ended')
+  assertEqual(runtime.shard.gaveUpWith.length, 1, 'how often the shard gave up its parked requests')
   const later = [outcome(runtime.read(count)), outcome(runtime.write(() => ({ records: [], reply: 'written' })))]
-  same(await Promise.all(later), [refused, refused], 'requests after the term')
-  await under.settle()
-  same(runtime.state, 'closed', 'the state after the term')
+  assertEqual(await Promise.all(later), [refused, refused], 'requests after the term')
+  await fixture.settle()
+  assertEqual(runtime.state, 'closed', 'the state after the term')
 }
 
 export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const under = await settled(open)
+  const fixture = await settled(open)
   const responses: Promise<number | string>[] = []
   // This listener is notified before the runtime, which could respond immediately because nothing awaits the log.
-  under.log.subscribe({ committed: () => {}, failed: fail, ended: () => responses.push(outcome(runtime.read(count))) })
-  const runtime = host(under)
-  await Promise.all([runtime.load(), under.settle()])
-  under.endTerm()
-  same(await Promise.all(responses), [`error ${CLOSED}`], 'a read before the runtime was told')
+  fixture.log.subscribe({
+    committed: () => {},
+    failed: fail,
+    ended: () => responses.push(outcome(runtime.read(count))),
+  })
+  const runtime = host(fixture)
+  await Promise.all([runtime.load(), fixture.settle()])
+  fixture.endTerm()
+  assertEqual(await Promise.all(responses), [`error ${CLOSED}`], 'a read before the runtime was told')
 }
 
 export async function termEndsWhileLoading<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
-  const under = await settled(open)
+  const fixture = await settled(open)
   // This record is not committed, so the shard cannot finish loading.
-  under.log.append([under.record(0)], under.clock.now())
-  const early = host(under)
+  fixture.log.append([fixture.record(0)], fixture.clock.now())
+  const early = host(fixture)
   const loading = early.load()
-  under.endTerm()
-  await Promise.all([loading, under.settle()])
-  const late = host(under)
-  await Promise.all([late.load(), under.settle()])
+  fixture.endTerm()
+  await Promise.all([loading, fixture.settle()])
+  const late = host(fixture)
+  await Promise.all([late.load(), fixture.settle()])
   for (const runtime of [early, late]) {
-    same(runtime.state, 'closed', 'the state of a runtime that did not finish loading in its term')
-    same(await outcome(runtime.read(count)), `error ${CLOSED}`, 'a read')
+    assertEqual(runtime.state, 'closed', 'the state of a runtime that did not finish loading in its term')
+    assertEqual(await outcome(runtime.read(count)), `error ${CLOSED}`, 'a read')
   }
 }
 

@@ -12,7 +12,7 @@ const codec = {
 async function open(): Promise<LogUnderTest<string>> {
   const clock = new SimClock()
   const log = new MemoryLog<string>(clock, codec)
-  const under: LogUnderTest<string> = {
+  const fixture: LogUnderTest<string> = {
     log,
     clock,
     record: (n) => `record ${n}`,
@@ -20,7 +20,7 @@ async function open(): Promise<LogUnderTest<string>> {
     settle: () => clock.runFor(100),
     endTerm: () => log.end(41),
     // The log is in memory, so use the same object again.
-    reopen: () => Promise.resolve(under),
+    reopen: () => Promise.resolve(fixture),
     crash: null,
     failNextWrite: () => {
       log.stalled = true
@@ -30,7 +30,7 @@ async function open(): Promise<LogUnderTest<string>> {
       })
     },
   }
-  return await Promise.resolve(under)
+  return await Promise.resolve(fixture)
 }
 
 describe('MemoryLog', () => {

@@ -4,11 +4,11 @@ import type { ReadBatch, ReplicatedLog } from './replicated-log.ts'
 import type { ReplayContext, Shard } from './shard.ts'
 
 /** Loading yields to the event loop after this many records. */
-const TURN_RECORDS = 1000
+const RECORDS_PER_YIELD = 1000
 
 export const NO_PRODUCER: ReplayContext = { producerId: -1, producerEpoch: -1 }
 
-export class Loading<R> {
+export class ShardLoader<R> {
   readonly #log: ReplicatedLog<R>
   readonly #shard: Shard<R>
   readonly #clock: Clock
@@ -60,8 +60,8 @@ export class Loading<R> {
     let replayed = 0
     for (const record of records) {
       this.#shard.replay(lastContainedOffset, record, NO_PRODUCER)
-      if (++replayed % TURN_RECORDS !== 0) continue
-      await this.#nextTurn()
+      if (++replayed % RECORDS_PER_YIELD !== 0) continue
+      await this.#yield()
       if (this.#stopped) return
     }
     this.#end = lastContainedOffset + 1
@@ -74,9 +74,9 @@ export class Loading<R> {
       if (this.#stopped) return
       this.#replayBatch(batch)
       replayed += batch.records.length
-      if (replayed < TURN_RECORDS) continue
+      if (replayed < RECORDS_PER_YIELD) continue
       replayed = 0
-      await this.#nextTurn()
+      await this.#yield()
     }
     // Compaction may have removed the last records.
     if (!this.#stopped) this.#end = Math.max(this.#end, committed)
@@ -101,7 +101,7 @@ export class Loading<R> {
     timeline.commitTo(this.#end)
   }
 
-  #nextTurn(): Promise<void> {
+  #yield(): Promise<void> {
     return new Promise((resolve) => this.#clock.defer(resolve))
   }
 

@@ -254,13 +254,13 @@ describe('loading', () => {
       makeShard: (timers) => new Registers(timers),
     })
     const sizes: number[] = []
-    const look = (): void => {
+    const query = (): void => {
       sizes.push(second.shard.values.size)
       if (second.shard.values.size >= 3000) second.close(new AppendError(16, 'given up'))
-      else if (second.state === 'loading') clock.defer(look)
+      else if (second.state === 'loading') clock.defer(query)
     }
     const loading = second.load()
-    clock.defer(look)
+    clock.defer(query)
     await clock.drive(loading)
     expect(second.state).toBe('closed')
     expect(sizes.some((size) => size > 0 && size < 3000)).toBe(true)

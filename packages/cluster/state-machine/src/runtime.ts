@@ -12,7 +12,7 @@
  * something.
  */
 import { assert, type Clock, DeferredQueue, type Logger } from '@ottla/base'
-import { Loading, NO_PRODUCER } from './loading.ts'
+import { NO_PRODUCER, ShardLoader } from './loading.ts'
 import { OperationError, UNKNOWN_SERVER_ERROR } from './operation-error.ts'
 import { AppendError, type EndTransaction, type ReplicatedLog } from './replicated-log.ts'
 import type { Decision, Shard, ShardTimers } from './shard.ts'
@@ -48,7 +48,7 @@ export class Runtime<R, S extends Shard<R>> {
   readonly #logger: Logger
   readonly #shard: S
   readonly #timers: Timers<R>
-  readonly #loading: Loading<R>
+  readonly #loader: ShardLoader<R>
   readonly #deferred = new DeferredQueue()
   readonly #unsubscribe: () => void
   #state: RuntimeState = 'initial'
@@ -64,7 +64,7 @@ export class Runtime<R, S extends Shard<R>> {
     this.#logger = options.logger
     this.#timers = new Timers(options.clock, (key, operation) => this.#fire(key, operation))
     this.#shard = options.makeShard(this.#timers, this)
-    this.#loading = new Loading(this.#log, this.#shard, this.#clock)
+    this.#loader = new ShardLoader(this.#log, this.#shard, this.#clock)
     this.#unsubscribe = this.#log.subscribe({
       committed: (offset) => this.#committed(offset),
       failed: (fromOffset, error) => this.#failed(fromOffset, error),
@@ -103,7 +103,7 @@ export class Runtime<R, S extends Shard<R>> {
     }
     this.#state = 'loading'
     try {
-      const end = await this.#loading.run()
+      const end = await this.#loader.run()
       if (end === null || this.state !== 'loading') return
       this.#end = end
       this.#state = 'active'
@@ -139,13 +139,13 @@ export class Runtime<R, S extends Shard<R>> {
   }
 
   /** Runs the read-only `query`, and resolves to its result once the state that it observed is committed. */
-  read<T>(look: (shard: S, now: number) => T, name = 'read'): Promise<T> {
-    return this.write((shard, now) => ({ records: [], reply: look(shard, now) }), name)
+  read<T>(query: (shard: S, now: number) => T, name = 'read'): Promise<T> {
+    return this.write((shard, now) => ({ records: [], reply: query(shard, now) }), name)
   }
 
   /** For tests that advance the clock. See `Timers.fastForward`. */
-  hasten(byMs: (key: string) => number): void {
-    if (this.#state === 'active') this.#timers.hasten(byMs)
+  fastForward(byMs: (key: string) => number): void {
+    if (this.#state === 'active') this.#timers.fastForward(byMs)
   }
 
   /**
@@ -165,7 +165,7 @@ export class Runtime<R, S extends Shard<R>> {
       try {
         this.#end = this.#log.appendMarker(end, this.#clock.now())
       } catch (error) {
-        reject(this.#notTaken(error, base))
+        reject(this.#appendError(error, base))
         return
       }
       try {
@@ -234,7 +234,7 @@ export class Runtime<R, S extends Shard<R>> {
       this.#end = this.#log.append(records, now, producer)
     } catch (error) {
       timeline.revertTo(base)
-      return this.#notTaken(error, base)
+      return this.#appendError(error, base)
     }
     assert(this.#end === base + records.length, 'the log gave other offsets than the shard replayed')
     return null
@@ -244,7 +244,7 @@ export class Runtime<R, S extends Shard<R>> {
    * Returns the error for the caller after `append` has thrown. If it is not an OperationError, there is a bug in the
    * record or in the log.
    */
-  #notTaken(error: unknown, base: number): OperationError {
+  #appendError(error: unknown, base: number): OperationError {
     if (error instanceof OperationError) return error
     const problem = new AppendError(UNKNOWN_SERVER_ERROR, 'the append failed unexpectedly', { cause: error })
     // The log has the records, but the shard has just undone them. So the state no longer matches the log.
@@ -268,14 +268,14 @@ export class Runtime<R, S extends Shard<R>> {
   }
 
   #committed(offset: number): void {
-    this.#loading.logChanged()
+    this.#loader.logChanged()
     if (this.#state !== 'active') return
     this.#shard.timeline.commitTo(Math.min(offset, this.#end))
     this.#deferred.completeTo(offset)
   }
 
   #failed(fromOffset: number, error: AppendError): void {
-    this.#loading.logChanged()
+    this.#loader.logChanged()
     if (this.#state !== 'active' || fromOffset >= this.#end) return
     this.#shard.timeline.revertTo(fromOffset)
     this.#end = fromOffset
@@ -311,7 +311,7 @@ export class Runtime<R, S extends Shard<R>> {
 
   #stop(error: Error): void {
     this.#unsubscribe()
-    this.#loading.stop()
+    this.#loader.stop()
     this.#timers.clear()
     this.#deferred.failFrom(0, error)
     this.#shard.unloaded(error)

@@ -66,7 +66,7 @@ export class Timers<R> implements ShardTimers<R> {
   }
 
   /** Brings each deadline forward by the ms that `byMs` returns for its key, and fires the timers that become due. */
-  hasten(byMs: (key: string) => number): void {
+  fastForward(byMs: (key: string) => number): void {
     const now = this.#clock.monotonic()
     for (const { key, deadline, operation } of Array.from(this.#live.values())) {
       const ms = byMs(key)

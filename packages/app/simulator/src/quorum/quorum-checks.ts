@@ -86,7 +86,7 @@ export class QuorumChecks {
         const voters = now.voters.length
         if (work.type === 'send') {
           this.#check(() => this.#invariants.sent(replica, work.request, work.request, voters))
-        } else if (work.type === 'answer' && input.type === 'request' && input.id === work.id) {
+        } else if (work.type === 'respond' && input.type === 'request' && input.id === work.id) {
           this.#check(() => this.#invariants.sent(replica, work.response, input.request, voters))
         }
       },

@@ -61,7 +61,7 @@ export class DirectoryAssignments implements MetadataPublisher {
    */
   async registered(): Promise<void> {
     const { replicas } = this.#broker
-    replicas.logs.judgeFindings()
+    replicas.logs.reportAnomalies()
     this.#isRegistered = true
     await this.#report.tell([...this.#broker.replicas.all()].map(localOf))
     // A replica that was incomplete before can still look eligible, until the metadata shows the new report.

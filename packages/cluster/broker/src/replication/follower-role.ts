@@ -102,7 +102,7 @@ export class FollowerRole {
       // The high watermark on the disk is some seconds old. So a leader that knows none of the records is suspect, too.
       if (from < to && (wereCommitted || this.#distrustsLeader || from === log.logStartOffset)) {
         const first = Math.max(from, log.localStartOffset)
-        if (first < to) kept = { from: first, to, wereCommitted, path: await log.keepFrom(first) }
+        if (first < to) kept = { from: first, to, wereCommitted, path: await log.preserveFrom(first) }
       }
       await log.truncateTo(from)
     })

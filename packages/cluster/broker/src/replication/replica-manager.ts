@@ -241,7 +241,7 @@ export class ReplicaManager {
           expected: topicId,
         })
         // Like Kafka, keep the directory: if only partition.metadata is wrong, the records are still needed.
-        await logs.setStraysAside((log) => log !== found)
+        await logs.renameStrayLogs((log) => log !== found)
       }
       return this.#mayBeOffline(directory) ? null : await logs.create(topic, index, topicId)
     } catch (error) {

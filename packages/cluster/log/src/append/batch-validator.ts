@@ -71,7 +71,7 @@ export class BatchValidator {
     fromClient: boolean,
     config: LogConfig,
     nowMs: number,
-    where: string,
+    partitionName: string,
     summary?: RecordSummary,
   ): boolean {
     this.errorCode = ErrorCode.NONE
@@ -79,9 +79,9 @@ export class BatchValidator {
     this.recordErrors = NO_RECORD_ERRORS
     this.bytes = records
     this.rebuilt = false
-    if (!this.#checkFrame(records, fromClient, config, where)) return false
+    if (!this.#checkFrame(records, fromClient, config, partitionName)) return false
     if (fromClient && !this.#checkHeader(records)) return false
-    const read = summary ?? summarizeRecords(records, summaryRules(config, where, fromClient, nowMs))
+    const read = summary ?? summarizeRecords(records, summaryRules(config, partitionName, fromClient, nowMs))
     if (read.fault !== null) {
       this.recordErrors = read.fault.recordErrors
       return this.#fail(read.fault.errorCode, read.fault.errorMessage)
@@ -90,12 +90,15 @@ export class BatchValidator {
     const compression = compressionOf(config)
     if (needsRecompression(records, compression)) {
       this.#replace(records, read.recompressed, compression!, config, nowMs)
-      return this.size <= config.maxMessageBytes || this.#tooLarge(this.size, config, where)
+      return this.size <= config.maxMessageBytes || this.#tooLarge(this.size, config, partitionName)
     }
     // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch,
     // but has not read its keys and values at this point, and fails.
     if (batchCodec(records, 0) !== CompressionCodec.NONE && !read.isConsecutive) {
-      return this.#fail(ErrorCode.UNKNOWN_SERVER_ERROR, `Offsets of a compressed batch are not consecutive in ${where}`)
+      return this.#fail(
+        ErrorCode.UNKNOWN_SERVER_ERROR,
+        `Offsets of a compressed batch are not consecutive in ${partitionName}`,
+      )
     }
     if (config.timestampType === 'LogAppendTime') this.maxTimestamp = nowMs
     setTimestamps(records, config.timestampType === 'LogAppendTime', this.maxTimestamp)
@@ -108,18 +111,18 @@ export class BatchValidator {
     return false
   }
 
-  #tooLarge(size: number, config: LogConfig, where: string): false {
+  #tooLarge(size: number, config: LogConfig, partitionName: string): false {
     return this.#fail(
       ErrorCode.MESSAGE_TOO_LARGE,
-      `The record batch size in the append to ${where} is ${size} bytes which exceeds the maximum configured value of ${config.maxMessageBytes}.`,
+      `The record batch size in the append to ${partitionName} is ${size} bytes which exceeds the maximum configured value of ${config.maxMessageBytes}.`,
     )
   }
 
   /** Checks that there is one complete batch of magic 2 with a valid size and CRC. */
-  #checkFrame(records: Buffer, fromClient: boolean, config: LogConfig, where: string): boolean {
+  #checkFrame(records: Buffer, fromClient: boolean, config: LogConfig, partitionName: string): boolean {
     const size = nextBatch(records, 0)
     if (size === CORRUPT_BATCH)
-      return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${where}.`)
+      return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${partitionName}.`)
     if (size <= 0)
       return this.#fail(ErrorCode.INVALID_RECORD, 'Produce requests must have at least one record batch per partition')
     if (batchMagic(records, 0) !== 2)
@@ -129,7 +132,7 @@ export class BatchValidator {
       )
     const second = nextBatch(records, size)
     if (second === CORRUPT_BATCH)
-      return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${where}.`)
+      return this.#fail(ErrorCode.CORRUPT_MESSAGE, `Invalid batch length or magic in ${partitionName}.`)
     if (second > 0)
       return this.#fail(
         ErrorCode.INVALID_RECORD,
@@ -138,20 +141,20 @@ export class BatchValidator {
     if (size < BATCH_HEADER_SIZE)
       return this.#fail(
         ErrorCode.CORRUPT_MESSAGE,
-        `Record batch of ${size} bytes is smaller than its header in ${where}.`,
+        `Record batch of ${size} bytes is smaller than its header in ${partitionName}.`,
       )
     const baseOffset = batchBaseOffset(records, 0)
     if (fromClient && baseOffset !== 0) {
       return this.#fail(
         ErrorCode.INVALID_RECORD,
-        `The baseOffset of the record batch in the append to ${where} should be 0, but it is ${baseOffset}`,
+        `The baseOffset of the record batch in the append to ${partitionName} should be 0, but it is ${baseOffset}`,
       )
     }
-    if (size > config.maxMessageBytes) return this.#tooLarge(size, config, where)
+    if (size > config.maxMessageBytes) return this.#tooLarge(size, config, partitionName)
     if (batchError(records, 0, size) !== null) {
       return this.#fail(
         ErrorCode.CORRUPT_MESSAGE,
-        `Record is corrupt (stored crc = ${batchCrc(records, 0)}) in topic partition ${where}.`,
+        `Record is corrupt (stored crc = ${batchCrc(records, 0)}) in topic partition ${partitionName}.`,
       )
     }
     this.size = size
@@ -183,8 +186,14 @@ export class BatchValidator {
   }
 
   /** Reuses the recompressed batch from the summary, unless the topic's codec has changed since. */
-  #replace(records: Buffer, made: Uint8Array | null, compression: Compression, config: LogConfig, nowMs: number): void {
-    const bytes = made && Buffer.from(made.buffer, made.byteOffset, made.length)
+  #replace(
+    records: Buffer,
+    recompressed: Uint8Array | null,
+    compression: Compression,
+    config: LogConfig,
+    nowMs: number,
+  ): void {
+    const bytes = recompressed && Buffer.from(recompressed.buffer, recompressed.byteOffset, recompressed.length)
     this.bytes = bytes !== null && batchCodec(bytes, 0) === compression.codec ? bytes : recompress(records, compression)
     this.size = this.bytes.length
     this.rebuilt = true
@@ -195,11 +204,16 @@ export class BatchValidator {
 }
 
 /** The record validation rules for this configuration at the time `nowMs`. */
-export function summaryRules(config: LogConfig, where: string, fromClient: boolean, nowMs: number): SummaryRules {
+export function summaryRules(
+  config: LogConfig,
+  partitionName: string,
+  fromClient: boolean,
+  nowMs: number,
+): SummaryRules {
   const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs, maxRecordBytes } = config
   const createTime = config.timestampType === 'CreateTime'
   return {
-    where,
+    where: partitionName,
     fromClient,
     needsKeys,
     createTime,

@@ -23,7 +23,7 @@ import {
 } from '@ottla/protocol'
 import type { LogCore } from '../log-core.ts'
 import { encodeProducerSnapshot } from '../producer/producer-snapshot.ts'
-import type { ProducerProblem } from '../producer/producer-state.ts'
+import type { ProducerRejection } from '../producer/producer-state.ts'
 import { applyBatch, summarize } from '../producer/replay.ts'
 import { MAX_LEADING_GAP } from '../recovery/gaps.ts'
 import { accepted, refused } from '../results.ts'
@@ -50,7 +50,7 @@ export class LogAppender {
   /** See PartitionLog. */
   append(batch: Buffer, options: AppendOptions): AppendResult {
     const log = this.#log
-    if (log.state !== 'online' || log.truncating) return this.#refusedNow()
+    if (log.state !== 'online' || log.truncating) return this.#refusedAsUnavailable()
     if (options.origin === 'raft') return this.#appendAsIs(batch, options)
     const { config, where } = log
     const nowMs = log.world.clock.now()
@@ -80,7 +80,7 @@ export class LogAppender {
     setLeaderEpoch(bytes, 0, options.leaderEpoch)
     log.epochs.assign(options.leaderEpoch, baseOffset)
     const retainer = validator.rebuilt ? ownBuffer(bytes) : (options.retainer ?? null)
-    this.#take(bytes, size, lastOffset, maxTimestamp, retainer)
+    this.#addToTail(bytes, size, lastOffset, maxTimestamp, retainer)
     this.#writer.schedule()
     return this.#accepted(baseOffset, lastOffset, config.timestampType === 'LogAppendTime' ? nowMs : -1)
   }
@@ -122,7 +122,7 @@ export class LogAppender {
       }
       const whole = at === 0 && size === end
       const batch = whole ? records : records.subarray(at, at + size)
-      this.#take(batch, size, lastOffsetOf(batch, 0), maxTimestampOf(batch, 0), options.retainer ?? null)
+      this.#addToTail(batch, size, lastOffsetOf(batch, 0), maxTimestampOf(batch, 0), options.retainer ?? null)
       at += size
     }
     this.#writer.schedule()
@@ -133,7 +133,7 @@ export class LogAppender {
   appendEndTxnMarker(marker: EndTxnMarkerAppend): AppendResult {
     const log = this.#log
     const { producerId, producerEpoch, coordinatorEpoch, transactionVersion = 0 } = marker
-    if (log.state !== 'online' || log.truncating) return this.#refusedNow()
+    if (log.state !== 'online' || log.truncating) return this.#refusedAsUnavailable()
     const problem = log.producers.checkMarker(
       producerId,
       producerEpoch,
@@ -149,7 +149,7 @@ export class LogAppender {
     setBaseOffset(batch, 0, baseOffset)
     setLeaderEpoch(batch, 0, marker.leaderEpoch)
     log.epochs.assign(marker.leaderEpoch, baseOffset)
-    this.#take(batch, batch.length, baseOffset, nowMs, null)
+    this.#addToTail(batch, batch.length, baseOffset, nowMs, null)
     this.#writer.schedule()
     return this.#accepted(baseOffset, baseOffset, -1)
   }
@@ -177,7 +177,7 @@ export class LogAppender {
   }
 
   /** Adds a validated batch with its final header. Only this method advances the log end offset. */
-  #take(batch: Buffer, size: number, lastOffset: number, maxTimestamp: number, retainer: Retainer | null): void {
+  #addToTail(batch: Buffer, size: number, lastOffset: number, maxTimestamp: number, retainer: Retainer | null): void {
     const log = this.#log
     const baseOffset = log.endOffset
     if (this.#mustRoll(size, lastOffset, maxTimestamp)) this.roll()
@@ -216,11 +216,11 @@ export class LogAppender {
     return refused(errorCode, message, this.#log.logStartOffset, recordErrors)
   }
 
-  #refusedBy(problem: ProducerProblem): AppendResult {
+  #refusedBy(problem: ProducerRejection): AppendResult {
     return this.#refused(problem.errorCode, problem.message)
   }
 
-  #refusedNow(): AppendResult {
+  #refusedAsUnavailable(): AppendResult {
     return this.#refused(
       ErrorCode.KAFKA_STORAGE_ERROR,
       `The log of ${this.#log.where} accepts no batches at the moment`,

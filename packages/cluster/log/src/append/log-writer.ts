@@ -20,7 +20,7 @@ import { JournaledSegment, type SegmentWriter } from '../wal/journaled-segment.t
 /** Pause between flushes with durability `interval`, if neither `flush.ms` nor `flush.messages` is set. */
 const DEFAULT_FLUSH_MS = 1000
 /** How often to check a full disk for free space, in ms. */
-const ROOM_CHECK_MS = 1000
+const SPACE_CHECK_MS = 1000
 
 type Job = () => Promise<void>
 
@@ -41,7 +41,7 @@ export class LogWriter implements SegmentWriter {
   #pipeline: Pump | null = null
   #flushWaiters: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = []
   /** The number of bytes that did not fit when the disk became full. */
-  #roomNeeded = 0
+  #bytesNeeded = 0
 
   constructor(log: LogCore, truncator: LogTruncator) {
     this.#log = log
@@ -242,15 +242,15 @@ export class LogWriter implements SegmentWriter {
   /** Writes the new records to the segment file, together with the deferred bytes before them. */
   async #writeDirectly(segment: Segment): Promise<void> {
     const log = this.#log
-    const { room } = log.options
+    const { spaceGuard } = log.options
     const { size, writtenSize, fileSize, deferredBytes, nextOffset } = segment
     // The write-ahead log has already reserved the space for the deferred bytes.
-    const reserving = room?.take(size - writtenSize)
+    const reserving = spaceGuard?.take(size - writtenSize)
     if (reserving != null) await reserving
     try {
       await segment.file!.write(log.tail.range(segment, fileSize, size), fileSize)
     } finally {
-      room?.written(size - writtenSize)
+      spaceGuard?.written(size - writtenSize)
     }
     segment.writtenSize = size
     if (deferredBytes > 0) log.journaled!.onWrittenBack(deferredBytes)
@@ -402,7 +402,7 @@ export class LogWriter implements SegmentWriter {
     const log = this.#log
     log.state = 'full'
     await this.#whenCommitEnds()
-    this.#roomNeeded = log.unwrittenBytes
+    this.#bytesNeeded = log.unwrittenBytes
     const remedy = 'make room on the disk, delete records or topics, or lower retention.ms or retention.bytes'
     log.world.logger.log('error', 'the disk is full, appends are refused', { log: log.where, dir: log.dir, remedy })
     try {
@@ -415,26 +415,26 @@ export class LogWriter implements SegmentWriter {
     this.rejectFlushes(error)
     log.notify()
     log.options.onConditionChanged?.()
-    this.watchRoom()
+    this.pollForSpace()
   }
 
   /** Checks the disk repeatedly. When it has space, the log goes online again. */
-  watchRoom(): void {
+  pollForSpace(): void {
     const log = this.#log
-    log.roomTimer = log.world.clock.schedule(ROOM_CHECK_MS, () => {
-      log.roomTimer = null
-      this.#goOnWithRoom().catch((error: Error) => this.failDirectory(error))
+    log.spaceTimer = log.world.clock.schedule(SPACE_CHECK_MS, () => {
+      log.spaceTimer = null
+      this.#resumeIfSpaceAvailable().catch((error: Error) => this.failDirectory(error))
     })
   }
 
-  async #goOnWithRoom(): Promise<void> {
+  async #resumeIfSpaceAvailable(): Promise<void> {
     const log = this.#log
     // The directory of the log may not exist, if there was no space to create it.
-    const room = log.options.room ?? new DiskSpaceGuard(log.disk, parentOf(log.dir))
-    const hasRoom = await room.hasRoomAgain(this.#roomNeeded)
+    const spaceGuard = log.options.spaceGuard ?? new DiskSpaceGuard(log.disk, parentOf(log.dir))
+    const hasRoom = await spaceGuard.hasSpaceToResume(this.#bytesNeeded)
     if (log.state !== 'full') return
-    if (!hasRoom || !(await this.#madeFiles())) {
-      if (log.state === 'full') this.watchRoom()
+    if (!hasRoom || !(await this.#tryCreateFiles())) {
+      if (log.state === 'full') this.pollForSpace()
       return
     }
     log.state = 'online'
@@ -445,20 +445,20 @@ export class LogWriter implements SegmentWriter {
   }
 
   /** Returns false if there is still no space, or if the log was closed in the meantime. */
-  async #madeFiles(): Promise<boolean> {
+  async #tryCreateFiles(): Promise<boolean> {
     const log = this.#log
-    if (log.makeFiles === null) return true
+    if (log.createDeferredFiles === null) return true
     try {
       await this.exclusively(async () => {
         if (log.state !== 'full') return
-        const { segments } = await log.makeFiles!()
+        const { segments } = await log.createDeferredFiles!()
         log.segments = segments
         log.active = segments.at(-1)!
-        log.makeFiles = null
+        log.createDeferredFiles = null
       })
     } catch (error) {
       if (!isNoSpace(error)) throw error
     }
-    return log.makeFiles === null && log.state === 'full'
+    return log.createDeferredFiles === null && log.state === 'full'
   }
 }

@@ -57,9 +57,9 @@ export class BatchFilter {
     return aborted
   }
 
-  /** If `mustStay` is set, at least the header of the batch is retained. */
-  filter(buffer: Buffer, at: number, mustStay: boolean): Filtered {
-    const isKept = mustStay || this.#isLastOfProducer(buffer, at)
+  /** If `retainHeader` is set, at least the header of the batch is retained. */
+  filter(buffer: Buffer, at: number, retainHeader: boolean): Filtered {
+    const isKept = retainHeader || this.#isLastOfProducer(buffer, at)
     if (isControlBatch(buffer, at)) return this.#filterMarker(buffer, at, isKept)
     if (this.#options.transactions.isAborted(buffer, at)) return headerOnly(buffer, at, isKept)
     const horizonMs = batchDeleteHorizonMs(buffer, at)

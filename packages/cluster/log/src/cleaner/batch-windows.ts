@@ -46,7 +46,7 @@ export class BatchWindows {
       if (this.#filled === 0) return false
       this.length = this.#endOfBatches()
       if (this.length > 0) return true
-      this.#makeRoom()
+      this.#growBuffer()
     }
   }
 
@@ -84,7 +84,7 @@ export class BatchWindows {
   }
 
   /** The first batch is larger than the buffer, or the file ends within it. */
-  #makeRoom(): void {
+  #growBuffer(): void {
     const size = this.#filled < BATCH_HEADER_SIZE ? Infinity : batchSizeInBytes(this.buffer, 0)
     if (this.#positionOf(size) > this.#segment.size) throw this.#damaged(this.#positionOf(0), 'the batch is incomplete')
     const larger = Buffer.allocUnsafeSlow(size)

@@ -11,13 +11,13 @@ import type { AbortedTransaction } from '../types.ts'
 export const CLEANED_NAMES: readonly string[] = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, LOG_SUFFIX]
 
 /** A part of a buffer. */
-interface Piece {
+interface ByteRange {
   readonly source: Buffer
   readonly start: number
   readonly end: number
 }
 
-const NO_PIECE: Piece = { source: Buffer.alloc(0), start: 0, end: 0 }
+const EMPTY_RANGE: ByteRange = { source: Buffer.alloc(0), start: 0, end: 0 }
 
 export class CleanedSegment {
   readonly segment: Segment
@@ -26,7 +26,7 @@ export class CleanedSegment {
   /** Whole batches that are not written yet. */
   #chunks: Buffer[] = []
   /** Neighboring batches that are not in `#chunks` yet. */
-  #piece: Piece = NO_PIECE
+  #range: ByteRange = EMPTY_RANGE
 
   private constructor(log: LogCore, segment: Segment, file: DiskFile) {
     this.#log = log
@@ -43,21 +43,21 @@ export class CleanedSegment {
   /** Adds the batch at `at`. The buffer must not change before the next `write`. */
   add(buffer: Buffer, at: number): void {
     const size = batchSizeInBytes(buffer, at)
-    const { source, start, end } = this.#piece
+    const { source, start, end } = this.#range
     // Neighbors are written as one piece.
     const isNeighbor = source === buffer && end === at
-    if (!isNeighbor) this.#endPiece()
-    this.#piece = { source: buffer, start: isNeighbor ? start : at, end: at + size }
+    if (!isNeighbor) this.#endRange()
+    this.#range = { source: buffer, start: isNeighbor ? start : at, end: at + size }
     const { indexIntervalBytes } = this.#log.config
     // A search for a timestamp must not end at a batch without records.
     const maxTimestamp = batchRecordCount(buffer, at) === 0 ? NO_TIMESTAMP : maxTimestampOf(buffer, at)
     this.segment.addBatch(size, lastOffsetOf(buffer, at), maxTimestamp, indexIntervalBytes)
   }
 
-  #endPiece(): void {
-    const { source, start, end } = this.#piece
+  #endRange(): void {
+    const { source, start, end } = this.#range
     if (end > start) this.#chunks.push(source.subarray(start, end))
-    this.#piece = NO_PIECE
+    this.#range = EMPTY_RANGE
   }
 
   /** Writes the new batches. Returns their size in bytes. */
@@ -65,14 +65,14 @@ export class CleanedSegment {
     const { segment } = this
     const bytes = segment.size - segment.writtenSize
     if (bytes === 0) return 0
-    this.#endPiece()
-    const { room } = this.#log.options
-    const taken = room?.take(bytes)
+    this.#endRange()
+    const { spaceGuard } = this.#log.options
+    const taken = spaceGuard?.take(bytes)
     if (taken) await taken
     try {
       await this.#file.write(this.#chunks, segment.writtenSize)
     } finally {
-      room?.written(bytes)
+      spaceGuard?.written(bytes)
     }
     this.#chunks = []
     segment.writtenSize = segment.size

@@ -29,7 +29,7 @@ export class CleanedTransactions {
 
   /** True if the batch with records belongs to an aborted transaction. */
   isAborted(buffer: Buffer, at: number): boolean {
-    this.#goTo(batchLastOffset(buffer, at))
+    this.#advanceTo(batchLastOffset(buffer, at))
     if (!isTransactional(buffer, at)) return false
     const producerId = batchProducerId(buffer, at)
     const open = this.#open.get(producerId)
@@ -43,7 +43,7 @@ export class CleanedTransactions {
    * entry for the transaction index, or null.
    */
   end(buffer: Buffer, at: number): { readonly isNeeded: boolean; readonly aborted: AbortedTransaction | null } {
-    this.#goTo(batchLastOffset(buffer, at))
+    this.#advanceTo(batchLastOffset(buffer, at))
     if (!cursor.open(buffer, at) || !cursor.next()) return { isNeeded: false, aborted: null }
     const type = readControlRecordType(cursor.key)
     const producerId = batchProducerId(buffer, at)
@@ -54,7 +54,7 @@ export class CleanedTransactions {
     return open?.hasBatches === true ? { isNeeded: true, aborted: open.txn } : { isNeeded: false, aborted: null }
   }
 
-  #goTo(offset: number): void {
+  #advanceTo(offset: number): void {
     for (; this.#next < this.#aborted.length; this.#next++) {
       const txn = this.#aborted[this.#next]!
       if (txn.firstOffset > offset) return

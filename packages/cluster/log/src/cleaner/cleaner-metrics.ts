@@ -36,7 +36,7 @@ export class CleanerMetrics {
   }
 
   /** Records the result of a scan for cleanable logs. */
-  looked(cleanables: readonly Cleanable[]): void {
+  recordScan(cleanables: readonly Cleanable[]): void {
     this.#lastRunMs = this.#world.clock.monotonic()
     this.#dirtyPercent = Math.floor(100 * Math.max(0, ...cleanables.map(({ dirtyRatio }) => dirtyRatio)))
     this.#delaySeconds = Math.floor(Math.max(0, ...cleanables.map(({ overdueMs }) => overdueMs)) / 1000)

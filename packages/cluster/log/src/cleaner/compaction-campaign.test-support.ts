@@ -121,7 +121,7 @@ class Case {
     }
     const options = { dir: DIR, topic: 't', partition: 0, config: config(this.#settings), world, ...this.#checkpoints }
     this.#log = await this.#clock.drive(PartitionLog.open({ ...options, persistLogStart: async () => {} }))
-    this.#log.judgeFindings({ ...options.config, cleanupCompact: true })
+    this.#log.reportAnomalies({ ...options.config, cleanupCompact: true })
     check(this.#log.state === 'online' && this.#log.damage === null, `${this.#name}: ${this.#log.damage}`)
   }
 
@@ -199,7 +199,7 @@ class Case {
       loadFactor: 0.9,
       bufferBytes: random.pick([100, 1000, 10_000]),
       throttler: new Throttler(this.#clock, () => Infinity),
-      isOver: () => false,
+      isAborted: () => false,
     })
     if (random.chance(0.4)) {
       running.catch(() => {})

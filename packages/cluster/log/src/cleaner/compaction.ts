@@ -28,7 +28,7 @@ export interface CompactionOptions {
   readonly bufferBytes: number
   readonly throttler: Throttler
   /** Returns true if the compaction must abort. */
-  readonly isOver: () => boolean
+  readonly isAborted: () => boolean
 }
 
 export interface CompactionResult {
@@ -39,7 +39,7 @@ export interface CompactionResult {
 }
 
 /** The log was closed or changed. The compaction can be repeated later. */
-class Interrupted extends Error {
+class CompactionAbortedError extends Error {
   override name = 'Interrupted'
 }
 
@@ -61,7 +61,7 @@ export class Compaction {
     this.#options = options
     this.#budget = LoopBudget.of(log.world.clock)
     const { fileChanges } = log
-    this.#isAborted = () => options.isOver() || log.state !== 'online' || log.fileChanges !== fileChanges
+    this.#isAborted = () => options.isAborted() || log.state !== 'online' || log.fileChanges !== fileChanges
     this.#buffer = Buffer.allocUnsafeSlow(Math.max(BATCH_HEADER_SIZE, options.bufferBytes))
   }
 
@@ -90,7 +90,7 @@ export class Compaction {
       // A read fails if retention or the partition's deletion has removed the file.
       const isChanged =
         this.#isAborted() || before.some((segment) => !segment.replaced && !log.segments.includes(segment))
-      if (error instanceof Interrupted || isChanged) return null
+      if (error instanceof CompactionAbortedError || isChanged) return null
       throw error
     }
   }
@@ -105,7 +105,7 @@ export class Compaction {
       let isFull = false
       await this.#read(segment, async ({ buffer, length }) => {
         for (let at = 0; at < length && !isFull; at += batchSizeInBytes(buffer, at)) {
-          while (this.#budget.isSpent) await this.#nextTurn()
+          while (this.#budget.isSpent) await this.#yield()
           isFull = !addKeys(buffer, at, firstDirtyOffset, offsets, transactions, this.#budget)
         }
         return !isFull
@@ -128,7 +128,7 @@ export class Compaction {
         let position = 0
         await this.#read(segment, async ({ buffer, length }) => {
           for (let at = 0; at < length; ) {
-            while (this.#budget.isSpent) await this.#nextTurn()
+            while (this.#budget.isSpent) await this.#yield()
             const size = batchSizeInBytes(buffer, at)
             position += size
             // The last batch must stay. After a crash, its last offset shows which old segments the new one replaces.
@@ -146,7 +146,7 @@ export class Compaction {
       if (!isChanged) return await cleaned.discard()
       await cleaned.finish(group.at(-1)!.nextOffset, aborted)
       const isReplaced = await replaceSegments(log, this.#writer, group, cleaned.segment, this.#isAborted)
-      if (!isReplaced) throw new Interrupted()
+      if (!isReplaced) throw new CompactionAbortedError()
     } catch (error) {
       await cleaned.discard()
       throw error
@@ -154,9 +154,9 @@ export class Compaction {
   }
 
   /** One window can hold hundreds of batches that each grow to many megabytes. */
-  async #nextTurn(): Promise<void> {
+  async #yield(): Promise<void> {
     await this.#budget.refilled()
-    if (this.#isAborted()) throw new Interrupted()
+    if (this.#isAborted()) throw new CompactionAbortedError()
   }
 
   /** Calls `work` for each window of whole batches, until it returns false. */
@@ -171,7 +171,7 @@ export class Compaction {
         if (!(await windows.next()) || !(await work(windows))) break
         this.#bytesRead += windows.length
         await this.#options.throttler.throttle(windows.length + this.#bytesWritten - written, this.#isAborted)
-        if (this.#isAborted()) throw new Interrupted()
+        if (this.#isAborted()) throw new CompactionAbortedError()
       }
       this.#buffer = windows.buffer
     } finally {

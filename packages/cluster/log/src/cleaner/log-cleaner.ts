@@ -47,7 +47,7 @@ export interface LogCleanerOptions {
 }
 
 interface Candidate extends Cleanable {
-  readonly held: CurrentLog
+  readonly current: CurrentLog
 }
 
 export class LogCleaner {
@@ -65,7 +65,9 @@ export class LogCleaner {
     this.#options = options
     this.#throttler = new Throttler(world.clock, () => options.settings().maxBytesPerSecond)
     this.#metrics = new CleanerMetrics(world, dirs, (dir) =>
-      [...logs.values()].filter((held) => held.dir === dir && this.#uncleanable.has(held.log)).map(({ log }) => log),
+      [...logs.values()]
+        .filter((current) => current.dir === dir && this.#uncleanable.has(current.log))
+        .map(({ log }) => log),
     )
   }
 
@@ -98,22 +100,22 @@ export class LogCleaner {
       const dirtiest = await this.#dirtiest(postponed)
       if (dirtiest === null) return
       const isDone = await this.#clean(dirtiest)
-      if (!isDone) postponed.add(dirtiest.held.log)
+      if (!isDone) postponed.add(dirtiest.current.log)
     }
   }
 
   async #dirtiest(postponed: ReadonlySet<PartitionLog>): Promise<Candidate | null> {
     const candidates: Candidate[] = []
-    for (const held of this.#options.logs.values()) {
-      const { log } = held
+    for (const current of this.#options.logs.values()) {
+      const { log } = current
       if (!log.config.cleanupCompact || postponed.has(log) || this.#uncleanable.has(log)) continue
       // The log handles its disk error itself.
       const cleanable = await log.cleanable().catch(onlyDiskErrors)
-      if (cleanable !== null) candidates.push({ ...cleanable, held })
+      if (cleanable !== null) candidates.push({ ...cleanable, current })
     }
-    this.#metrics.looked(candidates)
+    this.#metrics.recordScan(candidates)
     const due = candidates.filter(
-      ({ held, overdueMs, dirtyRatio }) => overdueMs > 0 || dirtyRatio > held.log.config.minCleanableDirtyRatio,
+      ({ current, overdueMs, dirtyRatio }) => overdueMs > 0 || dirtyRatio > current.log.config.minCleanableDirtyRatio,
     )
     return due.reduce<Candidate | null>(
       (best, next) => (best === null || next.dirtyRatio > best.dirtyRatio ? next : best),
@@ -124,10 +126,10 @@ export class LogCleaner {
   /** Returns false if the log must wait for the next run. */
   async #clean(candidate: Candidate): Promise<boolean> {
     const { world, settings, saveOffsets } = this.#options
-    const { log, dir } = candidate.held
+    const { log, dir } = candidate.current
     const begin = world.clock.monotonic()
     try {
-      const options = { ...settings(), throttler: this.#throttler, isOver: () => this.#isStopped }
+      const options = { ...settings(), throttler: this.#throttler, isAborted: () => this.#isStopped }
       const result = await log.compact(candidate, options)
       if (result === null) return false
       this.#metrics.cleaned(result, world.clock.monotonic() - begin)

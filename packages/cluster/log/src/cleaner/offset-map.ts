@@ -10,7 +10,7 @@ const BYTES_PER_SLOT = 16
 /** Offsets are stored as a distance from the first one. 0 marks a free slot. */
 const MAX_DISTANCE = 0xfffffffe
 /** The load factor when memory allows. A fuller map needs longer probe sequences. */
-const ROOMY_LOAD = 0.7
+const PREFERRED_LOAD_FACTOR = 0.7
 
 export class OffsetMap {
   readonly #words: Uint32Array
@@ -28,7 +28,7 @@ export class OffsetMap {
    */
   constructor(baseOffset: number, maxRecords: number, maxBytes: number, loadFactor: number) {
     const mostSlots = Math.max(2, Math.floor(maxBytes / BYTES_PER_SLOT))
-    this.#slots = Math.min(mostSlots, Math.ceil(maxRecords / ROOMY_LOAD) + 1)
+    this.#slots = Math.min(mostSlots, Math.ceil(maxRecords / PREFERRED_LOAD_FACTOR) + 1)
     // One slot stays free, because a search ends there.
     this.#maxKeys = Math.min(this.#slots - 1, Math.max(1, Math.floor(mostSlots * loadFactor)))
     this.#words = new Uint32Array(this.#slots * WORDS_PER_SLOT)

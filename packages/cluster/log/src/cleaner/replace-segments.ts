@@ -19,13 +19,13 @@ export async function replaceSegments(
   writer: LogWriter,
   old: readonly Segment[],
   cleaned: Segment,
-  isOver: () => boolean,
+  isAborted: () => boolean,
 ): Promise<boolean> {
   let isDone = false
   await writer.exclusively(async () => {
     // Retention may have removed some of them.
     const at = log.segments.indexOf(old[0]!)
-    if (isOver() || at < 0 || old.some((segment, i) => log.segments[at + i] !== segment)) return
+    if (isAborted() || at < 0 || old.some((segment, i) => log.segments[at + i] !== segment)) return
     let end = (): void => {}
     log.replacing = new Promise((resolve) => {
       end = resolve

@@ -5,8 +5,8 @@
 import { type Disk, DiskError } from '@ottla/base'
 
 /** A log on a full disk resumes once this many bytes are free, or `RESUME_FRACTION` of a small disk. */
-const GO_ON_BYTES: number = 8 * 1024 * 1024
-const GO_ON_PART = 0.02
+const RESUME_BYTES: number = 8 * 1024 * 1024
+const RESUME_FRACTION = 0.02
 /** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
 const MAX_ALLOWANCE_BYTES: number = 256 * 1024 * 1024
 
@@ -17,7 +17,7 @@ export class DiskSpaceGuard {
   #allowedBytes = 0
   /** Bytes that were reserved. The disk may not count them as used yet. */
   #pendingBytes = 0
-  #looking: Promise<void> | null = null
+  #refreshing: Promise<void> | null = null
 
   /** Watches the free space of the file system that contains `path`. */
   constructor(disk: Disk, path: string) {
@@ -30,7 +30,7 @@ export class DiskSpaceGuard {
    * is reserved. Otherwise it returns a promise, which rejects with ENOSPC if the write would use the last free space.
    */
   take(bytes: number): Promise<void> | null {
-    if (bytes > this.#allowedBytes) return this.#takeAfterLook(bytes)
+    if (bytes > this.#allowedBytes) return this.#refreshAndReserve(bytes)
     this.#allowedBytes -= bytes
     this.#pendingBytes += bytes
     return null
@@ -41,36 +41,36 @@ export class DiskSpaceGuard {
   }
 
   /** True if a log that failed to write `neededBytes` may try again. */
-  async hasRoomAgain(neededBytes: number): Promise<boolean> {
+  async hasSpaceToResume(neededBytes: number): Promise<boolean> {
     const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
-    return freeBytes >= goOnBytes(totalBytes) && freeBytes - keptBytes(totalBytes) >= neededBytes
+    return freeBytes >= resumeBytes(totalBytes) && freeBytes - reservedBytes(totalBytes) >= neededBytes
   }
 
-  async #takeAfterLook(bytes: number): Promise<void> {
-    while (this.#looking !== null) await this.#looking
+  async #refreshAndReserve(bytes: number): Promise<void> {
+    while (this.#refreshing !== null) await this.#refreshing
     if (bytes > this.#allowedBytes) {
-      this.#looking = this.#look(bytes).finally(() => {
-        this.#looking = null
+      this.#refreshing = this.#refresh(bytes).finally(() => {
+        this.#refreshing = null
       })
-      await this.#looking
+      await this.#refreshing
     }
     this.#allowedBytes -= bytes
     this.#pendingBytes += bytes
   }
 
-  async #look(bytes: number): Promise<void> {
+  async #refresh(bytes: number): Promise<void> {
     const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
-    const spareBytes = freeBytes - keptBytes(totalBytes) - this.#pendingBytes
+    const spareBytes = freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
     if (spareBytes < bytes) throw new DiskError('write', this.#path, 'ENOSPC')
     this.#allowedBytes = Math.max(bytes, Math.min(spareBytes / 2, MAX_ALLOWANCE_BYTES))
   }
 }
 
-function goOnBytes(totalBytes: number): number {
-  return Math.min(GO_ON_BYTES, totalBytes * GO_ON_PART)
+function resumeBytes(totalBytes: number): number {
+  return Math.min(RESUME_BYTES, totalBytes * RESUME_FRACTION)
 }
 
 /** Less than the resume threshold. Otherwise a resumed log would be full again immediately. */
-function keptBytes(totalBytes: number): number {
-  return goOnBytes(totalBytes) / 2
+function reservedBytes(totalBytes: number): number {
+  return resumeBytes(totalBytes) / 2
 }

@@ -41,15 +41,15 @@ async function create(world: TestWorld, manager: LogManager, partition = 0): Pro
 
 const VALUE = 'x'.repeat(10_000)
 
-/** Appends records of 10 kB until `isOver`, or until `limit` of them are stored. */
+/** Appends records of 10 kB until `isAborted`, or until `limit` of them are stored. */
 async function load(
   world: TestWorld,
   log: PartitionLog,
   limit: number,
-  isOver: () => boolean = never,
+  isAborted: () => boolean = never,
 ): Promise<number> {
   let taken = 0
-  for (let n = 0; n < 10 * limit && taken < limit && !isOver(); n++) {
+  for (let n = 0; n < 10 * limit && taken < limit && !isAborted(); n++) {
     const { errorCode } = log.append(batch([VALUE], {}, world.clock.now()), CLIENT)
     await world.clock.runFor(100)
     if (errorCode === 0 && log.state === 'online') taken++

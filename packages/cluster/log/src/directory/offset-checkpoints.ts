@@ -43,7 +43,7 @@ export class OffsetCheckpoints {
    * Call this after partitions were removed from the directory: a new partition with the same name must not get the old
    * offsets. On a full disk the files are updated later, by `prepareNew`. Throws DiskError for other errors.
    */
-  async forgetGone(dir: LogDir): Promise<void> {
+  async forgetRemoved(dir: LogDir): Promise<void> {
     this.#outdated.add(dir)
     try {
       await this.prepareNew(dir)
@@ -72,9 +72,9 @@ export class OffsetCheckpoints {
 
   #entries(dir: LogDir, name: CheckpointName): CheckpointEntry[] {
     const entries: CheckpointEntry[] = []
-    for (const held of this.#logs.values()) {
-      const offset = held.dir === dir ? offsetOf(held, name) : undefined
-      if (offset !== undefined) entries.push({ topic: held.log.topic, partition: held.log.partition, offset })
+    for (const current of this.#logs.values()) {
+      const offset = current.dir === dir ? offsetOf(current, name) : undefined
+      if (offset !== undefined) entries.push({ topic: current.log.topic, partition: current.log.partition, offset })
     }
     for (const { topic, partition, dir: home, offsets } of this.#logs.unopened.values()) {
       const offset = home === dir ? offsets[name] : undefined

@@ -63,9 +63,9 @@ export class CurrentLogs {
   }
 
   /** Adds a log that `count` has already counted. */
-  add(held: CurrentLog): void {
-    const { log } = held
-    this.#byName.set(`${log.topic}-${log.partition}`, held)
+  add(current: CurrentLog): void {
+    const { log } = current
+    this.#byName.set(`${log.topic}-${log.partition}`, current)
     this.unopened.delete(`${log.topic}-${log.partition}`)
     const siblings = this.#byTopic.get(log.topic)
     if (siblings === undefined) this.#byTopic.set(log.topic, new Set([log]))
@@ -91,15 +91,15 @@ export class CurrentLogs {
   /** Removes the log from the list and returns it. undefined if there is none. */
   remove({ topic, partition }: PartitionName): CurrentLog | undefined {
     const name = `${topic}-${partition}`
-    const held = this.#byName.get(name)
-    if (held === undefined) return undefined
+    const current = this.#byName.get(name)
+    if (current === undefined) return undefined
     this.#byName.delete(name)
     this.names.delete(name)
-    this.count(held.dir, -1)
+    this.count(current.dir, -1)
     const siblings = this.#byTopic.get(topic)
-    siblings?.delete(held.log)
+    siblings?.delete(current.log)
     if (siblings?.size === 0) this.#byTopic.delete(topic)
     this.#metrics.remove({ topic, partition: String(partition) })
-    return held
+    return current
   }
 }

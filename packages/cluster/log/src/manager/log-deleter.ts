@@ -31,16 +31,16 @@ export class LogDeleter {
    * Closes the logs and renames their directories. For many partitions, each log directory is flushed once and its
    * checkpoints are written once. If some fail, the others are still processed before DiskError is thrown.
    */
-  async letGo(partitions: readonly PartitionName[], suffix: string, onRenamed: OnRenamed): Promise<void> {
+  async closeAndRename(partitions: readonly PartitionName[], suffix: string, onRenamed: OnRenamed): Promise<void> {
     const homes = new Map<LogDir, PartitionLog[]>()
     for (const partition of partitions) {
-      const held = this.#options.logs.remove(partition)
-      if (held === undefined) continue
-      const logs = homes.get(held.dir)
-      if (logs === undefined) homes.set(held.dir, [held.log])
-      else logs.push(held.log)
+      const current = this.#options.logs.remove(partition)
+      if (current === undefined) continue
+      const logs = homes.get(current.dir)
+      if (logs === undefined) homes.set(current.dir, [current.log])
+      else logs.push(current.log)
     }
-    const work = Array.from(homes, async ([dir, logs]) => await this.#letGoIn(dir, logs, suffix, onRenamed))
+    const work = Array.from(homes, async ([dir, logs]) => await this.#closeAndRenameIn(dir, logs, suffix, onRenamed))
     for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
   }
 
@@ -52,7 +52,12 @@ export class LogDeleter {
     })
   }
 
-  async #letGoIn(dir: LogDir, logs: readonly PartitionLog[], suffix: string, onRenamed: OnRenamed): Promise<void> {
+  async #closeAndRenameIn(
+    dir: LogDir,
+    logs: readonly PartitionLog[],
+    suffix: string,
+    onRenamed: OnRenamed,
+  ): Promise<void> {
     const { disk, random } = this.#options.world
     const renamed = new Map<string, PartitionLog>()
     let failure: DiskError | null = null
@@ -79,7 +84,7 @@ export class LogDeleter {
       throw error
     })
     for (const [path, log] of renamed) onRenamed(dir, path, log)
-    await this.#options.checkpoints.forgetGone(dir)
+    await this.#options.checkpoints.forgetRemoved(dir)
     await Promise.all(Array.from(renamed, ([path, log]) => log.onRenamed(path)))
     if (failure !== null) throw failure
   }

@@ -398,7 +398,7 @@ describe('unexpected files at a start', () => {
   it('logs that are not in the metadata are set aside with all their files and kept', async () => {
     const world = await stoppedWith(['kept', 'nobodys'])
     const manager = await startLogManager(world)
-    await world.clock.drive(manager.setStraysAside((log) => log.topic === 'kept'))
+    await world.clock.drive(manager.renameStrayLogs((log) => log.topic === 'kept'))
     expect([...manager.logs()].map(({ topic }) => topic)).toEqual(['kept'])
     expect(text(world, 'recovery-point-offset-checkpoint')).toBe('0\n1\nkept 0 1\n')
     manager.start()

@@ -83,17 +83,17 @@ export class LogManager {
   readonly #checkpoints: OffsetCheckpoints
   readonly #scheduler: Scheduler
   readonly #creator: LogCreator
-  readonly #goneLogs: LogDeleter
-  readonly #movingLogs: LogMover
+  readonly #deleter: LogDeleter
+  readonly #mover: LogMover
   /** Directories that `place` has chosen for partitions that this broker will get. */
-  readonly #places = new Map<string, LogDir>()
+  readonly #preferredDirs = new Map<string, LogDir>()
   /** Moves that the last process did not finish. */
   readonly #interrupted: { readonly name: string; readonly dir: LogDir; readonly path: string }[] = []
   readonly #cleaner: LogCleaner
   readonly #scrubber: Scrubber
-  readonly #rooms: ReadonlyMap<LogDir, DiskSpaceGuard>
+  readonly #spaceGuards: ReadonlyMap<LogDir, DiskSpaceGuard>
   readonly #wals: ReadonlyMap<LogDir, WriteAheadLog>
-  #isRetaining = false
+  #isRetentionRunning = false
   #knowsConfigs = false
 
   private constructor(options: LogManagerOptions) {
@@ -111,7 +111,7 @@ export class LogManager {
     this.#scheduler = new Scheduler(world)
     this.flushMarkers = new FlushMarkers(options.dirs, onFailure)
     this.#scrubber = new Scrubber(world, () => this.logs(), options.scrubBytesPerSecond ?? 0)
-    this.#rooms = new Map(options.dirs.map((dir) => [dir, new DiskSpaceGuard(world.disk, dir.path)]))
+    this.#spaceGuards = new Map(options.dirs.map((dir) => [dir, new DiskSpaceGuard(world.disk, dir.path)]))
     this.#wals = new Map(options.dirs.map((dir) => [dir, this.#createWal(dir)]))
     this.#creator = new LogCreator(world.disk)
     const { checkpoints, scheduler, logs } = {
@@ -119,12 +119,12 @@ export class LogManager {
       scheduler: this.#scheduler,
       logs: this.#logs,
     }
-    this.#goneLogs = new LogDeleter({ world, logs, checkpoints, scheduler, onFailure })
-    this.#movingLogs = new LogMover({
+    this.#deleter = new LogDeleter({ world, logs, checkpoints, scheduler, onFailure })
+    this.#mover = new LogMover({
       world,
       logs,
       checkpoints,
-      goneLogs: this.#goneLogs,
+      deleter: this.#deleter,
       optionsIn: (dir, partition) => this.#openOptions(dir, partition),
       onFailure,
       bytesPerSecond: options.moveBytesPerSecond ?? (() => Number.POSITIVE_INFINITY),
@@ -182,13 +182,13 @@ export class LogManager {
   async openLater(topic: string, partition: number): Promise<void> {
     await this.#openLater(`${topic}-${partition}`)
     const log = this.get(topic, partition)
-    if (this.#knowsConfigs) log?.judgeFindings(log.config)
+    if (this.#knowsConfigs) log?.reportAnomalies(log.config)
   }
 
   /** Call it once, when `configFor` knows the current configs. See `PartitionLog.reportAnomalies`. */
-  judgeFindings(): void {
+  reportAnomalies(): void {
     this.#knowsConfigs = true
-    for (const log of this.logs()) log.judgeFindings(this.#options.configFor(log.topic))
+    for (const log of this.logs()) log.reportAnomalies(this.#options.configFor(log.topic))
   }
 
   /** Tells `onChanged` about a log, for an owner that was not ready when the log was opened. */
@@ -229,7 +229,7 @@ export class LogManager {
     const name = `${topic}-${partition}`
     const collision = this.caseCollisionOf(topic, partition)
     if (collision !== null) throw new CaseCollisionError(name, collision)
-    const dir = this.#placeOf(name) ?? this.#emptiestDir()
+    const dir = this.#preferredDirOf(name) ?? this.#emptiestDir()
     // The name stays reserved after a failure, which may leave its directory behind.
     this.#logs.names.add(name)
     this.#logs.count(dir, 1)
@@ -252,15 +252,15 @@ export class LogManager {
    */
   place({ topic, partition }: PartitionName, dir: LogDir): boolean {
     const name = `${topic}-${partition}`
-    const held = this.#logs.get(name)
-    if (held === undefined) this.#places.set(name, dir)
-    else this.#movingLogs.start(held, dir)
-    return held !== undefined
+    const current = this.#logs.get(name)
+    if (current === undefined) this.#preferredDirs.set(name, dir)
+    else this.#mover.start(current, dir)
+    return current !== undefined
   }
 
   /** The partitions that are being copied to another directory. */
   moving(): Iterable<MovingLog> {
-    return this.#movingLogs.values()
+    return this.#mover.values()
   }
 
   /**
@@ -268,10 +268,10 @@ export class LogManager {
    * others are still processed before DiskError is thrown.
    */
   async delete(partitions: readonly PartitionName[]): Promise<void> {
-    const moving = this.#movingLogs.cancel(partitions)
+    const moving = this.#mover.cancel(partitions)
     if (moving !== null) await moving
-    await this.#goneLogs.letGo(partitions, DELETE_DIR_SUFFIX, (dir, path, { config }) =>
-      this.#goneLogs.removeLater(dir, path, config.fileDeleteDelayMs),
+    await this.#deleter.closeAndRename(partitions, DELETE_DIR_SUFFIX, (dir, path, { config }) =>
+      this.#deleter.removeLater(dir, path, config.fileDeleteDelayMs),
     )
   }
 
@@ -280,20 +280,20 @@ export class LogManager {
    * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at the
    * start, before the logs are used. If some fail, the others are still processed before DiskError is thrown.
    */
-  async setStraysAside(isOurs: (log: PartitionLog) => boolean): Promise<void> {
+  async renameStrayLogs(isOurs: (log: PartitionLog) => boolean): Promise<void> {
     const { logger } = this.#options.world
     const strays = [...this.logs()].filter((log) => !isOurs(log))
-    await this.#goneLogs.letGo(strays, STRAY_DIR_SUFFIX, (_dir, path) =>
+    await this.#deleter.closeAndRename(strays, STRAY_DIR_SUFFIX, (_dir, path) =>
       logger.log('warn', 'this log is not in the metadata; its directory is renamed and kept', { dir: path }),
     )
   }
 
   /** Renames the directory of a damaged log to `-stray`, and resolves to the new path. Throws DiskError. */
   async setAside(log: PartitionLog): Promise<string> {
-    const moving = this.#movingLogs.cancel([log])
+    const moving = this.#mover.cancel([log])
     if (moving !== null) await moving
     let kept = log.dir
-    await this.#goneLogs.letGo([log], STRAY_DIR_SUFFIX, (_dir, path) => (kept = path))
+    await this.#deleter.closeAndRename([log], STRAY_DIR_SUFFIX, (_dir, path) => (kept = path))
     return kept
   }
 
@@ -311,10 +311,10 @@ export class LogManager {
     const options = this.#options
     const scheduler = this.#scheduler
     for (const { name, dir, path } of this.#interrupted.splice(0)) {
-      const held = this.#logs.get(name)
-      if (held === undefined) continue
-      this.#goneLogs.removeLater(dir, path, 0)
-      this.#movingLogs.start(held, dir)
+      const current = this.#logs.get(name)
+      if (current === undefined) continue
+      this.#deleter.removeLater(dir, path, 0)
+      this.#mover.start(current, dir)
     }
     this.#cleaner.start(scheduler)
     this.#scrubber.start(scheduler)
@@ -348,12 +348,12 @@ export class LogManager {
   /** Flushes and closes every log, writes checkpoints and the marker of a clean stop, and releases the locks. */
   async shutdown(brokerEpoch: number): Promise<void> {
     this.#scheduler.stop()
-    await this.#movingLogs.stop()
+    await this.#mover.stop()
     await this.#cleaner.stop()
     await this.#scrubber.stop()
     await this.flushMarkers.whenIdle()
     for (const dir of this.dirs) {
-      const logs = [...this.#logs.values()].filter((held) => held.dir === dir).map(({ log }) => log)
+      const logs = [...this.#logs.values()].filter((current) => current.dir === dir).map(({ log }) => log)
       try {
         await this.#close(dir, logs, brokerEpoch)
       } catch (error) {
@@ -400,7 +400,7 @@ export class LogManager {
         `${name} is in ${other.path} and in ${dir.path}: a replica was being moved from one to the other. Remove the one that has less, or the one whose disk had failed`,
       )
     }
-    for (const path of deleted) this.#goneLogs.removeLater(dir, path, 0)
+    for (const path of deleted) this.#deleter.removeLater(dir, path, 0)
     await forEachConcurrently(partitions, CONCURRENT_LOADS, async (found) => {
       this.#logs.names.add(found.name)
       if (dir.cleanShutdown !== null && this.#options.mayOpenLater?.(found) === true) {
@@ -408,7 +408,7 @@ export class LogManager {
         this.#logs.count(dir, 1)
       } else await this.#loadOne(dir, found)
     })
-    await this.#checkpoints.forgetGone(dir)
+    await this.#checkpoints.forgetRemoved(dir)
   }
 
   async #openLater(name: string): Promise<void> {
@@ -428,7 +428,7 @@ export class LogManager {
       this.#logs.unopened.delete(name)
     }
     // It had no segment. A new log must not get its offsets.
-    if (this.#logs.get(name) === undefined) await this.#checkpoints.forgetGone(dir)
+    if (this.#logs.get(name) === undefined) await this.#checkpoints.forgetRemoved(dir)
   }
 
   async #loadOne(dir: LogDir, found: FoundPartition): Promise<void> {
@@ -444,7 +444,7 @@ export class LogManager {
       ...this.#openOptions(dir, found),
       ...(this.#options.isTiered?.(found.topic) === true && { isTiered: true }),
       cleanShutdown: dir.cleanShutdown !== null,
-      beforeDoubtfulLoss: () => dir.distrust(),
+      beforePossibleLoss: () => dir.distrust(),
       recoveryPoint: offsets['recovery-point-offset-checkpoint'] ?? 0,
       ...(highWatermark === undefined ? {} : { highWatermark }),
       ...(logStartOffset === undefined ? {} : { logStartOffset }),
@@ -466,7 +466,7 @@ export class LogManager {
       return await PartitionLog.open(options)
     } catch (error) {
       if (!isNoSpace(error)) throw error
-      return PartitionLog.withoutRoom(options, prepare)
+      return PartitionLog.onFullDisk(options, prepare)
     }
   }
 
@@ -475,7 +475,7 @@ export class LogManager {
       world: this.#options.world,
       logDir: dir.path,
       limits: { ...DEFAULT_WAL_LIMITS, ...this.#options.walLimits },
-      room: this.#rooms.get(dir)!,
+      spaceGuard: this.#spaceGuards.get(dir)!,
       tailBudget: this.limits.tailBudget,
       onFailure: (error) => this.#dirFailed(dir, error),
     })
@@ -489,7 +489,7 @@ export class LogManager {
       config: this.#options.configFor(topic),
       world: this.#options.world,
       shared: this.limits,
-      room: this.#rooms.get(dir)!,
+      spaceGuard: this.#spaceGuards.get(dir)!,
       wal: this.#wals.get(dir)!,
       onFailure: (error) => this.#dirFailed(dir, error),
       onConditionChanged: () => this.#options.onChanged?.({ topic, partition }),
@@ -499,9 +499,9 @@ export class LogManager {
     }
   }
 
-  #placeOf(name: string): LogDir | null {
-    const dir = this.#places.get(name)
-    this.#places.delete(name)
+  #preferredDirOf(name: string): LogDir | null {
+    const dir = this.#preferredDirs.get(name)
+    this.#preferredDirs.delete(name)
     return dir?.online === true ? dir : null
   }
 
@@ -520,8 +520,8 @@ export class LogManager {
   }
 
   async #retention(): Promise<void> {
-    if (this.#isRetaining) return
-    this.#isRetaining = true
+    if (this.#isRetentionRunning) return
+    this.#isRetentionRunning = true
     try {
       for (const log of this.logs()) {
         log.expireProducers()
@@ -532,7 +532,7 @@ export class LogManager {
         })
       }
     } finally {
-      this.#isRetaining = false
+      this.#isRetentionRunning = false
     }
   }
 

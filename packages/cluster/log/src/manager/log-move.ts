@@ -21,7 +21,7 @@ import type { OpenLogOptions } from '../types.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 /** When at most this number of bytes is missing, the writer pauses until they are copied. */
-const LAST_BYTES = 4 * CHUNK_BYTES
+const SWITCHOVER_BYTES = 4 * CHUNK_BYTES
 const SEGMENT_SUFFIXES = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]
 
 export interface LogMoveOptions {
@@ -32,7 +32,7 @@ export interface LogMoveOptions {
   /** Called after each chunk. The move waits for it, so it can limit the speed. */
   readonly copied: (bytes: number) => Promise<void>
   /** Called when the log uses the new directory. The writer still pauses, and `oldDir` still exists. */
-  readonly arrived: (oldDir: string) => Promise<void>
+  readonly onSwitched: (oldDir: string) => Promise<void>
 }
 
 export class LogMove {
@@ -81,7 +81,7 @@ export class LogMove {
   async run(): Promise<boolean> {
     const log = this.#log
     await log.disk.makeDir(this.#options.futureDir)
-    while (this.#isWanted && log.sizeInBytes - this.copiedBytes > LAST_BYTES) await this.#copySegments(true)
+    while (this.#isActive && log.sizeInBytes - this.copiedBytes > SWITCHOVER_BYTES) await this.#copySegments(true)
     await this.#copySegments(true)
     return await new Promise((resolve, reject) => {
       // If the copy fails, the log still works. So the writer must not see the error. Otherwise it would take the old
@@ -91,28 +91,28 @@ export class LogMove {
   }
 
   async #finish(): Promise<boolean> {
-    if (!this.#isWanted) return false
+    if (!this.#isActive) return false
     await this.#log.journaled?.detach()
     await this.#copySegments(false)
     // A cancellation ends the copy early, so it may lack records.
-    if (!this.#isWanted) return false
+    if (!this.#isActive) return false
     await this.#copyOtherFiles()
     await this.#switch()
     return true
   }
 
-  get #isWanted(): boolean {
+  get #isActive(): boolean {
     return !this.#isCancelled && this.#log.state === 'online'
   }
 
-  async #copySegments(isPaced: boolean): Promise<void> {
+  async #copySegments(isThrottled: boolean): Promise<void> {
     const log = this.#log
     const gone = [...this.#sizes.keys()].filter((segment) => !log.segments.includes(segment))
     for (const segment of gone) this.#forget(segment)
     for (const segment of log.segments.slice()) {
-      if (!this.#isWanted) return
+      if (!this.#isActive) return
       try {
-        await this.#copySegment(segment, isPaced)
+        await this.#copySegment(segment, isThrottled)
       } catch (error) {
         const isMissing = error instanceof DiskError && error.code === 'ENOENT'
         // Retention, a compaction or a truncation may have removed the file meanwhile.
@@ -126,7 +126,7 @@ export class LogMove {
     for (const suffix of SEGMENT_SUFFIXES) this.#complete.delete(segmentFileName(segment.baseOffset, suffix))
   }
 
-  async #copySegment(segment: Segment, isPaced: boolean): Promise<void> {
+  async #copySegment(segment: Segment, isThrottled: boolean): Promise<void> {
     const { disk, dir } = this.#log
     this.#startAgainAfterTruncation()
     if (this.#complete.has(segmentFileName(segment.baseOffset, LOG_SUFFIX))) return
@@ -138,7 +138,7 @@ export class LogMove {
     try {
       const target = await disk.open(segment.path(this.#options.futureDir, LOG_SUFFIX), isNew ? 'replace' : 'write')
       try {
-        if (!(await this.#copyBytes(segment, source, target, isPaced))) return
+        if (!(await this.#copyBytes(segment, source, target, isThrottled))) return
         await target.sync()
       } finally {
         await target.close()
@@ -154,7 +154,7 @@ export class LogMove {
   }
 
   /** Returns false if the log was truncated meanwhile. Then the copy may contain removed records. */
-  async #copyBytes(segment: Segment, source: DiskFile, target: DiskFile, isPaced: boolean): Promise<boolean> {
+  async #copyBytes(segment: Segment, source: DiskFile, target: DiskFile, isThrottled: boolean): Promise<boolean> {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     for (let at = this.#sizes.get(segment) ?? 0; ; ) {
       const wanted = Math.min(CHUNK_BYTES, segment.fileSize - at)
@@ -163,8 +163,8 @@ export class LogMove {
       if (this.#startAgainAfterTruncation()) return false
       at += read
       this.#sizes.set(segment, at)
-      if (read === 0 || (isPaced && !this.#isWanted)) return true
-      if (isPaced) await this.#options.copied(read)
+      if (read === 0 || (isThrottled && !this.#isActive)) return true
+      if (isThrottled) await this.#options.copied(read)
     }
   }
 
@@ -200,7 +200,7 @@ export class LogMove {
 
   async #switch(): Promise<void> {
     const log = this.#log
-    const { target, futureDir, arrived } = this.#options
+    const { target, futureDir, onSwitched } = this.#options
     await log.disk.rename(futureDir, target.dir)
     await log.disk.syncDir(parentOf(target.dir))
     const files = new Map<Segment, DiskFile>()
@@ -221,6 +221,6 @@ export class LogMove {
     })
     // From here on, an error of the old directory must not stop the move.
     await Promise.allSettled(closed)
-    await arrived(oldDir)
+    await onSwitched(oldDir)
   }
 }

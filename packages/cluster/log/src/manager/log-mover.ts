@@ -17,7 +17,7 @@ export interface LogMoverOptions {
   readonly world: LogWorld
   readonly logs: CurrentLogs
   readonly checkpoints: OffsetCheckpoints
-  readonly goneLogs: LogDeleter
+  readonly deleter: LogDeleter
   readonly optionsIn: (dir: LogDir, partition: PartitionName) => OpenLogOptions
   readonly onFailure: (dir: LogDir, error: Error) => void
   /** The current value of `replica.alter.log.dirs.io.max.bytes.per.second`. */
@@ -35,7 +35,7 @@ export interface MovingLog extends PartitionName {
 }
 
 interface Moving {
-  readonly held: CurrentLog
+  readonly current: CurrentLog
   readonly dir: LogDir
   readonly move: LogMove
 }
@@ -52,8 +52,8 @@ export class LogMover {
   }
 
   *values(): Generator<MovingLog> {
-    for (const { held, dir, move } of this.#moving.values()) {
-      const { topic, partition, endOffset } = held.log
+    for (const { current, dir, move } of this.#moving.values()) {
+      const { topic, partition, endOffset } = current.log
       const lag = Math.max(0, endOffset - move.copiedOffset)
       yield { topic, partition, dir, copiedBytes: move.copiedBytes, lag }
     }
@@ -63,15 +63,15 @@ export class LogMover {
    * Starts a move, and cancels an earlier move to another directory. If the partition is in `dir` already, no new move
    * starts.
    */
-  start(held: CurrentLog, dir: LogDir): void {
+  start(current: CurrentLog, dir: LogDir): void {
     const { world, optionsIn, bytesPerSecond } = this.#options
-    const { log } = held
+    const { log } = current
     const name = `${log.topic}-${log.partition}`
     const earlier = this.#moving.get(name)
     if (earlier?.dir === dir) return
     earlier?.move.cancel()
     this.#moving.delete(name)
-    if (held.dir === dir) return
+    if (current.dir === dir) return
     const unique = world.random.bytes(16).toString('hex')
     const futureDir = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, FUTURE_DIR_SUFFIX)}`
     const move = log.moveTo({
@@ -81,9 +81,9 @@ export class LogMover {
         const pauseMs = Math.floor((bytes * 1000) / bytesPerSecond())
         if (pauseMs > 0) await sleep(world.clock, pauseMs)
       },
-      arrived: (oldDir) => this.#arrived(log, dir, oldDir),
+      onSwitched: (oldDir) => this.#onSwitched(log, dir, oldDir),
     })
-    const moving = { held, dir, move }
+    const moving = { current, dir, move }
     this.#moving.set(name, moving)
     void this.#mutex.runExclusive(async () => {
       this.#running = moving
@@ -99,8 +99,8 @@ export class LogMover {
     const names = partitions.map(({ topic, partition }) => `${topic}-${partition}`)
     for (const name of names) this.#moving.get(name)?.move.cancel()
     if (this.#running === null) return null
-    const { held, move } = this.#running
-    return names.includes(`${held.log.topic}-${held.log.partition}`) ? move.finishing : null
+    const { current, move } = this.#running
+    return names.includes(`${current.log.topic}-${current.log.partition}`) ? move.finishing : null
   }
 
   /** Resolves when nothing is copied any more. */
@@ -110,10 +110,10 @@ export class LogMover {
     await drained(this.#mutex)
   }
 
-  async #run({ held, dir, move }: Moving, futureDir: string): Promise<void> {
+  async #run({ current, dir, move }: Moving, futureDir: string): Promise<void> {
     const { world, onFailure, onMoved } = this.#options
-    const { log } = held
-    const fields = { log: `${log.topic}-${log.partition}`, from: held.dir.path, to: dir.path }
+    const { log } = current
+    const fields = { log: `${log.topic}-${log.partition}`, from: current.dir.path, to: dir.path }
     const leftovers = [futureDir]
     try {
       if (await move.run()) {
@@ -131,7 +131,7 @@ export class LogMover {
           ...fields,
           problem: error.message,
         })
-        const damaged = error.path.startsWith(`${dir.path}/`) ? dir : held.dir
+        const damaged = error.path.startsWith(`${dir.path}/`) ? dir : current.dir
         if (!isNoSpace(error)) onFailure(damaged, error)
       }
     }
@@ -143,8 +143,8 @@ export class LogMover {
   }
 
   /** The log is in `dir` now. The copy in the old directory is removed later. */
-  async #arrived(log: PartitionLog, dir: LogDir, oldDir: string): Promise<void> {
-    const { world, logs, checkpoints, goneLogs, onFailure } = this.#options
+  async #onSwitched(log: PartitionLog, dir: LogDir, oldDir: string): Promise<void> {
+    const { world, logs, checkpoints, deleter, onFailure } = this.#options
     const from = logs.get(`${log.topic}-${log.partition}`)!.dir
     logs.place(log, dir)
     // `writeAll` has already reported the error. It takes `dir` offline, and this log with it.
@@ -154,8 +154,8 @@ export class LogMover {
       const path = `${from.path}/${suffixedDirName(log.topic, log.partition, unique, DELETE_DIR_SUFFIX)}`
       await world.disk.rename(oldDir, path)
       await world.disk.syncDir(from.path)
-      await checkpoints.forgetGone(from)
-      goneLogs.removeLater(from, path, log.config.fileDeleteDelayMs)
+      await checkpoints.forgetRemoved(from)
+      deleter.removeLater(from, path, log.config.fileDeleteDelayMs)
     } catch (error) {
       onFailure(from, error as Error)
     }

@@ -47,7 +47,7 @@ class Producer {
   }
 }
 
-export interface ProducerProblem {
+export interface ProducerRejection {
   readonly errorCode: number
   readonly message: string
 }
@@ -93,7 +93,7 @@ export class ProducerState {
   }
 
   /** The reason why the batch must not be appended. null if it may be appended. Changes nothing. */
-  check(batch: BatchSummary, origin: AppendOrigin, where: string): ProducerProblem | null {
+  check(batch: BatchSummary, origin: AppendOrigin, where: string): ProducerRejection | null {
     const producer = this.#producers.get(batch.producerId)
     if (producer === undefined || origin === 'raft') return null
     const { producerId, producerEpoch, firstOffset } = batch
@@ -140,7 +140,7 @@ export class ProducerState {
     coordinatorEpoch: number,
     transactionVersion: number,
     where: string,
-  ): ProducerProblem | null {
+  ): ProducerRejection | null {
     const producer = this.#producers.get(producerId)
     if (producer === undefined) return null
     // Since version 2 a marker has a newer epoch than the records of its transaction (KIP-890). If the epochs are the
@@ -278,7 +278,7 @@ export class ProducerState {
   }
 }
 
-function checkSequence(known: Producer, next: BatchSummary, partition: string): ProducerProblem | null {
+function checkSequence(known: Producer, next: BatchSummary, partition: string): ProducerRejection | null {
   const { producerId, firstSequence, firstOffset } = next
   if (next.producerEpoch !== known.epoch) {
     if (firstSequence === 0 || known.epoch === NO_PRODUCER_EPOCH) return null

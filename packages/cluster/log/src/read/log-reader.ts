@@ -18,9 +18,15 @@ import { applyBatch } from '../producer/replay.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
 import { type ReadableFile, scanBatches, scanOf } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
-import { type Indexes, isBatchOfEntry, type Latest, latestOf, SegmentIndexes } from '../segment/segment-indexes.ts'
+import {
+  type Indexes,
+  isBatchOfEntry,
+  latestOf,
+  type MaxTimestamp,
+  SegmentIndexes,
+} from '../segment/segment-indexes.ts'
 import type { TimeIndex } from '../segment/time-index.ts'
-import { ReadHold } from './read-buffers.ts'
+import { ReadLease } from './read-buffers.ts'
 
 const EMPTY: Buffer = Buffer.alloc(0)
 
@@ -32,7 +38,7 @@ export interface FoundBatches {
   /** True if the next batch is allowed but did not fit. */
   readonly cut: boolean
   /** Retain this for as long as you use `bytes`. */
-  readonly hold: ReadHold
+  readonly hold: ReadLease
 }
 
 /** A batch has a wrong header. After a clean stop the segments are not checked, so a read can find this. */
@@ -41,10 +47,10 @@ export class DamagedBatchError extends Error {
 }
 
 /** True if the declared length of the batch at `at` is plausible, given the bytes that remain in the segment. */
-function isSizeSound(buffer: Buffer, at: number, room: number): boolean {
+function isSizePlausible(buffer: Buffer, at: number, remainingBytes: number): boolean {
   const magic = batchMagic(buffer, at)
   const size = batchSizeInBytes(buffer, at)
-  return magic >= 0 && magic <= 2 && size >= smallestBatch(magic) && size <= room
+  return magic >= 0 && magic <= 2 && size >= smallestBatch(magic) && size <= remainingBytes
 }
 
 /** For a batch that a read leaves out because of its last offset, which a flipped bit may have changed. */
@@ -134,17 +140,21 @@ export class LogReader {
       }
       unchecked = false
       let at = 0
-      let room = size - position
-      while (isHeaderWhole(buffer, at) && isSizeSound(buffer, at, room) && lastOffsetOf(buffer, at) < offset) {
+      let remainingBytes = size - position
+      while (
+        isHeaderWhole(buffer, at) &&
+        isSizePlausible(buffer, at, remainingBytes) &&
+        lastOffsetOf(buffer, at) < offset
+      ) {
         passed = batchSizeInBytes(buffer, at)
         at += passed
-        room -= passed
+        remainingBytes -= passed
       }
       position += at
       if (isHeaderWhole(buffer, at)) {
-        if (!isSizeSound(buffer, at, room)) {
+        if (!isSizePlausible(buffer, at, remainingBytes)) {
           memory.release()
-          throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${room} bytes at ${position}`)
+          throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${remainingBytes} bytes at ${position}`)
         }
         const baseOffset = batchBaseOffset(buffer, at)
         try {
@@ -155,7 +165,7 @@ export class LogReader {
           memory.release()
           throw error
         }
-        const hold = new ReadHold(memory)
+        const hold = new ReadLease(memory)
         const cut = await this.#cut(file, buffer, hold, at, position, offset, maxBytes, limitOffset, minOneBatch)
         return { ...cut, cut: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
       }
@@ -197,7 +207,7 @@ export class LogReader {
   async #cut(
     file: ReadableFile,
     buffer: Buffer,
-    hold: ReadHold,
+    hold: ReadLease,
     at: number,
     position: number,
     offset: number,
@@ -223,13 +233,13 @@ export class LogReader {
         bytes: whole,
         baseOffset,
         nextOffset: lastOffsetOf(whole, 0) + 1,
-        hold: new ReadHold(memory),
+        hold: new ReadLease(memory),
       }
     }
     const limit = Math.min(buffer.length, at + Math.max(maxBytes, firstSize))
     let end = at
     let nextOffset = offset
-    while (isHeaderWhole(buffer, end, limit) && isSizeSound(buffer, end, limit - end)) {
+    while (isHeaderWhole(buffer, end, limit) && isSizePlausible(buffer, end, limit - end)) {
       const next = end + batchSizeInBytes(buffer, end)
       const lastOffset = lastOffsetOf(buffer, end)
       if (next > limit || lastOffset >= limitOffset) break
@@ -254,7 +264,7 @@ export class LogReader {
     return latest.timestamp
   }
 
-  async #latestOf(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<Latest> {
+  async #latestOf(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<MaxTimestamp> {
     const from = times.entries === 0 ? 0 : await this.#startOf(segment, file, times.lastOffset)
     return await latestOf(file, times, scanOf(segment, from))
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { createReadBufferPool, ReadHold } from './read-buffers.ts'
+import { createReadBufferPool, ReadLease } from './read-buffers.ts'
 
 describe('read buffers', () => {
   it('are at most a quarter larger than the read', () => {
@@ -22,7 +22,7 @@ describe('read buffers', () => {
 
   it('are reused only after the last reader has released them', () => {
     const pool = createReadBufferPool()
-    const hold = new ReadHold(pool.take(1))
+    const hold = new ReadLease(pool.take(1))
     hold.retain()
     hold.retain()
     hold.release()

@@ -13,7 +13,7 @@ export function createReadBufferPool(): BufferPool {
  * Counts the users of one read, and returns the buffer when the last of them has released it. The buffer of a read that
  * nobody retains is left to the garbage collector.
  */
-export class ReadHold {
+export class ReadLease {
   readonly #buffer: PooledBuffer
   #holders = 0
 

@@ -104,7 +104,7 @@ async function search(
   log: Batches,
   from: number,
   to: number,
-  judge: (chunk: Buffer, batch: number) => TimestampOffset | null | undefined,
+  visit: (chunk: Buffer, batch: number) => TimestampOffset | null | undefined,
 ): Promise<TimestampOffset | null> {
   for (let offset = from; offset < to; ) {
     const reading = log.read(offset, SEARCH_READ_BYTES, to)
@@ -120,7 +120,7 @@ async function search(
     for (const chunk of result.chunks.map((bytes) => Buffer.from(bytes))) {
       for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
         while (log.budget.isSpent) await log.budget.refilled()
-        const found = judge(chunk, at)
+        const found = visit(chunk, at)
         if (found !== undefined) return found
       }
     }

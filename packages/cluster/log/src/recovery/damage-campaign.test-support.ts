@@ -184,7 +184,7 @@ export async function damageFile(
   const before = (await observe(files))!
   const questions = allowed.filter(({ file }) => file.test(path)).map((one) => one.questions)
   const tally = { cases: 0, same: 0, refused: 0, other: 0 }
-  const judge = async (name: string, damaged: Buffer): Promise<void> => {
+  const findAnomaly = async (name: string, damaged: Buffer): Promise<void> => {
     tally.cases++
     const seen = await observe(new Map([...files, [path, damaged]]))
     if (seen === null) {
@@ -200,7 +200,7 @@ export async function damageFile(
     }
   }
   for (const damaged of damagesOf(bytes, step))
-    await judge(`${damaged.length} bytes, ${damaged.toString('hex')}`, damaged)
+    await findAnomaly(`${damaged.length} bytes, ${damaged.toString('hex')}`, damaged)
   return tally
 }
 

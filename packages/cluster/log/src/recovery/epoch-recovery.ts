@@ -35,7 +35,7 @@ export class EpochRecovery {
    * Checks a batch. It must have the epoch from the checkpoint, or begin a new one. Batches below the log start are
    * ignored.
    */
-  see(buffer: Buffer, at: number): void {
+  observe(buffer: Buffer, at: number): void {
     if (batchMagic(buffer, at) < 2) return
     const [epoch, offset] = [batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at)]
     this.epochs.assign(epoch, offset)

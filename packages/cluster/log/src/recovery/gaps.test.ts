@@ -19,7 +19,7 @@ async function start(world: TestWorld, cleanupCompact = false): Promise<LogManag
   const mounted = { ...world, disk: world.sim.mount() }
   const dir = await world.clock.drive(LogDir.open({ path: '/logs', world: mounted }))
   const manager = await world.clock.drive(LogManager.open({ dirs: [dir], configFor: () => CONFIG, world: mounted }))
-  manager.get('t', 0)?.judgeFindings({ ...CONFIG, cleanupCompact })
+  manager.get('t', 0)?.reportAnomalies({ ...CONFIG, cleanupCompact })
   return manager
 }
 

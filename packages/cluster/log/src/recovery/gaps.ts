@@ -22,7 +22,7 @@ import type { PartitionFiles } from './partition-files.ts'
 export const MAX_LEADING_GAP: number = 2 ** 30
 
 /** Suspected damage that recovery found in a log that is still usable. */
-export interface Finding {
+export interface Anomaly {
   readonly problem: string
   /** True if compaction could explain the anomaly. Recovery runs before the topic's configuration is known. */
   readonly mayBeCompaction: boolean
@@ -39,7 +39,7 @@ export async function restoreStart(
   files: PartitionFiles,
   epochs: LeaderEpochs,
   checkpointStart: number,
-): Promise<Finding | null> {
+): Promise<Anomaly | null> {
   const first = files.offsetsOf(LOG_SUFFIX)[0] ?? 0
   const start = Math.max(checkpointStart, epochs.entries[0]?.startOffset ?? first)
   if (start >= first) return null
@@ -55,9 +55,9 @@ export async function findGap(
   files: PartitionFiles,
   segments: readonly Segment[],
   { logStartOffset = 0, cleanedOffset = 0 }: OpenLogOptions,
-): Promise<Finding | null> {
+): Promise<Anomaly | null> {
   const indexed = files.offsetsOf(TIME_INDEX_SUFFIX)
-  let doubtful: Finding | null = null
+  let doubtful: Anomaly | null = null
   for (const segment of segments.slice(0, -1)) {
     const { baseOffset, nextOffset } = segment
     const end = nextOffset <= logStartOffset ? null : await endOf(files, segment)

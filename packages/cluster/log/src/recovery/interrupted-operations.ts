@@ -33,7 +33,7 @@ export async function finishSwaps(files: PartitionFiles): Promise<void> {
   // The indexes of replaced segments would look like those of lost ones.
   if (swapsIn(files).length > 0) await removeOrphanedIndexes(files)
   // Flush the removals first. Otherwise a power cut could bring back an old segment beside the one that replaces it.
-  await files.flushNames()
+  await files.syncDirectory()
   for (const swap of swapsIn(files)) await files.rename(swap, targetOf(swap))
 }
 

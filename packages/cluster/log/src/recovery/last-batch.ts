@@ -5,7 +5,7 @@
 import { batchBaseOffset, batchLeaderEpoch, batchMagic, lastOffsetOf } from '@ottla/protocol'
 import { LeaderEpochs } from '../leader-epochs.ts'
 import type { Segment } from '../segment/segment.ts'
-import type { Finding } from './gaps.ts'
+import type { Anomaly } from './gaps.ts'
 
 export class LastBatch {
   readonly #checkpoint: LeaderEpochs
@@ -19,7 +19,7 @@ export class LastBatch {
     this.#checkpoint = new LeaderEpochs(checkpoint.entries)
   }
 
-  see(buffer: Buffer, at: number): void {
+  observe(buffer: Buffer, at: number): void {
     const isCurrent = batchMagic(buffer, at) === 2
     this.#previousEnd = this.#endOffset
     this.#baseOffset = isCurrent ? batchBaseOffset(buffer, at) : -1
@@ -28,7 +28,7 @@ export class LastBatch {
   }
 
   /** Call it after the active segment was scanned. `highWatermark` is from the checkpoint. */
-  judge(active: Segment, highWatermark: number): Finding | null {
+  findAnomaly(active: Segment, highWatermark: number): Anomaly | null {
     const offset = this.#baseOffset
     if (offset < active.baseOffset) return null
     const expected = Math.max(this.#previousEnd, active.baseOffset)

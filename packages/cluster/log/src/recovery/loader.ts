@@ -16,7 +16,7 @@ import { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { type FoundSegments, findSegments } from './find-segments.ts'
-import { type Finding, findGap, restoreStart } from './gaps.ts'
+import { type Anomaly, findGap, restoreStart } from './gaps.ts'
 import { finishSwaps, removeLeftovers, removeOrphanedIndexes } from './interrupted-operations.ts'
 import { LastBatch } from './last-batch.ts'
 import { CorruptLogError, PartitionFiles } from './partition-files.ts'
@@ -36,7 +36,7 @@ export interface LoadedLog {
   readonly recoveryPoint: number
   /** The newest producer snapshot on disk. -1 if there is none. */
   readonly lastSnapshotOffset: number
-  readonly finding: Finding | null
+  readonly anomaly: Anomaly | null
 }
 
 /** Throws CorruptLogError and DiskError. */
@@ -58,12 +58,12 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   const gap = hasCheckpoints ? await findGap(files, found.segments, options) : null
   // Indexes are created after their segment and removed before it. So the last segment was lost.
   if (files.offsetsOf(INDEX_SUFFIX).some((base) => base > (found.segments.at(-1)?.baseOffset ?? -1))) {
-    await options.beforeDoubtfulLoss?.()
+    await options.beforePossibleLoss?.()
   }
   if (gap?.witness === undefined) await removeOrphanedIndexes(files)
   const producers = new ProducerRecovery(files)
   const badEnd = await readSegments(options, files, found, gap?.witness, epochs, producers)
-  const findings = [lostStart, gap, badEnd].filter((finding) => finding !== null)
+  const anomalies = [lostStart, gap, badEnd].filter((anomaly) => anomaly !== null)
   if (await epochs.repair(files, found.segments, isTiered)) {
     logger.log('warn', 'leader-epoch-checkpoint was wrong and is rebuilt from the batches', { dir: files.dir })
   }
@@ -79,7 +79,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   const logStartOffset = recoverLogStartOffset(options, segments, epochs, isTiered)
   const lastSnapshotOffset = await producers.finish(endOffset)
   await epochs.finish(files, logStartOffset, endOffset)
-  await files.flushNames()
+  await files.syncDirectory()
   if (isNew) await files.emptyIndexes(active.baseOffset)
   active.file ??= await disk.open(active.path(files.dir, LOG_SUFFIX), 'write')
   return {
@@ -91,7 +91,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
     endOffset,
     recoveryPoint: endOffset,
     lastSnapshotOffset,
-    finding: findings.find(({ mayBeCompaction }) => !mayBeCompaction) ?? findings[0] ?? null,
+    anomaly: anomalies.find(({ mayBeCompaction }) => !mayBeCompaction) ?? anomalies[0] ?? null,
   }
 }
 
@@ -137,8 +137,8 @@ async function readSegments(
   witness: Segment | undefined,
   epochs: EpochRecovery,
   producers: ProducerRecovery,
-): Promise<Finding | null> {
-  const { cleanShutdown: isClean = false, recoveryPoint = 0, config, world, beforeDoubtfulLoss } = options
+): Promise<Anomaly | null> {
+  const { cleanShutdown: isClean = false, recoveryPoint = 0, config, world, beforePossibleLoss } = options
   const active = segments.at(-1)
   if (active === undefined) return null
   const last = new LastBatch(epochs.epochs)
@@ -146,10 +146,10 @@ async function readSegments(
   if (!scanned.has(active) && !(await resumeSegment(files, active, epochs, recoveryPoint))) scanned.add(active)
   await producers.load(segments.find((segment) => scanned.has(segment))?.baseOffset ?? active.nextOffset, options)
 
-  const see = (buffer: Buffer, at: number): ReturnType<typeof producers.see> => {
-    epochs.see(buffer, at)
-    last.see(buffer, at)
-    return producers.see(buffer, at)
+  const observe = (buffer: Buffer, at: number): ReturnType<typeof producers.observe> => {
+    epochs.observe(buffer, at)
+    last.observe(buffer, at)
+    return producers.observe(buffer, at)
   }
   let previousEpoch = -1
   for (const segment of segments) {
@@ -157,10 +157,10 @@ async function readSegments(
       const { logger } = world
       const { indexIntervalBytes } = config
       const isActive = segment === active
-      const scan = { files, logger, segment, isActive, recoveryPoint, previousEpoch, indexIntervalBytes, see }
-      previousEpoch = await recoverSegment({ ...scan, beforeDoubtfulLoss })
+      const scan = { files, logger, segment, isActive, recoveryPoint, previousEpoch, indexIntervalBytes, observe }
+      previousEpoch = await recoverSegment({ ...scan, beforePossibleLoss })
     } else if (segment.nextOffset > producers.replayFrom || !epochs.isKnown) {
-      await replaySegment(files, segment, see)
+      await replaySegment(files, segment, observe)
     }
   }
   if (!isClean && recoveryPoint > active.nextOffset) {
@@ -169,8 +169,8 @@ async function readSegments(
     )
   }
   const { highWatermark = 0 } = options
-  if (Math.max(highWatermark, recoveryPoint) > active.nextOffset) await beforeDoubtfulLoss?.()
-  return scanned.has(active) ? last.judge(active, highWatermark) : null
+  if (Math.max(highWatermark, recoveryPoint) > active.nextOffset) await beforePossibleLoss?.()
+  return scanned.has(active) ? last.findAnomaly(active, highWatermark) : null
 }
 
 /** The segments that lack an index or may contain unflushed bytes. */
@@ -192,11 +192,11 @@ function* segmentsToRecover(
 async function replaySegment(
   files: PartitionFiles,
   segment: Segment,
-  see: (buffer: Buffer, at: number) => unknown,
+  observe: (buffer: Buffer, at: number) => unknown,
 ): Promise<void> {
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
   try {
-    const end = await scanBatches(file, scanOf(segment, 0), see)
+    const end = await scanBatches(file, scanOf(segment, 0), observe)
     if (end.fault !== null) await files.setAside(segment.baseOffset, end.end, end.fault)
   } finally {
     await file.close()
@@ -222,7 +222,7 @@ async function startAtCheckpoint(
   const segment = new Segment(logStartOffset, world.clock.now())
   await files.addEmpty(segmentFileName(logStartOffset, LOG_SUFFIX))
   // A crash may have lost unflushed records after the log start. Another one must not leave the log without a segment.
-  if (segments.length > 0) await files.flushNames()
+  if (segments.length > 0) await files.syncDirectory()
   for (const old of segments) {
     await old.file?.close()
     await files.removeSegment(old.baseOffset)
@@ -241,6 +241,6 @@ export function emptyLog(offset: number, topicId: Uuid | null): LoadedLog {
     endOffset: offset,
     recoveryPoint: offset,
     lastSnapshotOffset: -1,
-    finding: null,
+    anomaly: null,
   }
 }

@@ -105,7 +105,7 @@ export class PartitionFiles {
     this.#isChanged = true
   }
 
-  async flushNames(): Promise<void> {
+  async syncDirectory(): Promise<void> {
     if (this.#isChanged) await this.disk.syncDir(this.dir)
     this.#isChanged = false
   }

@@ -34,7 +34,7 @@ export class ProducerRecovery {
   }
 
   /** Applies a batch. Returns the transaction that it aborts, or null. Batches of magic 0 and 1 have no producers. */
-  see(buffer: Buffer, at: number): ReturnType<typeof applyBatch> {
+  observe(buffer: Buffer, at: number): ReturnType<typeof applyBatch> {
     if (batchMagic(buffer, at) < 2 || batchBaseOffset(buffer, at) < this.replayFrom) return null
     return applyBatch(this.producers, buffer, at)
   }

@@ -6,7 +6,7 @@ import type { DiskFile, Logger } from '@ottla/base'
 import { batchSizeInBytes, lastOffsetOf, maxTimestampOf } from '@ottla/protocol'
 import { isNoSpace } from '../directory/no-space.ts'
 import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../segment/format.ts'
-import { type BatchFault, isSurelyTorn, judge, readRest, scanBatches, scanOf } from '../segment/scan.ts'
+import { type BatchFault, classifyFault, isSurelyTorn, readRest, scanBatches, scanOf } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import { finishSegmentFiles } from '../segment/segment-files.ts'
 import type { AbortedTransaction } from '../types.ts'
@@ -23,9 +23,9 @@ export interface SegmentScan {
   /** The epoch of the last batch before this segment. -1 if there is none. */
   readonly previousEpoch: number
   readonly indexIntervalBytes: number
-  readonly beforeDoubtfulLoss: (() => Promise<void>) | undefined
+  readonly beforePossibleLoss: (() => Promise<void>) | undefined
   /** Called for each valid batch. Returns the transaction that it aborts, or null. */
-  readonly see: (buffer: Buffer, at: number) => AbortedTransaction | null
+  readonly observe: (buffer: Buffer, at: number) => AbortedTransaction | null
 }
 
 /** Resolves to the epoch of the last batch. Throws CorruptLogError, and DiskError. */
@@ -36,7 +36,7 @@ export async function recoverSegment(scan: SegmentScan): Promise<number> {
     const rebuilt = new Segment(segment.baseOffset, segment.createdMs)
     const whole = { ...scanOf(segment, 0), verifyCrc: true, previousEpoch }
     const end = await scanBatches(file, whole, (buffer, at) => {
-      const aborted = scan.see(buffer, at)
+      const aborted = scan.observe(buffer, at)
       if (aborted !== null) rebuilt.aborted.push(aborted)
       const [size, lastOffset] = [batchSizeInBytes(buffer, at), lastOffsetOf(buffer, at)]
       rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, at), scan.indexIntervalBytes)
@@ -71,11 +71,11 @@ async function cutTail(scan: SegmentScan, file: DiskFile, tail: BadTail): Promis
   const { files, logger, segment } = scan
   const { position, fault, nextOffset, mayBeTorn } = tail
   const rest = await readRest(file, position, segment.size)
-  if (!mayBeTorn || judge(fault, rest, position, nextOffset) === 'corrupt') {
+  if (!mayBeTorn || classifyFault(fault, rest, position, nextOffset) === 'corrupt') {
     await file.close()
     await files.setAside(segment.baseOffset, position, fault)
   }
-  if (!isSurelyTorn(fault, rest, position)) await scan.beforeDoubtfulLoss?.()
+  if (!isSurelyTorn(fault, rest, position)) await scan.beforePossibleLoss?.()
   logger.log('warn', 'the last write before the crash was incomplete; its bytes are removed', {
     segment: segment.path(files.dir, LOG_SUFFIX),
     position,

@@ -23,7 +23,7 @@ export class LogRetention {
    * A log start from DeleteRecords that is not in the checkpoint yet. A repeated request must write it before it
    * succeeds.
    */
-  #unkeptStart: number | null = null
+  #uncheckpointedStart: number | null = null
 
   constructor(log: LogCore, writer: LogWriter, appender: LogAppender) {
     this.#log = log
@@ -37,16 +37,16 @@ export class LogRetention {
     if (!log.readable) return ErrorCode.KAFKA_STORAGE_ERROR
     const target = offset === -1 ? log.highWatermark : offset
     if (target < 0 || target > log.highWatermark) return ErrorCode.OFFSET_OUT_OF_RANGE
-    if (target > log.logStartOffset) this.#unkeptStart = target
-    if (this.#unkeptStart === null) return ErrorCode.NONE
+    if (target > log.logStartOffset) this.#uncheckpointedStart = target
+    if (this.#uncheckpointedStart === null) return ErrorCode.NONE
     this.#moveStart(target)
     try {
-      const isKept = log.options.persistLogStart == null || (await this.#keepStart())
+      const isKept = log.options.persistLogStart == null || (await this.#checkpointLogStart())
       if (isKept && log.state !== 'full') return ErrorCode.NONE
       // DeleteRecords may be used to free space. Remove the segments now, so that there is space to write the new log
       // start.
       await this.#dropBelowStart()
-      return isKept || (await this.#keepStart()) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
+      return isKept || (await this.#checkpointLogStart()) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return ErrorCode.KAFKA_STORAGE_ERROR
@@ -168,9 +168,9 @@ export class LogRetention {
       const begin = log.segments[0]!.baseOffset
       // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides
       // them.
-      const isKept = await this.#keepStart()
+      const isKept = await this.#checkpointLogStart()
       try {
-        await this.#keepEpochs()
+        await this.#checkpointEpochs()
         for (const segment of gone) {
           if (deleteDelayMs === 0) await log.removeFiles(segment)
           else await this.#removeLater(segment, deleteDelayMs)
@@ -188,13 +188,13 @@ export class LogRetention {
   }
 
   /** Writes the checkpoint of log starts. Returns false if this log has none or the disk is full. */
-  async #keepStart(): Promise<boolean> {
+  async #checkpointLogStart(): Promise<boolean> {
     const { options } = this.#log
-    const unkept = this.#unkeptStart
+    const unkept = this.#uncheckpointedStart
     if (options.persistLogStart == null) return false
     try {
       await options.persistLogStart(this.#log)
-      if (this.#unkeptStart === unkept) this.#unkeptStart = null
+      if (this.#uncheckpointedStart === unkept) this.#uncheckpointedStart = null
       return true
     } catch (error) {
       if (!isNoSpace(error)) throw error
@@ -203,7 +203,7 @@ export class LogRetention {
   }
 
   /** Epochs before the first segment would mean that segments were lost. See `restoreStart`. */
-  async #keepEpochs(): Promise<void> {
+  async #checkpointEpochs(): Promise<void> {
     const log = this.#log
     if (!log.epochs.dirty) return
     try {

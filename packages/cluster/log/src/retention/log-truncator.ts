@@ -87,7 +87,7 @@ export class LogTruncator {
     await log.disk.syncDir(log.dir)
     const segment = new Segment(offset, log.world.clock.now())
     const logStartOffset = history?.logStartOffset ?? offset
-    if (log.isTiered) await this.#keepHistory(offset, history ?? { logStartOffset, epochs: [], producers: [] })
+    if (log.isTiered) await this.#persistHistory(offset, history ?? { logStartOffset, epochs: [], producers: [] })
     log.segments = [segment]
     log.active = segment
     await log.createFiles(segment)
@@ -111,7 +111,7 @@ export class LogTruncator {
   }
 
   /** All this is flushed before the segment exists. So no crash leaves a log without its history. */
-  async #keepHistory(offset: number, { logStartOffset, epochs, producers }: RemoteHistory): Promise<void> {
+  async #persistHistory(offset: number, { logStartOffset, epochs, producers }: RemoteHistory): Promise<void> {
     const log = this.#log
     log.logStartOffset = logStartOffset
     await log.options.persistLogStart?.(log)

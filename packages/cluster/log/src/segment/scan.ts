@@ -155,7 +155,12 @@ export async function readRest(file: DiskFile, position: number, size: number): 
  * | the CRC is valid, but magic, offset or epoch is impossible | corrupt: the header was changed |
  * | anything else: a short header, an incomplete batch, a wrong CRC or length | torn |
  */
-export function judge(fault: BatchFault, rest: Buffer, position: number, expectedOffset: number): 'torn' | 'corrupt' {
+export function classifyFault(
+  fault: BatchFault,
+  rest: Buffer,
+  position: number,
+  expectedOffset: number,
+): 'torn' | 'corrupt' {
   if (fault === 'zero') return 'torn'
   if (hasLostSector(rest, position)) return 'torn'
   if (hasLaterBatch(rest, expectedOffset)) return 'corrupt'
@@ -163,7 +168,7 @@ export function judge(fault: BatchFault, rest: Buffer, position: number, expecte
   if (fault === 'magic' || (fault === 'crc' && batchMagic(rest, 0) < 2)) {
     const size = batchSizeInBytes(rest, 0)
     // The CRC covers the bytes after the magic byte. If it is valid, this was not a torn write, but a changed header.
-    if (size <= rest.length && isSumOfMagic2Right(rest, size)) return 'corrupt'
+    if (size <= rest.length && hasValidV2Crc(rest, size)) return 'corrupt'
   }
   return 'torn'
 }
@@ -190,7 +195,7 @@ export function validBatches(bytes: Buffer, segment: SegmentExtent): Omit<ScanEn
   return { end: bytes.length, fault: null, lastOffset }
 }
 
-function isSumOfMagic2Right(rest: Buffer, size: number): boolean {
+function hasValidV2Crc(rest: Buffer, size: number): boolean {
   if (size < BATCH_HEADER_SIZE) return false
   const copy = Buffer.from(rest.subarray(0, size))
   copy[16] = 2

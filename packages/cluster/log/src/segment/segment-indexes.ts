@@ -78,10 +78,10 @@ export class SegmentIndexes {
 
 /**
  * True if `buffer` begins with a batch that matches entry `slot`: it comes after the previous entry and ends at the
- * entry's offset, or below it if several batches were appended together. `room` is the number of bytes from there to
+ * entry's offset, or below it if several batches were appended together. `remainingBytes` is the number of bytes from there to
  * the end of the segment.
  */
-export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: number, room: number): boolean {
+export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: number, remainingBytes: number): boolean {
   if (!isHeaderWhole(buffer, 0)) return false
   const magic = batchMagic(buffer, 0)
   const size = batchSizeInBytes(buffer, 0)
@@ -90,7 +90,7 @@ export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: numbe
     magic >= 0 &&
     magic <= 2 &&
     size >= smallestBatch(magic) &&
-    size <= room &&
+    size <= remainingBytes &&
     batchBaseOffset(buffer, 0) >= offsets.baseOffset &&
     batchBaseOffset(buffer, 0) <= lastOffset &&
     lastOffset > offsets.offsetAt(slot - 1) &&
@@ -98,7 +98,7 @@ export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: numbe
   )
 }
 
-export interface Latest {
+export interface MaxTimestamp {
   readonly timestamp: number
   /** The last offset of the first batch with this timestamp. -1 if there is none. */
   readonly offset: number
@@ -116,7 +116,7 @@ export async function latestOf(
   times: TimeIndex,
   scan: ScanOptions,
   visit?: (buffer: Buffer, at: number) => void,
-): Promise<Latest> {
+): Promise<MaxTimestamp> {
   const isEmpty = times.entries === 0
   const indexed = isEmpty ? -1 : times.lastOffset
   let timestamp = times.lastTimestamp

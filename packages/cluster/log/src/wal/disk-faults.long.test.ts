@@ -66,7 +66,7 @@ class Client {
 
   async verify(manager: LogManager): Promise<void> {
     const log = manager.get('t', this.log.partition)!
-    log.judgeFindings(log.config)
+    log.reportAnomalies(log.config)
     expect(log.damage).toBeNull()
     expect(log.endOffset).toBeGreaterThanOrEqual(this.#durableOffset)
     expect(log.logStartOffset).toBeLessThanOrEqual(this.log.logStartOffset)

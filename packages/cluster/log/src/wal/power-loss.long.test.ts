@@ -187,7 +187,7 @@ async function expectRecovery(world: TestWorld, snapshots: readonly Snapshot[]):
         const log = manager.get('t', partition)
         expect(log?.endOffset ?? 0, where).toBeGreaterThanOrEqual(acknowledged)
         if (log === null) continue
-        log.judgeFindings(log.config)
+        log.reportAnomalies(log.config)
         expect(log.damage, where).toBeNull()
         expect([deletedBelow, mayStartAt], where).toContain(log.logStartOffset)
         expect(await readValues(log), where).toEqual(values.slice(log.logStartOffset, log.endOffset))

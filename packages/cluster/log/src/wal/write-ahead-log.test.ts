@@ -157,7 +157,7 @@ describe('deferred segment writes', () => {
   it('are included in a copy of truncated records, and do not look like damage to the scrub', async () => {
     const t = await setUp(1)
     await t.produce('a', 'b')
-    const kept = await t.clock.drive(t.log.keepFrom(1))
+    const kept = await t.clock.drive(t.log.preserveFrom(1))
     expect(t.sim.peek(`${kept}/00000000000000000001.log`)!.includes('k-b')).toBe(true)
     await t.log.scrub(async () => true)
     expect(t.log.damage).toBeNull()

@@ -26,7 +26,7 @@ export interface WriteAheadLogOptions {
   /** The path of the log directory. `recoverWal` must have removed any previous WAL. */
   readonly logDir: string
   readonly limits: WalLimits
-  readonly room: DiskSpaceGuard
+  readonly spaceGuard: DiskSpaceGuard
   readonly tailBudget: TailBudget
   /** Called for a disk error that must take the directory offline. */
   readonly onFailure: (error: Error) => void
@@ -118,7 +118,7 @@ export class WriteAheadLog {
   /** Releases the memory and the disk space that were reserved for `bytes` deferred bytes of the segment. */
   release(segment: JournaledSegment, bytes: number): void {
     this.#writeBack.remove(segment, bytes)
-    this.#options.room.written(bytes)
+    this.#options.spaceGuard.written(bytes)
   }
 
   /** Ends commits and checkpoints, and leaves all files in place. Idempotent. Never rejects. */
@@ -197,27 +197,27 @@ export class WriteAheadLog {
 
   /** Returns false, with the file unchanged, if the disk has no space. */
   async #append(file: WalFile, entries: readonly PendingEntry[]): Promise<boolean> {
-    const { room } = this.#options
+    const { spaceGuard } = this.#options
     const payloadBytes = entries.reduce((sum, { length }) => sum + length, 0)
     const commitBytes = payloadBytes + entries.length * ENTRY_OVERHEAD_BYTES
     const walBytes = file.paddedSize(commitBytes)
     let isReserved = false
     try {
       // The space in the segments is reserved now, so that no other partition can take it after the acknowledgement.
-      const reserving = room.take(walBytes + payloadBytes)
+      const reserving = spaceGuard.take(walBytes + payloadBytes)
       if (reserving !== null) await reserving
       isReserved = true
       await file.append(entries, commitBytes)
     } catch (error) {
       if (!isNoSpace(error)) throw error
       if (isReserved) {
-        room.written(walBytes + payloadBytes)
+        spaceGuard.written(walBytes + payloadBytes)
         await file.rollBack()
       }
       this.#suspend()
       return false
     }
-    room.written(walBytes)
+    spaceGuard.written(walBytes)
     for (const entry of entries) {
       file.segments.add(entry.source)
       entry.source.onWritten(entry)

@@ -39,7 +39,7 @@ const SNAPSHOT_PIECE = 100
 /** A message or an event of a connection, on its way from one node to another. */
 export type Packet = { readonly from: number; readonly to: number; readonly text: string } & (
   | { readonly type: 'request'; readonly call: Call }
-  | { readonly type: 'answer'; readonly call: Call; readonly bytes: Buffer }
+  | { readonly type: 'respond'; readonly call: Call; readonly bytes: Buffer }
   /** The other side closed the connection. */
   | { readonly type: 'closed' }
   | { readonly type: 'probe' }
@@ -220,7 +220,7 @@ export class Cluster {
     const before = machine.describe()
     const work = machine.step(input, node.nowMs)
     const after = machine.describe()
-    if (before.role !== after.role) this.#note(node, `becomes ${after.role}`)
+    if (before.role !== after.role) this.#logOnce(node, `becomes ${after.role}`)
     for (const one of work) this.#perform(node, one)
     this.#watcher.stepped?.(node, work)
     node.inputs.shift()
@@ -252,7 +252,7 @@ export class Cluster {
   request(node: SimNode, request: RaftRequest): void {
     this.#lastInboundId++
     const id = this.#lastInboundId
-    this.#note(node, `is asked: ${describeRequest(request)}`)
+    this.#logOnce(node, `is asked: ${describeRequest(request)}`)
     this.step(node, { type: 'request', id, version: 1, listenerName: LISTENER, request })
   }
 
@@ -281,7 +281,7 @@ export class Cluster {
     switch (packet.type) {
       case 'request':
         return this.#receive(node, packet.call)
-      case 'answer': {
+      case 'respond': {
         const { api, version, id } = packet.call
         const response = { api, body: decodeMessage(typeOf(api, 'Response'), packet.bytes, version) } as RaftResponse
         return this.step(node, { type: 'response', id, response })
@@ -311,7 +311,7 @@ export class Cluster {
     if (api === 'ApiVersions') {
       const feature = { name: 'kraft.version', minVersion: 0, maxVersion: 1 }
       const supportedFeatures = [createApiVersionsResponseSupportedFeatureKey(feature)]
-      return this.#answer(node, id, { api, body: createApiVersionsResponse({ supportedFeatures }) })
+      return this.#respond(node, id, { api, body: createApiVersionsResponse({ supportedFeatures }) })
     }
     this.step(node, { type: 'request', id, version, listenerName: LISTENER, request })
   }
@@ -327,7 +327,7 @@ export class Cluster {
 
   #perform(node: SimNode, work: QuorumWork): void {
     const text = describeWork(work)
-    if (text !== null) this.#note(node, text)
+    if (text !== null) this.#logOnce(node, text)
     switch (work.type) {
       case 'storeElection':
         node.unstoredElection = work.election
@@ -352,9 +352,9 @@ export class Cluster {
         node.digest = digest
         break
       }
-      case 'answer':
+      case 'respond':
         fill(work.response, work.records === null ? null : node.disk.read(work.records, node.sendsLittle))
-        this.#answer(node, work.id, work.response)
+        this.#respond(node, work.id, work.response)
         break
       case 'send':
         this.#call(node, work)
@@ -397,26 +397,26 @@ export class Cluster {
       this.#send({ type: 'request', from, to: target.options.nodeId, call, text: describeRequest(request) })
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
-      this.#note(node, `cannot send ${describeRequest(request)} to ${target.options.nodeId}: its version is too old`)
+      this.#logOnce(node, `cannot send ${describeRequest(request)} to ${target.options.nodeId}: its version is too old`)
       this.step(node, { type: 'failed', id, errorCode: ErrorCode.UNSUPPORTED_VERSION })
     }
   }
 
-  #answer(node: SimNode, id: number, response: RaftResponse): void {
+  #respond(node: SimNode, id: number, response: RaftResponse): void {
     const call = node.inbound.get(id)
-    if (call === undefined) return this.#note(node, `answers: ${describeResponse(response)}`)
+    if (call === undefined) return this.#logOnce(node, `answers: ${describeResponse(response)}`)
     node.inbound.delete(id)
     this.#watcher.sent?.(node, response, call.request)
     const bytes = encodeMessage(typeOf(call.api, 'Response'), response.body, call.version)
     const text = describeResponse(response)
-    this.#send({ type: 'answer', from: call.to, to: call.from, call, bytes, text })
+    this.#send({ type: 'respond', from: call.to, to: call.from, call, bytes, text })
   }
 
   #send(packet: Packet): void {
     if (!this.cuts.has(`${packet.from} ${packet.to}`)) this.packets.push(packet)
   }
 
-  #note(node: SimNode, text: string): void {
+  #logOnce(node: SimNode, text: string): void {
     this.#trace(`${node.options.nodeId}  ${text}`)
   }
 }

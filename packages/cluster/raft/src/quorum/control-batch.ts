@@ -10,12 +10,12 @@ import {
   LeaderChangeMessageType,
   VotersRecordType,
 } from '@ottla/protocol'
-import type { BatchPlace } from '../control-batches.ts'
+import type { BatchPosition } from '../control-batches.ts'
 import type { ControlRecord } from './interface.ts'
 import { votersRecordOf } from './voter-set.ts'
 
-export function controlBatch(place: BatchPlace, records: readonly ControlRecord[]): Buffer {
-  const { baseOffset, leaderEpoch, timestampMs } = place
+export function controlBatch(batchPosition: BatchPosition, records: readonly ControlRecord[]): Buffer {
+  const { baseOffset, leaderEpoch, timestampMs } = batchPosition
   const builder = new BatchBuilder({ baseOffset, leaderEpoch, control: true })
   for (const record of records) {
     const [type, value] = encode(record)

@@ -45,12 +45,12 @@ export class Core {
   catchUpOffset: number | null
 
   #stored: ElectionState | null
-  #told: { readonly leaderId: number; readonly epoch: number } | null = null
-  #toldCommitted: number
+  #reportedLeader: { readonly leaderId: number; readonly epoch: number } | null = null
+  #reportedCommit: number
   #term: number | null = null
   #logWork: QuorumWork[] = []
   #messages: QuorumWork[] = []
-  #news: QuorumWork[] = []
+  #notifications: QuorumWork[] = []
 
   constructor(options: QuorumOptions, stored: StoredQuorum, nowMs: number) {
     this.options = options
@@ -63,7 +63,7 @@ export class Core {
     this.voted = stored.election?.epoch === this.epoch ? stored.election.voted : null
     this.role = { name: 'Unattached', leaderId: -1, electionAtMs: Infinity }
     this.committed = this.log.latestSnapshot?.offset ?? 0
-    this.#toldCommitted = this.committed
+    this.#reportedCommit = this.committed
     this.#stored = stored.election
   }
 
@@ -134,8 +134,8 @@ export class Core {
     return this.peers.readyAtMs(to.id)
   }
 
-  answer(id: number, response: RaftResponse, records: RecordsToRead | null = null): void {
-    this.#messages.push({ type: 'answer', id, response, records })
+  respond(id: number, response: RaftResponse, records: RecordsToRead | null = null): void {
+    this.#messages.push({ type: 'respond', id, response, records })
   }
 
   probeLeader(leader: Peer): void {
@@ -143,7 +143,7 @@ export class Core {
   }
 
   /** Adds work for the driver that changes the log. The caller must update `log` in the same way. */
-  orderLogWork(work: QuorumWork): void {
+  queueLogWork(work: QuorumWork): void {
     this.#logWork.push(work)
   }
 
@@ -160,25 +160,25 @@ export class Core {
     return this.log.endOffset - 1
   }
 
-  tell(work: QuorumWork): void {
-    this.#news.push(work)
+  notify(work: QuorumWork): void {
+    this.#notifications.push(work)
   }
 
-  note(level: 'info' | 'warn' | 'error', message: string): void {
-    this.#news.push({ type: 'log', level, message })
+  logMessage(level: 'info' | 'warn' | 'error', message: string): void {
+    this.#notifications.push({ type: 'log', level, message })
   }
 
   /** The work of the step, in the order in which the driver must do it. */
   takeWork(): QuorumWork[] {
     const work = [...this.#endedTerm(), ...this.#electionToStore(), ...this.#logWork, ...this.#messages]
-    if (this.committed > this.#toldCommitted) {
-      this.#toldCommitted = this.committed
+    if (this.committed > this.#reportedCommit) {
+      this.#reportedCommit = this.committed
       work.push({ type: 'commit', offset: this.committed })
     }
-    work.push(...this.#newLeader(), ...this.#begunTerm(), ...this.#news)
+    work.push(...this.#newLeader(), ...this.#begunTerm(), ...this.#notifications)
     this.#logWork = []
     this.#messages = []
-    this.#news = []
+    this.#notifications = []
     return work
   }
 
@@ -215,8 +215,8 @@ export class Core {
 
   #newLeader(): QuorumWork[] {
     const leaderId = this.role.name === 'Resigned' ? -1 : this.leaderId
-    if (this.#told?.leaderId === leaderId && this.#told.epoch === this.epoch) return []
-    this.#told = { leaderId, epoch: this.epoch }
+    if (this.#reportedLeader?.leaderId === leaderId && this.#reportedLeader.epoch === this.epoch) return []
+    this.#reportedLeader = { leaderId, epoch: this.epoch }
     return [{ type: 'leader', leaderId, epoch: this.epoch }]
   }
 }

@@ -106,7 +106,7 @@ export function describeWork(work: QuorumWork): string | null {
       return `stops: ${work.reason}`
     case 'stopped':
       return 'has stopped'
-    case 'answer':
+    case 'respond':
     case 'send':
     case 'probeLeader':
     case 'writeSnapshot':

@@ -15,18 +15,18 @@ import { isSameVoter } from './voter-set.ts'
 const OTHER_ELECTION_MS = 200
 
 export function onVote(core: Core, { id, version, listenerName, body }: RequestOf<'Vote'>): void {
-  const answer = (errorCode: number, granted = false): void =>
-    core.answer(id, voteResponse(core.knownLeader(listenerName), version, errorCode, granted))
+  const respond = (errorCode: number, granted = false): void =>
+    core.respond(id, voteResponse(core.knownLeader(listenerName), version, errorCode, granted))
   const asked = onlyPartition(body.topics)
-  if (asked === null) return core.answer(id, failedResponse('Vote', ErrorCode.INVALID_REQUEST))
+  if (asked === null) return core.respond(id, failedResponse('Vote', ErrorCode.INVALID_REQUEST))
   const { replicaId, replicaEpoch, replicaDirectoryId, lastOffset, lastOffsetEpoch, preVote } = asked
   // A candidate has started a new epoch, so it cannot have records of that epoch yet.
   const isPossible = preVote ? lastOffsetEpoch <= replicaEpoch : lastOffsetEpoch < replicaEpoch
-  if (lastOffset < 0 || lastOffsetEpoch < 0 || !isPossible) return answer(ErrorCode.INVALID_REQUEST)
+  if (lastOffset < 0 || lastOffsetEpoch < 0 || !isPossible) return respond(ErrorCode.INVALID_REQUEST)
   const error = voterRequestError(core, replicaId, replicaEpoch)
-  if (error !== ErrorCode.NONE) return answer(error)
+  if (error !== ErrorCode.NONE) return respond(error)
   if (replicaEpoch > core.epoch) becomeUnattached(core, replicaEpoch)
-  if (!isVoterKeyMine(core, body.voterId, asked.voterDirectoryId)) return answer(ErrorCode.INVALID_VOTER_KEY)
+  if (!isVoterKeyMine(core, body.voterId, asked.voterDirectoryId)) return respond(ErrorCode.INVALID_VOTER_KEY)
   const candidate = { id: replicaId, directoryId: replicaDirectoryId }
   const isUpToDate =
     lastOffsetEpoch > core.log.lastEpoch || (lastOffsetEpoch === core.log.lastEpoch && lastOffset >= core.log.endOffset)
@@ -34,7 +34,7 @@ export function onVote(core: Core, { id, version, listenerName, body }: RequestO
     isUpToDate && core.catchUpOffset === null && (preVote ? mayGrantPreVote(core) : mayGrantVote(core, candidate))
   if (granted && preVote) postponeEarlyElection(core)
   else if (granted) vote(core, candidate)
-  answer(ErrorCode.NONE, granted)
+  respond(ErrorCode.NONE, granted)
 }
 
 /**
@@ -89,16 +89,16 @@ export function loseElection(core: Core, { leaderId, leaderEndpoints, normalAtMs
 
 export function onBeginQuorumEpoch(core: Core, request: RequestOf<'BeginQuorumEpoch'>): void {
   const { id, version, listenerName, body } = request
-  const answer = (errorCode: number): void =>
-    core.answer(id, beginQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
+  const respond = (errorCode: number): void =>
+    core.respond(id, beginQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
   const begun = onlyPartition(body.topics)
-  if (begun === null) return core.answer(id, failedResponse('BeginQuorumEpoch', ErrorCode.INVALID_REQUEST))
+  if (begun === null) return core.respond(id, failedResponse('BeginQuorumEpoch', ErrorCode.INVALID_REQUEST))
   const error = voterRequestError(core, begun.leaderId, begun.leaderEpoch)
-  if (error !== ErrorCode.NONE) return answer(error)
+  if (error !== ErrorCode.NONE) return respond(error)
   if (!learnLeader(core, begun.leaderEpoch, begun.leaderId, body.leaderEndpoints)) {
-    return answer(ErrorCode.INVALID_REQUEST)
+    return respond(ErrorCode.INVALID_REQUEST)
   }
-  answer(isVoterKeyMine(core, body.voterId, begun.voterDirectoryId) ? ErrorCode.NONE : ErrorCode.INVALID_VOTER_KEY)
+  respond(isVoterKeyMine(core, body.voterId, begun.voterDirectoryId) ? ErrorCode.NONE : ErrorCode.INVALID_VOTER_KEY)
 }
 
 export function onBeginQuorumEpochResponse(core: Core, body: ResponseOf<'BeginQuorumEpoch'>): Handled {
@@ -109,14 +109,14 @@ export function onBeginQuorumEpochResponse(core: Core, body: ResponseOf<'BeginQu
 
 export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'>): void {
   const { id, version, listenerName, body } = request
-  const answer = (errorCode: number): void =>
-    core.answer(id, endQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
+  const respond = (errorCode: number): void =>
+    core.respond(id, endQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
   const ended = onlyPartition(body.topics)
-  if (ended === null) return core.answer(id, failedResponse('EndQuorumEpoch', ErrorCode.INVALID_REQUEST))
+  if (ended === null) return core.respond(id, failedResponse('EndQuorumEpoch', ErrorCode.INVALID_REQUEST))
   const error = voterRequestError(core, ended.leaderId, ended.leaderEpoch)
-  if (error !== ErrorCode.NONE) return answer(error)
+  if (error !== ErrorCode.NONE) return respond(error)
   if (!learnLeader(core, ended.leaderEpoch, ended.leaderId, body.leaderEndpoints)) {
-    return answer(ErrorCode.INVALID_REQUEST)
+    return respond(ErrorCode.INVALID_REQUEST)
   }
   if (core.role.name === 'Follower' && core.role.leaderId === ended.leaderId) {
     const candidates =
@@ -128,7 +128,7 @@ export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'
     // Vote at once for successors that come before this node in the list.
     core.role.suspectsLeader = true
   }
-  answer(ErrorCode.NONE)
+  respond(ErrorCode.NONE)
 }
 
 /** The first successor becomes a candidate at once. Each of the others waits twice as long as the one before. */

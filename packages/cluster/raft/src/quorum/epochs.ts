@@ -50,7 +50,7 @@ export function learnLeader(core: Core, epoch: number, namedId: number, named: r
   }
   if (epoch < core.epoch || leaderId < 0) return true
   if (core.leaderId >= 0 && core.leaderId !== leaderId) {
-    core.tell({
+    core.notify({
       type: 'diverged',
       reason: `epoch ${epoch} has two leaders: node ${core.leaderId} and node ${leaderId}`,
     })
@@ -66,8 +66,8 @@ export function learnLeader(core: Core, epoch: number, namedId: number, named: r
 }
 
 /** Handles the epoch and leader in a response. */
-export function handleReportedLeader(core: Core, answered: ReportedLeader): Handled {
-  const { errorCode, leaderId, leaderEpoch, endpoint } = answered
+export function handleReportedLeader(core: Core, reported: ReportedLeader): Handled {
+  const { errorCode, leaderId, leaderEpoch, endpoint } = reported
   const endpoints = endpoint === null ? [] : [{ name: core.options.listenerName, ...endpoint }]
   // Back off from a node with a stale epoch. Otherwise the two would exchange messages in a tight loop.
   if (leaderEpoch < core.epoch || errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH) return 'failed'

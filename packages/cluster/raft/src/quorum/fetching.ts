@@ -14,7 +14,7 @@ import {
 import type { Core } from './core.ts'
 import { type Handled, handleReportedLeader, leaderRequestError } from './epochs.ts'
 import { readFetchedBatches } from './fetched-batches.ts'
-import type { Leadership, ParkedFetch } from './leadership.ts'
+import type { DelayedFetch, Leadership } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyById } from './messages.ts'
 import { failedResponse, fetchResponse } from './responses.ts'
@@ -24,10 +24,10 @@ import { isVoter } from './voter-set.ts'
 
 export function onFetch(core: Core, { id, version, listenerName, body }: RequestOf<'Fetch'>): void {
   const fetch = onlyById(body.topics, ({ partition }) => partition)
-  if (fetch === null) return core.answer(id, failedResponse('Fetch', ErrorCode.INVALID_REQUEST))
+  if (fetch === null) return core.respond(id, failedResponse('Fetch', ErrorCode.INVALID_REQUEST))
   const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = fetch
   const fail = (errorCode: number): void =>
-    core.answer(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode, records: EMPTY_BYTES }))
+    core.respond(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode, records: EMPTY_BYTES }))
   if (body.maxWaitMs < 0 || fetchOffset < 0 || lastFetchedEpoch < 0 || lastFetchedEpoch > currentLeaderEpoch) {
     return fail(ErrorCode.INVALID_REQUEST)
   }
@@ -39,7 +39,7 @@ export function onFetch(core: Core, { id, version, listenerName, body }: Request
   }
   // A node with the leader's own id cannot be distinguished from the leader.
   if (replica.id === core.options.nodeId) return fail(ErrorCode.INVALID_REQUEST)
-  const waiting: ParkedFetch = {
+  const waiting: DelayedFetch = {
     id,
     version,
     listenerName,
@@ -50,15 +50,15 @@ export function onFetch(core: Core, { id, version, listenerName, body }: Request
     expiresAtMs: core.nowMs + body.maxWaitMs,
   }
   const isValid = core.log.positionOf(fetchOffset, lastFetchedEpoch).type === 'valid'
-  if (isValid && replica.id >= 0) followed(core, core.role, waiting)
+  if (isValid && replica.id >= 0) updateReplicaState(core, core.role, waiting)
   const knowsHighWatermark = Number(fetch.highWatermark) >= core.role.highWatermark
   const hasNews = !isValid || fetchOffset < core.log.flushedOffset || !knowsHighWatermark
-  if (hasNews || body.maxWaitMs === 0) answerFetch(core, core.role, waiting)
-  else core.role.parked.push(waiting)
+  if (hasNews || body.maxWaitMs === 0) respondToFetch(core, core.role, waiting)
+  else core.role.delayedFetches.push(waiting)
 }
 
 /** By asking for the next records, a replica confirms that it has flushed all earlier ones. */
-function followed(core: Core, leader: Leadership, { replica, fetchOffset }: ParkedFetch): void {
+function updateReplicaState(core: Core, leader: Leadership, { replica, fetchOffset }: DelayedFetch): void {
   leader.fetched(replica, fetchOffset, core.log.endOffset, core.nowMs)
   leader.heardFrom(replica, core.nowMs, checkQuorumTimeoutMs(core.options))
   advanceHighWatermark(core, leader)
@@ -69,7 +69,7 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   leader.replica(core.self).endOffset = core.log.flushedOffset
   if (!leader.advance()) return
   core.committed = Math.max(core.committed, leader.highWatermark)
-  for (const waiting of leader.parked.splice(0)) answerFetch(core, leader, waiting)
+  for (const waiting of leader.delayedFetches.splice(0)) respondToFetch(core, leader, waiting)
   const pending = leader.change
   if (pending !== null && pending.offset !== null && pending.offset < leader.highWatermark) {
     endChange(core, leader, ErrorCode.NONE, null)
@@ -82,17 +82,17 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
 }
 
 /** Completes the delayed fetches that have new records or have expired. Returns the time of the next expiration. */
-export function completeParkedFetches(core: Core, leader: Leadership): number {
-  const isDue = ({ fetchOffset, expiresAtMs }: ParkedFetch): boolean =>
+export function completeDelayedFetches(core: Core, leader: Leadership): number {
+  const isDue = ({ fetchOffset, expiresAtMs }: DelayedFetch): boolean =>
     fetchOffset < core.log.flushedOffset || expiresAtMs <= core.nowMs
-  for (const waiting of leader.parked.splice(0)) {
-    if (isDue(waiting)) answerFetch(core, leader, waiting)
-    else leader.parked.push(waiting)
+  for (const waiting of leader.delayedFetches.splice(0)) {
+    if (isDue(waiting)) respondToFetch(core, leader, waiting)
+    else leader.delayedFetches.push(waiting)
   }
-  return Math.min(...leader.parked.map(({ expiresAtMs }) => expiresAtMs))
+  return Math.min(...leader.delayedFetches.map(({ expiresAtMs }) => expiresAtMs))
 }
 
-function answerFetch(core: Core, leader: Leadership, fetch: ParkedFetch): void {
+function respondToFetch(core: Core, leader: Leadership, fetch: DelayedFetch): void {
   const { id, version, fetchOffset: offset, maxBytes } = fetch
   const position = core.log.positionOf(offset, fetch.lastFetchedEpoch)
   const data: Partial<FetchResponsePartitionData> = {
@@ -110,7 +110,7 @@ function answerFetch(core: Core, leader: Leadership, fetch: ParkedFetch): void {
   const endOffset = core.log.flushedOffset
   const hasRecords = position.type === 'valid' && offset < endOffset
   const response = fetchResponse(core.knownLeader(fetch.listenerName), version, data)
-  core.answer(id, response, hasRecords ? { from: 'log', offset, endOffset, maxBytes } : null)
+  core.respond(id, response, hasRecords ? { from: 'log', offset, endOffset, maxBytes } : null)
 }
 
 export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled {
@@ -121,7 +121,7 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled 
   const { role, options } = core
   // The leader refuses a follower with its own id.
   if (errorCode === ErrorCode.INVALID_REQUEST && currentLeader.leaderId === options.nodeId) {
-    core.note(
+    core.logMessage(
       'error',
       `another node with node.id ${options.nodeId} leads the quorum: give this node a different node.id`,
     )
@@ -163,14 +163,14 @@ function truncate(core: Core, leaderEnd: { readonly epoch: number; readonly offs
   if (offset < core.committed || isOwnEpoch) return refuseLeader(core, offset)
   if (offset >= core.log.endOffset) return true
   core.log.truncate(offset)
-  core.orderLogWork({ type: 'truncate', offset })
-  core.note('info', `truncated to offset ${offset}, where the log of node ${core.leaderId} differs`)
+  core.queueLogWork({ type: 'truncate', offset })
+  core.logMessage('info', `truncated to offset ${offset}, where the log of node ${core.leaderId} differs`)
   return true
 }
 
 function refuseLeader(core: Core, offset: number): false {
   const reason = `node ${core.leaderId} leads epoch ${core.epoch}, but lacks this node's metadata from offset ${offset} on`
-  core.tell({ type: 'diverged', reason })
+  core.notify({ type: 'diverged', reason })
   return false
 }
 
@@ -178,8 +178,8 @@ function refuseLeader(core: Core, offset: number): false {
 function checkCaughtUp(core: Core): void {
   if (core.catchUpOffset === null || core.log.flushedOffset < core.catchUpOffset) return
   core.catchUpOffset = null
-  core.tell({ type: 'caughtUp' })
-  core.note('info', 'the metadata log is replicated again')
+  core.notify({ type: 'caughtUp' })
+  core.logMessage('info', 'the metadata log is replicated again')
 }
 
 /** Returns false if even the first batch is unusable. */
@@ -187,11 +187,11 @@ function append(core: Core, bytes: Buffer): boolean {
   if (bytes.length === 0) return true
   const baseOffset = core.log.endOffset
   const { batches, records, problem } = readFetchedBatches(bytes, core.log, core.epoch)
-  if (problem !== null) core.note('warn', `records of node ${core.leaderId} were not taken: ${problem}`)
+  if (problem !== null) core.logMessage('warn', `records of node ${core.leaderId} were not taken: ${problem}`)
   const last = batches.at(-1)
   if (last === undefined) return problem === null
   for (const { endOffset, epoch, control } of batches) core.log.append(endOffset, epoch, control)
-  core.orderLogWork({ type: 'append', baseOffset, endOffset: last.endOffset, records })
+  core.queueLogWork({ type: 'append', baseOffset, endOffset: last.endOffset, records })
   return true
 }
 

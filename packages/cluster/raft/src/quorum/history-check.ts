@@ -40,11 +40,11 @@ export async function compareHistory(
   log: StoredLog,
   clusterId: string,
   leaderEpoch: number,
-  ask: (request: RaftRequest) => Promise<RaftResponse>,
+  send: (request: RaftRequest) => Promise<RaftResponse>,
 ): Promise<History> {
   const witness = await witnessOf(log)
   if (witness === null) return 'same'
-  const { api, body } = await ask(probeRequest(clusterId, leaderEpoch, witness.offset, witness.epoch))
+  const { api, body } = await send(probeRequest(clusterId, leaderEpoch, witness.offset, witness.epoch))
   const found = api === 'Fetch' ? onlyById(body.responses, ({ partitionIndex }) => partitionIndex) : null
   if (found === null || found.errorCode !== ErrorCode.NONE) return 'unknown'
   const { divergingEpoch: end, snapshotId } = found

@@ -254,7 +254,7 @@ export type QuorumWork =
    */
   | { readonly type: 'installSnapshot'; readonly id: SnapshotId }
   | {
-      readonly type: 'answer'
+      readonly type: 'respond'
       readonly id: number
       readonly response: RaftResponse
       readonly records: RecordsToRead | null

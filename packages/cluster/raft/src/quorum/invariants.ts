@@ -127,7 +127,7 @@ export class Invariants {
     this.#options = options
   }
 
-  get highWatermarkCandidate(): number {
+  get committedOffset(): number {
     return this.#newest?.endOffset ?? 0
   }
 
@@ -287,8 +287,8 @@ export class Invariants {
   #commit({ key }: WatchedReplica, now: QuorumDescription, batch: StoredBatch): void {
     this.#must(
       'R3',
-      batch.baseOffset === this.highWatermarkCandidate,
-      `${keyOf(key)} committed ${batch.baseOffset} behind ${this.highWatermarkCandidate}`,
+      batch.baseOffset === this.committedOffset,
+      `${keyOf(key)} committed ${batch.baseOffset} behind ${this.committedOffset}`,
     )
     // A voter can lose its disk while its report of the flushed batch is on the way to the leader.
     const lost = holdersOf(batch, now.voters, this.#lost)
@@ -309,7 +309,7 @@ export class Invariants {
     const sets = disk.control.filter(({ voters }) => voters !== null)
     const changes = sets.filter(({ offset, voters }, at) => {
       const before = sets[at - 1]?.voters ?? voters!
-      return offset >= this.highWatermarkCandidate && before.map(keyOf).join() !== voters!.map(keyOf).join()
+      return offset >= this.committedOffset && before.map(keyOf).join() !== voters!.map(keyOf).join()
     })
     this.#must(
       'R10',
@@ -367,8 +367,8 @@ function epochOf({ api, body }: RaftRequest | RaftResponse): number | null {
 }
 
 function isGrant({ api, body }: RaftRequest | RaftResponse): boolean {
-  const answered = api === 'Vote' ? body.topics[0]?.partitions[0] : undefined
-  return answered !== undefined && 'voteGranted' in answered && answered.voteGranted
+  const completed = api === 'Vote' ? body.topics[0]?.partitions[0] : undefined
+  return completed !== undefined && 'voteGranted' in completed && completed.voteGranted
 }
 
 /** The vote in a message, or null. A candidate votes for itself when it asks for votes. Pre-votes do not count. */

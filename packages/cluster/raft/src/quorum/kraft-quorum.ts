@@ -37,7 +37,7 @@ import { checkStart } from './start-check.ts'
 import { voterOf, voterSetOf } from './voter-set.ts'
 
 /** The listener handles ApiVersions itself. */
-type AnsweredRequest = Extract<RaftRequest, { api: ResponseApi }>
+type InboundRequest = Extract<RaftRequest, { api: ResponseApi }>
 
 /** Kafka's defaults. */
 const DEFAULT_TIMEOUTS: QuorumTimeouts = {
@@ -48,11 +48,11 @@ const DEFAULT_TIMEOUTS: QuorumTimeouts = {
   retryBackoffMs: 20,
 }
 /** A leader that stops waits at most this long for its successor. */
-const STOP_MS = 5000
+const SHUTDOWN_TIMEOUT_MS = 5000
 /** The same line is not logged again before this time has passed. */
-const SAME_LINE_MS = 10_000
+const LOG_REPEAT_INTERVAL_MS = 10_000
 /** A follower whose disk is full asks for the same records again after this time. */
-const FULL_DISK_MS = 1000
+const FULL_DISK_RETRY_MS = 1000
 
 export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'random'> {
   readonly log: StoredLog
@@ -64,7 +64,7 @@ export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'ra
 }
 
 /** A request of another node that has no response yet. */
-interface Waiting {
+interface PendingRequest {
   readonly api: ResponseApi
   readonly resolve: (response: RaftResponse) => void
 }
@@ -78,7 +78,7 @@ export class KRaftQuorum implements Quorum {
   readonly #inputs: QuorumInput[] = []
   readonly #pump = new Pump(() => this.#next())
   /** By the id that the machine uses for the request. */
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingRequest>()
   #upgrades: ((errorMessage: string | null) => void)[] = []
   #lastRequestId = 0
   #listeners: readonly QuorumListener[] = []
@@ -89,17 +89,17 @@ export class KRaftQuorum implements Quorum {
    * flushed records.
    */
   #committed = 0
-  #toldSnapshots: StoredLog['snapshots']['files']['all']
-  #toldStart: number
+  #reportedSnapshots: StoredLog['snapshots']['files']['all']
+  #reportedStartOffset: number
   #timer: Timer | null = null
   /** Started by a failed append. When it fires, the state machine learns that the records were lost. */
-  #missing: Timer | null = null
-  #lastNote = { message: '', untilMs: 0 }
+  #lostAppendTimer: Timer | null = null
+  #lastLogged = { message: '', untilMs: 0 }
   #hasAdvised = false
   /** The last leader that is known to continue this node's log. */
   #checked: LeaderAndEpoch | null = null
   /** True while the disk is full. The node cannot store its vote, so it does not take part in elections. */
-  #isSilent = false
+  #isSuspended = false
   #started = false
   #closed = false
   #whenStopped: () => void = () => {}
@@ -109,8 +109,8 @@ export class KRaftQuorum implements Quorum {
     const { clock, random, network, authenticate, logger, metrics } = world
     this.#options = options
     this.#log = log
-    this.#toldSnapshots = log.snapshots.files.all
-    this.#toldStart = log.startOffset
+    this.#reportedSnapshots = log.snapshots.files.all
+    this.#reportedStartOffset = log.startOffset
     const all = { ...DEFAULT_TIMEOUTS, ...timeouts }
     const machineOptions = { ...options, timeouts: all, random: random.fork('quorum') }
     this.#machine = new QuorumMachine(machineOptions, storedQuorum(log), clock.monotonic())
@@ -129,9 +129,9 @@ export class KRaftQuorum implements Quorum {
     this.#unsubscribe = log.subscribe({
       flushed: () => {
         log.commitTo(this.#committed)
-        this.#tell({ type: 'flushed', offset: log.flushedOffset })
+        this.#enqueue({ type: 'flushed', offset: log.flushedOffset })
       },
-      lost: (endOffset) => this.#tell({ type: 'lost', endOffset }),
+      lost: (endOffset) => this.#enqueue({ type: 'lost', endOffset }),
       failed: (error) => this.#fail(error),
     })
     registerRaftMetrics(metrics, this, log)
@@ -187,24 +187,24 @@ export class KRaftQuorum implements Quorum {
       throw error
     }
     this.#started = true
-    this.#tell({ type: 'tick' })
+    this.#enqueue({ type: 'tick' })
     await this.#pump.whenIdle()
   }
 
   resign(epoch: number): void {
-    this.#tell({ type: 'resign', epoch })
+    this.#enqueue({ type: 'resign', epoch })
   }
 
   /** Handles a request from another node. A Fetch may wait for records. */
-  handle(request: AnsweredRequest, version: number, listenerName: string): Promise<RaftResponse> {
+  handle(request: InboundRequest, version: number, listenerName: string): Promise<RaftResponse> {
     const { api } = request
-    if (this.#closed || !this.#started || this.#isSilent) {
+    if (this.#closed || !this.#started || this.#isSuspended) {
       return Promise.resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
     }
     return new Promise((resolve) => {
       this.#lastRequestId++
       this.#waiting.set(this.#lastRequestId, { api, resolve })
-      this.#tell({ type: 'request', id: this.#lastRequestId, version, listenerName, request })
+      this.#enqueue({ type: 'request', id: this.#lastRequestId, version, listenerName, request })
     })
   }
 
@@ -216,7 +216,7 @@ export class KRaftQuorum implements Quorum {
     if (this.#closed || !this.#started) return Promise.resolve('this node takes no part in the quorum')
     return new Promise((resolve) => {
       this.#upgrades.push(resolve)
-      this.#tell({ type: 'upgradeKRaftVersion', version, validateOnly })
+      this.#enqueue({ type: 'upgradeKRaftVersion', version, validateOnly })
     })
   }
 
@@ -253,19 +253,19 @@ export class KRaftQuorum implements Quorum {
     if (this.#closed) return
     if (this.#started) {
       await new Promise<void>((resolve) => {
-        const timer = this.#options.world.clock.schedule(STOP_MS, resolve)
+        const timer = this.#options.world.clock.schedule(SHUTDOWN_TIMEOUT_MS, resolve)
         this.#whenStopped = () => {
           timer.cancel()
           resolve()
         }
-        this.#tell({ type: 'stop' })
+        this.#enqueue({ type: 'stop' })
       })
     }
     this.#end(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node is stopping'))
     await this.#pump.whenIdle()
   }
 
-  #tell(input: QuorumInput): void {
+  #enqueue(input: QuorumInput): void {
     if (this.#closed || !this.#started) return
     this.#inputs.push(input)
     this.#pump.pump()
@@ -276,7 +276,7 @@ export class KRaftQuorum implements Quorum {
     const input = this.#inputs.shift()
     if (input === undefined || this.#closed) return false
     try {
-      for (let news = this.#newsOfLog(); news !== null; news = this.#newsOfLog()) await this.#step(news)
+      for (let news = this.#pollLogChanges(); news !== null; news = this.#pollLogChanges()) await this.#step(news)
       // Records that were flushed when this input was created may have been truncated since then.
       await this.#step(input.type === 'flushed' ? { type: 'flushed', offset: this.#log.flushedOffset } : input)
     } catch (error) {
@@ -289,13 +289,13 @@ export class KRaftQuorum implements Quorum {
   }
 
   /** The changes of the log since the last step: records of the controller, and new or deleted snapshots. */
-  #newsOfLog(): QuorumInput | null {
+  #pollLogChanges(): QuorumInput | null {
     const { endOffset, startOffset, snapshots } = this.#log
     if (this.#term !== null && endOffset > this.#machine.logEndOffset) return { type: 'appended', endOffset }
-    if (snapshots.files.all === this.#toldSnapshots && startOffset === this.#toldStart) return null
-    this.#toldSnapshots = snapshots.files.all
-    this.#toldStart = startOffset
-    return { type: 'snapshots', snapshots: this.#toldSnapshots, startOffset }
+    if (snapshots.files.all === this.#reportedSnapshots && startOffset === this.#reportedStartOffset) return null
+    this.#reportedSnapshots = snapshots.files.all
+    this.#reportedStartOffset = startOffset
+    return { type: 'snapshots', snapshots: this.#reportedSnapshots, startOffset }
   }
 
   async #step(input: QuorumInput): Promise<void> {
@@ -316,7 +316,7 @@ export class KRaftQuorum implements Quorum {
     this.#timer?.cancel()
     const { wakeAtMs } = this.#machine
     this.#timer =
-      wakeAtMs === Infinity ? null : clock.schedule(wakeAtMs - clock.monotonic(), () => this.#tell({ type: 'tick' }))
+      wakeAtMs === Infinity ? null : clock.schedule(wakeAtMs - clock.monotonic(), () => this.#enqueue({ type: 'tick' }))
   }
 
   /** Returns null if the work is done. */
@@ -341,11 +341,11 @@ export class KRaftQuorum implements Quorum {
         return null
       }
       case 'writeSnapshot':
-        return log.snapshots.files.writePiece(work.id, work.position, work.bytes)
+        return log.snapshots.files.writeChunk(work.id, work.position, work.bytes)
       case 'installSnapshot':
         return this.#installSnapshot(work)
-      case 'answer':
-        void this.#answer(work)
+      case 'respond':
+        void this.#respond(work)
         return null
       case 'send':
         void this.#send(work)
@@ -366,7 +366,7 @@ export class KRaftQuorum implements Quorum {
         this.#changeLeader({ leaderId: this.#options.nodeId, epoch: work.epoch })
         return null
       case 'log':
-        this.#note(work.level, work.message)
+        this.#logOnce(work.level, work.message)
         return null
       case 'caughtUp':
         return log.markCaughtUp()
@@ -383,11 +383,11 @@ export class KRaftQuorum implements Quorum {
   }
 
   /** The same problem can occur with every request, so the same line is logged only every 10 s. */
-  #note(level: 'info' | 'warn' | 'error', message: string): void {
+  #logOnce(level: 'info' | 'warn' | 'error', message: string): void {
     const { clock, logger } = this.#options.world
     const nowMs = clock.monotonic()
-    if (message === this.#lastNote.message && nowMs < this.#lastNote.untilMs) return
-    this.#lastNote = { message, untilMs: nowMs + SAME_LINE_MS }
+    if (message === this.#lastLogged.message && nowMs < this.#lastLogged.untilMs) return
+    this.#lastLogged = { message, untilMs: nowMs + LOG_REPEAT_INTERVAL_MS }
     logger.child('raft').log(level, message)
   }
 
@@ -399,7 +399,7 @@ export class KRaftQuorum implements Quorum {
     if (own === null) return
     this.#hasAdvised = true
     if (own.directoryId === directoryId || own.directoryId === ZERO_UUID) return
-    this.#note(
+    this.#logOnce(
       'warn',
       `this controller only copies the metadata: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, run \`ottla cluster add-controller ${nodeId}\``,
     )
@@ -419,15 +419,15 @@ export class KRaftQuorum implements Quorum {
     while (!this.#closed) {
       try {
         await this.#log.writeQuorumState(state)
-        this.#isSilent = false
+        this.#isSuspended = false
         return
       } catch (error) {
         if (!isNoSpace(error)) throw error
       }
-      if (!this.#isSilent)
-        this.#note('error', 'the disk is full: this node takes no part in the quorum until there is room')
-      this.#isSilent = true
-      await sleep(this.#options.world.clock, FULL_DISK_MS)
+      if (!this.#isSuspended)
+        this.#logOnce('error', 'the disk is full: this node takes no part in the quorum until there is room')
+      this.#isSuspended = true
+      await sleep(this.#options.world.clock, FULL_DISK_RETRY_MS)
     }
   }
 
@@ -445,9 +445,9 @@ export class KRaftQuorum implements Quorum {
     } catch (error) {
       if (!(error instanceof AppendError)) throw error
     }
-    this.#missing ??= this.#options.world.clock.schedule(FULL_DISK_MS, () => {
-      this.#missing = null
-      this.#tell({ type: 'lost', endOffset: log.endOffset })
+    this.#lostAppendTimer ??= this.#options.world.clock.schedule(FULL_DISK_RETRY_MS, () => {
+      this.#lostAppendTimer = null
+      this.#enqueue({ type: 'lost', endOffset: log.endOffset })
     })
   }
 
@@ -460,15 +460,15 @@ export class KRaftQuorum implements Quorum {
       this.#inputs.unshift({ type: 'snapshotDamaged' })
       return
     }
-    this.#toldSnapshots = this.#log.snapshots.files.all
-    this.#toldStart = this.#log.startOffset
-    const snapshot = this.#toldSnapshots.at(-1)!
+    this.#reportedSnapshots = this.#log.snapshots.files.all
+    this.#reportedStartOffset = this.#log.startOffset
+    const snapshot = this.#reportedSnapshots.at(-1)!
     const { offset, kraftVersion, voters } = this.#log.voters
     const control = { offset, kraftVersion, voters: voters === null ? null : voterSetOf(voters) }
     this.#inputs.unshift({ type: 'snapshotInstalled', snapshot, control })
   }
 
-  async #answer({ id, response, records }: Extract<QuorumWork, { type: 'answer' }>): Promise<void> {
+  async #respond({ id, response, records }: Extract<QuorumWork, { type: 'respond' }>): Promise<void> {
     const waiting = this.#waiting.get(id)
     this.#waiting.delete(id)
     if (waiting === undefined) return
@@ -498,14 +498,14 @@ export class KRaftQuorum implements Quorum {
     try {
       const response = await this.#channels.request(to, request)
       const leader = this.#uncheckedLeaderOf(response)
-      if (leader === null || (await this.#checkHistory(to, leader))) this.#tell({ type: 'response', id, response })
-      else this.#tell({ type: 'failed', id, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+      if (leader === null || (await this.#checkHistory(to, leader))) this.#enqueue({ type: 'response', id, response })
+      else this.#enqueue({ type: 'failed', id, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
     } catch (error) {
       const isOld = error instanceof UnsupportedRequestError
       const errorCode = isOld ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.BROKER_NOT_AVAILABLE
-      this.#tell({ type: 'failed', id, errorCode })
-      if (isRefused(error)) this.#tell({ type: 'leaderProbed', leaderId: to.id, accepted: false })
-      else if (!isOld) this.#tell({ type: 'leaderDisconnected', leaderId: to.id })
+      this.#enqueue({ type: 'failed', id, errorCode })
+      if (isRefused(error)) this.#enqueue({ type: 'leaderProbed', leaderId: to.id, accepted: false })
+      else if (!isOld) this.#enqueue({ type: 'leaderDisconnected', leaderId: to.id })
     }
   }
 
@@ -531,7 +531,7 @@ export class KRaftQuorum implements Quorum {
 
   async #probe({ leader }: Extract<QuorumWork, { type: 'probeLeader' }>): Promise<void> {
     const accepted = await this.#channels.probe(leader)
-    if (accepted !== null) this.#tell({ type: 'leaderProbed', leaderId: leader.id, accepted })
+    if (accepted !== null) this.#enqueue({ type: 'leaderProbed', leaderId: leader.id, accepted })
   }
 
   /** If this node wins an election, listeners learn this only when its term begins. */
@@ -552,7 +552,7 @@ export class KRaftQuorum implements Quorum {
     if (this.#closed) return
     this.#closed = true
     this.#timer?.cancel()
-    this.#missing?.cancel()
+    this.#lostAppendTimer?.cancel()
     this.#unsubscribe()
     this.#channels.close()
     this.#whenStopped()

@@ -25,7 +25,7 @@ export interface Replica {
 }
 
 /** A Fetch that waits for new records. */
-export interface ParkedFetch {
+export interface DelayedFetch {
   readonly id: number
   readonly version: number
   readonly listenerName: string
@@ -65,7 +65,7 @@ export class Leadership {
   voters: Map<number, Replica> = new Map()
   /** By id and directory. */
   readonly observers: Map<string, Replica> = new Map()
-  readonly parked: ParkedFetch[] = []
+  readonly delayedFetches: DelayedFetch[] = []
   change: PendingChange | null = null
   /**
    * With kraft.version 0: the voter details reported since this leader was elected. An upgrade writes them to the log.
@@ -164,7 +164,7 @@ export class Leadership {
    * must be committed. A record of this epoch must be committed too, because otherwise the leader does not know which
    * earlier records are.
    */
-  refusalOfChange({ kraftVersion, votersOffset }: Pick<LogView, 'kraftVersion' | 'votersOffset'>): Refusal | null {
+  checkVoterChange({ kraftVersion, votersOffset }: Pick<LogView, 'kraftVersion' | 'votersOffset'>): Refusal | null {
     const errorCode = ErrorCode.REQUEST_TIMED_OUT
     if (this.change !== null) {
       return { errorCode, message: 'Request timed out waiting for leader to handle previous voter change request' }
@@ -187,7 +187,7 @@ export class Leadership {
     return observer !== undefined && observer.lastCaughtUpMs > -Infinity && nowMs - observer.lastFetchMs < CAUGHT_UP_MS
   }
 
-  forgetSilentObservers(nowMs: number): void {
+  expireObservers(nowMs: number): void {
     for (const [text, { key, lastFetchMs }] of this.observers) {
       if (nowMs - lastFetchMs >= OBSERVER_SESSION_MS && key.id !== this.self.id) this.observers.delete(text)
     }

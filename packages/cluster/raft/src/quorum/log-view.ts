@@ -96,7 +96,7 @@ export class LogView {
   }
 
   /** The log begins again after a snapshot from the leader. */
-  startBehind(snapshot: SizedSnapshot, control: ControlEntry | null): void {
+  resetToSnapshot(snapshot: SizedSnapshot, control: ControlEntry | null): void {
     this.#startOffset = snapshot.offset
     this.#endOffset = snapshot.offset
     this.#flushedOffset = snapshot.offset

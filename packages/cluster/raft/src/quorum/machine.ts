@@ -118,7 +118,7 @@ export class QuorumMachine {
     const isWaiting = this.#needsSuccessor && !hasRemoteLeader
     if (isWaiting && core.isVoter && core.log.voters.length > 1 && othersCanElect(core)) return
     this.#hasStopped = true
-    core.tell({ type: 'stopped' })
+    core.notify({ type: 'stopped' })
   }
 }
 
@@ -165,7 +165,7 @@ function handle(core: Core, input: QuorumInput): void {
       return
     case 'upgradeKRaftVersion': {
       const errorMessage = upgradeKRaftVersion(core, input.version, input.validateOnly)
-      return core.tell({ type: 'kraftVersionResponse', errorMessage })
+      return core.notify({ type: 'kraftVersionResponse', errorMessage })
     }
     case 'stop':
       core.isStopping = true
@@ -176,7 +176,7 @@ function onRequest(core: Core, { id, version, listenerName, request }: Inbound):
   const { api, body } = request
   assert(api !== 'ApiVersions', 'ApiVersions is handled by the listener, not by the quorum')
   if (body.clusterId !== null && body.clusterId !== core.options.clusterId) {
-    return core.answer(id, failedResponse(api, ErrorCode.INCONSISTENT_CLUSTER_ID))
+    return core.respond(id, failedResponse(api, ErrorCode.INCONSISTENT_CLUSTER_ID))
   }
   const common = { id, version, listenerName }
   switch (api) {
@@ -204,11 +204,11 @@ function onResponse(core: Core, id: number, response: RaftResponse): void {
   if (from === null) return
   const topLevelError = response.api === 'ApiVersions' || isAboutVoters(response.api) ? 0 : response.body.errorCode
   const handled = topLevelError === ErrorCode.NONE ? read(core, from, response) : 'failed'
-  if (topLevelError === ErrorCode.BROKER_NOT_AVAILABLE) missed(core, from)
+  if (topLevelError === ErrorCode.BROKER_NOT_AVAILABLE) markAbsent(core, from)
   if (handled === 'failed' && topLevelError !== ErrorCode.NONE) {
-    core.note('warn', refusalText(core, from, response.api, topLevelError))
+    core.logMessage('warn', refusalText(core, from, response.api, topLevelError))
   }
-  core.peers.answered(id, handled !== 'failed', core.nowMs)
+  core.peers.completed(id, handled !== 'failed', core.nowMs)
 }
 
 function refusalText({ options }: Core, from: number, api: RaftApi, errorCode: number): string {
@@ -242,16 +242,16 @@ function read(core: Core, from: number, { api, body }: RaftResponse): Handled {
   }
 }
 
-function missed({ role }: Core, voterId: number): void {
+function markAbsent({ role }: Core, voterId: number): void {
   if (role.name === 'Resigned') role.absent.add(voterId)
 }
 
 function onFailed(core: Core, id: number, errorCode: number): void {
   const from = core.peers.awaiting(id)
   if (from === null) return
-  core.peers.answered(id, false, core.nowMs)
+  core.peers.completed(id, false, core.nowMs)
   abandonUnreachableVoter(core, from)
-  missed(core, from)
+  markAbsent(core, from)
   // One of the voters is too old for pre-votes. So start the real election without one.
   if (errorCode === ErrorCode.UNSUPPORTED_VERSION && core.role.name === 'Prospective') becomeCandidate(core)
 }

@@ -16,7 +16,7 @@ import { isSameSet, isSameVoter, supportsVersion, voterOf, withoutVoter, withVot
 
 export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>): void {
   const refuse = (errorCode: number, message: string | null): void =>
-    core.answer(id, failedResponse('AddRaftVoter', errorCode, message))
+    core.respond(id, failedResponse('AddRaftVoter', errorCode, message))
   const error = leaderRequestError(core, core.epoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return refuse(error, null)
   const voter = { id: body.voterId, directoryId: body.voterDirectoryId, endpoints: body.listeners }
@@ -31,7 +31,7 @@ export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>):
       `Add voter request didn't include the endpoint for the listener ${listener}`,
     )
   }
-  const refusal = core.role.refusalOfChange(core.log)
+  const refusal = core.role.checkVoterChange(core.log)
   if (refusal !== null) return refuse(refusal.errorCode, refusal.message)
   if (voterOf(core.log.voters, voter.id) !== null) {
     return refuse(ErrorCode.DUPLICATE_VOTER, `The voter id ${voter.id} is already part of the set of voters`)
@@ -70,7 +70,7 @@ export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf
   } else {
     pending.offset = appendVoters(core, leader, withVoter(log.voters, added))
     if (!pending.ackWhenCommitted && pending.requestId !== null) {
-      core.answer(pending.requestId, failedResponse('AddRaftVoter', ErrorCode.NONE))
+      core.respond(pending.requestId, failedResponse('AddRaftVoter', ErrorCode.NONE))
       pending.requestId = null
     }
   }
@@ -87,14 +87,14 @@ export function abandonUnreachableVoter(core: Core, nodeId: number): void {
 
 export function onRemoveVoter(core: Core, { id, body }: RequestOf<'RemoveRaftVoter'>): void {
   const refuse = (errorCode: number, message: string | null): void =>
-    core.answer(id, failedResponse('RemoveRaftVoter', errorCode, message))
+    core.respond(id, failedResponse('RemoveRaftVoter', errorCode, message))
   const error = leaderRequestError(core, core.epoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return refuse(error, null)
   const voter = { id: body.voterId, directoryId: body.voterDirectoryId }
   if (voter.id < 0 || voter.directoryId === ZERO_UUID) {
     return refuse(ErrorCode.INVALID_REQUEST, "Remove voter request didn't include a valid voter")
   }
-  const refusal = core.role.refusalOfChange(core.log)
+  const refusal = core.role.checkVoterChange(core.log)
   if (refusal !== null) return refuse(refusal.errorCode, refusal.message)
   const voters = withoutVoter(core.log.voters, voter)
   if (voters === null) {
@@ -110,10 +110,10 @@ export function onRemoveVoter(core: Core, { id, body }: RequestOf<'RemoveRaftVot
 
 /** A voter reports new endpoints, versions or a new directory to the leader. */
 export function onUpdateVoter(core: Core, { id, listenerName, body }: RequestOf<'UpdateRaftVoter'>): void {
-  const answer = (errorCode: number): void =>
-    core.answer(id, updateVoterResponse(core.knownLeader(listenerName), errorCode))
+  const respond = (errorCode: number): void =>
+    core.respond(id, updateVoterResponse(core.knownLeader(listenerName), errorCode))
   const error = leaderRequestError(core, body.currentLeaderEpoch)
-  if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return answer(error)
+  if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return respond(error)
   const leader = core.role
   const { minSupportedVersion: min, maxSupportedVersion: max } = body.kRaftVersionFeature
   const voter: Voter = {
@@ -124,22 +124,22 @@ export function onUpdateVoter(core: Core, { id, listenerName, body }: RequestOf<
   }
   const isComplete = voter.id >= 0 && voter.directoryId !== ZERO_UUID && core.peerAt(voter.id, voter.endpoints) !== null
   if (!isComplete || min < 0 || max < min || !supportsVersion(voter, core.log.kraftVersion)) {
-    return answer(ErrorCode.INVALID_REQUEST)
+    return respond(ErrorCode.INVALID_REQUEST)
   }
-  if (leader.change !== null || leader.highWatermark < 0) return answer(ErrorCode.REQUEST_TIMED_OUT)
+  if (leader.change !== null || leader.highWatermark < 0) return respond(ErrorCode.REQUEST_TIMED_OUT)
   if (core.log.kraftVersion === 0) {
     // Static voters have no record in the log. Keep their data for the upgrade, which writes it.
-    if (leader.requestedKRaftVersion !== null) return answer(ErrorCode.REQUEST_TIMED_OUT)
-    if (voterOf(leader.reportedVoters, voter.id) === null) return answer(ErrorCode.VOTER_NOT_FOUND)
+    if (leader.requestedKRaftVersion !== null) return respond(ErrorCode.REQUEST_TIMED_OUT)
+    if (voterOf(leader.reportedVoters, voter.id) === null) return respond(ErrorCode.VOTER_NOT_FOUND)
     leader.reportedVoters = withVoter(leader.reportedVoters, voter)
   } else {
-    if ((core.log.votersOffset ?? -1) >= leader.highWatermark) return answer(ErrorCode.REQUEST_TIMED_OUT)
+    if ((core.log.votersOffset ?? -1) >= leader.highWatermark) return respond(ErrorCode.REQUEST_TIMED_OUT)
     const known = voterOf(core.log.voters, voter.id)
-    if (known === null || !isSameVoter(known, voter)) return answer(ErrorCode.VOTER_NOT_FOUND)
+    if (known === null || !isSameVoter(known, voter)) return respond(ErrorCode.VOTER_NOT_FOUND)
     appendVoters(core, leader, withVoter(core.log.voters, voter))
   }
   leader.heardFrom(voter, core.nowMs, checkQuorumTimeoutMs(core.options))
-  answer(ErrorCode.NONE)
+  respond(ErrorCode.NONE)
 }
 
 export function onUpdateVoterResponse(core: Core, body: ResponseOf<'UpdateRaftVoter'>): Handled {
@@ -190,6 +190,6 @@ export function upgradeKRaftVersion(core: Core, version: number, validateOnly: b
 function appendVoters(core: Core, leader: Leadership, voters: VoterSet): number {
   const offset = core.appendControl([{ type: 'voters', voters }])
   leader.setVoters(core.log.voters)
-  core.note('info', `the voters are ${voters.map(({ id }) => id).join(', ')} from offset ${offset} on`)
+  core.logMessage('info', `the voters are ${voters.map(({ id }) => id).join(', ')} from offset ${offset} on`)
   return offset
 }

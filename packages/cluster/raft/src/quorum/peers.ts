@@ -54,7 +54,7 @@ export class Peers {
     return null
   }
 
-  answered(requestId: number, succeeded: boolean, nowMs: number): void {
+  completed(requestId: number, succeeded: boolean, nowMs: number): void {
     const nodeId = this.awaiting(requestId)
     if (nodeId === null) return
     if (succeeded) this.#connections.delete(nodeId)

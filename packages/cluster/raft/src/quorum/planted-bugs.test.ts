@@ -63,7 +63,7 @@ test('a leader that commits records of earlier epochs as soon as a majority has 
 })
 
 test('two changes of the voters at once', () => {
-  vi.spyOn(Leadership.prototype, 'refusalOfChange').mockReturnValue(null)
+  vi.spyOn(Leadership.prototype, 'checkVoterChange').mockReturnValue(null)
   expect(brokenRule()).toBe('R10')
 })
 

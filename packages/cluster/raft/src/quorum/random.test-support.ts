@@ -68,7 +68,7 @@ export function runRandomly(seed: number, steps: number, options: RandomOptions 
   }
   recover(cluster)
   watcher.invariants.checkDisks()
-  return { cluster, committed: watcher.invariants.highWatermarkCandidate }
+  return { cluster, committed: watcher.invariants.committedOffset }
 }
 
 interface World {

@@ -137,7 +137,7 @@ export function updateVoterResponse({ leaderId, leaderEpoch, address }: KnownLea
 /** Leaves out the leader's address in versions that do not have it. */
 function endpointsOf(
   { leaderId, address }: KnownLeader,
-  hasPlace: boolean,
+  isSupported: boolean,
 ): { nodeId: number; host: string; port: number }[] {
-  return hasPlace && leaderId >= 0 && address !== null ? [{ nodeId: leaderId, ...address }] : []
+  return isSupported && leaderId >= 0 && address !== null ? [{ nodeId: leaderId, ...address }] : []
 }

@@ -133,7 +133,7 @@ const commands: Readonly<Record<string, (script: Script, args: string[]) => void
     const voter = script.node(other)
     const isMeant = ({ from, to, type }: Packet): boolean =>
       (from === Number(id) && to === Number(other)) ||
-      (from === Number(other) && to === Number(id) && type === 'answer')
+      (from === Number(other) && to === Number(id) && type === 'respond')
     for (let tries = 0; node.machine?.describe().role !== 'Leader'; tries++) {
       assert(tries < 1000, `node ${id} is elected`)
       const packet = script.cluster.packets.find(isMeant)

@@ -13,10 +13,10 @@ export function onFetchSnapshot(core: Core, { id, version, listenerName, body }:
   const [topic, ...others] = body.topics
   const [asked, ...more] = topic?.partitions ?? []
   if (topic === undefined || asked === undefined || others.length > 0 || more.length > 0) {
-    return core.answer(id, failedResponse('FetchSnapshot', ErrorCode.INVALID_REQUEST))
+    return core.respond(id, failedResponse('FetchSnapshot', ErrorCode.INVALID_REQUEST))
   }
   const fail = (errorCode: number): void =>
-    core.answer(id, fetchSnapshotResponse(core.knownLeader(listenerName), version, { errorCode }))
+    core.respond(id, fetchSnapshotResponse(core.knownLeader(listenerName), version, { errorCode }))
   if (topic.name !== TOPIC || asked.partition !== 0) return fail(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   const error = leaderRequestError(core, asked.currentLeaderEpoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return fail(error)
@@ -33,11 +33,11 @@ export function onFetchSnapshot(core: Core, { id, version, listenerName, body }:
     position,
   })
   const maxBytes = Math.min(body.maxBytes, snapshot.sizeInBytes - position)
-  core.answer(id, response, { from: 'snapshot', id: snapshot, position, maxBytes })
+  core.respond(id, response, { from: 'snapshot', id: snapshot, position, maxBytes })
 }
 
 export function onFetchSnapshotResponse(core: Core, body: ResponseOf<'FetchSnapshot'>): Handled {
-  const piece = pieceOf(body)
+  const piece = chunkOf(body)
   if (piece === null) return 'failed'
   const { errorCode, currentLeader, snapshotId, position, size, unalignedRecords: bytes } = piece
   const handled = handleReportedLeader(core, { errorCode, ...currentLeader, endpoint: body.nodeEndpoints[0] ?? null })
@@ -56,17 +56,17 @@ export function onFetchSnapshotResponse(core: Core, body: ResponseOf<'FetchSnaps
     wanted.id.epoch === snapshotId.epoch &&
     wanted.position === position
   if (!isWanted || bytes.length === 0 || position + bytes.length > size) return 'failed'
-  core.orderLogWork({ type: 'writeSnapshot', id: wanted.id, position, bytes })
+  core.queueLogWork({ type: 'writeSnapshot', id: wanted.id, position, bytes })
   role.snapshot = { id: wanted.id, position: position + bytes.length }
   if (role.snapshot.position === size) {
     role.isInstalling = true
-    core.orderLogWork({ type: 'installSnapshot', id: wanted.id })
+    core.queueLogWork({ type: 'installSnapshot', id: wanted.id })
   }
   heardFromLeader(core, role)
   return 'done'
 }
 
-function pieceOf({ topics }: FetchSnapshotResponse): FetchSnapshotResponse['topics'][0]['partitions'][0] | null {
+function chunkOf({ topics }: FetchSnapshotResponse): FetchSnapshotResponse['topics'][0]['partitions'][0] | null {
   const [topic, ...others] = topics
   const [piece, ...more] = topic?.partitions ?? []
   const isOurs = topic?.name === TOPIC && piece?.index === 0 && others.length === 0 && more.length === 0
@@ -74,7 +74,7 @@ function pieceOf({ topics }: FetchSnapshotResponse): FetchSnapshotResponse['topi
 }
 
 export function onSnapshotInstalled(core: Core, snapshot: SizedSnapshot, control: ControlEntry | null): void {
-  core.log.startBehind(snapshot, control)
+  core.log.resetToSnapshot(snapshot, control)
   core.committed = Math.max(core.committed, snapshot.offset)
   if (core.role.name !== 'Follower') return
   core.role.snapshot = null

@@ -29,7 +29,7 @@ function checkStaticVoters(
 ): void {
   const { nodeId, staticVoters } = options
   if (staticVoters.length === 0) {
-    if (!isWithoutOthers(options)) return
+    if (!knowsNoOtherController(options)) return
     throw new NotFormattedError(
       `${dir} names no voters, and controller.quorum.bootstrap.servers names no other controller. Name the other controllers there. Only if this node is the whole cluster, format the directory with --standalone`,
     )
@@ -54,13 +54,13 @@ function checkOwnVoter({ dir, voters }: StoredLog, options: Omit<QuorumOptions, 
       `${dir}: the voter is ${described}, but this node's metadata directory is ${directoryId}. The file meta.properties belongs to another directory`,
     )
   }
-  if (!isWithoutOthers(options)) return
+  if (!knowsNoOtherController(options)) return
   throw new NotVoterError(
     `${dir}: the voters are ${described}, and node ${nodeId} in ${directoryId} is not among them. Name the other controllers in controller.quorum.bootstrap.servers`,
   )
 }
 
-function isWithoutOthers({
+function knowsNoOtherController({
   bootstrapServers,
   endpoints,
 }: Pick<QuorumOptions, 'bootstrapServers' | 'endpoints'>): boolean {

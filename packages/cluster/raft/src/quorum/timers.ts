@@ -11,7 +11,7 @@ import {
 import type { Core } from './core.ts'
 import { KRAFT_VERSIONS } from './core.ts'
 import { loseElection } from './elections.ts'
-import { completeParkedFetches } from './fetching.ts'
+import { completeDelayedFetches } from './fetching.ts'
 import type { Peer, RaftRequest } from './interface.ts'
 import type { Leadership } from './leadership.ts'
 import {
@@ -32,7 +32,7 @@ export function pollRole(core: Core): number {
       return pollUnattached(core, role)
     case 'Prospective':
     case 'Candidate':
-      return pollNominee(core, role)
+      return pollElection(core, role)
     case 'Follower':
       return pollFollower(core, role)
     case 'Leader':
@@ -43,14 +43,14 @@ export function pollRole(core: Core): number {
 }
 
 function pollUnattached(core: Core, { electionAtMs }: Unattached): number {
-  if (!core.isVoter) return fetchFromAnybody(core)
+  if (!core.isVoter) return fetchFromBootstrapServer(core)
   if (core.isStopping) return Infinity
-  if (electionAtMs > core.nowMs) return Math.min(electionAtMs, fetchFromAnybody(core))
+  if (electionAtMs > core.nowMs) return Math.min(electionAtMs, fetchFromBootstrapServer(core))
   becomeProspective(core, null)
   return core.nowMs
 }
 
-function pollNominee(core: Core, role: Prospective | Candidate): number {
+function pollElection(core: Core, role: Prospective | Candidate): number {
   if (role.electionAtMs <= core.nowMs && !core.isStopping) {
     if (role.name === 'Prospective') loseElection(core, role)
     else if (core.isVoter) becomeProspective(core, null)
@@ -83,7 +83,7 @@ function pollFollower(core: Core, role: Follower): number {
   }
   const timeoutsMs = core.isVoter && !isStoring ? Math.min(role.fetchAtMs, role.earlyAtMs ?? Infinity) : Infinity
   const leader = core.peerAt(role.leaderId, role.leaderEndpoints)
-  if (leader === null) return Math.min(timeoutsMs, fetchFromAnybody(core))
+  if (leader === null) return Math.min(timeoutsMs, fetchFromBootstrapServer(core))
   if (role.updateVoterAtMs <= core.nowMs) {
     const request = voterRequest(core, role)
     if (request === null || core.peers.readyAtMs(leader.id) <= core.nowMs) {
@@ -134,9 +134,9 @@ function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: bo
   if (isStoring && (core.options.isController || role.isInstalling)) return Infinity
   if (peers.hasTimedOut(leader.id, nowMs)) {
     peers.forget(leader.id)
-    return fetchFromAnybody(core)
+    return fetchFromBootstrapServer(core)
   }
-  if (peers.isBackingOff(leader.id, nowMs)) return fetchFromAnybody(core)
+  if (peers.isBackingOff(leader.id, nowMs)) return fetchFromBootstrapServer(core)
   const untilMs = peers.awaitedUntilMs(nowMs)
   if (untilMs !== null) return untilMs
   const { snapshot } = role
@@ -148,7 +148,7 @@ function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: bo
 }
 
 /** Asks one of the other controllers. It either is the leader or returns the leader that it knows. */
-function fetchFromAnybody(core: Core): number {
+function fetchFromBootstrapServer(core: Core): number {
   const { options, peers, nowMs } = core
   const untilMs = peers.awaitedUntilMs(nowMs)
   if (untilMs !== null) return untilMs
@@ -181,12 +181,12 @@ function pollLeader(core: Core, leader: Leadership): number {
   if (leader.change !== null && leader.change.expiresAtMs <= nowMs) {
     endChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, null)
   }
-  leader.forgetSilentObservers(nowMs)
+  leader.expireObservers(nowMs)
   maybeSendBeginQuorumEpoch(core, leader)
   return Math.min(
     isAlone ? Infinity : Math.min(leader.checkQuorumAtMs, leader.beginQuorumEpochAtMs),
     leader.change?.expiresAtMs ?? Infinity,
-    completeParkedFetches(core, leader),
+    completeDelayedFetches(core, leader),
   )
 }
 

@@ -137,12 +137,12 @@ export function becomeLeader(core: Core): void {
   }
   core.appendControl(records)
   leadership.setVoters(log.voters)
-  core.note('info', `elected leader of epoch ${core.epoch} by the voters ${granting.join(', ')}`)
+  core.logMessage('info', `elected leader of epoch ${core.epoch} by the voters ${granting.join(', ')}`)
 }
 
 export function becomeResigned(core: Core, reason: string): void {
   assert(core.role.name === 'Leader', 'only a leader resigns')
-  core.note('info', `resigned from epoch ${core.epoch}: ${reason}`)
+  core.logMessage('info', `resigned from epoch ${core.epoch}: ${reason}`)
   change(core, core.epoch, resigned(core, core.role.successors()))
 }
 
@@ -159,9 +159,9 @@ function change(core: Core, epoch: number, next: Role): void {
   core.peers.forgetAll()
   if (before.name !== 'Leader') return
   // These requests were waiting for the old leader. Their clients must ask the new one.
-  for (const { id, version, listenerName } of before.parked) {
+  for (const { id, version, listenerName } of before.delayedFetches) {
     const errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER
-    core.answer(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode }))
+    core.respond(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode }))
   }
   endChange(core, before, ErrorCode.NOT_LEADER_OR_FOLLOWER, null)
 }
@@ -171,7 +171,7 @@ export function endChange(core: Core, leader: Leadership, errorCode: number, mes
   const pending = leader.change
   leader.change = null
   if (pending === null || pending.requestId === null) return
-  core.answer(pending.requestId, failedResponse(pending.api, errorCode, message))
+  core.respond(pending.requestId, failedResponse(pending.api, errorCode, message))
 }
 
 /** True if this node is in the set with its own directory, or with an unknown one. */

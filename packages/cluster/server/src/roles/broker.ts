@@ -100,7 +100,7 @@ export class NodeBroker {
     })
     closeDirectories(() => closeLogs(logs, storage, broker))
     const { topics } = loader.image
-    await logs.setStraysAside((stored) => isReplicaOf(topics, config.nodeId, stored))
+    await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
     const missing = missingLogs(topics, config.nodeId, logs)
     // The broker withdraws these replicas, and the others stay eligible. But it is about to create these logs. If it
     // crashes then, the next start cannot see that they were missing.

@@ -1,7 +1,7 @@
 /** Decides whether a controller with empty directories may begin a new cluster, if nobody is there to say so. */
 import { type Address, formatAddress, sleep } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
-import { askEpoch } from '@ottla/raft'
+import { fetchLatestEpoch } from '@ottla/raft'
 import type { NodeWorld } from '../node-options.ts'
 import { accessToControllers } from '../security/listener-security.ts'
 
@@ -24,7 +24,7 @@ export async function isNewCluster(
   const timeouts = { requestTimeoutMs: REQUEST_MS, retryBackoffMs: RETRY_MS }
   const options = { ...accessToControllers(world, config), clock, random, logger, nodeId: config.nodeId, ...timeouts }
   for (let attempt = 0; ; attempt++) {
-    const epochs = await Promise.allSettled(others.map((address) => askEpoch(options, clusterId, address)))
+    const epochs = await Promise.allSettled(others.map((address) => fetchLatestEpoch(options, clusterId, address)))
     if (epochs.some((epoch) => epoch.status === 'fulfilled' && epoch.value > 0)) return false
     const missing = epochs.flatMap((epoch, at) =>
       epoch.status === 'rejected' ? `${formatAddress(others[at]!)}: ${(epoch.reason as Error).message}` : [],

@@ -7,7 +7,11 @@ import { onlyById, probeRequest } from './messages.ts'
  * Resolves to the latest epoch that a controller knows. 0 means that it has never heard of an election. Throws if the
  * controller does not respond, or refuses the request.
  */
-export async function askEpoch(options: ControllerChannelsOptions, clusterId: string, to: Address): Promise<number> {
+export async function fetchLatestEpoch(
+  options: ControllerChannelsOptions,
+  clusterId: string,
+  to: Address,
+): Promise<number> {
   const channels = new ControllerChannels(options)
   try {
     const { api, body } = await channels.request({ id: -1, ...to }, probeRequest(clusterId, 0, 0, 0))
