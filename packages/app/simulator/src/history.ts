@@ -216,8 +216,8 @@ export interface Leadership {
   readonly leaderEpoch: number
   /** The hosts of running brokers whose replica is still in an earlier epoch. */
   readonly staleBrokers: readonly string[]
-  /** The hosts of the followers in the current epoch. */
-  readonly followers: readonly string[]
+  /** The host of the broker that leads the current epoch, or null. */
+  readonly leader: string | null
   /** True once the leader's high watermark has reached the start of its epoch (KIP-207). */
   readonly isHighWatermarkCurrent: boolean
 }

@@ -16,16 +16,18 @@ export function leadershipOf(cluster: Cluster, image: MetadataImage, op: OpBody)
   const leaderEpoch = image.topics.partition(topicId, partition)?.leaderEpoch
   if (leaderEpoch === undefined) return null
   const staleBrokers: string[] = []
-  const followers: string[] = []
+  let leader: string | null = null
   let isHighWatermarkCurrent = false
   for (const { host, running } of cluster.brokers) {
     const replica = running?.broker.replicas.get(topicId, partition)
     if (replica === undefined) continue
     if (replica.leaderEpoch < leaderEpoch) staleBrokers.push(host)
-    else if (replica.isLeader) isHighWatermarkCurrent = replica.highWatermark >= replica.epochStartOffset
-    else followers.push(host)
+    else if (replica.isLeader) {
+      leader = host
+      isHighWatermarkCurrent = replica.highWatermark >= replica.epochStartOffset
+    }
   }
-  return { leaderEpoch, staleBrokers, followers, isHighWatermarkCurrent }
+  return { leaderEpoch, staleBrokers, leader, isHighWatermarkCurrent }
 }
 
 function servingPartition(image: MetadataImage, op: OpBody): { topicId: string; partition: number } | null {

@@ -70,13 +70,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const quorum = new QuorumChecks((before, after) => replicas.changed(before, after))
   const cluster = new Cluster(world, {
     watch: (node) => quorum.watch(node),
-    config: {
-      ...swarm.nodeConfig,
-      ...world.tiering?.nodeConfig,
-      ...configFor(swarm.extraLoad),
-      ...(shape === '1' ? ALONE : {}),
-      ...plant.nodeConfig,
-    },
+    config: nodeConfigOf(swarm, world, plant),
     ...(plant.wrapDisk === undefined ? {} : { wrapDisk: plant.wrapDisk }),
     ...(plant.wrapClock === undefined ? {} : { wrapClock: plant.wrapClock }),
     ...(plant.misbehave === undefined ? {} : { onUp: plant.misbehave }),
@@ -121,6 +115,16 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     virtualMs: world.clock.monotonic(),
     starts: cluster.starts,
     history,
+  }
+}
+
+function nodeConfigOf(swarm: Swarm, world: World, plant: Plant): Record<string, string> {
+  return {
+    ...swarm.nodeConfig,
+    ...world.tiering?.nodeConfig,
+    ...configFor(swarm.extraLoad),
+    ...(swarm.shape === '1' ? ALONE : {}),
+    ...plant.nodeConfig,
   }
 }
 

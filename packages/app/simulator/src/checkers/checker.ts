@@ -67,9 +67,9 @@ export function mayBeStale(history: History, op: Op): boolean {
 function mayReachStaleBroker({ kind, broker, leadershipAtStart }: Op): boolean {
   // A broker also serves a deleted topic until it learns of the deletion.
   if (leadershipAtStart === null) return true
-  const { staleBrokers, followers } = leadershipAtStart
+  const { staleBrokers, leader } = leadershipAtStart
   if (broker === null) return staleBrokers.length > 0
-  return staleBrokers.includes(broker) || (kind === 'read' && followers.includes(broker))
+  return staleBrokers.includes(broker) || (kind === 'read' && broker !== leader)
 }
 
 /** The leader epoch in which the operation was served, or null if it overlapped with a leader change. */

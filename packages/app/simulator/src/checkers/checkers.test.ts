@@ -23,7 +23,7 @@ const AT: PartitionRef = { topic: 'orders', topicId: 'orders-id', partition: 0 }
 class Script {
   #nowMs = 0
   #at = AT
-  #leadership: Leadership = { leaderEpoch: 0, staleBrokers: [], followers: [], isHighWatermarkCurrent: true }
+  #leadership: Leadership = { leaderEpoch: 0, staleBrokers: [], leader: 'b1', isHighWatermarkCurrent: true }
   #held: Op | null = null
   readonly history: History
 

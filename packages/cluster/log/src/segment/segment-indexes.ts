@@ -78,8 +78,8 @@ export class SegmentIndexes {
 
 /**
  * True if `buffer` begins with a batch that matches entry `slot`: it comes after the previous entry and ends at the
- * entry's offset, or below it if several batches were appended together. `remainingBytes` is the number of bytes from there to
- * the end of the segment.
+ * entry's offset, or below it if several batches were appended together. `remainingBytes` is the number of bytes from
+ * there to the end of the segment.
  */
 export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: number, remainingBytes: number): boolean {
   if (!isHeaderWhole(buffer, 0)) return false
