@@ -52,7 +52,6 @@ const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/clients/schema/src/json/lookahead.ts': 'each expression is one character or class, and has no repetition',
   'packages/clients/sql/src/functions/time-patterns.ts': 'a number of digits, and nothing that a user has typed',
   'packages/clients/streams/src/topology/topology.ts': 'anchors a RegExp from the code of the application',
-  'packages/services/connect/src/connectors/s3/client.ts': 'joins constants',
   'packages/services/connect/src/discover/how-to-read.ts': 'joins constants',
   'packages/services/console/src/filter/text.ts': 'escapes all that the user has typed',
 }
@@ -70,7 +69,7 @@ const exempt: Readonly<Record<string, string>> = {
 export function banned(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = []
   for (const file of files) {
-    if (!file.path.endsWith('.ts') || file.path.startsWith('tools/tidy/')) continue
+    if (!/\.tsx?$/.test(file.path) || file.path.startsWith('tools/tidy/')) continue
     const name = packageOf(file.path)
     const pure = name !== null && layers[name]?.pure === true && !isTest(file.path) && exempt[file.path] === undefined
     const code = withoutComments(file.text)
