@@ -1,8 +1,35 @@
 import type { Origin } from './record.ts'
 
+/** Stable across versions, unlike messages. docs/streams.md describes each code. */
+export type StreamsErrorCode =
+  | 'INVALID_TOPOLOGY'
+  | 'INVALID_CONFIG'
+  | 'INVALID_USAGE'
+  | 'MISSING_SOURCE_TOPIC'
+  | 'PARTITION_COUNT_MISMATCH'
+  | 'NO_OFFSET'
+  | 'INCOMPATIBLE_GROUP'
+  | 'ASSIGNMENT_FAILED'
+  | 'PROCESSING_FAILED'
+  | 'SERIALIZATION_FAILED'
+  | 'SCHEMA_NOT_LOADED'
+  | 'BUFFER_FULL'
+  | 'TIMED_OUT'
+  | 'UNKNOWN_STORE'
+  | 'STORE_NOT_AVAILABLE'
+  | 'RESTORE_FAILED'
+  | 'STATE_CONFLICT'
+  | 'THREAD_FAILED'
+
 /** A topology is wrong, or a record cannot be processed. The message says what to change. */
 export class StreamsError extends Error {
   override readonly name: string = 'StreamsError'
+  readonly code: StreamsErrorCode
+
+  constructor(code: StreamsErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.code = code
+  }
 }
 
 /** A store has bytes whose schema is not cached. After `loading`, the application can continue at its last commit. */
@@ -10,7 +37,7 @@ export class SchemaNotCachedError extends StreamsError {
   readonly loading: Promise<void>
 
   constructor(topic: string, loading: Promise<void>) {
-    super(`a schema of "${topic}" is not loaded yet: try again`)
+    super('SCHEMA_NOT_LOADED', `a schema of "${topic}" is not loaded yet: try again`)
     this.loading = loading
     loading.catch(() => {})
   }
@@ -47,7 +74,7 @@ export class ProcessingError extends StreamsError {
     const reason = cause instanceof Error ? cause.message : String(cause)
     const place =
       partition < 0 ? 'in a timer' : `for the record of "${topic}", partition ${partition}, offset ${offset}`
-    super(`"${step}" failed ${place}: ${reason}`, { cause })
+    super('PROCESSING_FAILED', `"${step}" failed ${place}: ${reason}`, { cause })
     this.step = step
     this.origin = { topic, partition, offset }
   }

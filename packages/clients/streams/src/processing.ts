@@ -69,14 +69,17 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
     const tools: ProcessingContext<K2, V2> = {
       forward: ({ key, value, timestamp = current.timestamp, headers = current.headers }, to) => {
         if (keepsKey && identityOf(key) !== identityOf(current.key)) {
-          throw new StreamsError('`processValues` cannot forward a record with another key: use `process`')
+          throw new StreamsError(
+            'INVALID_USAGE',
+            '`processValues` cannot forward a record with another key: use `process`',
+          )
         }
         context.forward({ key, value, timestamp, headers, origin: current.origin }, to)
       },
       getStateStore: (store) => accessTo(context, store, () => current),
       schedule: (intervalMs, type, punctuator) => {
         if (!(intervalMs > 0))
-          throw new StreamsError(`a timer cannot run every ${intervalMs} ms: it must be more than 0`)
+          throw new StreamsError('INVALID_USAGE', `a timer cannot run every ${intervalMs} ms: it must be more than 0`)
         return context.schedule(type, intervalMs, (timestamp) =>
           inOrder({ ...NO_RECORD, timestamp }, () => punctuator(timestamp)),
         )
@@ -127,7 +130,10 @@ function accessTo<K, V>(
   const name = typeof wanted === 'string' ? wanted : wanted.name
   const store = context.store(name) as KeyValueStore<K, V> | undefined
   if (store === undefined) {
-    throw new StreamsError(`the processor cannot use the store "${name}": add it to the option \`stores\``)
+    throw new StreamsError(
+      'INVALID_USAGE',
+      `the processor cannot use the store "${name}": add it to the option \`stores\``,
+    )
   }
   return {
     get: (key) => store.get(key)?.value ?? null,

@@ -102,7 +102,7 @@ export class TopologyRunner {
    * `ProcessingError` if a step fails. Rejects with StreamsError if the topology does not read the topic.
    */
   async process(topic: string, record: RawRecord): Promise<void> {
-    if (!this.reads(topic)) throw new StreamsError(`the topology does not read the topic "${topic}"`)
+    if (!this.reads(topic)) throw new StreamsError('INVALID_USAGE', `the topology does not read the topic "${topic}"`)
     if (!this.#isStarted) await this.#start()
     this.#enqueue(topic, record)
     await this.#work(this.#options.recordsPerCommit ?? 1)
@@ -121,7 +121,7 @@ export class TopologyRunner {
     const store = this.#task.stores.get(name) ?? this.#globalStores.get(name)
     if (store !== undefined) return store as S
     const names = [...this.#task.stores.keys(), ...this.#globalStores.keys()]
-    throw new StreamsError(`there is no store "${name}": there are ${names.join(', ') || 'none'}`)
+    throw new StreamsError('UNKNOWN_STORE', `there is no store "${name}": there are ${names.join(', ') || 'none'}`)
   }
 
   async #work(recordsPerCommit: number): Promise<void> {

@@ -48,6 +48,7 @@ export const defaultKey: Serde<unknown> = {
     if (typeof value === 'string') return value
     const given = stringifyJson(value) ?? String(value)
     throw new StreamsError(
+      'SERIALIZATION_FAILED',
       `the key ${given} is not a string: set the serde of the keys, for example \`{ key: json() }\``,
     )
   },
@@ -179,6 +180,7 @@ function refuse(result: Promise<unknown>, loading: Promise<void> | undefined, { 
   result.then(undefined, () => {})
   if (loading !== undefined) throw new SchemaNotCachedError(topic, loading)
   throw new StreamsError(
+    'SERIALIZATION_FAILED',
     `the serde for the ${part}s of "${topic}" is async, but state needs one that returns at once. If its schema has an async validation, give the step a serde without it: \`{ ${part}: ... }\``,
   )
 }

@@ -34,13 +34,16 @@ export class TimeWindows {
    * negative.
    */
   constructor({ sizeMs, advanceMs = sizeMs, graceMs = 0 }: TimeWindowsOptions) {
-    if (!(sizeMs > 0)) throw new StreamsError(`the size of a window is ${sizeMs} ms: it must be more than 0`)
+    if (!(sizeMs > 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the size of a window is ${sizeMs} ms: it must be more than 0`)
     if (!(advanceMs > 0 && advanceMs <= sizeMs)) {
       throw new StreamsError(
+        'INVALID_TOPOLOGY',
         `windows advance by ${advanceMs} ms: it must be more than 0, and at most their size of ${sizeMs} ms`,
       )
     }
-    if (!(graceMs >= 0)) throw new StreamsError(`the grace of a window is ${graceMs} ms: it must not be negative`)
+    if (!(graceMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a window is ${graceMs} ms: it must not be negative`)
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
     this.graceMs = graceMs
@@ -64,7 +67,8 @@ export class UnlimitedWindows extends TimeWindows {
   /** Records before `startMs` do not count. It is in ms since 1970. Default 0. */
   constructor({ startMs = 0 }: { readonly startMs?: number } = {}) {
     super({ sizeMs: Number.MAX_SAFE_INTEGER })
-    if (!(startMs >= 0)) throw new StreamsError(`the start of a window is ${startMs} ms: it must not be negative`)
+    if (!(startMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the start of a window is ${startMs} ms: it must not be negative`)
     this.startMs = startMs
   }
 
@@ -89,9 +93,13 @@ export class SlidingWindows {
   /** Throws StreamsError if a time is negative. */
   constructor({ timeDifferenceMs, graceMs = 0 }: SlidingWindowsOptions) {
     if (!(timeDifferenceMs >= 0)) {
-      throw new StreamsError(`the time difference of a window is ${timeDifferenceMs} ms: it must not be negative`)
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        `the time difference of a window is ${timeDifferenceMs} ms: it must not be negative`,
+      )
     }
-    if (!(graceMs >= 0)) throw new StreamsError(`the grace of a window is ${graceMs} ms: it must not be negative`)
+    if (!(graceMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a window is ${graceMs} ms: it must not be negative`)
     this.timeDifferenceMs = timeDifferenceMs
     this.graceMs = graceMs
   }
@@ -114,8 +122,10 @@ export class SessionWindows {
 
   /** Throws StreamsError if a time is negative. */
   constructor({ gapMs, graceMs = 0 }: SessionWindowsOptions) {
-    if (!(gapMs >= 0)) throw new StreamsError(`the gap between sessions is ${gapMs} ms: it must not be negative`)
-    if (!(graceMs >= 0)) throw new StreamsError(`the grace of a session is ${graceMs} ms: it must not be negative`)
+    if (!(gapMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the gap between sessions is ${gapMs} ms: it must not be negative`)
+    if (!(graceMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a session is ${graceMs} ms: it must not be negative`)
     this.gapMs = gapMs
     this.graceMs = graceMs
   }
@@ -140,8 +150,10 @@ export class JoinWindows {
 
   /** Throws StreamsError if `graceMs`, or the sum of `beforeMs` and `afterMs`, is negative. */
   constructor({ beforeMs, afterMs = beforeMs, graceMs = 0 }: JoinWindowsOptions) {
-    if (!(beforeMs + afterMs >= 0)) throw new StreamsError('the sum of `beforeMs` and `afterMs` must not be negative')
-    if (!(graceMs >= 0)) throw new StreamsError(`the grace of a join is ${graceMs} ms: it must not be negative`)
+    if (!(beforeMs + afterMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', 'the sum of `beforeMs` and `afterMs` must not be negative')
+    if (!(graceMs >= 0))
+      throw new StreamsError('INVALID_TOPOLOGY', `the grace of a join is ${graceMs} ms: it must not be negative`)
     this.beforeMs = beforeMs
     this.afterMs = afterMs
     this.graceMs = graceMs

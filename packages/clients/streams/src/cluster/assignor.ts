@@ -47,6 +47,7 @@ export function taskAssignor(options: AssignorOptions): PartitionAssignor {
       const { errorCode, standbyTasks, nextRebalance } = decodeAssignmentInfo(userData)
       if (errorCode !== 0) {
         throw new StreamsError(
+          errorCode === 1 ? 'MISSING_SOURCE_TOPIC' : 'ASSIGNMENT_FAILED',
           PROBLEMS.get(errorCode) ??
             `the leader of the group cannot assign the tasks (error ${errorCode}): look at its log`,
         )

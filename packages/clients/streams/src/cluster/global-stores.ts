@@ -67,7 +67,10 @@ export class GlobalStores {
     const since = before.map((range) => ({ ...range, from: range.to, to: null }))
     this.#following = readRanges(kafka, since, apply, { ...isolation, signal: this.#stop.signal }).catch(
       (error: Error) => {
-        this.#error = new StreamsError(`the global tables cannot follow their topics: ${error.message}`)
+        this.#error = new StreamsError(
+          'RESTORE_FAILED',
+          `the global tables cannot follow their topics: ${error.message}`,
+        )
       },
     )
   }

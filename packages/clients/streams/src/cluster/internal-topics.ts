@@ -106,6 +106,7 @@ function countRepartitions(topology: Topology, parts: readonly SubTopology[], co
 function differentCounts(topics: readonly [string, string], counts: ReadonlyMap<string, number>): StreamsError {
   const [one, other] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
   return new StreamsError(
+    'PARTITION_COUNT_MISMATCH',
     `the application joins two topics, but ${one}, and ${other}. Then records with the same key do not meet. Create one of them again with the same number, or use \`repartition({ numberOfPartitions })\``,
   )
 }
@@ -124,6 +125,7 @@ async function create(kafka: Kafka, wanted: readonly NewTopic[]): Promise<void> 
     const found = infos[at]!.partitions.length
     if (found === partitions) continue
     throw new StreamsError(
+      'PARTITION_COUNT_MISMATCH',
       `the topic "${name}" has ${found} partitions, but the application needs ${partitions}. Probably the input topics or the application have changed. ` +
         'Use another `applicationId` to start again, or delete this topic if you can lose its records',
     )

@@ -55,7 +55,8 @@ export class KafkaStreams {
 
   /** Throws StreamsError if an option is unknown or has a wrong value. */
   constructor(topology: Topology, options: KafkaStreamsOptions) {
-    if ('build' in topology) throw new StreamsError('this is a StreamsBuilder. Pass its topology: `builder.build()`')
+    if ('build' in topology)
+      throw new StreamsError('INVALID_CONFIG', 'this is a StreamsBuilder. Pass its topology: `builder.build()`')
     checkOptions(options)
     this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology
@@ -113,12 +114,18 @@ export class KafkaStreams {
   store<K, V>(name: string): ReadOnlyStore<K, V> {
     if (!this.#topology.stores.has(name)) {
       const names = [...this.#topology.stores.keys()].join(', ')
-      throw new StreamsError(`there is no store "${name}": the application has ${names === '' ? 'none' : names}`)
+      throw new StreamsError(
+        'UNKNOWN_STORE',
+        `there is no store "${name}": the application has ${names === '' ? 'none' : names}`,
+      )
     }
     this.#refuseWindows(name)
     const isGlobal = [...this.#topology.globalStores.values()].includes(name)
     if ((this.#options.numStreamThreads ?? 1) > 1 && !isGlobal) {
-      throw new StreamsError(`other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``)
+      throw new StreamsError(
+        'INVALID_USAGE',
+        `other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``,
+      )
     }
     return new ReadOnlyStore(() => [...this.#partsOf(name).values()] as unknown as KeyValueStore<K, V>[])
   }
@@ -140,7 +147,8 @@ export class KafkaStreams {
    */
   async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
     const bytes = await this.#queries.encodeKey(store, key)
-    if (!this.#queries.hasWindows(store)) throw new StreamsError(`the store "${store}" has no windows: use \`query\``)
+    if (!this.#queries.hasWindows(store))
+      throw new StreamsError('INVALID_USAGE', `the store "${store}" has no windows: use \`query\``)
     const found = await this.#queries.find(store, bytes, Number.POSITIVE_INFINITY, range)
     return found.map(({ window, value }) => ({ window: window!, value: value as V }))
   }
@@ -152,7 +160,7 @@ export class KafkaStreams {
 
   #refuseWindows(store: string): void {
     if (this.#queries.hasWindows(store))
-      throw new StreamsError(`the store "${store}" has windows: use \`queryWindows\``)
+      throw new StreamsError('INVALID_USAGE', `the store "${store}" has windows: use \`queryWindows\``)
   }
 
   #partsOf(store: string): Parts {

@@ -175,7 +175,10 @@ function writeVersions(writer: Writer): void {
 function readVersion(reader: Reader): number {
   const version = reader.int32()
   if (version < VERSION) {
-    throw new StreamsError('a member of the group uses Kafka Streams 3.1 or earlier: stop it, or update it first')
+    throw new StreamsError(
+      'INCOMPATIBLE_GROUP',
+      'a member of the group uses Kafka Streams 3.1 or earlier: stop it, or update it first',
+    )
   }
   reader.int32()
   return version

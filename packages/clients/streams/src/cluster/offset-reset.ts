@@ -18,6 +18,7 @@ export async function resetOffsets(
     for (const one of own.filter((_, at) => committed[at] === null)) {
       if (policy === 'none') {
         throw new StreamsError(
+          'NO_OFFSET',
           `partition ${one.partition} of "${one.topic}" has no committed offset, and \`offsetResetPolicy\` is \`none\`: set the offsets of the group first`,
         )
       }

@@ -37,6 +37,7 @@ export class OldMembers {
       })
     } else if (now - this.#since > LIMIT_MS) {
       throw new StreamsError(
+        'INCOMPATIBLE_GROUP',
         `the group "${applicationId}" has members of another kind: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
         { cause },
       )

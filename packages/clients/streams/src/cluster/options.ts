@@ -108,21 +108,28 @@ const OPTIONS: OptionRules<KafkaStreamsOptions> = {
 /** Throws an error that says what to change. */
 export function checkOptions(options: KafkaStreamsOptions): void {
   const problem = optionsProblem('KafkaStreams', options, OPTIONS)
-  if (problem !== null) throw new StreamsError(problem)
+  if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
   checkCacheBytes(options.statestoreCacheMaxBytes ?? 0)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
-  if (kafka?.engine === undefined) throw new StreamsError('set `kafka` to a `new Kafka({ brokers })` of ottla/client')
-  if (applicationId === undefined) throw new StreamsError('set `applicationId` to a name for the application')
+  if (kafka?.engine === undefined)
+    throw new StreamsError('INVALID_CONFIG', 'set `kafka` to a `new Kafka({ brokers })` of ottla/client')
+  if (applicationId === undefined)
+    throw new StreamsError('INVALID_CONFIG', 'set `applicationId` to a name for the application')
   if (!/^[\w.-]+$/.test(applicationId)) {
     throw new StreamsError(
+      'INVALID_CONFIG',
       `"${applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,
     )
   }
   if (!Number.isInteger(numStreamThreads) || numStreamThreads < 1) {
-    throw new StreamsError(`\`numStreamThreads\` is ${numStreamThreads}: it must be an integer, and at least 1`)
+    throw new StreamsError(
+      'INVALID_CONFIG',
+      `\`numStreamThreads\` is ${numStreamThreads}: it must be an integer, and at least 1`,
+    )
   }
   if (numStreamThreads > 1 && threadModule === undefined) {
     throw new StreamsError(
+      'INVALID_CONFIG',
       'functions cannot move to other threads: set `threadModule` to a file whose default export is a function that returns this KafkaStreams',
     )
   }
@@ -133,6 +140,7 @@ export function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions
   if (!topology.hasPatterns && numStandbyReplicas === 0 && sessionTimeoutMs === undefined) return groupProtocol
   if (groupProtocol !== 'streams') return 'classic'
   throw new StreamsError(
+    'INVALID_CONFIG',
     topology.hasPatterns
       ? "a streams group cannot read topics by a pattern: use `groupProtocol: 'classic'`"
       : 'a streams group ignores `numStandbyReplicas` and `sessionTimeoutMs`: set `streams.num.standby.replicas` and `streams.session.timeout.ms` of the group instead',

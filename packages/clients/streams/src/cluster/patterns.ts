@@ -28,6 +28,7 @@ export class Patterns {
     const empty = [...topology.nodes.values()].find((node) => node.type === 'source' && node.topics.length === 0)
     if (empty?.type === 'source') {
       throw new StreamsError(
+        'MISSING_SOURCE_TOPIC',
         `no topic matches the pattern ${empty.pattern}: create one before you start the application`,
       )
     }

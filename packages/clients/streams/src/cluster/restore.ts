@@ -102,6 +102,7 @@ function applyTo(
       for (const record of records) store.restore(record)
     } catch (cause) {
       throw new StreamsError(
+        'RESTORE_FAILED',
         `the records of "${topic}" do not fit their store. Probably an earlier version of the application had another kind of store with this name. Give the store a new name, or use another \`applicationId\``,
         { cause },
       )

@@ -129,6 +129,7 @@ export class SavedState {
     const refused = await this.#write([...active, ...standby])
     if (active.some(({ tables }) => [...tables.values()].some((table) => refused.includes(table)))) {
       throw new StreamsError(
+        'STATE_CONFLICT',
         'another application has written the same state: choose another `stateDir` or `applicationId`',
       )
     }

@@ -14,6 +14,7 @@ export async function checkSourceTopics(kafka: Kafka, topics: readonly string[])
     const nearest = closest(missing, names) as string | undefined
     const isNear = nearest !== undefined && distance(missing, nearest) <= Math.max(2, missing.length / 3)
     throw new StreamsError(
+      'MISSING_SOURCE_TOPIC',
       `the source topic "${missing}" does not exist. ${isNear ? `Did you mean "${nearest}"? ` : ''}Streams does not create its input: run \`ottla topic create ${missing}\` first`,
       { cause },
     )

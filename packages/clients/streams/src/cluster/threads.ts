@@ -69,7 +69,7 @@ export class OtherThread {
         for (const id of this.#waiting.keys()) this.#answer({ id, answer: undefined })
         const reason = cause instanceof Error ? cause.message : 'it has ended by itself'
         const message = `thread ${identity.number} with the \`threadModule\` ${url} has failed: ${reason}`
-        resolve(cause === null && this.#isClosed ? null : new StreamsError(message, { cause }))
+        resolve(cause === null && this.#isClosed ? null : new StreamsError('THREAD_FAILED', message, { cause }))
       })
     })
   }
@@ -115,9 +115,13 @@ export interface ThreadRole extends Pick<Setup, 'processId' | 'number'> {
 export function joinFirstThread({ applicationId, answer, close }: Program): ThreadRole | null {
   const setup = (workerData as { readonly streamsThread?: Setup } | null)?.streamsThread
   if (setup === undefined) return null
-  if (!setup.isLoaded) throw new StreamsError('it must not call `run`: move this call to another file')
+  if (!setup.isLoaded)
+    throw new StreamsError('INVALID_CONFIG', 'it must not call `run`: move this call to another file')
   if (applicationId !== setup.applicationId) {
-    throw new StreamsError(`it returns the application "${applicationId}", but it must return "${setup.applicationId}"`)
+    throw new StreamsError(
+      'INVALID_CONFIG',
+      `it returns the application "${applicationId}", but it must return "${setup.applicationId}"`,
+    )
   }
   const port = parentPort!
   port.on('message', (request: Request) => {

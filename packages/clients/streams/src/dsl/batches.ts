@@ -35,7 +35,7 @@ export function batchStep(mapper: BatchMapper, options: Partial<Limits>): Proces
   for (const [name, value] of Object.entries(limits)) {
     const max = name === 'timeoutMs' ? 2 ** 31 - 1 : MAX_OPEN
     if (!Number.isInteger(value) || value < 1 || value > max) {
-      throw new StreamsError(`${name} must be a whole number from 1 to ${max}, and not ${value}`)
+      throw new StreamsError('INVALID_TOPOLOGY', `${name} must be a whole number from 1 to ${max}, and not ${value}`)
     }
   }
   const batches = new Batches(mapper, limits)
@@ -139,6 +139,7 @@ class Batches {
     const deadline = new Promise<never>((_resolve, reject) => {
       timer = (clock ?? realTime).schedule(timeoutMs, () => {
         const error = new StreamsError(
+          'TIMED_OUT',
           `the call for ${batch.length} records took more than ${timeoutMs} ms (timeoutMs)`,
         )
         reject(error)
@@ -157,6 +158,7 @@ class Batches {
       if (Array.isArray(results) && results.length === batch.length) return results as unknown[]
       const got = Array.isArray(results) ? `${results.length} results` : 'no array'
       throw new StreamsError(
+        'INVALID_USAGE',
         `the function must return one result for each of ${batch.length} values, but returned ${got}`,
       )
     } finally {

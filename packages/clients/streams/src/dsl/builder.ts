@@ -43,7 +43,8 @@ export class StreamsBuilder {
   ): KStream<K, V> {
     const pattern = topics instanceof RegExp ? topics : undefined
     const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
-    if (sources.length === 0 && pattern === undefined) throw new StreamsError('`stream` needs at least one topic')
+    if (sources.length === 0 && pattern === undefined)
+      throw new StreamsError('INVALID_TOPOLOGY', '`stream` needs at least one topic')
     const form = this.#formOf(sources[0] ?? '', options)
     const names = sources.map(nameOf)
     const name = this.#graph.name('KSTREAM-SOURCE-', options.name)

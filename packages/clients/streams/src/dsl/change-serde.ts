@@ -33,7 +33,8 @@ export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
       const read = (from: number, to: number): Awaitable<V> => inner.deserialize(bytes.subarray(from, to), context)
       if (kind === OLD) return changeOf(null, read(0, end))
       if (kind === NEW) return changeOf(read(0, end), null)
-      if (kind !== BOTH) throw new StreamsError(`"${context.topic}" has a change of the unknown kind ${kind}`)
+      if (kind !== BOTH)
+        throw new StreamsError('SERIALIZATION_FAILED', `"${context.topic}" has a change of the unknown kind ${kind}`)
       const at = { position: 0 }
       const size = readVarint(bytes, at, end)
       const split = at.position + size

@@ -83,6 +83,7 @@ export class Graph {
       else if (readsAlike(node.consumed, same.consumed)) replaced.set(node, same)
       else
         throw new StreamsError(
+          'INVALID_TOPOLOGY',
           `two streams read "${node.topics.join('", "')}" with different options: use one stream for both`,
         )
     }

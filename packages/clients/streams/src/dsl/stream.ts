@@ -196,7 +196,10 @@ export class KStream<K, V> {
   repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
     const { name = this.#graph.name('KSTREAM-REPARTITION-'), numberOfPartitions: count = 1 } = options
     if (!Number.isInteger(count) || count < 1) {
-      throw new StreamsError(`\`numberOfPartitions\` is ${count}: it must be an integer, and at least 1`)
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        `\`numberOfPartitions\` is ${count}: it must be an integer, and at least 1`,
+      )
     }
     const form = this.#chosenForm(options)
     return new KStream(
@@ -390,7 +393,10 @@ export class KStream<K, V> {
   ): KStream<K, V2> {
     const { gracePeriodMs } = options
     if (gracePeriodMs !== undefined && !(table.isVersioned && gracePeriodMs >= 0)) {
-      throw new StreamsError('`gracePeriodMs` must not be negative, and needs a table with `historyRetentionMs`')
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        '`gracePeriodMs` must not be negative, and needs a table with `historyRetentionMs`',
+      )
     }
     const parent = this.#joinable(options.name)
     const name = this.#graph.name(isLeft ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-', options.name)

@@ -82,7 +82,8 @@ function firstByte(version: number, hash: Buffer | null): number {
 
 function readStart(bytes: Buffer, hashAt: number, topic: string): { version: number; hash: Buffer | null } {
   const version = bytes[0]! & ~NO_HASH
-  if (version > VERSION) throw new StreamsError(`"${topic}" has a message of the unknown version ${version}`)
+  if (version > VERSION)
+    throw new StreamsError('SERIALIZATION_FAILED', `"${topic}" has a message of the unknown version ${version}`)
   const hasHash = (bytes[0]! & NO_HASH) === 0
   return { version, hash: hasHash ? bytes.subarray(hashAt, hashAt + HASH_SIZE) : null }
 }

@@ -28,6 +28,7 @@ export function suppress<K, V>(
       if (whenFull === 'fail') {
         const { size, bytes } = buffer
         throw new StreamsError(
+          'BUFFER_FULL',
           `${size} results of ${bytes} bytes wait in \`suppress\`, which is over its limit: raise \`maxRecords\` or \`maxBytes\``,
         )
       }

@@ -126,7 +126,10 @@ export class KTable<K, V> {
    */
   suppress(suppressed: Suppressed<K>): KTable<K, V> {
     if (this.isVersioned)
-      throw new StreamsError('a versioned table cannot use `suppress`: use `toStream().toTable()` first')
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        'a versioned table cannot use `suppress`: use `toStream().toTable()` first',
+      )
     const graph = this.#graph
     const name = suppressed.name ?? graph.name('KTABLE-SUPPRESS-')
     const store = graph.storeName('KTABLE-SUPPRESS-', suppressed.name && `${suppressed.name}-store`)
@@ -141,7 +144,10 @@ export class KTable<K, V> {
       },
     })
     const view = (): never => {
-      throw new StreamsError('a table cannot be joined after `suppress`: use `toStream().toTable()` between them')
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        'a table cannot be joined after `suppress`: use `toStream().toTable()` between them',
+      )
     }
     return new KTable(graph, node, this.#form, { sendOldValues: () => true, view })
   }
@@ -285,6 +291,6 @@ export class KTable<K, V> {
 function graceOf(node: GraphNode): number {
   if (node.graceMs !== undefined) return node.graceMs
   if (node.parents.length === 0)
-    throw new StreamsError('`untilWindowCloses` needs a table with windows: use `windowedBy`')
+    throw new StreamsError('INVALID_TOPOLOGY', '`untilWindowCloses` needs a table with windows: use `windowedBy`')
   return Math.max(...node.parents.map(graceOf))
 }

@@ -38,7 +38,10 @@ export class TimeWindowedKStream<K, V> {
    */
   emitStrategy(strategy: EmitStrategy): TimeWindowedKStream<K, V> {
     if (strategy === 'onWindowClose' && this.#windows instanceof UnlimitedWindows) {
-      throw new StreamsError('`UnlimitedWindows` never close, so `onWindowClose` would have no results')
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        '`UnlimitedWindows` never close, so `onWindowClose` would have no results',
+      )
     }
     return new TimeWindowedKStream(this.#aggregates, this.#windows, strategy)
   }

@@ -35,6 +35,7 @@ function retentionOf(store: string, wanted: number | undefined, needed: number):
   if (wanted === undefined) return needed
   if (Number.isSafeInteger(wanted) && wanted >= needed) return wanted
   throw new StreamsError(
+    'INVALID_TOPOLOGY',
     `\`retentionMs\` of "${store}" is ${wanted}: its windows need an integer of at least ${needed}`,
   )
 }

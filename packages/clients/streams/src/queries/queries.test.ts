@@ -78,7 +78,10 @@ test('each process answers queries about all keys', async () => {
   expect((await one.get('/stores/counts/keys/Mars')).status).toBe(404)
   expect((await one.get('/stores/sums/keys/EU')).status).toBe(404)
   await expect(one.streams.query('sums', 'EU')).rejects.toThrow(
-    'there is no store "sums" for queries: there are counts',
+    expect.objectContaining({
+      code: 'UNKNOWN_STORE',
+      message: 'there is no store "sums" for queries: there are counts, windows, sessions',
+    }),
   )
 
   // These times are in two segments of the store. The window at 0 is older than its retention.

@@ -56,7 +56,10 @@ export class Queries {
   formOf(store: string): KeyValueSerdes<unknown, unknown> {
     const form = this.#options.topology().stores.get(store)?.form
     if (form !== undefined) return form
-    throw new StreamsError(`there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`)
+    throw new StreamsError(
+      'UNKNOWN_STORE',
+      `there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`,
+    )
   }
 
   async encodeKey(store: string, key: unknown): Promise<Buffer> {
@@ -129,7 +132,10 @@ export class Queries {
       if (response !== undefined) return response
       this.#members = null
       if (clock.monotonic() > end) {
-        throw new StreamsError(`no process has partition ${partition} of the store "${store}" now: try again later`)
+        throw new StreamsError(
+          'STORE_NOT_AVAILABLE',
+          `no process has partition ${partition} of the store "${store}" now: try again later`,
+        )
       }
       await sleep(clock, PAUSE_MS)
     }
@@ -156,6 +162,7 @@ export class Queries {
     const server = owner.applicationServer ?? info?.applicationServer
     if (!server) {
       throw new StreamsError(
+        'INVALID_CONFIG',
         `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,
       )
     }

@@ -27,7 +27,10 @@ export function reader(
     if (timestampExtractor === undefined) return record
     const time = timestampExtractor(record)
     if (Number.isSafeInteger(time)) return { ...record, timestamp: time }
-    throw new StreamsError(`\`timestampExtractor\` has returned ${time}: it must return an integer of ms since 1970`)
+    throw new StreamsError(
+      'INVALID_USAGE',
+      `\`timestampExtractor\` has returned ${time}: it must return an integer of ms since 1970`,
+    )
   }
   return (input, origin) => {
     const { headers } = input
@@ -126,12 +129,16 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
 function chosenTopic(choose: Exclude<SinkNode['topic'], string>, record: StreamRecord): string {
   const topic: unknown = choose(record.key, record.value, record)
   if (typeof topic === 'string') return topic
-  throw new StreamsError(`the function of \`to\` has returned ${String(topic)}: it must return the name of a topic`)
+  throw new StreamsError(
+    'INVALID_USAGE',
+    `the function of \`to\` has returned ${String(topic)}: it must return the name of a topic`,
+  )
 }
 
 function checked(partition: number, count: number, topic: string): number {
   if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
   throw new StreamsError(
+    'INVALID_USAGE',
     `the partitioner has returned ${partition}, but "${topic}" has the partitions 0 to ${count - 1}`,
   )
 }

@@ -19,7 +19,10 @@ export interface CacheBudget {
 /** Throws StreamsError if this is no size. */
 export function checkCacheBytes(bytes: number): void {
   if (Number.isSafeInteger(bytes) && bytes >= 0) return
-  throw new StreamsError(`\`statestoreCacheMaxBytes\` is ${bytes}: it must be an integer, and 0 turns the cache off`)
+  throw new StreamsError(
+    'INVALID_CONFIG',
+    `\`statestoreCacheMaxBytes\` is ${bytes}: it must be an integer, and 0 turns the cache off`,
+  )
 }
 
 /** Gives a store of the DSL its cache, unless the application has turned that off. */

@@ -74,7 +74,8 @@ export function tableStore<K, V>(
   const { historyRetentionMs: historyMs } = options
   const plain = keyValueStore(name, form)
   if (historyMs === undefined) return withCache(plain, options)
-  if (!(historyMs >= 0)) throw new StreamsError(`\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
+  if (!(historyMs >= 0))
+    throw new StreamsError('INVALID_TOPOLOGY', `\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
   return {
     ...plain,
     restoreOnlyWrites: false,

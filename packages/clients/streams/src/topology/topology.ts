@@ -144,7 +144,8 @@ export class Topology {
   addSource(options: SourceOptions): this {
     for (const node of this.nodes.values()) {
       const topic = node.type === 'source' && options.topics.find((name) => node.topics.includes(name))
-      if (typeof topic === 'string') throw new StreamsError(`two sources read the topic "${topic}": use one for both`)
+      if (typeof topic === 'string')
+        throw new StreamsError('INVALID_TOPOLOGY', `two sources read the topic "${topic}": use one for both`)
     }
     return this.#add({ ...options, type: 'source', parents: [] })
   }
@@ -201,7 +202,10 @@ export class Topology {
   addStateStore(store: StoreBuilder, ...processors: readonly string[]): this {
     const known = this.stores.get(store.name)
     if (known !== undefined && known !== store) {
-      throw new StreamsError(`there are two stores with the name "${store.name}": choose another name for one of them`)
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        `there are two stores with the name "${store.name}": choose another name for one of them`,
+      )
     }
     this.stores.set(store.name, store)
     for (const name of processors) this.connectStores(name, [store.name])
@@ -212,7 +216,10 @@ export class Topology {
   storeOf(name: string): StoreBuilder {
     const store = this.stores.get(name)
     if (store !== undefined) return store
-    throw new StreamsError(`a step uses the store "${name}", which does not exist: add it with \`addStateStore\``)
+    throw new StreamsError(
+      'INVALID_TOPOLOGY',
+      `a step uses the store "${name}", which does not exist: add it with \`addStateStore\``,
+    )
   }
 
   /** @internal Lets a processor use the stores of others. */
@@ -220,7 +227,7 @@ export class Topology {
     for (const store of stores) {
       const node = this.nodes.get(processor)
       if (node?.type !== 'processor')
-        throw new StreamsError(`there is no processor "${processor}" to use the store "${store}"`)
+        throw new StreamsError('INVALID_TOPOLOGY', `there is no processor "${processor}" to use the store "${store}"`)
       // Each processor can read a global store, and only its own processor is connected to it.
       if (!this.#isGlobalFor(store, node)) node.stores.add(store)
     }
@@ -251,10 +258,14 @@ export class Topology {
 
   #add(node: TopologyNode): this {
     if (this.nodes.has(node.name)) {
-      throw new StreamsError(`two steps have the name "${node.name}": choose another name for one of them`)
+      throw new StreamsError(
+        'INVALID_TOPOLOGY',
+        `two steps have the name "${node.name}": choose another name for one of them`,
+      )
     }
     for (const parent of node.parents) {
-      if (!this.nodes.has(parent)) throw new StreamsError(`"${node.name}" follows "${parent}", which does not exist`)
+      if (!this.nodes.has(parent))
+        throw new StreamsError('INVALID_TOPOLOGY', `"${node.name}" follows "${parent}", which does not exist`)
     }
     this.nodes.set(node.name, node)
     return this
