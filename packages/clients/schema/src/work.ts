@@ -1,7 +1,5 @@
-/**
- * The budget for work on schemas and on data that others wrote. All this work is synchronous, so one counter serves all
- * functions, and they need no argument for it. A unit is one comparison in a loop, about 10 ns.
- */
+/** The work budget for untrusted schemas and data. A unit is one comparison in a loop, about 10 ns. */
+import { WorkBudget } from '@ottla/base'
 import { SchemaError } from './format.ts'
 
 /** The work for visiting one part of a schema or one value. */
@@ -9,28 +7,17 @@ export const STEP = 50
 /** For one comparison of schemas, one check of a record, or one generated source file. */
 export const MAX_WORK = 50_000_000
 
-let left = Number.POSITIVE_INFINITY
-let task = ''
+const budget = new WorkBudget(
+  (task) => new SchemaError(`${task} takes too long, because the schema or the data is too complex`),
+)
 
-/**
- * Runs `work`, which throws SchemaError when it has spent `units`. Inside another budget, it also counts for that one.
- * `what` begins the message of the error.
- */
-export function withBudget<T>(what: string, work: () => T, units: number = MAX_WORK): T {
-  const [outerLeft, outerTask] = [left, task]
-  if (units < left) [left, task] = [units, what]
-  const granted = left
-  try {
-    return work()
-  } finally {
-    left = outerLeft - (granted - left)
-    task = outerTask
-  }
+/** Throws a SchemaError that names `task` once `work` has spent more than `units`. */
+export function withBudget<T>(task: string, work: () => T, units: number = MAX_WORK): T {
+  return budget.run(task, units, work)
 }
 
 export function spend(units: number): void {
-  left -= units
-  if (left < 0) throw new SchemaError(`${task} takes too long, because the schema or the data is too complex`)
+  budget.spend(units)
 }
 
 /** The budget for decoding or checking a record of this size in bytes. */

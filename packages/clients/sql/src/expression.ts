@@ -2,7 +2,7 @@
 
 import { undeclared } from './catalog/source.ts'
 import { SqlError, withSourceLocation } from './errors.ts'
-import { chargeFor, WorkLimitError, withBudget } from './functions/work.ts'
+import { chargeFor, WorkLimitError, withStepLimit } from './functions/work.ts'
 import { Cursor } from './language/cursor.ts'
 import { expression } from './language/expressions.ts'
 import type { Expression, Value } from './language/syntax.ts'
@@ -34,7 +34,9 @@ export function recordExpression(text: string, { isCondition, now }: Options): R
     const name = { text: '', isQuoted: true, at: 0 }
     const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclared('', [])])
     const column = scope.column.bind(scope)
-    const { evaluate } = withBudget(() => (isCondition ? condition : compiled)(tree, { column, now, isTyped: false }))
-    return { tree, evaluate: (row) => withBudget(() => chargeFor(evaluate([row]))) }
+    const { evaluate } = withStepLimit(() =>
+      (isCondition ? condition : compiled)(tree, { column, now, isTyped: false }),
+    )
+    return { tree, evaluate: (row) => withStepLimit(() => chargeFor(evaluate([row]))) }
   })
 }

@@ -126,3 +126,4 @@ export {
 } from './varint.ts'
 export { type WebAddress, webAddress } from './web-address.ts'
 export { WindowedRate } from './windowed-rate.ts'
+export { WorkBudget } from './work-budget.ts'

@@ -2,7 +2,7 @@
  * Limits the work of a statement, because it shares its process with others. A step is about an operation, an item of a
  * value, or eight characters. An evaluation never waits, so all queries can use the same counter.
  */
-import { Decimal } from '@ottla/base'
+import { Decimal, WorkBudget } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 
 export const MAX_STEPS = 5_000_000
@@ -11,36 +11,27 @@ const SMALL = 2n ** 128n
 
 export class WorkLimitError extends SqlError {}
 
-let left: number | null = null
+const budget = new WorkBudget(
+  () => new WorkLimitError('a row needs too many steps. Use smaller values, or fewer functions and windows'),
+)
 
-/** Everything inside shares these steps. Inside of another budget, that one counts. `onEnd` gets the spent steps. */
-export function withBudget<T>(work: () => T, steps: number = MAX_STEPS, onEnd?: (spent: number) => void): T {
-  if (left !== null) return work()
-  left = steps
-  try {
-    return work()
-  } finally {
-    const spent = steps - left
-    left = null
-    onEnd?.(spent)
-  }
+/** Only the outermost call sets a limit and reports to `onEnd`, so all expressions of a row share its steps. */
+export function withStepLimit<T>(work: () => T, steps: number = MAX_STEPS, onEnd?: (spent: number) => void): T {
+  return budget.isActive ? work() : budget.run('a row', steps, work, onEnd)
 }
 
 export function hasBudget(): boolean {
-  return left !== null
+  return budget.isActive
 }
 
 /** Throws WorkLimitError. */
 export function spend(steps: number): void {
-  if (left === null) return
-  left -= steps
-  if (left < 0)
-    throw new WorkLimitError('a row needs too many steps. Use smaller values, or fewer functions and windows')
+  budget.spend(steps)
 }
 
 /** Spends the size of a value, and returns it. A part that it has twice counts twice, as it does in JSON. */
 export function chargeFor<T>(value: T, depth = 0): T {
-  if (left === null) return value
+  if (!budget.isActive) return value
   if (typeof value === 'string' || Buffer.isBuffer(value)) spend(1 + value.length / 8)
   else if (typeof value === 'bigint') spend(value < SMALL && value > -SMALL ? 1 : value.toString(16).length * 4)
   else if (typeof value !== 'object' || value === null) spend(1)

@@ -2,7 +2,7 @@ import type { KStream, StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
-import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withBudget } from '../functions/work.ts'
+import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withStepLimit } from '../functions/work.ts'
 import type { Expression, Value } from '../language/syntax.ts'
 import { coerced } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
@@ -41,7 +41,7 @@ export function guarded<Input>(
 ): (input: Input) => Value {
   return (input) => {
     try {
-      return withBudget(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
+      return withStepLimit(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
     } catch (error) {
       // The owner of a budget decides what happens without it.
       if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget()))
@@ -58,7 +58,7 @@ const STEPS_OF_A_PROBLEM = 500
 /** All expressions for a row share one budget. Beyond it, a row of a declared source is skipped and reported. */
 export function ofRow<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
   try {
-    return withBudget(work, steps, onSteps)
+    return withStepLimit(work, steps, onSteps)
   } catch (error) {
     if (!scope.isTyped || !(error instanceof WorkLimitError)) throw error
     onProblem(`skipped a row: ${error.message}`)

@@ -4,7 +4,7 @@ import type { Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
-import { WorkLimitError, withBudget } from '../functions/work.ts'
+import { WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
 import { coerced } from '../types/coerce.ts'
 import { type Context, guarded, identity, type KeyPart, keyValues, ofRow, RESULTS_STORE } from './context.ts'
@@ -45,7 +45,7 @@ export interface PlanOptions {
 /** Makes a topology that computes the query. Throws SqlError. */
 export function planned(given: Select, options: PlanOptions): Planned {
   try {
-    return withBudget(() => plan(given, options))
+    return withStepLimit(() => plan(given, options))
   } catch (error) {
     if (error instanceof WorkLimitError) throw new SqlError('the query is too large. Split it into several')
     // For example, a window of the size 0.
