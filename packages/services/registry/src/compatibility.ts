@@ -14,11 +14,22 @@ export interface Candidate {
   readonly schema: Schema
 }
 
+/** `rule` and `path` are null if the schemas have different formats. */
+export interface Incompatibility {
+  readonly message: string
+  readonly rule: string | null
+  readonly path: string | null
+}
+
+export function describeIncompatibility({ message, rule, path }: Incompatibility): string {
+  return rule === null ? message : `${message} (${rule} at ${path})`
+}
+
 /**
- * Returns the broken rules as sentences. `versions` are sorted, the newest first. Levels that are not transitive look
+ * Returns the violated rules. `versions` are sorted, the newest first. Levels that are not transitive look
  * only at the first one.
  */
-export function incompatibilities<V extends Compared>(...all: Parameters<typeof firstProblems<V>>): string[] {
+export function incompatibilities<V extends Compared>(...all: Parameters<typeof firstProblems<V>>): Incompatibility[] {
   try {
     return withBudget('the comparison', () => firstProblems(...all), MAX_WORK)
   } catch (error) {
@@ -31,25 +42,29 @@ function firstProblems<V extends Compared>(
   versions: readonly V[],
   level: Level,
   parse: (version: V) => Schema,
-): string[] {
+): Incompatibility[] {
   if (level === 'NONE') return []
   const [direction, isTransitive] = level.split('_') as [string, string?]
   for (const old of isTransitive === undefined ? versions.slice(0, 1) : versions) {
     if (old.schemaType !== schemaType)
-      return [`version ${old.version} has the type ${old.schemaType}, not ${schemaType}`]
+      return [
+        { message: `version ${old.version} has the type ${old.schemaType}, not ${schemaType}`, rule: null, path: null },
+      ]
     const other = parse(old)
     const name = `version ${old.version}`
     const found = [
-      ...(direction === 'FORWARD' ? [] : sentences(schema.problemsReading(other), 'the new schema', name)),
-      ...(direction === 'BACKWARD' ? [] : sentences(other.problemsReading(schema), name, 'the new schema')),
+      ...(direction === 'FORWARD' ? [] : withDirection(schema.problemsReading(other), 'the new schema', name)),
+      ...(direction === 'BACKWARD' ? [] : withDirection(other.problemsReading(schema), name, 'the new schema')),
     ]
     if (found.length > 0) return found
   }
   return []
 }
 
-function sentences(problems: readonly Problem[], reader: string, writer: string): string[] {
-  return problems.map(
-    ({ rule, path, message }) => `${reader} cannot read the data of ${writer}: ${message} (${rule} at ${path})`,
-  )
+function withDirection(problems: readonly Problem[], reader: string, writer: string): Incompatibility[] {
+  return problems.map(({ rule, path, message }) => ({
+    message: `${reader} cannot read the data of ${writer}: ${message}`,
+    rule,
+    path,
+  }))
 }

@@ -7,7 +7,7 @@ import { Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { evasionOf, hasSecrets, isJson, type KnownSchema, SchemaError, sortedJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
-import { incompatibilities } from './compatibility.ts'
+import { describeIncompatibility, type Incompatibility, incompatibilities } from './compatibility.ts'
 import { hasWriteRules } from './contract-checks/subject.ts'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
 import { invalidSchema, noSubject, notPermitted, noVersion, RegistryError } from './errors.ts'
@@ -104,7 +104,7 @@ export class Registry {
   }
 
   /** Returns the broken rules. `version` is null for the check that a registration makes. */
-  check(subject: string, request: SchemaRequest, version: string | null): string[] {
+  check(subject: string, request: SchemaRequest, version: string | null): Incompatibility[] {
     const { compatibilityLevel, compatibilityGroup } = this.catalog.settings(subject)
     const references = this.#exact(request, subject)
     const schema = this.#schemas.parse({ ...request, references }, subject)
@@ -309,7 +309,7 @@ export class Registry {
 
   #checkCompatible(subject: string, content: Content): void {
     const request = { ...content, id: null, version: null }
-    const problems = this.check(subject, request, null)
+    const problems = this.check(subject, request, null).map(describeIncompatibility)
     if (problems.length === 0) return
     const level = this.catalog.settings(subject).compatibilityLevel
     throw new RegistryError(

@@ -1,5 +1,5 @@
 import { isManagedTopic } from '@ottla/base/system-topics'
-import { incompatibilities } from '@ottla/registry/compatibility'
+import { describeIncompatibility, incompatibilities } from '@ottla/registry/compatibility'
 import { contractChanges, RegistryClient, registerContract, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Project } from '../read/project.ts'
 import type { DeclaredSchema, Level } from '../read/schemas.ts'
@@ -135,7 +135,11 @@ export class Subjects {
     const older = await Promise.all(
       compared.map(async (version) => ({ version, ...(await this.registry.byVersion(subject, version)) })),
     )
-    return incompatibilities(declared, older, level, ({ schema }) => schema).join('; ') || null
+    return (
+      incompatibilities(declared, older, level, ({ schema }) => schema)
+        .map(describeIncompatibility)
+        .join('; ') || null
+    )
   }
 
   async isReferenced(subject: string): Promise<boolean> {

@@ -26,6 +26,13 @@ export interface NewSchema {
   readonly references: readonly SchemaReference[]
 }
 
+interface CompatibilityResponse {
+  readonly is_compatible: boolean
+  readonly messages?: readonly string[]
+  /** Only Ottla's registry sends these. */
+  readonly problems?: readonly SchemaProblem[]
+}
+
 const NOT_FOUND = 404
 const INVALID = 422
 
@@ -90,10 +97,10 @@ export class Subjects {
     try {
       const same = await this.#find<StoredVersion>('POST', pathOf(subject), schema)
       if (same !== null) return { mistake: null, problems: [], sameAs: same.version }
-      const path = `/compatibility${pathOf(subject)}/versions?verbose=true`
-      const response = await this.#registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, schema)
+      const path = `/compatibility${pathOf(subject)}/versions?verbose=true&problems=true`
+      const response = await this.#registry.call<CompatibilityResponse>('POST', path, schema)
       const messages = response.is_compatible ? [] : (response.messages ?? ['the registry does not say why'])
-      return { mistake: null, problems: messages.map(problemOf), sameAs: null }
+      return { mistake: null, problems: response.problems ?? messages.map(problemOf), sameAs: null }
     } catch (error) {
       if (!(error instanceof SchemaError) || error.status !== INVALID) throw error
       return { mistake: error.reason, problems: [], sameAs: null }
@@ -178,8 +185,6 @@ function pathOf(subject: string): string {
   return `/subjects/${encodeURIComponent(subject)}`
 }
 
-/** The sentences of Ottla's registry end with `(RULE at PATH)`. */
-function problemOf(sentence: string): SchemaProblem {
-  const [, message = sentence, rule = null, path = null] = /^(.*) \(([A-Z_]+) at (.*)\)$/s.exec(sentence) ?? []
-  return { message, rule, path }
+function problemOf(message: string): SchemaProblem {
+  return { message, rule: null, path: null }
 }

@@ -1,3 +1,4 @@
+import { describeIncompatibility } from '../compatibility.ts'
 import { noSubject } from '../errors.ts'
 import { schemaRequest } from '../requests.ts'
 import { type Call, deletedOf, flag, PlainText, page, type Route } from './call.ts'
@@ -111,7 +112,12 @@ export const subjectRoutes: readonly Route[] = routes.map((route) =>
 )
 
 function checked(call: Call, version: string | null): object {
-  const messages = call.registry.check(subjectOf(call), schemaRequest(call.body), version)
-  const isCompatible = messages.length === 0
-  return { is_compatible: isCompatible, ...(isCompatible && !flag(call, 'verbose') ? {} : { messages }) }
+  const problems = call.registry.check(subjectOf(call), schemaRequest(call.body), version)
+  if (problems.length === 0) return { is_compatible: true, ...(flag(call, 'verbose') && { messages: [] }) }
+  // `problems` is Ottla's extension. It is opt-in, because some clients reject unknown fields.
+  return {
+    is_compatible: false,
+    messages: problems.map(describeIncompatibility),
+    ...(flag(call, 'problems') && { problems }),
+  }
 }
