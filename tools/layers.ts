@@ -35,7 +35,12 @@ const nodeParts: readonly string[] = below(
 )
 
 export const layers: Readonly<Record<string, Layer>> = {
-  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar', '/system-topics', '/units'] },
+  base: {
+    level: 0,
+    pure: true,
+    imports: [],
+    entryPoints: ['/config-def', '/pattern', '/similar', '/system-topics', '/units'],
+  },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol'), entryPoints: ['/testing'] },
   schema: {

@@ -1,5 +1,6 @@
-/** The type of a config, as in Kafka's `ConfigDef.Type`. */
-export type ConfigType = 'boolean' | 'string' | 'int' | 'short' | 'long' | 'double' | 'list' | 'class' | 'password'
+import { type ConfigType, invalidValueMessage } from '@ottla/base/config-def'
+
+export type { ConfigType }
 
 /** How a broker config may change while the broker runs. */
 export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide'
@@ -43,7 +44,7 @@ export class ConfigError extends Error {
 
   /** The form of all messages about a single value. */
   static invalid(name: string, value: ConfigValue, reason: string): ConfigError {
-    return new ConfigError(`Invalid value ${shown(value)} for configuration ${name}: ${reason}`)
+    return new ConfigError(invalidValueMessage(name, shown(value), reason))
   }
 }
 

@@ -1,3 +1,4 @@
+import { between, oneOf, type Validator } from '@ottla/base/config-def'
 import { ConfigError, type ConfigValidator, type ConfigValue } from './definition.ts'
 
 /**
@@ -8,7 +9,7 @@ export function validatorOf(valid: string): ConfigValidator {
   const named = NAMED.get(valid)
   if (named !== undefined) return named
   const range = /^\[([-\d.]+),\.\.\.(?:,([-\d.]+))?\]$/.exec(valid)
-  if (range !== null) return between(Number(range[1]), range[2] === undefined ? null : Number(range[2]))
+  if (range !== null) return nonNull(between(Number(range[1]), Number(range[2] ?? Infinity)), Number)
   const list = /^(?:\(list\)|\[(.*)\]) no duplicates(, not empty)?(, or null)?$/.exec(valid)
   if (list !== null) {
     return listOf(list[1]?.split(', ') ?? [], {
@@ -17,27 +18,16 @@ export function validatorOf(valid: string): ConfigValidator {
     })
   }
   const words = /^(\(case insensitive\) )?\[([^\]]*)\]$/.exec(valid)
-  if (words !== null) return oneOf(words[2]!.split(', '), words[1] !== undefined)
+  if (words !== null) return nonNull(oneOf(words[2]!.split(', '), words[1] !== undefined), String)
   throw new Error(`there is no validator for "${valid}"`)
 }
 
 const anything: ConfigValidator = () => {}
 
-function between(min: number, max: number | null): ConfigValidator {
+function nonNull<T>(validate: Validator<T>, convert: (value: ConfigValue) => T): ConfigValidator {
   return (name, value) => {
-    if (value === null) throw ConfigError.invalid(name, value, 'Value must be non-null')
-    const number = Number(value)
-    if (number < min) throw ConfigError.invalid(name, value, `Value must be at least ${min}`)
-    if (max !== null && number > max) throw ConfigError.invalid(name, value, `Value must be no more than ${max}`)
-  }
-}
-
-function oneOf(words: readonly string[], ignoreCase: boolean): ConfigValidator {
-  return (name, value) => {
-    const word = ignoreCase && typeof value === 'string' ? value.toUpperCase() : value
-    if (words.includes(word as string)) return
-    const rule = ignoreCase ? 'String must be one of (case insensitive)' : 'String must be one of'
-    throw ConfigError.invalid(name, value, `${rule}: ${words.join(', ')}`)
+    const reason = value === null ? 'Value must be non-null' : validate(convert(value))
+    if (reason !== null) throw ConfigError.invalid(name, value, reason)
   }
 }
 
@@ -45,7 +35,7 @@ function listOf(
   words: readonly string[],
   rule: { readonly emptyAllowed: boolean; readonly nullAllowed: boolean },
 ): ConfigValidator {
-  const known = words.length === 0 ? anything : oneOf(words, false)
+  const known = words.length === 0 ? anything : nonNull(oneOf(words), String)
   return (name, value) => {
     if (value === null) {
       if (rule.nullAllowed) return

@@ -1,60 +1,25 @@
+import { missingValueMessage, parseType } from '@ottla/base/config-def'
 import { type ConfigDefinition, ConfigError, type ConfigType, type ConfigValue } from './definition.ts'
-
-const LIMITS: ReadonlyMap<ConfigType, readonly [bigint, bigint]> = new Map([
-  ['short', [-(2n ** 15n), 2n ** 15n - 1n]],
-  ['int', [-(2n ** 31n), 2n ** 31n - 1n]],
-  ['long', [-(2n ** 63n), 2n ** 63n - 1n]],
-])
 
 /**
  * Parses a text like `ConfigDef.parseType`. Returns the value, and the text that Kafka shows for it. Throws
  * ConfigError.
  */
 export function parseConfigText(name: string, type: ConfigType, given: string): { value: ConfigValue; text: string } {
-  const text = given.trim()
-  switch (type) {
-    case 'boolean': {
-      const lower = text.toLowerCase()
-      if (lower !== 'true' && lower !== 'false')
-        throw ConfigError.invalid(name, given, 'Expected value to be either true or false')
-      return { value: lower === 'true', text: lower }
-    }
-    case 'int':
-    case 'short':
-    case 'long': {
-      const [min, max] = LIMITS.get(type)!
-      const integer = /^[+-]?\d+$/.test(text) ? BigInt(text.replace(/^\+/, '')) : null
-      if (integer === null || integer < min || integer > max) {
-        throw ConfigError.invalid(name, given, `Not a number of type ${type.toUpperCase()}`)
-      }
-      return { value: Number(integer), text: String(integer) }
-    }
-    case 'double': {
-      if (!/^[+-]?(NaN|Infinity|(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?[fFdD]?)$/.test(text)) {
-        throw ConfigError.invalid(name, given, 'Not a number of type DOUBLE')
-      }
-      const value = Number(text.replace(/[fFdD]$/, ''))
-      return { value, text: javaDouble(value) }
-    }
-    case 'list': {
-      // A repeated entry counts once (KIP-1161), so that old configs stay valid.
-      const value = text === '' ? [] : [...new Set(text.split(/\s*,\s*/))]
-      return { value, text: value.join(',') }
-    }
-    case 'string':
-    case 'class':
-    case 'password':
-      return { value: text, text }
-  }
+  const value = parseType(type, given, (reason) => ConfigError.invalid(name, given, reason))
+  if (typeof value === 'bigint') return { value: Number(value), text: String(value) }
+  if (typeof value === 'number') return { value, text: javaDouble(value) }
+  if (typeof value !== 'object') return { value, text: String(value) }
+  // A repeated entry counts once (KIP-1161), so that old configs stay valid.
+  const items = [...new Set(value)]
+  return { value: items, text: items.join(',') }
 }
 
 /** Parses and validates a text. Uses the default if the text is undefined. Throws ConfigError. */
 export function parseConfigValue(definition: ConfigDefinition, given: string | undefined): ConfigValue {
   const { name, type, defaultValue } = definition
   const text = given ?? defaultValue
-  if (text === undefined) {
-    throw new ConfigError(`Missing required configuration "${name}" which has no default value.`)
-  }
+  if (text === undefined) throw new ConfigError(missingValueMessage(name))
   const value = text === null ? null : parseConfigText(name, type, text).value
   definition.validate(name, value)
   return value

@@ -2,6 +2,7 @@
  * Defines the settings of connectors, converters and transformations. The names of types and the texts of errors are
  * Kafka's.
  */
+import { oneOf, type ParsedValue, parseType } from '@ottla/base/config-def'
 import { ConfigError } from '../errors.ts'
 
 export type ConfigType = 'STRING' | 'PASSWORD' | 'INT' | 'LONG' | 'DOUBLE' | 'BOOLEAN' | 'LIST' | 'CLASS'
@@ -32,55 +33,40 @@ interface Define<T> {
   (doc: string, more: More & { readonly default: null }): ConfigKey<T | null>
 }
 
-function define<T>(type: ConfigType, read: (text: string) => T): Define<T> {
+function define<T>(type: ConfigType, convert = (value: ParsedValue) => value as T): Define<T> {
   return (doc: string, more: More & { readonly default?: T | null } = {}): ConfigKey<T> => ({
     type,
     doc,
     importance: more.importance ?? (more.default === undefined ? 'HIGH' : 'MEDIUM'),
     default: more.default as T | undefined,
     ...(more.oneOf === undefined ? {} : { oneOf: more.oneOf }),
-    read: (value) => {
-      // Spaces may be a part of a string.
-      const given = type === 'STRING' || type === 'PASSWORD' ? value : value.trim()
-      const found = read(given)
-      if (more.oneOf?.includes(given) === false)
-        throw new ConfigError(`String must be one of: ${more.oneOf.join(', ')}`)
-      const problem = more.check?.(found as never) ?? null
-      if (problem !== null) throw new ConfigError(problem)
-      return found
+    read: (text) => {
+      // Unlike Kafka, strings are not trimmed: a delimiter or a password may contain spaces.
+      const isVerbatim = type === 'STRING' || type === 'PASSWORD'
+      const value = convert(isVerbatim ? text : parseType(type.toLowerCase() as Lowercase<ConfigType>, text, invalid))
+      const problem =
+        (more.oneOf && oneOf(more.oneOf)(isVerbatim ? text : text.trim())) ?? more.check?.(value as never) ?? null
+      if (problem !== null) throw invalid(problem)
+      return value
     },
   })
 }
 
-export const string: Define<string> = define('STRING', (value) => value)
+const invalid = (reason: string): ConfigError => new ConfigError(reason)
+
+export const string: Define<string> = define('STRING')
 /** It is never shown or logged. */
-export const password: Define<string> = define('PASSWORD', (value) => value)
+export const password: Define<string> = define('PASSWORD')
 /** The name of a plugin. */
-export const className: Define<string> = define('CLASS', (value) => value)
-export const int: Define<number> = define('INT', (value) => whole(value, 'INT', 2 ** 31))
-export const long: Define<number> = define('LONG', (value) => whole(value, 'LONG', Number.MAX_SAFE_INTEGER))
-
-export const double: Define<number> = define('DOUBLE', (value) => {
-  const number = Number(value)
-  if (value === '' || Number.isNaN(number)) throw new ConfigError('Not a number of type DOUBLE')
-  return number
-})
-
-export const boolean: Define<boolean> = define('BOOLEAN', (value) => {
-  const lower = value.toLowerCase()
-  if (lower !== 'true' && lower !== 'false') throw new ConfigError('Expected value to be either true or false')
-  return lower === 'true'
-})
-
-/** Values with commas between them. */
-export const list: Define<readonly string[]> = define<readonly string[]>('LIST', (value) =>
-  value === '' ? [] : value.split(/\s*,\s*/),
+export const className: Define<string> = define('CLASS')
+export const int: Define<number> = define('INT', Number)
+/** Accepts every 64-bit integer. Values beyond the safe integers, which usually mean "unlimited", saturate. */
+export const long: Define<number> = define('LONG', (value) =>
+  Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(value), Number.MAX_SAFE_INTEGER)),
 )
-
-function whole(value: string, type: ConfigType, limit: number): number {
-  const number = Number(value)
-  if (!/^[+-]?\d+$/.test(value) || number >= limit || number < -limit) {
-    throw new ConfigError(`Not a number of type ${type}`)
-  }
-  return number
-}
+/** For identifiers, where every digit matters. */
+export const exactLong: Define<bigint> = define('LONG')
+export const double: Define<number> = define('DOUBLE')
+export const boolean: Define<boolean> = define('BOOLEAN')
+/** Comma-separated values. */
+export const list: Define<readonly string[]> = define('LIST')

@@ -1,4 +1,5 @@
 import { HIDDEN } from '@ottla/base'
+import { invalidValueMessage, missingValueMessage } from '@ottla/base/config-def'
 import { ConfigError } from '../errors.ts'
 import type { ConfigKey } from './key.ts'
 
@@ -22,14 +23,14 @@ export function check(name: string, key: ConfigKey<unknown>, props: Props): Chec
   const text = props[name]
   if (text === undefined) {
     if (key.default !== undefined) return { value: key.default, error: null }
-    return { value: undefined, error: `Missing required configuration "${name}" which has no default value.` }
+    return { value: undefined, error: missingValueMessage(name) }
   }
   try {
     return { value: key.read(text), error: null }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     const shown = key.type === 'PASSWORD' ? HIDDEN : text
-    return { value: undefined, error: `Invalid value ${shown} for configuration ${name}: ${error.message}` }
+    return { value: undefined, error: invalidValueMessage(name, shown, error.message) }
   }
 }
 

@@ -3,10 +3,10 @@
 import { once } from 'node:events'
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
+import { pause } from '../timers.ts'
 import { allowedPath, problemOfPath } from '../worker/allowlist.ts'
 
 const PACKAGE = 'org.apache.kafka.connect.file'
@@ -37,7 +37,7 @@ export const fileSource: Connector = sourceConnector({
           position + rest.length,
         )
         if (bytesRead === 0) {
-          await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => {})
+          await pause(POLL_INTERVAL_MS, signal)
           continue
         }
         rest = Buffer.concat([rest, buffer.subarray(0, bytesRead)])
@@ -64,7 +64,7 @@ async function untilThere(file: string, signal: AbortSignal): Promise<FileHandle
       return await open(allowedPath(file))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-      await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => {})
+      await pause(POLL_INTERVAL_MS, signal)
     }
   }
   return null

@@ -1,10 +1,10 @@
 /** Makes up records, for tries and demonstrations. The settings are those of Confluent's data generator. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { int, long, string } from '../config/key.ts'
 import { refused } from '../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../connector.ts'
 import { fieldOf, type Schema, struct } from '../data/schema.ts'
+import { pause } from '../timers.ts'
 
 interface Kind {
   readonly key: string
@@ -96,7 +96,7 @@ export const generated: Connector = sourceConnector({
       const value = make(n)
       const offset = { count: n + 1 }
       yield { topic: config['kafka.topic'], key: value[key], keySchema, value, valueSchema: schema, source, offset }
-      await sleep(Math.random() * config['max.interval'], undefined, { signal }).catch(() => {})
+      await pause(Math.random() * config['max.interval'], signal)
     }
   },
 })

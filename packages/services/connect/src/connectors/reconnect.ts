@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { backoffMs } from '@ottla/base'
 import type { TaskContext } from '../connector.ts'
+import { pause } from '../timers.ts'
 
 const FIRST_PAUSE_MS = 300
 const LONGEST_PAUSE_MS = 10_000
@@ -25,7 +25,7 @@ export async function* reconnecting<T>(
       const { message } = error as Error
       if (!isRetriable(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
       reportRetry(message)
-      await sleep(backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => {})
+      await pause(backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal)
     }
   }
 }

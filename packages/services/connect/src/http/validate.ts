@@ -69,7 +69,9 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
     const [name, key] = described
     // A setting without a definition may be a password.
     const value = !names.has(name) ? null : props[name] === given[name] ? check(name, key, given).value : given[name]
-    const text = key.type === 'STRING' && value != null ? (given[name] ?? shown(value)) : shown(value)
+    // A parsed long may have saturated.
+    const text =
+      (key.type === 'STRING' || key.type === 'LONG') && value != null ? (given[name] ?? shown(value)) : shown(value)
     return {
       definition: definitionOf(described, at),
       value: {

@@ -1,4 +1,5 @@
 /** What a flow has not copied yet, and how long the source can keep it. It asks only the source. */
+
 import type { Logger } from '@ottla/base'
 import { type Kafka, type LogDirectory, partial, type TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
@@ -7,6 +8,7 @@ import { Clusters, type Side } from '../connectors/mirror/clusters.ts'
 import { copiedTopics, offsetSyncsTopic } from '../connectors/mirror/names.ts'
 import { keyOf, OffsetSyncs } from '../connectors/mirror/offset-syncs.ts'
 import { copyConfig } from '../connectors/mirror/settings.ts'
+import { cappedTimeout } from '../timers.ts'
 import type { Flow } from './flows.ts'
 
 /** What the source of a flow has, and the target has not. Counts are offsets, so they include transaction markers. */
@@ -151,7 +153,7 @@ async function agesOf(
   const ranges = partitions
     .filter((one) => waiting(one) > 0)
     .map((one) => ({ ...one, from: one.end - waiting(one), to: one.end }))
-  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(call.totalTimeoutMs)])
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(cappedTimeout(call.totalTimeoutMs))])
   // The first offsets may be a gap or markers, so the range cannot end after one of them.
   for (const range of ranges) {
     await readRanges(

@@ -2,6 +2,7 @@
  * The settings of the clients of a task. The worker has them as `producer.NAME`, and a connector replaces them with
  * `producer.override.NAME` (KIP-458). The same is true for `consumer` and `admin`.
  */
+import { atLeast } from '@ottla/base/config-def'
 import { boolean, type ConfigKey, int, list, long, password, string } from '../config/key.ts'
 import { noEffect, type OtherSettings, refused } from '../config/other-settings.ts'
 import type { Plugin } from '../config/plugin.ts'
@@ -13,9 +14,9 @@ export type Role = 'producer' | 'consumer' | 'admin'
 export type ClientKey = ConfigKey<unknown> & { readonly option?: string }
 
 const unset = { default: null, importance: 'LOW' } as const
-const atLeast = (least: number) => (value: number) => (value < least ? `Value must be at least ${least}` : null)
-const amount = (option: string, doc: string, least = 0): ClientKey => ({
-  ...long(doc, { ...unset, check: atLeast(least) }),
+/** Most of these are 32-bit fields on the wire. */
+const amount = (option: string, doc: string, least = 0, type = int): ClientKey => ({
+  ...type(doc, { ...unset, check: atLeast(least) }),
   option,
 })
 const flag = (option: string, doc: string): ClientKey => ({ ...boolean(doc, unset), option })
@@ -64,9 +65,9 @@ export const producerConfig: Readonly<Record<string, ClientKey>> = {
     'The compression of batches.',
     same('none', 'gzip', 'snappy', 'lz4', 'zstd'),
   ),
-  'linger.ms': amount('lingerMs', 'The time that a batch waits for more records.'),
+  'linger.ms': amount('lingerMs', 'The time that a batch waits for more records.', 0, long),
   'batch.size': amount('batchBytes', 'The size at which a batch is sent, in bytes.'),
-  'buffer.memory': amount('bufferBytes', 'The memory for records that are not acknowledged yet, in bytes.', 1),
+  'buffer.memory': amount('bufferBytes', 'The memory for records that are not acknowledged yet, in bytes.', 1, long),
   'delivery.timeout.ms': amount('deliveryTimeoutMs', 'The time after which a record fails.', 1),
   'transaction.timeout.ms': amount('transactionTimeoutMs', 'The longest time for a transaction.', 1),
 }

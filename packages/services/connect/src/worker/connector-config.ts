@@ -1,4 +1,5 @@
 /** The settings that every connector has. */
+import { atLeast } from '@ottla/base/config-def'
 import { Pattern } from '@ottla/base/pattern'
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import { noEffect, type OtherSettings } from '../config/other-settings.ts'
@@ -45,7 +46,7 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   'connector.class': className('The kind of connector.'),
   'tasks.max': int('The maximum number of tasks that share the work.', {
     default: 1,
-    check: (tasks: number) => (tasks < 1 ? 'Value must be at least 1' : null),
+    check: atLeast(1),
   }),
   'key.converter': converter('keys'),
   'value.converter': converter('values'),

@@ -1,5 +1,7 @@
 /** The settings of all connectors that follow the log of a database. */
+
 import type { Logger } from '@ottla/base'
+import { atLeast } from '@ottla/base/config-def'
 import { boolean, type ConfigKey, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../config/read.ts'
 import { problemsOfColumnRules } from './column-rules.ts'
@@ -61,7 +63,6 @@ export function mode(doc: string, oneOf: readonly [string, ...string[]]): Config
   return { ...key, read: (text) => key.read(text.trim().toLowerCase()) }
 }
 
-const positive = (count: number): string | null => (count > 0 ? null : 'Value must be at least 1')
 const planned = (what: string): ConfigKey<boolean> =>
   boolean(`With snapshot.mode=configuration_based: whether the connector ${what}.`, { default: false })
 const adjustment = (what: string): ConfigKey<string> =>
@@ -105,7 +106,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'snapshot.select.statement.overrides': list('Tables that the snapshot reads with a query of their own.', {
     default: [],
   }),
-  'snapshot.fetch.size': int('The number of rows that are read at once.', { default: 10_240, check: positive }),
+  'snapshot.fetch.size': int('The number of rows that are read at once.', { default: 10_240, check: atLeast(1) }),
   'skipped.operations': list('Changes that get no record: c (insert), u (update), d (delete), t (truncate), or none.', {
     default: ['t'],
     check: (all: readonly string[]) =>
@@ -153,7 +154,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   }),
   'incremental.snapshot.chunk.size': int('The number of rows that an incremental snapshot reads at once.', {
     default: 1024,
-    check: positive,
+    check: atLeast(1),
   }),
   'incremental.snapshot.watermarking.strategy': mode('insert_delete leaves no watermarks in the signal table.', [
     'insert_insert',

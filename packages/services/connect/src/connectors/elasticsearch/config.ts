@@ -1,3 +1,4 @@
+import { atLeast } from '@ottla/base/config-def'
 import { boolean, int, list, password, string } from '../../config/key.ts'
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
@@ -30,7 +31,7 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
   'read.timeout.ms': int('The time for a response.', { default: 3000 }),
   'batch.size': int('The largest number of records in a request.', {
     default: 2000,
-    check: (size: number) => (size > 0 ? null : 'Value must be at least 1'),
+    check: atLeast(1),
   }),
   'topic.index.map': list('Indexes with another name than their topic, each as `TOPIC:INDEX`.', {
     default: [],

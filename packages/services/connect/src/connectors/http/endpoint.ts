@@ -1,10 +1,11 @@
 /** Makes the requests of the HTTP sink, and repeats them. */
+
 import { createHash } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { responseText, type WebAddress, webAddress } from '@ottla/base'
 import type { AwsSigner } from '@ottla/object-store/aws'
 import type { SinkRecord } from '../../connector.ts'
 import { ConfigError, DataError } from '../../errors.ts'
+import { cappedTimeout, pause } from '../../timers.ts'
 import { formats, signed } from './formats.ts'
 import type { HttpSinkConfig } from './sink-config.ts'
 
@@ -50,7 +51,9 @@ export class Endpoint {
     const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
     const secret = this.#config['http.webhook.secret']
     for (let left = this.#config['max.retries']; ; ) {
-      while (performance.now() < this.#busyUntil) await sleep(this.#busyUntil - performance.now(), null, { signal })
+      while (performance.now() < this.#busyUntil && !signal.aborted)
+        await pause(this.#busyUntil - performance.now(), signal)
+      signal.throwIfAborted()
       const signature = secret === null ? {} : signed(secret, records, body, Date.now())
       try {
         if (await this.#post({ ...headers, ...this.#headers, ...signature }, body, signal)) return
@@ -59,7 +62,7 @@ export class Endpoint {
           error instanceof RefusedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
         if (isFinal || left-- <= 0 || signal.aborted) throw error
         this.#reportRetry((error as Error).message)
-        await sleep(this.#config['retry.backoff.ms'], null, { signal })
+        await pause(this.#config['retry.backoff.ms'], signal)
       }
     }
   }
@@ -99,7 +102,7 @@ export class Endpoint {
 
   async #fetch(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<Response> {
     const seconds = this.#config['http.timeout']
-    const timeout = AbortSignal.timeout(seconds * 1000)
+    const timeout = AbortSignal.timeout(cappedTimeout(seconds * 1000))
     try {
       // A redirect could lead into the network of the worker. And after 301 or 302, the request would lose its body.
       const options = { method: 'POST', headers, body, redirect: 'manual' } as const

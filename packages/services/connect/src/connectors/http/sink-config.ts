@@ -1,4 +1,5 @@
 /** The settings of Aiven's HTTP sink, and ours for functions. */
+import { atLeast, between } from '@ottla/base/config-def'
 import { boolean, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
@@ -55,7 +56,7 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
   'http.timeout': int('The time for a response, in seconds.', { default: 30 }),
   'http.concurrency': int('The requests that a task makes at the same time. The records of a key keep their order.', {
     default: 1,
-    check: (count: number) => (count >= 1 && count <= MAX_CONCURRENCY ? null : `Write 1 to ${MAX_CONCURRENCY}`),
+    check: between(1, MAX_CONCURRENCY),
   }),
   'http.record.errors': list(
     'The statuses which say that a record is bad, and `timeout` if that does. `errors.tolerance` applies only to them.',
@@ -83,7 +84,7 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
   'batching.enabled': boolean('Whether one request has many records.', { default: false }),
   'batch.max.size': int('The largest number of records in a request.', {
     default: 500,
-    check: (size: number) => (size > 0 ? null : 'Value must be at least 1'),
+    check: atLeast(1),
   }),
   'batch.prefix': string('The string before the records, in the format `value`.', { default: '' }),
   'batch.separator': string('The string between two records, in the format `value`.', { default: '\n' }),

@@ -1,12 +1,12 @@
 /** Asks an HTTP address for JSON again and again, and sends each item of the response. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { Decimal, parseJson, responseText, webAddress } from '@ottla/base'
 import { int, long, password, string } from '../../config/key.ts'
 import type { Config } from '../../config/read.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
 import { isFields, kindOf } from '../../data/values.ts'
 import { DataError, RetriableError } from '../../errors.ts'
+import { cappedTimeout, pause } from '../../timers.ts'
 import { reconnecting } from '../reconnect.ts'
 
 const OFFSET = '${offset}'
@@ -53,7 +53,7 @@ export const httpSource: Connector = sourceConnector({
         })
         // Some servers also return the item with the offset of the request.
         yield settings['offset.field'] === '' ? records : records.filter((record) => record.offset.offset !== asked)
-        if (offset === asked) await sleep(settings['poll.interval.ms'], undefined, { signal }).catch(() => {})
+        if (offset === asked) await pause(settings['poll.interval.ms'], signal)
       }
     }
     return reconnecting(context, read, (error) => error instanceof RetriableError, 'the web server')
@@ -68,7 +68,7 @@ async function itemsAfter(settings: Settings, offset: string, signal: AbortSigna
   } = webAddress(settings['http.url'].replaceAll(OFFSET, encodeURIComponent(offset)))
   const authorization = settings['http.headers.authorization'] ?? login
   const headers = { accept: 'application/json', ...(authorization === null ? {} : { authorization }) }
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(settings['http.timeout'] * 1000)])
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(cappedTimeout(settings['http.timeout'] * 1000))])
   const [status, body] = await fetch(url, { headers, signal: limit })
     .then(async (response) => [response.status, await responseText(response)] as const)
     .catch((error: unknown) => {

@@ -1,4 +1,5 @@
 /** The settings of Apache Iceberg's own sink for Kafka Connect. */
+import { atLeast, between } from '@ottla/base/config-def'
 import { boolean, list, long, password, string } from '../../config/key.ts'
 import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
@@ -41,7 +42,7 @@ export interface IcebergConfig {
 
 const unset = { default: null } as const
 const off = { default: false } as const
-const duration = (ms: number): string | null => (ms > 0 && ms < 2 ** 31 ? null : 'Value must be 1 to 2147483647')
+const duration = between(1, 2 ** 31 - 1)
 const url = (text: string): string | null =>
   /^https?:\/\/[^@?#]+$/.test(text) && URL.canParse(text) ? null : 'Not an HTTP URL without a login and a query'
 
@@ -93,7 +94,7 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'iceberg.catalog.s3.session-token': password('The session token of the key for S3.', unset),
   'ottla.buffer.bytes': long('A task commits early when its rows take about this much memory.', {
     default: 128 * 1024 * 1024,
-    check: (bytes: number) => (bytes > 0 ? null : 'Value must be at least 1'),
+    check: atLeast(1),
   }),
   'ottla.expire.snapshots': boolean('Whether to expire snapshots by `history.expire.*` of the table.', off),
 }

@@ -1,5 +1,5 @@
 /** Appends records to Iceberg tables, exactly once. The settings are those of Apache Iceberg's own sink. */
-import { setTimeout as sleep } from 'node:timers/promises'
+
 import { backoffMs, drained, Mutex } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { openObjectStore } from '@ottla/object-store'
@@ -14,6 +14,7 @@ import {
 } from '../../connector.ts'
 import { isFields } from '../../data/values.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import { pause } from '../../timers.ts'
 import { Catalog, usesSigV4 } from './catalog.ts'
 import { type IcebergConfig, icebergConfig, otherIcebergSettings } from './config.ts'
 import { readPartitionBy } from './partitions.ts'
@@ -143,7 +144,7 @@ export class IcebergTask implements SinkTask {
     const intervalMs = config['iceberg.control.commit.interval-ms']
     for (let failures = 0; this.#failure === null; ) {
       const waitMs = failures === 0 ? intervalMs : Math.min(intervalMs, backoffMs(failures, 500, 30_000))
-      await sleep(waitMs, undefined, { signal }).catch(() => {})
+      await pause(waitMs, signal)
       if (signal.aborted) return
       try {
         await this.commit()

@@ -5,12 +5,13 @@
  * commit loads the table, drops the rows before its positions, and requires that the branch has not moved since. So it
  * does not matter whether an earlier attempt has succeeded, or whether another task has the same records.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
+
 import { backoffMs, type Logger } from '@ottla/base'
 import { type Props, withPrefix } from '../../config/read.ts'
 import type { SinkRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import { pause } from '../../timers.ts'
 import type { Catalog } from './catalog.ts'
 import { SchemaDraft } from './columns.ts'
 import type { IcebergConfig } from './config.ts'
@@ -144,7 +145,7 @@ export class TableWriter {
         this.#stored = positions
         this.#keep(() => false)
         await this.#expire()
-      } else if (attempt > 0) await sleep(backoffMs(attempt, 20, 1000) * Math.random())
+      } else if (attempt > 0) await pause(backoffMs(attempt, 20, 1000) * Math.random())
     }
   }
 

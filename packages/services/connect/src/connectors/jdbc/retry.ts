@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { TaskContext } from '../../connector.ts'
+import { pause } from '../../timers.ts'
 import type { ConnectionConfig, Database } from './database.ts'
 
 interface Context extends Pick<TaskContext<never>, 'signal' | 'reportRetry'> {
@@ -32,5 +32,5 @@ export async function waitAfter(
   }
   reportRetry(message)
   await database.close().catch(() => {})
-  await sleep(config['retry.backoff.ms'], undefined, { signal }).catch(() => {})
+  await pause(config['retry.backoff.ms'], signal)
 }

@@ -1,3 +1,4 @@
+import { atLeast } from '@ottla/base/config-def'
 import { boolean, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { mode } from '../debezium/config.ts'
@@ -69,7 +70,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ]),
   'batch.size': int('The largest number of records in a transaction.', {
     default: 3000,
-    check: (size: number) => (size > 0 ? null : 'Value must be at least 1'),
+    check: atLeast(1),
   }),
 }
 

@@ -1,4 +1,5 @@
-import { boolean, type ConfigKey, int, list, long, password, string } from '../../config/key.ts'
+import { atLeast } from '@ottla/base/config-def'
+import { boolean, type ConfigKey, exactLong, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { mode, patterns } from '../debezium/config.ts'
 import { problemOfPatterns } from '../debezium/patterns.ts'
@@ -22,7 +23,7 @@ export interface SourceConfig extends ConnectionConfig {
   readonly 'topic.prefix': string
   readonly 'incrementing.column.name': string
   readonly 'incrementing.column.mapping': readonly string[]
-  readonly 'incrementing.initial': number
+  readonly 'incrementing.initial': bigint
   readonly 'timestamp.column.name': readonly string[]
   readonly 'timestamp.columns.mapping': readonly string[]
   readonly 'timestamp.initial': number | null
@@ -86,7 +87,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     },
   ),
   'incrementing.column.mapping': mappings('This column for each table, as `PATTERN:COLUMN`.'),
-  'incrementing.initial': long('Without an offset, the connector begins after this value.', { default: -1 }),
+  'incrementing.initial': exactLong('Without an offset, the connector begins after this value.', { default: -1n }),
   'timestamp.column.name': list(
     'The column with the time of the last change. Of several, the first that is not null.',
     { default: [] },
@@ -122,7 +123,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   'poll.interval.ms': int('The pause between two looks at the tables.', { default: 5000 }),
   'batch.max.rows': int('The number of rows that are read at once.', {
     default: 100,
-    check: (rows: number) => (rows > 0 ? null : 'Value must be at least 1'),
+    check: atLeast(1),
   }),
 }
 

@@ -2,8 +2,9 @@
  * Reads tables again and again, and sends new rows. The settings and the stored offsets are those of Confluent's JDBC
  * source.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
+
 import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
+import { pause } from '../../timers.ts'
 import { type Database, openDatabase } from './database.ts'
 import { otherSourceSettings } from './other-settings.ts'
 import { waitAfter } from './retry.ts'
@@ -39,7 +40,7 @@ export const jdbcSource: Connector = sourceConnector({
             await waitAfter(error, database, context, left--)
           continue
         }
-        await sleep(config['poll.interval.ms'], undefined, { signal }).catch(() => {})
+        await pause(config['poll.interval.ms'], signal)
       }
     } finally {
       await database.close()

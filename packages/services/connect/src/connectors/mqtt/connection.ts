@@ -5,6 +5,7 @@ import { boolean, int, list, password, string } from '../../config/key.ts'
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDef, ConfigDefOf } from '../../config/read.ts'
 import type { TaskContext } from '../../connector.ts'
+import { cappedTimeout } from '../../timers.ts'
 import { installed } from '../installed.ts'
 
 export interface ConnectionConfig {
@@ -66,7 +67,7 @@ export async function connectMqtt(
     servers: config['mqtt.server.uri'].map(serverOf),
     clientId: name,
     clean: config['mqtt.clean.session.enabled'],
-    connectTimeout: config['mqtt.connect.timeout.seconds'] * 1000,
+    connectTimeout: cappedTimeout(config['mqtt.connect.timeout.seconds'] * 1000),
     keepalive: config['mqtt.keepalive.interval.seconds'],
     ...(config['mqtt.username'] === '' ? {} : { username: config['mqtt.username'], password: config['mqtt.password'] }),
   })

@@ -1,11 +1,11 @@
 /** Reads a stream of Redis. The settings are those of the stream source from Redis. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { int, string } from '../../config/key.ts'
 import { noEffect } from '../../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../../connector.ts'
 import { type Schema, struct } from '../../data/schema.ts'
 import { RetriableError } from '../../errors.ts'
+import { pause } from '../../timers.ts'
 import { connectionConfig, isRefusal, otherRedisSettings, RedisConnection } from './connection.ts'
 
 const TEXT: Schema = { type: 'string' }
@@ -75,7 +75,7 @@ export const redisStreamSource: Connector = sourceConnector({
         } catch (error) {
           if (!(error instanceof RetriableError)) throw error
           reportRetry(error.message)
-          await sleep(RETRY_MS, undefined, { signal }).catch(() => {})
+          await pause(RETRY_MS, signal)
           // The lost response may have had entries. Redis does not send them as new ones again.
           next = '0'
           continue

@@ -1,3 +1,4 @@
+import { atLeast } from '@ottla/base/config-def'
 import { boolean, className, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
@@ -35,8 +36,6 @@ export interface S3Config {
   readonly 'json.decimal.format': string
   readonly locale: string
 }
-
-const positive = (value: number): string | null => (value > 0 ? null : 'Value must be at least 1')
 
 export const s3Config: ConfigDefOf<S3Config> = {
   's3.bucket.name': string('The bucket for the files.'),
@@ -81,7 +80,7 @@ export const s3Config: ConfigDefOf<S3Config> = {
     default: 'Wallclock',
   }),
   'timestamp.field': string('The field for `RecordField`.', { default: 'timestamp' }),
-  'flush.size': int('The number of records of a partition after which its files are stored.', { check: positive }),
+  'flush.size': int('The number of records of a partition after which its files are stored.', { check: atLeast(1) }),
   'rotate.interval.ms': long('The time that files of a partition cover at most, by the times of the records.', {
     default: -1,
   }),

@@ -1,3 +1,4 @@
+import { between } from '@ottla/base/config-def'
 import { boolean, int, long, password, string } from '../../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../../config/read.ts'
 import { type CaptureConfig, captureConfig, mode, patterns, problemsOfCapture, SNAPSHOT_MODES } from '../config.ts'
@@ -29,7 +30,7 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'database.user': string('The name of a user who may read the tables and the binary log.'),
   'database.password': password('The password of the user.', { default: null }),
   'database.server.id': long('A number that no other server and no other client of the binary log has.', {
-    check: (id: number) => (id > 0 && id < 2 ** 32 ? null : 'Value must be from 1 to 4294967295'),
+    check: between(1, 2 ** 32 - 1),
   }),
   'database.ssl.mode': mode('Whether the connector uses TLS. Only the modes with verify check the certificate.', [
     'preferred',

@@ -1,5 +1,5 @@
 /** The replication slot of a connector. */
-import { setTimeout as sleep } from 'node:timers/promises'
+import { pause } from '../../../timers.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { lsnOf } from './replication.ts'
@@ -35,7 +35,7 @@ const DROP = 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slo
 export async function dropSlot(connection: PostgresConnection, config: PostgresConfig): Promise<void> {
   for (let tries = 0; (await slotState(connection, config)) !== 'missing'; tries++) {
     if (tries === 100) throw new Error(`the slot ${config['slot.name']} is in use, and cannot be dropped`)
-    if ((await connection.query(DROP, [config['slot.name']])).length === 0) await sleep(50)
+    if ((await connection.query(DROP, [config['slot.name']])).length === 0) await pause(50)
   }
 }
 

@@ -1,6 +1,7 @@
 /** Asks PostgreSQL for its tables. */
-import { setTimeout as sleep } from 'node:timers/promises'
+
 import { ConfigError } from '../../../errors.ts'
+import { pause } from '../../../timers.ts'
 import { quoted } from '../../jdbc/database.ts'
 import type { CaptureContext } from '../config.ts'
 import type { CapturedColumn, CapturedTable } from '../envelope.ts'
@@ -172,7 +173,7 @@ export class PostgresTables {
   async #untilVisible(transaction: number): Promise<void> {
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
-      await sleep(POLL_INTERVAL_MS)
+      await pause(POLL_INTERVAL_MS)
     }
   }
 }
