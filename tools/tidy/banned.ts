@@ -50,7 +50,7 @@ const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/core/base/src/pattern.ts': 'it wraps RE2',
   'packages/core/net/src/sasl/jaas.ts': 'joins constants',
   'packages/clients/schema/src/json/lookahead.ts': 'each expression is one character or class, and has no repetition',
-  'packages/clients/sql/src/functions/time-patterns.ts': 'a number of digits, and nothing that a user has typed',
+  'packages/core/base/src/dates/date-pattern.ts': 'a number of digits, and nothing that a user has typed',
   'packages/clients/streams/src/topology/topology.ts': 'anchors a RegExp from the code of the application',
   'packages/services/connect/src/discover/how-to-read.ts': 'joins constants',
   'packages/services/console/src/filter/text.ts': 'escapes all that the user has typed',
@@ -61,7 +61,7 @@ const exempt: Readonly<Record<string, string>> = {
   'packages/core/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
   'packages/clients/client/src/kafkajs/environment.ts': 'programs written for KafkaJS expect its log on the console',
   'packages/clients/schema/src/encryption/environment.ts': 'only clients encrypt, and keys must be really random',
-  'packages/clients/sql/src/functions/time-patterns.ts': 'only Intl has the rules of time zones',
+  'packages/core/base/src/dates/time-zone.ts': 'only Intl has the rules of time zones',
   'packages/clients/streams/src/cluster/threads.ts': 'only programs with `numStreamThreads` start worker threads',
   'packages/clients/streams/src/dsl/print.ts': 'the step `print` writes to the console, as in Java',
 }

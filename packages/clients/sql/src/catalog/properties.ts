@@ -2,7 +2,7 @@
 import { SqlError } from '../errors.ts'
 import { KAFKA_TYPES } from '../formats/plain.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
-import { partsOf } from '../functions/time-patterns.ts'
+import { datePattern } from '../functions/time-patterns.ts'
 import { Cursor } from '../language/cursor.ts'
 import { duration } from '../language/durations.ts'
 import type { Properties } from '../language/syntax.ts'
@@ -96,7 +96,7 @@ export function timestampIn(properties: Properties, columns: readonly Column[]):
   const { kind } = column.type
   if (pattern === null ? kind !== 'BIGINT' && kind !== 'TIMESTAMP' : kind !== 'STRING')
     throw new SqlError('the column of TIMESTAMP is a BIGINT or a TIMESTAMP, or a STRING with a TIMESTAMP_FORMAT')
-  if (pattern !== null) partsOf(pattern)
+  if (pattern !== null) datePattern(pattern)
   return { column: column.name, pattern }
 }
 

@@ -1,9 +1,11 @@
+import { TimeZone } from '@ottla/base/dates'
 import { SqlError } from '../errors.ts'
 import { unitMs } from '../language/durations.ts'
 import { BIGINT, DATE, INTEGER, NUMBER, type SqlType, STRING, TIME, TIMESTAMP } from '../types/type.ts'
 import { define, type Functions, type SqlFunction } from './define.ts'
+import { checked } from './numbers.ts'
 import { DAY_MS, NANOS_PER_MS, Time } from './time.ts'
-import { formatted, fromLocal, offsetAt, parsedTime } from './time-patterns.ts'
+import { formatted, parsedTime } from './time-patterns.ts'
 
 const kindOf = (type: SqlType): Time['kind'] => type.kind.toLowerCase() as Time['kind']
 const later = ({ nanos }: Time, ms: number): Time => new Time('timestamp', nanos + Time.ofMs(ms).nanos)
@@ -48,8 +50,8 @@ export const timeFunctions: Functions = {
   unix_timestamp: define(['time'], BIGINT, (time) => time.ms),
   unix_date: define(['time'], INTEGER, (time) => Math.floor(time.ms / DAY_MS)),
   convert_tz: define(['time', 'text', 'text'], TIMESTAMP, (time, from, to) => {
-    const ms = fromLocal(time.date.getTime(), from)
-    return later(time, ms + offsetAt(to, ms) - time.ms)
+    const localMs = checked(() => TimeZone.of(to).toLocal(TimeZone.of(from).fromLocal(time.date.getTime())))
+    return later(time, localMs - time.ms)
   }),
   date_trunc: define(
     ['text', 'time'],

@@ -1,6 +1,5 @@
 /** Times as text, in UTC, with the patterns of Java's SimpleDateFormat. */
-import { UTCDate, utc } from '@date-fns/utc'
-import { format, isValid, parse } from 'date-fns'
+import { DatePattern } from '@ottla/base/dates'
 import { ConfigError, DataError } from '../errors.ts'
 
 export interface DateFormat {
@@ -9,32 +8,20 @@ export interface DateFormat {
   read(text: string): Date
 }
 
-const EPOCH = new UTCDate(0)
-/** Days of the year (`D`) and years of weeks (`Y`) are rare, but Java has them. */
-const TOKENS = { useAdditionalDayOfYearTokens: true, useAdditionalWeekYearTokens: true }
-
 export function dateFormat(pattern: string): DateFormat {
-  const own = ownPattern(pattern)
+  let compiled: DatePattern
   try {
-    format(EPOCH, own, TOKENS)
+    compiled = new DatePattern(pattern, 'SimpleDateFormat')
   } catch (error) {
-    throw new ConfigError(`${JSON.stringify(pattern)} is not a pattern for times: ${(error as Error).message}`)
+    throw new ConfigError((error as Error).message)
   }
   return {
-    write: (date) => format(date, own, { in: utc, ...TOKENS }),
+    write: (date) => compiled.format({ epochMs: date.getTime(), nanos: 0 }),
     read: (text) => {
-      const date = parse(text, own, EPOCH, { in: utc, ...TOKENS })
-      if (!isValid(date)) throw new DataError(`the time ${JSON.stringify(text)} does not have the form ${pattern}`)
-      return new Date(date.getTime())
+      // CHAR columns are padded with spaces.
+      const instant = compiled.parse(text) ?? compiled.parse(text.trimEnd())
+      if (instant === null) throw new DataError(`the time ${JSON.stringify(text)} does not have the form ${pattern}`)
+      return new Date(instant.epochMs)
     },
   }
-}
-
-/** The patterns of the library differ from those of Java in a few letters. */
-function ownPattern(pattern: string): string {
-  return pattern.replaceAll(/'[^']*'|Z+|u|E{1,3}/g, (part) => {
-    if (part.startsWith('Z')) return 'xx'
-    if (part === 'u') return 'i'
-    return part
-  })
 }

@@ -8,7 +8,7 @@ import { columnOf as mysqlColumn } from './mysql-columns.ts'
 import { columnOf as postgresColumn } from './postgres-columns.ts'
 import { sourceConfig } from './source-config.ts'
 import { mappedColumn } from './source-values.ts'
-import { TimeZone } from './times.ts'
+import { DatabaseZone } from './times.ts'
 
 const mysql = (columnType: number): Column =>
   mysqlColumn({ name: 'c', columnType, characterSet: 63, decimals: 0, flags: 0 } as unknown as FieldPacket)
@@ -37,7 +37,7 @@ it('refuses times that the schema cannot hold', () => {
 
 function mapped(column: Column, props: Record<string, string>, raw: string): unknown {
   const config = readConfig(sourceConfig, { 'connection.url': '', mode: 'bulk', ...props })
-  return json(mappedColumn(column, config, new TimeZone(config['db.timezone'])), raw)
+  return json(mappedColumn(column, config, new DatabaseZone(config['db.timezone'])), raw)
 }
 
 it.each([

@@ -12,7 +12,7 @@ import { otherDebeziumSinkSettings } from './other-settings.ts'
 import { sinkConfig } from './sink-config.ts'
 import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
 import { openSink } from './sink-task.ts'
-import { TimeZone, timeZone } from './times.ts'
+import { DatabaseZone, timeZone } from './times.ts'
 
 const fieldList = (what: string) => list(`The fields ${what}, as \`FIELD\` or \`TOPIC:FIELD\`.`, { default: [] })
 
@@ -67,7 +67,9 @@ export const debeziumJdbcSink: Connector = sinkConnector({
       mayEvolve: isEvolved,
       remedies: { create: 'schema.evolution=basic', evolve: 'schema.evolution=basic' },
       isQuoted: config['quote.identifiers'],
-      zone: new TimeZone(config['use.time.zone'] === 'UTC' ? config['database.time_zone'] : config['use.time.zone']),
+      zone: new DatabaseZone(
+        config['use.time.zone'] === 'UTC' ? config['database.time_zone'] : config['use.time.zone'],
+      ),
       rowOf: (record: SinkRecord) => rowOf(config, record),
     }
     return openSink(plan, context)

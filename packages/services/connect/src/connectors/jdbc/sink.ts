@@ -8,7 +8,7 @@ import { otherSinkSettings } from './other-settings.ts'
 import { problemsOf, type SinkConfig, sinkConfig } from './sink-config.ts'
 import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
 import { openSink } from './sink-task.ts'
-import { TimeZone } from './times.ts'
+import { DatabaseZone } from './times.ts'
 
 export const jdbcSink: Connector = sinkConnector({
   class: 'io.confluent.connect.jdbc.JdbcSinkConnector',
@@ -19,7 +19,7 @@ export const jdbcSink: Connector = sinkConnector({
   validate: problemsOf,
   open: (context) => {
     const { config } = context
-    const zone = new TimeZone(config['db.timezone'])
+    const zone = new DatabaseZone(config['db.timezone'])
     const plan = {
       connection: config,
       mode: config['insert.mode'],
@@ -35,7 +35,7 @@ export const jdbcSink: Connector = sinkConnector({
   },
 })
 
-function rowOf(config: SinkConfig, zone: TimeZone, given: SinkRecord): SinkRow {
+function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkRow {
   const { 'string.output.value.column.name': column, 'fields.whitelist': wanted } = config
   if (given.value === null && !config['delete.enabled']) {
     throw new DataError('the record has no value. With delete.enabled=true, it would delete the row')
@@ -67,7 +67,7 @@ function tableOf(config: SinkConfig, topic: string): string {
   return config['table.name.normalize'] ? name.replaceAll(/\W/g, '_') : name
 }
 
-function withTime(config: SinkConfig, zone: TimeZone, cell: Cell): Cell {
+function withTime(config: SinkConfig, zone: DatabaseZone, cell: Cell): Cell {
   const { column, schema, value } = cell
   if (config['timestamp.fields.list'].includes(column) && !(value instanceof Date)) {
     const exact = { ...cell, schema: { ...timestampSchema, name: SqlType.timestamp, optional: true } }

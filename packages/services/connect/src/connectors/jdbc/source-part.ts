@@ -9,7 +9,7 @@ import { queryOf, type sourceConfig } from './source-config.ts'
 import { type Marks, Position } from './source-position.ts'
 import { mappedColumns, namesOf } from './source-tables.ts'
 import { mappedColumn } from './source-values.ts'
-import { TimeZone } from './times.ts'
+import { DatabaseZone } from './times.ts'
 
 type Context = SourceContext<typeof sourceConfig>
 
@@ -19,7 +19,7 @@ export class Part {
   readonly #table: ListedTable | null
   readonly #from: string
   readonly #source: Fields
-  readonly #zone: TimeZone
+  readonly #zone: DatabaseZone
   #position: Position | null = null
 
   /** Without a table, it reads the query. Its offset does not depend on its text, so users can edit it. */
@@ -27,7 +27,7 @@ export class Part {
     this.#context = context
     this.#database = database
     this.#table = table
-    this.#zone = new TimeZone(context.config['db.timezone'])
+    this.#zone = new DatabaseZone(context.config['db.timezone'])
     this.#source = table === null ? { query: 'query' } : { protocol: '1', table: namesOf(table)[0] }
     // The query may end with a comment.
     this.#from =

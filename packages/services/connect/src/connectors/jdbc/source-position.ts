@@ -5,7 +5,7 @@ import { floorDivided } from '../debezium/times.ts'
 import { type Column, quoted } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
 import { momentOf } from './source-values.ts'
-import { sqlTime, type TimeZone } from './times.ts'
+import { type DatabaseZone, sqlTime } from './times.ts'
 
 /** The columns that show new rows. They are empty or null if the mode does not use them. */
 export interface Marks {
@@ -17,13 +17,13 @@ export interface Marks {
 export class Position {
   readonly #config: SourceConfig
   readonly #marks: Marks
-  readonly #zone: TimeZone
+  readonly #zone: DatabaseZone
   #lastId: string
   #lastTime: bigint | null
   /** Rows may have the same time. Only when the next time begins, a restart may skip all of them. */
   #finished: bigint | null
 
-  constructor(config: SourceConfig, marks: Marks, zone: TimeZone, offset: Fields | null) {
+  constructor(config: SourceConfig, marks: Marks, zone: DatabaseZone, offset: Fields | null) {
     this.#config = config
     this.#marks = marks
     this.#zone = zone

@@ -5,15 +5,15 @@ import { floorDivided, isoClock, isoDate, microsOf } from '../debezium/times.ts'
 import { integerOf } from '../debezium/types.ts'
 import type { Column } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
-import { type TimeZone, timeOfDay } from './times.ts'
+import { type DatabaseZone, timeOfDay } from './times.ts'
 
 /** The moment of a timestamp, in µs since 1970. */
-export function momentOf({ time }: Column, raw: unknown, zone: TimeZone): bigint {
+export function momentOf({ time }: Column, raw: unknown, zone: DatabaseZone): bigint {
   const us = microsOf(String(raw))
   return time === 'local' ? zone.moment(us) : us
 }
 
-export function mappedColumn(column: Column, config: SourceConfig, zone: TimeZone): Column {
+export function mappedColumn(column: Column, config: SourceConfig, zone: DatabaseZone): Column {
   const typed = (type: Schema['type'], read: Column['read']): Column => ({
     ...column,
     schema: { type, optional: true },

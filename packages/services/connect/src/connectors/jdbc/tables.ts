@@ -3,7 +3,7 @@ import { ConfigError } from '../../errors.ts'
 import type { Database, DeclaredColumn } from './database.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumn, createTable } from './sink-sql.ts'
-import { sqlTime, type TimeZone, timeOfDay } from './times.ts'
+import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
 
 export interface TableRules {
   readonly mayCreate: boolean
@@ -13,7 +13,7 @@ export interface TableRules {
   /** False: names mean what they mean in SQL without quotes. */
   readonly isQuoted: boolean
   /** Of the columns without a time zone. */
-  readonly zone: TimeZone
+  readonly zone: DatabaseZone
 }
 
 /** Knows the columns of the tables, and adds what is missing if the settings allow it. */

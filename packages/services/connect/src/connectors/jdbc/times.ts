@@ -1,18 +1,12 @@
 /** Times of databases, in µs since 1970, and the time zone of those that have none. */
+import { TimeZone } from '@ottla/base/dates'
 import { type ConfigKey, string } from '../../config/key.ts'
 import { DAY_US, floorDivided, isoClock, isoDate } from '../debezium/times.ts'
-import { localTime } from '../s3/partitioner.ts'
-
-/** Java also has names such as `GMT+9`. */
-function usualName(zone: string): string {
-  const [, sign, hours, minutes = '00'] = /^(?:GMT|UTC|UT)?([+-])(\d\d?):?(\d\d)?$/.exec(zone.trim()) ?? []
-  return hours === undefined ? zone.trim().replace(/^Z$/, 'UTC') : `${sign}${hours.padStart(2, '0')}:${minutes}`
-}
 
 export function timeZone(doc: string): ConfigKey<string> {
   const check = (zone: string): string | null => {
     try {
-      localTime(usualName(zone))
+      TimeZone.of(zone)
       return null
     } catch {
       return 'Name a time zone such as Europe/Berlin or +02:00'
@@ -24,24 +18,28 @@ export function timeZone(doc: string): ConfigKey<string> {
 /** A Date ends a little later. */
 const MAX_MS = 8.6e15
 
-export class TimeZone {
-  readonly #toLocal: (ms: number) => number
+/** A time zone for microseconds. Times beyond the range of a Date, such as `infinity`, stay unchanged. */
+export class DatabaseZone {
+  readonly #zone: TimeZone
 
   constructor(name: string) {
-    this.#toLocal = localTime(usualName(name))
+    this.#zone = TimeZone.of(name)
   }
 
   /** What the clocks of the zone show at this moment. */
   local(us: bigint): bigint {
-    const ms = Number(floorDivided(us, 1000n))
-    return Math.abs(ms) > MAX_MS ? us : us + BigInt(this.#toLocal(ms) - ms) * 1000n
+    return shifted(us, (ms) => this.#zone.toLocal(ms))
   }
 
-  /** The moment at which the clocks show this time. If they show it twice, it is the later one, as with JDBC. */
+  /** The moment at which the clocks show this time. */
   moment(local: bigint): bigint {
-    const [later, earlier] = [local + DAY_US, local - DAY_US].map((near) => local - (this.local(near) - near))
-    return this.local(later!) === local ? later! : earlier!
+    return shifted(local, (ms) => this.#zone.fromLocal(ms, 'later'))
   }
+}
+
+function shifted(us: bigint, convert: (ms: number) => number): bigint {
+  const ms = Number(floorDivided(us, 1000n))
+  return Math.abs(ms) > MAX_MS ? us : us + BigInt(convert(ms) - ms) * 1000n
 }
 
 export function timeOfDay(us: bigint): bigint {

@@ -9,7 +9,7 @@ import type { SinkRecord, TopicOffset } from '../../connector.ts'
 import { isSameSchema, type Schema } from '../../data/schema.ts'
 import type { S3Config } from './config.ts'
 import type { FileContent, FileFormat } from './format.ts'
-import { localTime, type Partitioner } from './partitioner.ts'
+import { type Partitioner, zoneOf } from './partitioner.ts'
 
 /** Many folders should not mean many connections. */
 const UPLOADS_AT_ONCE = 8
@@ -146,7 +146,7 @@ export class PartitionFiles {
     const interval = config['rotate.schedule.interval.ms']
     if (interval <= 0) return Number.POSITIVE_INFINITY
     const time = now()
-    return time + interval - (localTime(config.timezone)(time) % interval)
+    return time + interval - (zoneOf(config).toLocal(time) % interval)
   }
 
   /** A router chooses the folder. The file keeps the original topic, because two topics can have the same offsets. */

@@ -1,4 +1,5 @@
 /** The folders below a topic. Names and settings are those of Confluent's partitioners. */
+import { TimeZone } from '@ottla/base/dates'
 import type { SinkRecord } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
 import { DataError, SettingError } from '../../errors.ts'
@@ -63,14 +64,14 @@ export function partitionerOf(config: S3Config): Partitioner {
 
 function timeBased(config: S3Config, pattern: string, duration: number): Partitioner {
   const format = formatOf(pattern.replaceAll('/', config['directory.delim']))
-  const toLocal = localTime(config.timezone)
+  const zone = zoneOf(config)
   const timeOf = extractorOf(config)
   return {
     isTimeBased: true,
     isWallClock: timeOf === wallClock,
     timeOf,
     folderOf: (record) => {
-      const local = toLocal(timeOf(record))
+      const local = zone.toLocal(timeOf(record))
       return format.write(new Date(local - (((local % duration) + duration) % duration)))
     },
   }
@@ -106,20 +107,11 @@ function recordTime({ timestamp }: SinkRecord): number {
   return timestamp
 }
 
-/** Clocks of this time zone, as if they showed UTC. */
-export function localTime(zone: string): (time: number) => number {
-  if (zone === 'UTC') return (time) => time
-  let format: Intl.DateTimeFormat
+export function zoneOf({ timezone }: S3Config): TimeZone {
   try {
-    format = new Intl.DateTimeFormat('en', { timeZone: zone, timeZoneName: 'longOffset' })
-  } catch {
-    throw new SettingError('timezone', `there is no time zone ${zone}`)
-  }
-  return (time) => {
-    const name = format.formatToParts(time).find(({ type }) => type === 'timeZoneName')!.value
-    const [, sign, hours = '0', minutes = '0', seconds = '0'] = /([+-])(\d+):(\d+)(?::(\d+))?/.exec(name) ?? []
-    const offset = Number(hours) * HOUR_MS + Number(minutes) * 60_000 + Number(seconds) * 1000
-    return time + (sign === '-' ? -offset : offset)
+    return TimeZone.of(timezone)
+  } catch (error) {
+    throw new SettingError('timezone', (error as Error).message)
   }
 }
 

@@ -1,0 +1,2 @@
+export { DatePattern } from './date-pattern.ts'
+export { TimeZone } from './time-zone.ts'
