@@ -2,7 +2,7 @@
 // Ottla.
 
 import { deepStrictEqual, match } from 'node:assert'
-import { bytesToSend, decoded, parsedText, RegistryClient, unframe } from '@ottla/schema'
+import { bytesToSend, decoded, framed, namedSchema, parsedText, RegistryClient } from '@ottla/schema'
 import { afterAll, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
 import { runCommand, until } from '../harness/process.ts'
@@ -72,8 +72,10 @@ async function apicurioWrites(): Promise<void> {
     { ...json, topic: 'json', value, ...LATEST },
     { ...proto, topic: 'proto', ...REGISTER },
   ]
-  const read = async (hex: string): Promise<string> =>
-    JSON.stringify(decoded((await unframe(registry, Buffer.from(hex, 'hex'), 'value', {}))!))
+  const read = async (hex: string): Promise<string> => {
+    const named = namedSchema(Buffer.from(hex, 'hex'), null)!
+    return JSON.stringify(decoded(framed(named, await registry.schema(named.frame.schema))))
+  }
   deepStrictEqual(
     await Promise.all((await textsOf(steps)).map(read)),
     steps.map((step) => step['value']),

@@ -7,7 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ConsumerRecord, Kafka } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { bytesToSend, decoded, parsedText, RegistryClient, unframe } from '@ottla/schema'
+import { bytesToSend, decoded, framed, headerName, namedSchema, parsedText, RegistryClient } from '@ottla/schema'
 import { parseScript, Session, type Source } from '@ottla/sql'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
@@ -123,15 +123,16 @@ async function shown(
   const timeAt = (back: number): number => Number(key!.readBigInt64BE(key!.length - back))
   const inner = key?.subarray(0, key.length - size)
   const kind = columns.find(({ role }) => role === 'key')?.type.kind
-  const framed = value && (await unframe(registry, value, 'value', headers))
-  if (value !== null) expect(framed?.known.schemaType ?? 'JSON').toBe(source.value.format)
+  const named = value && namedSchema(value, headers[headerName('value')])
+  const stored = named && framed(named, await registry.schema(named.frame.schema))
+  if (value !== null) expect(stored?.known.schemaType ?? 'JSON').toBe(source.value.format)
   const text = (bytes: Buffer): unknown =>
     source.key.format === 'JSON' ? JSON.parse(bytes.toString()) : bytes.toString()
   return {
     key:
       inner &&
       (kind === 'INTEGER' ? inner.readInt32BE() : kind === 'BIGINT' ? Number(inner.readBigInt64BE()) : text(inner)),
-    value: value && ((framed ? decoded(framed) : JSON.parse(value.toString())) as Given['value']),
+    value: value && ((stored ? decoded(stored) : JSON.parse(value.toString())) as Given['value']),
     timestamp,
     ...(window && { window: { start: timeAt(8), end: size === 16 ? timeAt(16) : timeAt(8) + window.sizeMs } }),
   }

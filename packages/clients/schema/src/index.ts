@@ -20,7 +20,7 @@ export { isJson, type JsonSchema } from './json/json.ts'
 export { isObject, type JsonObject, sortedJson } from './json-text.ts'
 export { valueMaker } from './made-up/made-up.ts'
 export { MASKED, type Mask } from './masking/mask.ts'
-export { isLikelySchema, type MaskSource, Masks } from './masking/masks.ts'
+export { type MaskSource, Masks } from './masking/masks.ts'
 export { type Finding, Scan } from './masking/scan.ts'
 export { encodeProto } from './protobuf/codec.ts'
 export { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
@@ -32,13 +32,11 @@ export {
   framed,
   messageAt,
   mismatch,
-  type Named,
-  namedSchema,
   readableText,
-  unframe,
 } from './serde/decode.ts'
 export { bytesToSend, encodedData, parsedText, type Unsent } from './serde/encode.ts'
-export { headerName, prefix, type SchemaName } from './serde/frame.ts'
+export { detectSchema, headerName, type Named, namedSchema, prefix } from './serde/frame.ts'
+export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
 export type { SchemaDefinition } from './serde/serde.ts'
 export { standalone } from './standalone.ts'

@@ -37,6 +37,7 @@ export { type IpAddress, type IpNetwork, isInNetwork, parseIpAddress, parseIpNet
 export {
   checkJsonSize,
   countJsonValues,
+  exceedsJsonLength,
   hasMoreJsonValues,
   jsonNumberText,
   mayLoseDigits,

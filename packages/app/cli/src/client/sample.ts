@@ -1,20 +1,19 @@
 /** Reads the newest records of a topic for `ottla schema scan`, within a budget. */
+
 import { isUtf8 } from 'node:buffer'
 import { parseJson } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
 import { type PartitionRange, readRanges } from '@ottla/client/internal'
 import {
   decoded,
+  detectSchema,
   type Finding,
-  framed,
   headerName,
-  isLikelySchema,
-  namedSchema,
+  RecordDecoder,
   type RegistryClient,
-  RuleError,
   Scan,
-  SchemaError,
 } from '@ottla/schema'
+import { isLikelySchema } from '@ottla/schema/frame'
 import { counted } from './print.ts'
 
 type Part = 'key' | 'value'
@@ -22,7 +21,6 @@ type Part = 'key' | 'value'
 /** The limits for one topic. */
 const MAX_MS = 30_000
 const MAX_BYTES = 64 * 1024 * 1024
-const MAX_MISSING_SCHEMAS = 20
 /** A larger key or value is left out. */
 const MAX_PART_BYTES = 1024 * 1024
 
@@ -89,11 +87,10 @@ class PartReader {
   undecoded = 0
   /** The registry is not asked again after it has failed. */
   failure: string | null = null
-  readonly #registry: RegistryClient
-  readonly #missing = new Set<string>()
+  readonly #decoder: RecordDecoder
 
   constructor(registry: RegistryClient) {
-    this.#registry = registry
+    this.#decoder = new RecordDecoder(registry, { monotonic: () => performance.now() })
   }
 
   async add(record: ConsumerRecord, part: Part): Promise<void> {
@@ -105,27 +102,21 @@ class PartReader {
   }
 
   async #read({ topic, headers }: ConsumerRecord, part: Part, bytes: Buffer): Promise<boolean> {
-    const named = namedSchema(bytes, headers[headerName(part)])
+    const named = detectSchema(bytes, headers[headerName(part)])
     if (named === null) {
-      if (!isUtf8(bytes)) return false
+      if (!isUtf8(bytes) || bytes[0] === 0) return false
       const text = bytes.toString()
       this.scans[part].add(/^\s*[[{"]/.test(text) ? parseJson(text) : text, null)
       return true
     }
-    const name = JSON.stringify(named.frame.schema)
-    if (this.failure !== null || this.#missing.has(name)) return false
-    if (this.#missing.size >= MAX_MISSING_SCHEMAS && !isLikelySchema(named)) return false
-    try {
-      const stored = framed(named, await this.#registry.schema(named.frame.schema))
-      const whole = await this.#registry.contracts.read(stored, { topic, part, keepsCiphertext: true })
-      this.scans[part].add(decoded(whole), whole)
-      return true
-    } catch (error) {
-      const isRegistry = error instanceof SchemaError && !(error instanceof RuleError)
-      if (!isRegistry || (error.status === null && !error.retriable)) return false
-      if (error.status === 404 || !isLikelySchema(named)) this.#missing.add(name)
-      else this.failure = `${error.message}. Name the registry with --registry URL`
-      return false
+    if (this.failure !== null) return false
+    const result = await this.#decoder.decode(named, { topic, part, keepsCiphertext: true, read: decoded })
+    if (result.kind === 'decoded') this.scans[part].add(result.value, result.writer)
+    if (result.kind === 'lookup-failed' && isLikelySchema(named)) {
+      const { status, retriable, message } = result.error
+      if (retriable || (status !== null && status !== 404))
+        this.failure = `${message}. Name the registry with --registry URL`
     }
+    return result.kind === 'decoded'
   }
 }

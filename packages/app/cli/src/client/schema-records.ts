@@ -1,18 +1,16 @@
 /** Records with a schema, as text that people can read. */
+
 import type { ConsumerRecord } from '@ottla/client'
-import type { RegistryClient } from '@ottla/schema'
+import type { DecodeFailure, RecordDecoder } from '@ottla/schema'
+import { detectSchema, headerName } from '@ottla/schema/frame'
 import { note } from './print.ts'
 import type { RegistryOption } from './registry-options.ts'
 
-/** Bytes that begin like this may have the id of a schema. The registry knows whether they do. */
-const SHORTEST = 5
-
 export class SchemaRecords {
   readonly #options: RegistryOption
-  #registry: Promise<RegistryClient> | null = null
-  #isSilent = false
-  /** The rules that have failed. One note is enough for each. */
-  readonly #failed = new Set<string>()
+  /** Loaded with the first record that names a schema. */
+  #decoder: RecordDecoder | null = null
+  readonly #reported = new Set<string>()
 
   constructor(options: RegistryOption) {
     this.#options = options
@@ -26,40 +24,42 @@ export class SchemaRecords {
     const value = await this.#text(record, 'value')
     if (key === record.key && value === record.value) return record
     // The header would say that the JSON is still encoded.
-    const decoded = [key !== record.key && '__key_schema_id', value !== record.value && '__value_schema_id']
+    const decoded = [key !== record.key && headerName('key'), value !== record.value && headerName('value')]
     const headers = Object.entries(record.headers).filter(([name]) => !decoded.includes(name))
     return { ...record, key, value, headers: Object.fromEntries(headers) }
   }
 
   async #text(record: ConsumerRecord, part: 'key' | 'value'): Promise<Buffer | null> {
     const bytes = record[part]
-    if (bytes === null || this.#isSilent) return bytes
-    const hasPrefix = bytes.length >= SHORTEST && bytes[0]! <= 1
-    if (!hasPrefix && record.headers[`__${part}_schema_id`] === undefined) return bytes
-    const { decoded, RuleError, readableText, unframe } = await import('@ottla/schema')
-    this.#registry ??= import('./registry-options.ts').then(({ registryOf }) => registryOf(this.#options))
-    try {
-      const registry = await this.#registry
-      const stored = await unframe(registry, bytes, part, record.headers)
-      if (stored === null) return bytes
-      for (const keepsCiphertext of [false, true]) {
-        try {
-          const plain = await registry.contracts.read(stored, { topic: record.topic, part, keepsCiphertext })
-          return Buffer.from(readableText(decoded(plain)))
-        } catch (error) {
-          if (!(error instanceof RuleError)) throw error
-          if (!this.#failed.has(error.rule)) note(`Some records are shown as they are stored, because ${error.message}`)
-          this.#failed.add(error.rule)
-        }
-      }
-      return bytes
-    } catch (error) {
-      // The bytes are shown as they are. One note is enough for all records.
-      this.#isSilent = true
-      note(
-        `Some records seem to have a schema, but ${(error as Error).message}. Name the registry with --registry URL.`,
-      )
-      return bytes
+    const named = bytes && detectSchema(bytes, record.headers[headerName(part)])
+    if (named === null) return bytes
+    const { decoded, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
+    this.#decoder ??= new Decoder((await import('./registry-options.ts')).registryOf(this.#options), {
+      monotonic: () => performance.now(),
+    })
+    // A user without the key still sees the fields that are not encrypted.
+    for (const keepsCiphertext of [false, true]) {
+      const result = await this.#decoder.decode(named, {
+        topic: record.topic,
+        part,
+        keepsCiphertext,
+        read: (writer) => readableText(decoded(writer)),
+      })
+      if (result.kind === 'decoded') return Buffer.from(result.value)
+      if (result.kind !== 'plain') this.#report(result)
+      if (result.kind !== 'rule-failed') break
     }
+    return bytes
+  }
+
+  /** Prints one note per cause. */
+  #report({ kind, error }: DecodeFailure): void {
+    const cause = `${kind} ${'rule' in error ? error.rule : 'status' in error && error.status}`
+    if (this.#reported.has(cause)) return
+    this.#reported.add(cause)
+    if (kind === 'rule-failed') note(`Some records are shown as they are stored, because ${error.message}`)
+    else if (kind === 'malformed')
+      note(`Some records are shown as bytes, because they do not match their schema: ${error.message}`)
+    else note(`Some records seem to have a schema, but ${error.message}. Name the registry with --registry URL.`)
   }
 }

@@ -1,4 +1,5 @@
 /** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
+
 import {
   type ConsumerRecord,
   type Encoded,
@@ -23,6 +24,7 @@ import {
   SchemaError,
   type Unsent,
 } from '@ottla/schema'
+import { hasPlausibleId } from '@ottla/schema/frame'
 import type { RegistryOption } from './registry-options.ts'
 
 type Part = 'key' | 'value'
@@ -163,12 +165,9 @@ async function lastMessage(
   return known === null ? undefined : framed(named!, known).message?.name
 }
 
-/** Integers of 8 bytes also begin with zeros. */
 function hasSchemaId({ value, headers }: ConsumerRecord): boolean {
   const named = value && namedSchema(value, headers[headerName('value')])
-  if (named === null) return false
-  const { schema } = named.frame
-  return named.isInHeader || ('id' in schema && schema.id > 0 && schema.id < 2 ** 24)
+  return named !== null && hasPlausibleId(named)
 }
 
 function withoutRegistry(topic: string): never {

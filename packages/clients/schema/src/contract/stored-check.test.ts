@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { formats } from '../formats.ts'
-import { framed, namedSchema } from '../serde/decode.ts'
-import { prefix } from '../serde/frame.ts'
+import { framed } from '../serde/decode.ts'
+import { namedSchema, prefix } from '../serde/frame.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { compileStoredCheck } from './stored-check.ts'
 

@@ -2,8 +2,7 @@
 
 import { LruCache } from '@ottla/base'
 import { SchemaError } from '../format.ts'
-import type { Named } from '../serde/decode.ts'
-import type { SchemaName } from '../serde/frame.ts'
+import { type SchemaName, schemaKey } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient, StoredVersion } from '../serde/registry-client.ts'
 import { Mask } from './mask.ts'
 
@@ -158,13 +157,5 @@ export class Masks {
 }
 
 function keyOf({ topics, part, schema }: MaskSource): string {
-  return `${part} ${schema === null ? '' : 'id' in schema ? schema.id : schema.guid} ${topics.join(' ')}`
-}
-
-const LONG_SIZE = 8
-const MAX_LIKELY_ID = 2 ** 24
-
-/** False for bytes that probably only begin like the id of a schema, as a long or a UUID can. */
-export function isLikelySchema({ frame: { schema }, isInHeader, bytes }: Named): boolean {
-  return isInHeader || ('id' in schema && schema.id > 0 && schema.id < MAX_LIKELY_ID && bytes.length !== LONG_SIZE)
+  return `${part} ${schema === null ? '' : schemaKey(schema)} ${topics.join(' ')}`
 }

@@ -7,18 +7,11 @@ import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
 import type { MakeTime } from '../times.ts'
 import { budgetForData, MAX_WORK, STEP, spend, withBudget } from '../work.ts'
-import { type Frame, frameOf, headerName, readIndexes } from './frame.ts'
-import type { KnownSchema, RegistryClient } from './registry-client.ts'
+import { type Named, readIndexes } from './frame.ts'
+import type { KnownSchema } from './registry-client.ts'
 
 /** The headers of a record, as a consumer delivers them. */
 export type Headers = Readonly<Record<string, Buffer | null | readonly (Buffer | null)[]>>
-
-/** A key or value that names its schema. */
-export interface Named {
-  readonly frame: Frame
-  readonly isInHeader: boolean
-  readonly bytes: Buffer
-}
 
 /** A value with the schema that wrote it. */
 export interface Framed {
@@ -30,14 +23,6 @@ export interface Framed {
   readonly whole?: Buffer
 }
 
-/** `header` has the name of `headerName`. Of several, the last counts. Returns null if there is no schema. */
-export function namedSchema(bytes: Buffer, header: unknown): Named | null {
-  const last: unknown = Array.isArray(header) ? header.at(-1) : header
-  const fromHeader = Buffer.isBuffer(last) ? frameOf(last) : null
-  const frame = fromHeader ?? frameOf(bytes)
-  return frame === null ? null : { frame, isInHeader: fromHeader !== null, bytes }
-}
-
 /** Throws RangeError if the schema does not fit the record. */
 export function framed({ frame, isInHeader, bytes }: Named, known: KnownSchema): Framed {
   // The path to the message follows the name of the schema, so it must be read before the position of the data is
@@ -45,17 +30,6 @@ export function framed({ frame, isInHeader, bytes }: Named, known: KnownSchema):
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
   return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position), whole: bytes }
-}
-
-/** Finds the schema of a key or value. Returns null if the record names none. */
-export async function unframe(
-  client: RegistryClient,
-  bytes: Buffer,
-  part: 'key' | 'value',
-  headers: Headers,
-): Promise<Framed | null> {
-  const named = namedSchema(bytes, headers[headerName(part)])
-  return named === null ? null : framed(named, await client.schema(named.frame.schema))
 }
 
 /** Throws RangeError. */

@@ -1,6 +1,6 @@
 /**
  * How a record names its schema: with the id before the data, or with the GUID in a header. These are the formats of
- * Confluent's serializers.
+ * Confluent's serializers. This is also the entry point `/frame`, which loads no codec.
  */
 import { ByteReader, ByteWriter } from '../bytes.ts'
 
@@ -8,6 +8,8 @@ const WITH_ID = 0
 const WITH_GUID = 1
 const ID_LENGTH = 4
 const GUID_LENGTH = 16
+const LONG_LENGTH = 8
+const MAX_PLAUSIBLE_ID = 2 ** 24
 
 export const headerName = (part: 'key' | 'value'): string => `__${part}_schema_id`
 
@@ -43,10 +45,50 @@ export function header({ guid }: Registered, indexes: readonly number[] | null):
   return out.finish()
 }
 
+/** A key or value that names its schema. */
+export interface Named {
+  readonly frame: Frame
+  readonly isInHeader: boolean
+  readonly bytes: Buffer
+}
+
+/** `headerValue` belongs to `headerName`. Of several, the last counts. Returns null if there is no schema. */
+export function namedSchema(bytes: Buffer, headerValue: unknown): Named | null {
+  const last: unknown = Array.isArray(headerValue) ? headerValue.at(-1) : headerValue
+  const fromHeader = Buffer.isBuffer(last) ? frameOf(last) : null
+  const frame = fromHeader ?? frameOf(bytes)
+  return frame === null ? null : { frame, isInHeader: fromHeader !== null, bytes }
+}
+
+/** Like `namedSchema`, for bytes of unknown format. No registry assigns the id 0, but small longs begin with it. */
+export function detectSchema(bytes: Buffer, headerValue: unknown): Named | null {
+  const named = namedSchema(bytes, headerValue)
+  return named !== null && 'id' in named.frame.schema && named.frame.schema.id === 0 ? null : named
+}
+
+/** True if Java's `LongSerializer` could have written the bytes. */
+export function mayBeLong({ isInHeader, bytes }: Named): boolean {
+  return !isInHeader && bytes.length === LONG_LENGTH
+}
+
+/** A guess for when no registry can be asked. False for an id that is probably the start of a number or a UUID. */
+export function hasPlausibleId({ frame: { schema }, isInHeader }: Named): boolean {
+  return isInHeader || ('id' in schema && schema.id > 0 && schema.id < MAX_PLAUSIBLE_ID)
+}
+
+export function isLikelySchema(named: Named): boolean {
+  return hasPlausibleId(named) && !mayBeLong(named)
+}
+
+/** The id or GUID as a string. */
+export function schemaKey(name: SchemaName): string {
+  return 'id' in name ? String(name.id) : name.guid
+}
+
 /** Returns null if the bytes name no schema. */
 export function frameOf(bytes: Buffer): Frame | null {
+  if (bytes[0] !== WITH_ID && bytes[0] !== WITH_GUID) return null
   const reader = new ByteReader(bytes)
-  if (reader.left === 0) return null
   const magic = reader.byte()
   if (magic === WITH_ID && reader.left >= ID_LENGTH) {
     const id = bytes.readInt32BE(1)

@@ -1,4 +1,5 @@
 /** What the serdes of all formats share: the registry, subjects, and the id of the schema in a record. */
+
 import { connectRegistry, type OptionRules, option, type RegistryConnection } from '@ottla/base'
 import type { RuleContext } from '../contract/actions.ts'
 import { enabledRules, RuleError } from '../contract/rule-set.ts'
@@ -6,8 +7,8 @@ import { withoutValues } from '../contract/secrets.ts'
 import type { WriterVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
-import { type Framed, framed, type Headers, messageAt, namedSchema } from './decode.ts'
-import { frameOf, header, headerName, prefix, type Registered } from './frame.ts'
+import { type Framed, framed, type Headers, messageAt } from './decode.ts'
+import { frameOf, header, headerName, namedSchema, prefix, type Registered } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 import { type SchemaSource, sourceOf } from './schema-source.ts'
 

@@ -98,7 +98,7 @@ async function checked(
   if (select.limit !== null) throw new SqlError('"limit" is not possible here, because the query goes on')
   if (select.orderBy.length > 0)
     throw new SqlError('"order by" is not possible here, because a topic has the order of its changes')
-  const inputs = await inputsOf(select, catalog, environment, (topics) => copyReader(text, topics, environment, true))
+  const inputs = await inputsOf(select, catalog, environment, (topics) => copyReader(select, topics, environment, true))
   const sources = inputs.sources
   const options = { sources, read: localRows, now: () => 0, onProblem: () => {}, life: 'persistent' } as const
   return { sources, plan: withSourceLocation(text, () => planned(select, options)) }

@@ -52,7 +52,7 @@ export async function inspectCatalog(
     const reading = { from: { name, alias: name, isTable: false }, joins: [] }
     const source =
       catalog.source(name) ??
-      (await inputsOf(reading, catalog, environment, (topics) => queryReader('', topics, environment))).sources[0]!
+      (await inputsOf(reading, catalog, environment, (topics) => queryReader(null, topics, environment))).sources[0]!
     return { type: 'source', source, ...catalog.queriesOf(source.name) }
   }
   const { what } = question
@@ -83,7 +83,9 @@ async function explained(
 ): Promise<InspectionResult> {
   if ('type' in subject && subject.type === 'select') {
     const { select, text } = subject
-    const { sources } = await inputsOf(select, catalog, environment, (topics) => queryReader(text, topics, environment))
+    const { sources } = await inputsOf(select, catalog, environment, (topics) =>
+      queryReader(select, topics, environment),
+    )
     const options = {
       sources,
       read: localRows,

@@ -128,6 +128,24 @@ export interface Select {
   readonly limit: number | null
 }
 
+/**
+ * True if the query may refer to a column with one of these upper-case names. Names are not resolved, so the field in
+ * `address._key` counts too.
+ */
+export function mentionsColumn(select: Select, names: readonly string[]): boolean {
+  const mentions = (expression: Expression | null): boolean => {
+    if (expression?.type === 'column') return expression.path.some((name) => names.includes(name.toUpperCase()))
+    return expression?.type === 'call' && expression.args.some(mentions)
+  }
+  const { items, joins, where, groupBy, partitionBy, having, orderBy } = select
+  return (
+    items.some((item) => mentions(isStar(item) ? item.struct : item.expression)) ||
+    joins.some(({ on }) => mentions(on)) ||
+    orderBy.some(({ expression }) => mentions(expression)) ||
+    [where, having, ...groupBy, ...partitionBy].some(mentions)
+  )
+}
+
 export type SourceKind = 'stream' | 'table'
 
 export interface ColumnDefinition {

@@ -56,7 +56,10 @@ function comparer(call: CallExpression, left: Typed<never>, right: Typed<never>)
   const [one, other] = [left.type, right.type]
   if (one.kind === 'STRING' && other.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
   // `rowtime > '2026-03-01T10:00:00'`
-  const isRowTime = (at: number): boolean => /(?:^|\.)(?:rowtime|window(?:start|end))$/i.test(call.args[at]!.text)
+  const isRowTime = (at: number): boolean => {
+    const operand = call.args[at]!
+    return operand.type === 'column' && /^(?:rowtime|windowstart|windowend)$/i.test(operand.path.at(-1)!)
+  }
   if (other.kind === 'STRING' && isRowTime(0)) return (a, b) => order(timeIn(a), b)
   if (one.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, timeIn(b))
   if (commonType([one, other]) !== null || meetsTime(one, other) || meetsTime(other, one)) return order

@@ -1,5 +1,5 @@
 import { type ConsumerRecord, Kafka } from '@ottla/client'
-import { RegistryClient, SchemaError } from '@ottla/schema'
+import { RecordDecoder, RegistryClient, SchemaError } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, expect, it, vi } from 'vitest'
 import type { JsonObject } from '../plan/row.ts'
@@ -68,6 +68,10 @@ it('does not take a short record with a schema for a long while the registry fai
   const failing = new RegistryClient('http://127.0.0.1:1')
   vi.spyOn(failing, 'schema').mockRejectedValue(new SchemaError('the registry refuses', 500, true))
   await expect(
-    new RecordReader(failing, '', { masks: null }).value('t', Buffer.from('0000000001046162', 'hex'), {}),
+    new RecordReader(new RecordDecoder(failing, { monotonic: () => 0 }), null, { masks: null }).value(
+      't',
+      Buffer.from('0000000001046162', 'hex'),
+      {},
+    ),
   ).rejects.toThrow('refuses')
 })

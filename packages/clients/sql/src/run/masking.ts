@@ -1,19 +1,23 @@
 /** Decides for a statement whether tagged fields are masked. */
 import { hasNoSchemas, unmaskRefusal } from '@ottla/client/internal'
-import { Masks } from '@ottla/schema'
+import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
+import type { Select } from '../language/syntax.ts'
 import type { Environment } from './environment.ts'
 import { RecordReader } from './records.ts'
 
 /** For a `select`. Rejects with SqlError if the user wants to unmask, but may not do that for each topic. */
 export async function queryReader(
-  text: string,
+  select: Select | null,
   topics: readonly string[],
   environment: Environment,
 ): Promise<RecordReader> {
-  const { registry, onMask, unmask } = environment
+  const { onMask, unmask } = environment
   if (unmask === true) await checkUnmask(topics, environment)
-  return new RecordReader(registry, text, { masks: unmask === true ? null : await masksFor(environment), onMask })
+  return new RecordReader(decoderFor(environment), select, {
+    masks: unmask === true ? null : await masksFor(environment),
+    onMask,
+  })
 }
 
 /**
@@ -21,15 +25,19 @@ export async function queryReader(
  * and its state have no rules, so they must not get the plain values of encrypted fields.
  */
 export async function copyReader(
-  text: string,
+  select: Select | null,
   topics: readonly string[],
   environment: Environment,
   checks: boolean,
 ): Promise<RecordReader> {
-  const { registry, unmask } = environment
+  const { unmask } = environment
   if (unmask === true && checks) await checkUnmask(topics, environment)
   const masks = unmask === true ? null : await masksFor(environment)
-  return new RecordReader(registry, text, { keepsCiphertext: true, masks, onMask: refuseCopy })
+  return new RecordReader(decoderFor(environment), select, { keepsCiphertext: true, masks, onMask: refuseCopy })
+}
+
+function decoderFor({ kafka, registry }: Environment): RecordDecoder {
+  return new RecordDecoder(registry, kafka.engine.world.clock)
 }
 
 async function masksFor({ kafka: { engine }, registry }: Environment): Promise<Pick<Masks, 'of'>> {

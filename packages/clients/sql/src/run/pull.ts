@@ -3,7 +3,7 @@
 import { type Column, keyColumns } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { MAX_STEPS } from '../functions/work.ts'
-import type { Expression, Statement, Value } from '../language/syntax.ts'
+import { type Expression, mentionsColumn, type Statement, type Value } from '../language/syntax.ts'
 import { planned } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
 import { coerced, coercedFields } from '../types/coerce.ts'
@@ -19,7 +19,7 @@ const MAX_KEYS = 1000
 /** For more, `Query` has a budget of memory, and can be ended. */
 const MAX_BYTES = 4 * 1024 * 1024
 /** The store does not have these. */
-const OF_RECORDS = /\b(?:row(?:time|partition|offset)|_(?:time|partition|offset|key|headers|size))\b/i
+const OF_RECORDS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _OFFSET _KEY _HEADERS _SIZE'.split(' ')
 
 /**
  * `statement` selects from the table that `running` fills. Resolves to null unless its `where` gives each key column
@@ -32,14 +32,15 @@ export async function pull(
   environment: Environment,
 ): Promise<{ readonly columns: readonly Column[]; readonly rows: JsonObject[] } | null> {
   const { sink } = running.query
-  if (!running.hasStore || select.emit !== null || select.joins.length > 0 || OF_RECORDS.test(text)) return null
+  if (!running.hasStore || select.emit !== null || select.joins.length > 0 || mentionsColumn(select, OF_RECORDS))
+    return null
   const now = (): number => environment.kafka.engine.world.clock.now()
   const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, life: 'ends' } as const
   let steps = 0
   const plan = withSourceLocation(text, () => planned(select, { ...options, onSteps: (more) => void (steps += more) }))
   const choices = keyColumns(sink).map((column) => valuesOf(column, sink.columns, select.where))
   if (choices.length === 0 || choices.includes(null) || sink.key.format === 'AUTO') return null
-  const reader = await queryReader(text, [sink.topic], { ...environment, onMask: undefined })
+  const reader = await queryReader(select, [sink.topic], { ...environment, onMask: undefined })
   for (const part of ['key', 'value'] as const) if (await reader.isMasked(sink.topic, null, {}, part)) return null
   if (choices.reduce((count, values) => count * values!.length, 1) > MAX_KEYS)
     throw new SqlError(`a pull query has at most ${MAX_KEYS} keys`)

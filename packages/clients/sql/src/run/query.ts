@@ -98,7 +98,7 @@ export class Query {
     environment: Environment,
     { exit = false, allChanges = false, onMemory }: OpenOptions = {},
   ): Promise<Query> {
-    const inputs = await inputsOf(select, catalog, environment, (topics) => queryReader(text, topics, environment))
+    const inputs = await inputsOf(select, catalog, environment, (topics) => queryReader(select, topics, environment))
     const now = (): number => environment.kafka.engine.world.clock.now()
     const ends = exit || select.emit === null
     const options = { sources: inputs.sources, read: localRows, now, onProblem: environment.onProblem }

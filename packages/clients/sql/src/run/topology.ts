@@ -38,7 +38,7 @@ const keyBytes: Serde<string> = {
 export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
   const { statement, sources, sink, unmask } = query
   const { select } = parse(statement) as InsertSelect
-  const reader = await copyReader(statement, [], { ...environment, unmask }, false)
+  const reader = await copyReader(select, [], { ...environment, unmask }, false)
   const { onProblem } = environment
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock)
   const topics = new Map<string, KStream<string, Buffer>>()

@@ -1,10 +1,12 @@
 /** Masks the tagged fields of a record before a filter, a column or a page sees it. */
+
 import { parseJson } from '@ottla/base'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import type * as Library from '@ottla/schema'
 import type { Mask, MaskSource, Masks } from '@ottla/schema'
+import { detectSchema, isLikelySchema } from '@ottla/schema/frame'
 import type { Candidate } from '../filter/fields.ts'
-import { checkJson, MAX_DECODED } from '../filter/too-large.ts'
+import { checkJson } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
 
@@ -86,15 +88,14 @@ export class Masking {
   #part(record: Candidate, part: 'key' | 'value', origin: string | null): MaskedPart | null {
     const bytes = record[part]
     if (bytes === null) return null
-    const { library } = this.#tools
     const header = schemaHeader(record.headers, part)
-    const named = bytes[0]! <= 1 || header !== undefined ? library.namedSchema(bytes, header) : null
+    const named = detectSchema(bytes, header)
     const known = named === null ? null : this.#texts.schemaOf(named, part === 'key')
     const mask = this.#maskOf(part, origin, named !== null && typeof known === 'object' && known ? named : null)
     if (mask === null) return this.#whole(part, 'these records name too many schemas and topics')
     if (mask.problem !== null) return this.#whole(part, `its tags are not known: ${mask.problem}`)
     // The schema may have tags that the topic does not have.
-    if (typeof known === 'string' && library.isLikelySchema(named!))
+    if (typeof known === 'string' && isLikelySchema(named!))
       return { ...this.#whole(part, known), undecoded: this.#texts.read(bytes, header, part === 'key') as Undecoded }
     if (!mask.isNeeded) return null
     const decoded = named && this.#texts.read(bytes, header, part === 'key', (value, by) => mask.apply(value, by))
@@ -107,7 +108,6 @@ export class Masking {
 
   #plainText(bytes: Buffer, mask: Mask): string | null {
     try {
-      if (bytes.length > MAX_DECODED) return null
       checkJson(bytes)
       return this.#tools.library.readableText(mask.apply(parseJson(bytes.toString()), null))
     } catch {

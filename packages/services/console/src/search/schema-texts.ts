@@ -1,8 +1,10 @@
-/** Shows keys and values with a schema as JSON. */
+/** Shows records with a schema as JSON. A search is synchronous, so it runs again once the schemas are loaded. */
+
 import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
-import type { Framed, KnownSchema, Named, RegistryClient, SchemaName } from '@ottla/schema'
-import { checkJson, checkText, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
+import type { DecodeResult, Framed, KnownSchema, Named, RecordDecoder, SchemaError } from '@ottla/schema'
+import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
+import { checkText, isJsonTooLarge, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { NO_REGISTRY } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
@@ -27,14 +29,11 @@ export class SchemaTexts {
   readonly #url: string | null
   /** Loaded with the first record that seems to have a schema. */
   #library: typeof Library | null = null
-  #client: RegistryClient | null = null
-  /** null: the registry does not have this schema. */
-  readonly #known = new Map<string, KnownSchema | null>()
-  readonly #wanted = new Map<string, { readonly name: SchemaName; readonly isDoubtful: boolean }>()
-  #mayHaveSchemas = false
-  /** The last failure of the registry. */
+  #decoder: RecordDecoder | null = null
+  readonly #wanted = new Map<string, { readonly named: Named; readonly mayBeBinary: boolean }>()
+  /** The last failure of the registry, which also explains the schemas that were not requested. */
   #failure: string | null = null
-  /** Questions that the registry has not answered in time, and that are still open. */
+  /** Batches of lookups that have exceeded `WAIT_MS` and are still in flight. */
   #overdue = 0
 
   constructor(url: string | null) {
@@ -42,119 +41,101 @@ export class SchemaTexts {
   }
 
   /**
-   * Returns null if the bytes name no schema, and the reason if they name one but are not decoded. `header` is the one
-   * that names the schema. Many binary keys only look as if they had a schema. With `isDoubtful`, such bytes leave room
-   * for the questions about other schemas. `shown` changes the decoded value.
+   * Returns null if the bytes have no schema, and the reason if they have one but are not decoded. `header` is the
+   * result of `schemaHeader`. `shown` transforms the decoded value.
    */
   read(
     bytes: Buffer | null,
     header: Buffer | null | undefined,
-    isDoubtful = false,
-    shown?: (value: unknown, writer: Framed) => unknown,
+    mayBeBinary = false,
+    shown: (value: unknown, writer: Framed) => unknown = (value) => value,
   ): SchemaText | Undecoded | null {
-    // Most records begin with a letter or a bracket.
-    if (bytes === null || (header === undefined && !(bytes[0]! <= 1 && bytes.length > 4))) return null
-    this.#mayHaveSchemas = true
-    const named = this.#library?.namedSchema(bytes, header) ?? null
+    const named = bytes && detectSchema(bytes, header)
     if (named === null) return null
-    const id = idOf(named)
-    // No registry gives out this id. Such bytes are usually a small number with 64 bits.
-    if (id === '0') return null
-    const known = this.schemaOf(named, isDoubtful)
-    if (typeof known === 'string') return undecoded(`The bytes name schema ${id}, but ${known}.`, this.#overdue > 0)
-    if (known === null) return undecoded(`The bytes name schema ${id}, but the schema registry does not have it.`)
-    try {
-      const { decoded, framed, readableText } = this.#library!
-      if (bytes.length > MAX_DECODED) throw new TooLarge()
-      const stored = framed(named, known)
-      if (known.schemaType === 'JSON') checkJson(stored.data)
-      // With its own keys, the console would show secrets to users who have none. And so it never has to wait.
-      const whole = this.#client!.contracts.read(stored, { topic: '', part: 'value', keepsCiphertext: true })
-      const value = decoded(whole as Library.Framed)
+    const id = schemaKey(named.frame.schema)
+    const failed = (reason: string, replacesRecord = false): Undecoded => ({
+      problem: `The bytes name schema ${id}, but ${reason}.`,
+      replacesRecord,
+    })
+    const known = this.#lookup(named, mayBeBinary)
+    if (known === undefined) return failed(this.#whyUnknown(), this.#overdue > 0)
+    if (!(known instanceof Error) && isTooLarge(named, known)) return failed(TOO_LARGE, true)
+    const read = (writer: Framed): string => {
+      const value = this.#library!.decoded(writer)
       checkText(value)
-      return {
-        schema: `${NAMES[known.schemaType]} schema ${id}`,
-        text: readableText(shown === undefined ? value : shown(value, stored)),
-      }
-    } catch (error) {
-      if (error instanceof TooLarge) return undecoded(`The bytes name schema ${id}, but ${TOO_LARGE}.`, true)
-      if (error instanceof this.#library!.RuleError)
-        return undecoded(`The bytes name schema ${id}, but ${error.message}.`)
-      return undecoded(
-        `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`,
-      )
+      return this.#library!.readableText(shown(value, writer))
     }
+    // With its own keys, the console would show secrets to users who have none.
+    const options = { topic: '', part: 'value', keepsCiphertext: true, mayBeBinary, read } as const
+    const result = this.#decoder!.decodeWith(known, named, options) as DecodeResult<string>
+    if (result.kind === 'plain') return null
+    if (result.kind === 'decoded')
+      return { schema: `${NAMES[result.writer.known.schemaType]} schema ${id}`, text: result.value }
+    const { kind, error } = result
+    if (error instanceof TooLarge) return failed(TOO_LARGE, true)
+    if (kind === 'malformed') return failed(`do not fit it: ${error.message}`)
+    if (kind === 'rule-failed') return failed(error.message)
+    return error.status === 404
+      ? failed('the schema registry does not have it')
+      : failed(error.message, this.#overdue > 0)
   }
 
   /** Returns null if the registry does not have the schema, and the reason if that is not known. */
-  schemaOf(named: Named, isDoubtful: boolean): KnownSchema | string | null {
-    const id = idOf(named)
-    const known = id === '0' ? null : this.#known.get(id)
-    if (known !== undefined) return known
-    this.#mayHaveSchemas = true
-    if (this.#wanted.size < (isDoubtful ? MAX_WANTED / 2 : MAX_WANTED))
-      this.#wanted.set(id, { name: named.frame.schema, isDoubtful })
-    return this.#whyUnknown()
+  schemaOf(named: Named, mayBeBinary: boolean): KnownSchema | string | null {
+    const known = this.#lookup(named, mayBeBinary) ?? this.#whyUnknown()
+    if (!(known instanceof Error)) return known
+    return known.status === 404 ? null : known.message
   }
 
-  /**
-   * Loads the schemas that `read` did not have. Resolves to true if another look shows more: a schema, or why it is
-   * missing.
-   */
+  /** Loads the schemas that `read` lacked. Resolves to true if another pass shows a schema, or why it is missing. */
   async load(): Promise<boolean> {
-    if (!this.#mayHaveSchemas) return false
-    if (this.#library === null) {
-      this.#library = await import('@ottla/schema')
-      if (this.#url === null) this.#failure = NO_REGISTRY
-      else this.#client = new this.#library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS)
-      return true
-    }
-    const wanted = [...this.#wanted]
+    const wanted = [...this.#wanted.values()]
     this.#wanted.clear()
     // Otherwise each job of a search would wait again.
-    if (wanted.length === 0 || this.#overdue > 0 || this.#client === null) return false
-    const responses = Promise.all(wanted.map(([id, { name }]) => this.#ask(id, name)))
-    const found = await Promise.race([responses, setTimeout(WAIT_MS, null, { ref: false })])
-    // Another look also shows that a schema does not exist. After a full list, it would only bring more questions.
-    const hasReason =
-      wanted.length < MAX_WANTED && wanted.some(([id, { isDoubtful }]) => !isDoubtful && this.#known.has(id))
-    if (found !== null) return found.includes(true) || hasReason
+    if (wanted.length === 0 || this.#overdue > 0 || this.#url === null) return false
+    const library = (this.#library ??= await import('@ottla/schema'))
+    const decoder = (this.#decoder ??= new library.RecordDecoder(
+      new library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS),
+      { monotonic: () => performance.now() },
+    ))
+    const lookups = Promise.all(
+      wanted.map(async ({ named, mayBeBinary }) => {
+        const isNew = decoder.cached(named) === undefined
+        const result = await decoder.lookup(named)
+        if (!(result instanceof Error)) return true
+        // After a full batch, another pass would only bring more unknown ids.
+        if (result.status === 404) return isNew && !mayBeBinary && wanted.length < MAX_WANTED
+        const isFirstFailure = this.#failure === null
+        this.#failure = result.message
+        return isFirstFailure
+      }),
+    )
+    const changes = await Promise.race([lookups, setTimeout(WAIT_MS, null, { ref: false })])
+    if (changes !== null) return changes.includes(true)
     this.#overdue++
-    void responses.then(() => this.#overdue--)
+    void lookups.then(() => this.#overdue--)
     return true
   }
 
-  /** Resolves to true if another look shows more. */
-  async #ask(id: string, name: SchemaName): Promise<boolean> {
-    try {
-      const known = await this.#client!.schema(name)
-      // `read` reports a rule that is not valid.
-      await (async () => await this.#client!.contracts.prepare(known, 'READ'))().catch(() => {})
-      this.#known.set(id, known)
-      return true
-    } catch (error) {
-      if ((error as { readonly status?: number | null }).status === 404) {
-        this.#known.set(id, null)
-        return false
-      }
-      // The next search asks again. Only the first failure needs another look, so that the looks end.
-      const isFirst = this.#failure === null
-      this.#failure = (error as Error).message
-      return isFirst
-    }
+  /** Queues a missing or expired lookup for `load`. Binary keys and retries may fill only half of the batch. */
+  #lookup(named: Named, mayBeBinary: boolean): KnownSchema | SchemaError | undefined {
+    const cached = this.#decoder?.cached(named)
+    const limit = mayBeBinary || cached !== undefined ? MAX_WANTED / 2 : MAX_WANTED
+    if (cached?.isFresh !== true && this.#wanted.size < limit)
+      this.#wanted.set(`${schemaKey(named.frame.schema)} ${mayBeLong(named)}`, { named, mayBeBinary })
+    return cached?.result
   }
 
   #whyUnknown(): string {
+    if (this.#url === null) return NO_REGISTRY
     return this.#overdue > 0 ? SILENT : (this.#failure ?? 'the schema registry was not asked yet')
   }
 }
 
-function idOf({ frame: { schema } }: Named): string {
-  return 'id' in schema ? String(schema.id) : schema.guid
-}
-
-function undecoded(problem: string, replacesRecord = false): Undecoded {
-  return { problem, replacesRecord }
+/** Rules parse the data too, so this check precedes the decoder. */
+function isTooLarge({ bytes, frame, isInHeader }: Named, { schemaType }: KnownSchema): boolean {
+  if (schemaType !== 'JSON') return bytes.length > MAX_DECODED
+  return isJsonTooLarge(isInHeader ? bytes : bytes.subarray(frame.rest().position))
 }
 
 export function isUndecoded(result: SchemaText | Undecoded | null): result is Undecoded {
@@ -166,5 +147,5 @@ export function schemaHeader(
   headers: readonly { readonly key: string; readonly value: Buffer | null }[],
   part: 'key' | 'value',
 ): Buffer | null | undefined {
-  return headers.length === 0 ? undefined : headers.findLast(({ key }) => key === `__${part}_schema_id`)?.value
+  return headers.length === 0 ? undefined : headers.findLast(({ key }) => key === headerName(part))?.value
 }

@@ -27,7 +27,15 @@ describe('server-sent events', () => {
 
   it('keeps line breaks, long integers, bytes, null and empty, and repeated headers', async () => {
     const { kafka, url } = await setUp({ topics: ['a'], registry: true })
-    const values = ['{\r\n"n":9007199254740993}', 'x\n\nid: 1\r', Buffer.of(255, 0), '', null, 'null', Buffer.alloc(6)]
+    const values = [
+      '{\r\n"n":9007199254740993}',
+      'x\n\nid: 1\r',
+      Buffer.of(255, 0),
+      '',
+      null,
+      'null',
+      Buffer.from('000000006300', 'hex'),
+    ]
     const headers = { h: ['1', Buffer.of(255), null], e: '' }
     await kafka.producer().sendBatch(
       'a',
@@ -37,7 +45,7 @@ describe('server-sent events', () => {
     expect(events[0]!.data).toBe(
       '{"topic":"a","partition":0,"offset":0,"timestamp":5,"key":"1","value":{  "n":9007199254740993},"headers":{"h":["1",{"base64":"/w=="},null],"e":""}}',
     )
-    expect(valuesOf(events).slice(1)).toEqual([values[1], { base64: '/wA=' }, '', null, 'null', { base64: 'AAAAAAAA' }])
+    expect(valuesOf(events).slice(1)).toEqual([values[1], { base64: '/wA=' }, '', null, 'null', { base64: 'AAAAAGMA' }])
     expect(events[6]!.data).toContain('"error":"the value cannot be decoded')
   })
 

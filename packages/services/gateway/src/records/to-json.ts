@@ -1,21 +1,21 @@
 /** Records as JSON text. It is put together from strings, so that numbers keep all their digits. */
 import { isUtf8 } from 'node:buffer'
-import { checkJsonSize } from '@ottla/base'
+import { checkJsonSize, exceedsJsonLength } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import { unmaskRefusal } from '@ottla/client/internal'
 import {
+  type DecodeOptions,
   decoded,
+  detectSchema,
   type Framed,
-  framed,
   headerName,
-  isObject,
-  namedSchema,
+  RecordDecoder,
+  type RegistryClient,
   readableText,
   SchemaError,
   withBudget,
 } from '@ottla/schema'
 import type { Caller } from '../callers.ts'
-import { remembered } from './remembered.ts'
 
 /** What the names in a schema may add to one record, in characters. */
 const MAX_NAMES_LENGTH = 16 * 1024 * 1024
@@ -74,8 +74,8 @@ export async function partJson(caller: Caller, record: ConsumerRecord, part: Par
     return json === null ? { json: binaryJson(bytes), error: `the ${part} is not JSON` } : { json }
   }
   try {
-    const plain = await withSchema(caller, record, part, view.decrypts)
-    if (plain !== null) return { json: decodedJson(plain) }
+    const json = await withSchema(caller, record, { part, keepsCiphertext: !view.decrypts, read: decodedJson })
+    if (json !== null) return { json }
   } catch (error) {
     if (error instanceof SchemaError && error.retriable) throw error
     const isPersonal = error instanceof SchemaError && (error.status === 401 || error.status === 403)
@@ -86,38 +86,29 @@ export async function partJson(caller: Caller, record: ConsumerRecord, part: Par
   return { json: json === null || json.trim() === 'null' ? textJson(bytes) : json }
 }
 
-/** Executes the rules for readers. Resolves to null if the part names no schema, or if there is no registry. */
+const decoders = new WeakMap<RegistryClient, RecordDecoder>()
+
+/** Resolves to null if the part has no schema, or if there is no registry. Rejects if it cannot be decoded. */
 export async function withSchema(
-  caller: Caller,
+  { kafka, registry }: Caller,
   record: ConsumerRecord,
-  part: Part,
-  decrypts: boolean,
-): Promise<Framed | null> {
-  const { registry } = caller
-  const named = registry && namedSchema(record[part]!, record.headers[headerName(part)])
+  options: Omit<DecodeOptions<string>, 'topic'>,
+): Promise<string | null> {
+  const named = detectSchema(record[options.part]!, record.headers[headerName(options.part)])
   if (registry === null || named === null) return null
-  const name = named.frame.schema
-  const known = await remembered(caller, `schema ${JSON.stringify(name)}`, () => registry.schema(name))
-  return await registry.contracts.read(framed(named, known), { topic: record.topic, part, keepsCiphertext: !decrypts })
+  if (!decoders.has(registry))
+    decoders.set(registry, new RecordDecoder(registry, kafka.engine.world.clock, { isRegistryOptional: false }))
+  const result = await decoders.get(registry)!.decode(named, { ...options, topic: record.topic })
+  if ('error' in result) throw result.error
+  return result.kind === 'decoded' ? result.value : null
 }
 
 /** Throws SchemaError or RangeError. */
 export function decodedJson(plain: Framed): string {
   const value = withBudget('decoding', () => decoded(plain))
-  checkLength(value, plain.data.length + MAX_NAMES_LENGTH)
+  const maxLength = plain.data.length + MAX_NAMES_LENGTH
+  if (exceedsJsonLength(value, maxLength)) throw new RangeError(`its JSON would have more than ${maxLength} characters`)
   return typeof value === 'string' ? JSON.stringify(value) : readableText(value)
-}
-
-/** A schema can have a long name for a single byte, so the text must be measured before it is made. */
-function checkLength(whole: unknown, maxLength: number): void {
-  let length = 0
-  for (const left = [whole]; left.length > 0; ) {
-    const value = left.pop()
-    if (typeof value === 'string') length += value.length
-    else if (Array.isArray(value)) for (const one of value) left.push(one)
-    else if (isObject(value) && !Buffer.isBuffer(value)) for (const name in value) left.push(name, value[name])
-    if (length > maxLength) throw new RangeError(`its JSON would have more than ${maxLength} characters`)
-  }
 }
 
 /** The message of a SchemaError has the address of the registry. */

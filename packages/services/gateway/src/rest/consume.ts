@@ -84,9 +84,13 @@ async function jsonOf(
   if (format === 'json') return validJson(bytes) ?? { problem: `its ${part} is not JSON` }
   if (format === 'string') return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not UTF-8' }
   try {
-    const plain = await withSchema(caller, record, part, decrypts)
-    if (plain === null) return { problem: `its ${part} names no schema` }
-    return withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain)
+    const json = await withSchema(caller, record, {
+      part,
+      keepsCiphertext: !decrypts,
+      mayBeBinary: false,
+      read: (plain) => withBudget('decoding', () => toAvroJson(plain.known.schema, plain.data)) ?? decodedJson(plain),
+    })
+    return json ?? { problem: `its ${part} names no schema` }
   } catch (error) {
     // A login or a permission that the registry refuses would skip all records.
     if (error instanceof SchemaError && (error.retriable || error.status === 401 || error.status === 403)) throw error

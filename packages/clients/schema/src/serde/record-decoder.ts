@@ -1,0 +1,153 @@
+import { type Clock, LruCache } from '@ottla/base'
+import type { RuleContext } from '../contract/actions.ts'
+import { RuleError } from '../contract/rule-set.ts'
+import { SchemaError } from '../format.ts'
+import { type Framed, framed, mismatch } from './decode.ts'
+import { mayBeLong, type Named, schemaKey } from './frame.ts'
+import type { KnownSchema, RegistryClient } from './registry-client.ts'
+
+export type DecodeFailure =
+  /** The registry has not provided the schema, or a key service has failed. */
+  | { readonly kind: 'lookup-failed'; readonly error: SchemaError }
+  /** The messages of these two may quote the record. */
+  | { readonly kind: 'rule-failed'; readonly error: RuleError }
+  | { readonly kind: 'malformed'; readonly error: Error }
+
+export type DecodeResult<T> =
+  | { readonly kind: 'decoded'; readonly value: T; readonly writer: Framed }
+  /**
+   * The bytes only resemble the wire format. If `schemaExists`, they could also be a damaged record of that schema, so
+   * its tags must still mask them.
+   */
+  | { readonly kind: 'plain'; readonly schemaExists: boolean }
+  | DecodeFailure
+
+export interface DecodeOptions<T> extends Pick<RuleContext, 'topic' | 'part' | 'keepsCiphertext'> {
+  /** Whether the bytes may be arbitrary binary data. Default: true for keys. Eight bytes may always be a long. */
+  readonly mayBeBinary?: boolean
+  /** Converts the data after the read rules have run, usually with `decoded`. */
+  readonly read: (writer: Framed) => T
+}
+
+interface Lookup {
+  readonly result: KnownSchema | SchemaError
+  readonly expiresAt: number
+}
+
+const MAX_FAILURES = 10_000
+const REFUSAL_TTL_MS = 5000
+const MIN_OUTAGE_TTL_MS = 1000
+
+/**
+ * Decodes keys and values of topics whose format nobody has declared. It takes what `detectSchema` has found, and
+ * decides for each record. Failed lookups are cached only briefly.
+ */
+export class RecordDecoder {
+  readonly #registry: RegistryClient
+  readonly #clock: Pick<Clock, 'monotonic'>
+  readonly #isRegistryOptional: boolean
+  readonly #schemas = new Map<string, KnownSchema>()
+  readonly #failures = new LruCache<string, Lookup>({ maxSize: MAX_FAILURES })
+  /** Applies to all ids. Otherwise every binary key would wait for its own timeout. */
+  #outage: Lookup | null = null
+  #hasLoadedSchema = false
+
+  /** With `isRegistryOptional`, longs stay readable if there is no registry, or if the user has no access to it. */
+  constructor(
+    registry: RegistryClient,
+    clock: Pick<Clock, 'monotonic'>,
+    { isRegistryOptional = true }: { readonly isRegistryOptional?: boolean } = {},
+  ) {
+    this.#registry = registry
+    this.#clock = clock
+    this.#isRegistryOptional = isRegistryOptional
+  }
+
+  /** Never rejects. */
+  async decode<T>(named: Named, options: DecodeOptions<T>): Promise<DecodeResult<T>> {
+    return await this.decodeWith(await this.lookup(named), named, options)
+  }
+
+  /** Takes the result of a lookup. It is synchronous with `keepsCiphertext`, because then no rule waits for a key. */
+  decodeWith<T>(
+    known: Lookup['result'],
+    named: Named,
+    options: DecodeOptions<T>,
+  ): DecodeResult<T> | Promise<DecodeResult<T>> {
+    const { read, mayBeBinary = options.part === 'key' } = options
+    const isAmbiguous = mayBeLong(named) || (mayBeBinary && !named.isInHeader)
+    if (known instanceof SchemaError) {
+      const isPlain = isAmbiguous && this.#rulesOutSchema(known, named)
+      return isPlain ? { kind: 'plain', schemaExists: false } : { kind: 'lookup-failed', error: known }
+    }
+    const succeeded = (writer: Framed): DecodeResult<T> => ({ kind: 'decoded', value: read(writer), writer })
+    const failed = (error: unknown): DecodeResult<T> => classify(error as Error, isAmbiguous)
+    try {
+      const stored = framed(named, known)
+      // Avro's decoder ignores trailing bytes, so it would accept most binary data.
+      const isPlainAvro = known.schemaType === 'AVRO' && (known.ruleSet?.encodingRules?.length ?? 0) === 0
+      if (isAmbiguous && isPlainAvro && mismatch(stored) !== null) return { kind: 'plain', schemaExists: true }
+      const writer = this.#registry.contracts.read(stored, options)
+      return writer instanceof Promise ? writer.then(succeeded).catch(failed) : succeeded(writer)
+    } catch (error) {
+      return failed(error)
+    }
+  }
+
+  /** Resolves to the schema, or to the reason why it is unavailable. */
+  async lookup(named: Named): Promise<Lookup['result']> {
+    const cached = this.cached(named)
+    if (cached?.isFresh === true) return cached.result
+    const outage = this.#outage
+    const lookup = outage !== null && this.#clock.monotonic() < outage.expiresAt ? outage : await this.#load(named)
+    if (lookup.result instanceof SchemaError) this.#failures.set(failureKey(named), lookup)
+    else this.#schemas.set(schemaKey(named.frame.schema), lookup.result)
+    return lookup.result
+  }
+
+  /** The last result of `lookup`, for callers that cannot wait. */
+  cached(named: Named): { readonly result: Lookup['result']; readonly isFresh: boolean } | undefined {
+    const known = this.#schemas.get(schemaKey(named.frame.schema))
+    if (known !== undefined) return { result: known, isFresh: true }
+    const failure = this.#failures.get(failureKey(named))
+    return failure && { result: failure.result, isFresh: this.#clock.monotonic() < failure.expiresAt }
+  }
+
+  async #load({ frame }: Named): Promise<Lookup> {
+    const startedAt = this.#clock.monotonic()
+    try {
+      const known = await this.#registry.schema(frame.schema)
+      this.#hasLoadedSchema = true
+      // Loads the libraries for its rules. An invalid rule fails again with each record, and is reported there.
+      await (async () => await this.#registry.contracts.prepare(known, 'READ'))().catch(() => {})
+      return { result: known, expiresAt: Infinity }
+    } catch (error) {
+      const result = error instanceof SchemaError ? error : new SchemaError((error as Error).message)
+      const now = this.#clock.monotonic()
+      // After a timeout, the reader makes progress for as long as it has waited.
+      const ttlMs = result.retriable ? Math.max(MIN_OUTAGE_TTL_MS, now - startedAt) : REFUSAL_TTL_MS
+      const lookup = { result, expiresAt: now + ttlMs }
+      if (result.retriable && result.status === null) this.#outage = lookup
+      return lookup
+    }
+  }
+
+  /** A registry that fails, or rejects the password, may well have the schema. */
+  #rulesOutSchema({ status }: SchemaError, named: Named): boolean {
+    const isRegistryAbsent = status === 403 || (status === null && !this.#hasLoadedSchema)
+    return status === 404 || (this.#isRegistryOptional && isRegistryAbsent && mayBeLong(named))
+  }
+}
+
+/** Longs probe ids that do not exist yet. Their misses must not hide a schema that is registered a moment later. */
+function failureKey(named: Named): string {
+  const key = schemaKey(named.frame.schema)
+  return mayBeLong(named) ? `long ${key}` : key
+}
+
+function classify(error: Error, isAmbiguous: boolean): DecodeResult<never> {
+  if (error instanceof RuleError) return { kind: 'rule-failed', error }
+  if (error instanceof SchemaError && (error.retriable || error.status !== null))
+    return { kind: 'lookup-failed', error }
+  return isAmbiguous ? { kind: 'plain', schemaExists: true } : { kind: 'malformed', error }
+}
