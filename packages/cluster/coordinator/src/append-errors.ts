@@ -1,8 +1,8 @@
 import { ErrorCode } from '@ottla/protocol'
 
 /**
- * The error for a client if the log refused or lost the records. Clients of a coordinator know nothing about its
- * partition. They can only wait, look for another coordinator, or give up.
+ * Maps a failed append to the error that a coordinator's client sees. Such a client knows nothing about the partition,
+ * and can only retry, rediscover the coordinator or fail.
  */
 export function coordinatorError(appendError: number): number {
   switch (appendError) {

@@ -148,7 +148,7 @@ function topic(name: string, partitions: number[], topicId = ZERO_UUID): OffsetC
 }
 
 describe('the coordinator of a group', () => {
-  it('other brokers answer NOT_COORDINATOR, and the coordinator answers COORDINATOR_LOAD_IN_PROGRESS while it loads', async () => {
+  it('other brokers return NOT_COORDINATOR, and the coordinator returns COORDINATOR_LOAD_IN_PROGRESS while it loads', async () => {
     const broker = new Broker()
     expect((await broker.join({})).errorCode).toBe(ErrorCode.NOT_COORDINATOR)
     expect((await broker.coordinator.heartbeat(createHeartbeatRequest({ groupId: 'g' }))).errorCode).toBe(

@@ -1,7 +1,6 @@
 /**
- * The group coordinator of a broker. It takes the requests of the group APIs, finds the shard of the group id, and
- * makes the response in the version of the request. It has one shard for each partition of `__consumer_offsets` that
- * this broker leads.
+ * The group coordinator of a broker. It routes each group request to the shard of its group id, and builds the response
+ * for the request's version. There is one shard per `__consumer_offsets` partition that this broker leads.
  */
 import type { Clock, Logger, Metrics, Random } from '@ottla/base'
 import type { MetadataDelta } from '@ottla/metadata'
@@ -145,7 +144,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     return count === 0 ? -1 : partitionFor(groupId, count)
   }
 
-  /** For a test that has advanced the clock by `ms`. Ends the sessions of gone members, and expires offsets. */
+  /** For tests that advance the clock by `ms`. Expires offsets and the sessions of disconnected members. */
   async skipTime(ms: number, gone: readonly GoneMember[]): Promise<void> {
     await this.#hosts.fastForward((key) => skippedMsOf(key, ms, gone, this.#config))
   }
@@ -443,7 +442,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     return 'error' in result ? result.error : result.reply
   }
 
-  /** For requests that the group may hold back. The reply comes from the group later, or from a failed write. */
+  /** For requests that the group may delay. The response comes later from the group, or from a failed write. */
   #parked<T>(
     groupId: string,
     operation: (shard: GroupShard, now: number, reply: (response: T) => void) => Outcome,

@@ -23,8 +23,8 @@ export interface ShardHostsOptions<R, S extends Shard<R>> {
 export type Result<T> = { readonly reply: T } | { readonly error: number }
 
 /**
- * For operations that answer later. `settled` is called once, when the records are committed (NONE) or lost (error
- * code).
+ * For operations with a delayed response. `settled` is called once, when the records are committed (NONE) or lost
+ * (error code).
  */
 export interface Settling<R> {
   readonly records: readonly R[]
@@ -108,7 +108,7 @@ export class ShardHosts<R, S extends Shard<R>> {
     return this.#run(partition, (runtime) => runtime.write(operation))
   }
 
-  /** Moves timers forward, see `Timers.hasten`. Resolves when their records are committed or lost. */
+  /** Moves timers forward, see `Timers.fastForward`. Resolves when their records are committed or lost. */
   async fastForward(byMs: (key: string) => number): Promise<void> {
     const fastForward = async (runtime: Runtime<R, S>): Promise<void> => {
       runtime.fastForward(byMs)
@@ -134,7 +134,7 @@ export class ShardHosts<R, S extends Shard<R>> {
     }
   }
 
-  /** For operations that answer later. Resolves to NONE or an error code after `settled` was called. */
+  /** For operations with a delayed response. Resolves to NONE or an error code after `settled` was called. */
   async writeThenSettle(partition: number, operation: (shard: S, now: number) => Settling<R>): Promise<number> {
     const decided: { settled: Settling<R>['settled'] } = { settled: null }
     const result = await this.write(partition, (shard, now) => {

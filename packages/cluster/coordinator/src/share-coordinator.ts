@@ -1,7 +1,6 @@
 /**
- * The share coordinator of a broker (KIP-932). It stores how far share groups are with the records of their partitions,
- * for the brokers that lead these partitions. It has one shard for each partition of `__share_group_state` that this
- * broker leads.
+ * The share coordinator of a broker (KIP-932). It persists the delivery state of share partitions for their leaders,
+ * with one shard per `__share_group_state` partition that this broker leads.
  */
 import type { Clock, Logger, Uuid } from '@ottla/base'
 import type { MetadataDelta } from '@ottla/metadata'

@@ -1,4 +1,4 @@
-/** Only for the simulator. It watches these classes, and puts bugs into them to check that it finds them. */
+/** Exports for the simulator, which observes these classes and injects bugs to prove that its checkers detect them. */
 export { ConsumerGroup } from './group/consumer/consumer-group.ts'
 export { GroupState } from './group/group-state.ts'
 export { ShardHosts } from './shard-hosts.ts'

@@ -120,9 +120,9 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   /**
-   * The producer will write to these partitions. Resolves to NONE or an error code. `clientVersion` is 2 if the broker
-   * of a partition asks for the producer (KIP-890). Without `mayWait`, the response is CONCURRENT_TRANSACTIONS until
-   * the last transaction is complete.
+   * Adds partitions to the transaction, and resolves to NONE or an error code. `clientVersion` is 2 if a partition
+   * leader adds them on the producer's behalf (KIP-890). Without `mayWait`, the result is CONCURRENT_TRANSACTIONS until
+   * the previous transaction completes.
    */
   async addPartitions(
     transactionalId: string,

@@ -1,4 +1,4 @@
-/** Answers ListGroups and DescribeGroups. */
+/** Serves ListGroups and DescribeGroups. */
 import {
   createDescribeGroupsResponseDescribedGroup,
   createDescribeGroupsResponseDescribedGroupMember,

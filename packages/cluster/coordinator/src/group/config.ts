@@ -50,15 +50,15 @@ export interface StreamsGroupSettings {
   readonly heartbeatIntervalMs: number
   /** `streams.assignment.interval.ms`: the shortest time between two assignments. */
   readonly assignmentIntervalMs: number
-  /** `streams.initial.rebalance.delay.ms`: a new group waits so long for more members before its first assignment. */
+  /** `streams.initial.rebalance.delay.ms`: how long a new group waits for more members before its first assignment. */
   readonly initialRebalanceDelayMs: number
   /** `streams.num.standby.replicas` */
   readonly standbyReplicas: number
   /** `streams.rack.aware.assignment.tags`: the tags that each client should have. */
   readonly rackAwareTags: readonly string[]
-  /** `streams.task.offset.interval.ms`: how often clients tell the state of their tasks. */
+  /** `streams.task.offset.interval.ms`: how often clients report their task offsets. */
   readonly taskOffsetIntervalMs: number
-  /** `streams.acceptable.recovery.lag`: the broker tells it to the clients. */
+  /** `streams.acceptable.recovery.lag`, which the broker passes on to clients. */
   readonly acceptableRecoveryLag: number
 }
 
@@ -88,7 +88,7 @@ export interface ShareGroupConfig {
 export interface MemberTimes {
   /** `session.timeout.ms` */
   readonly sessionTimeoutMs: number
-  /** `heartbeat.interval.ms`: the broker tells it to the members. */
+  /** `heartbeat.interval.ms`, which the broker passes on to members. */
   readonly heartbeatIntervalMs: number
   /** `assignment.interval.ms`: the shortest time between two assignments. */
   readonly assignmentIntervalMs: number

@@ -1,4 +1,4 @@
-/** Information about a request besides its message. */
+/** The header and connection details of a request. */
 export interface GroupRequestContext {
   readonly apiVersion: number
   /** Empty if the client sent none. */

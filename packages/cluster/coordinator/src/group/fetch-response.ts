@@ -31,7 +31,7 @@ export function fetchGroupsOf(request: OffsetFetchRequest, apiVersion: number): 
   return [createOffsetFetchRequestGroup({ groupId: request.groupId, topics: topics ?? null })]
 }
 
-/** `read` asks the shard of the group. It returns an error code, or the offsets by topic name. */
+/** `read` queries the group's shard, and returns an error code or the offsets by topic name. */
 export async function fetchFromGroup(
   group: FetchGroup,
   apiVersion: number,

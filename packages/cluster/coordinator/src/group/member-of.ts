@@ -8,7 +8,7 @@ interface Members<M> {
 }
 
 /**
- * Finds a member for a heartbeat or for leaving. Throws Refusal if it is unknown, or if another client uses its
+ * Finds a member for a heartbeat or for leaving. Throws GroupError if it is unknown, or if another client uses its
  * instance id.
  */
 export function memberOf<M>(group: Members<M>, groupId: string, memberId: string, instanceId: string | null): M {

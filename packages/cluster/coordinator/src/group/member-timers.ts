@@ -19,9 +19,9 @@ interface Group {
   readonly members: { has(memberId: string): boolean }
 }
 
-/** How one kind of group finds a group and removes a member. */
+/** How to look up a group of one type and remove a member from it. */
 export interface Removal<G extends Group> {
-  /** The line for the log. */
+  /** The log message. */
   readonly message: string
   readonly find: (groupId: string) => G | null
   readonly remove: (groupId: string, group: G, memberId: string, now: number) => GroupRecord[]

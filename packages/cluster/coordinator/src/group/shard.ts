@@ -91,7 +91,7 @@ const MAX_TOMBSTONES_AT_ONCE = 1_000
 
 export const EXPIRY_TIMER = 'expire-offsets'
 
-/** The result of an operation that can be answered at once. */
+/** The result of an operation whose response is not delayed. */
 export interface Reply<T> {
   readonly records: readonly GroupRecord[]
   readonly reply: T
@@ -476,10 +476,7 @@ export class GroupShard implements Shard<GroupRecord> {
     return consumer === undefined ? null : new ConsumerGroup(groupId, consumer, this.#scope.topics)
   }
 
-  /**
-   * Skips `settled` if the group was deleted or the shard was unloaded, because all waiting requests were answered
-   * then.
-   */
+  /** Skips `settled` if the group was deleted or the shard unloaded, which has already failed all pending requests. */
   #whileLive(group: ClassicGroup, { records, settled }: Outcome): Outcome {
     if (settled === null) return { records, settled }
     return {
@@ -556,7 +553,7 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const member of group.members) keepSession(this.#scope, group, member)
   }
 
-  /** Removes a group from memory and answers its waiting requests. */
+  /** Removes a group from memory and fails its pending requests. */
   #drop(groupId: string, errorCode: number = ErrorCode.NOT_COORDINATOR): void {
     const group = this.#live.get(groupId)
     if (group === undefined) return
@@ -570,7 +567,7 @@ export class GroupShard implements Shard<GroupRecord> {
 }
 
 /**
- * Returns the result of `work`. If `work` throws a Refusal, calls `refused` with the error code and returns that
+ * Returns the result of `work`. If `work` throws a GroupError, calls `refused` with the error code and returns that
  * result.
  */
 function orRefusal<T>(work: () => T, refused: (errorCode: number) => T): T {

@@ -7,8 +7,8 @@ export interface GoneMember {
 }
 
 /**
- * How far a timer of a group moves when a test skips `ms`. Live members had no real time to send a heartbeat or to join
- * again, so only the sessions of gone members get shorter.
+ * How far a group timer advances when a test skips `ms`. Live members had no real time to heartbeat or rejoin, so only
+ * the sessions of disconnected members are shortened.
  */
 export function skippedMsOf(key: string, ms: number, gone: readonly GoneMember[], config: GroupConfig): number {
   // The check also deletes empty groups, so it keeps its interval, unless a test has set a shorter retention.

@@ -17,10 +17,7 @@ interface TargetMetadata {
   readonly assignmentTimestamp: number
 }
 
-/**
- * `Target` is the work that the assignor wants a member to have. `Assignment` is the work that it has now, with its
- * epoch.
- */
+/** `Target` is a member's target assignment, and `Assignment` its current assignment with the member epoch. */
 export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target, Assignment> {
   readonly members: TimelineMap<string, Member>
   readonly targets: TimelineMap<string, Target>
@@ -46,7 +43,7 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
     return this.groupRecord.value?.epoch ?? FIRST_EPOCH
   }
 
-  /** Describes the topics of the last assignment. Another hash means that work may have to move. */
+  /** The hash of the subscribed topics at the last assignment. A different hash triggers a new assignment. */
   get metadataHash(): bigint {
     return this.groupRecord.value?.metadataHash ?? 0n
   }
@@ -80,7 +77,7 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
     return null
   }
 
-  /** True if the group has records that only its own kind has. */
+  /** True if the group has records that are specific to its type. */
   protected abstract hasOtherRecords(): boolean
 }
 

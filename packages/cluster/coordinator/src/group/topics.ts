@@ -1,6 +1,6 @@
 /**
- * Finds the topics in requests about offsets. New versions contain topic ids, old versions names. Groups store names.
- * Unknown topics are answered here and never reach the group.
+ * Resolves the topics in offset requests. Newer versions send topic ids, while groups store names. Unknown topics get
+ * their error here and never reach the group.
  */
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 import {

@@ -68,7 +68,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
         highestStateEpoch: Math.max(known?.highestStateEpoch ?? UNKNOWN, value.stateEpoch),
       })
     } else if (known !== undefined) {
-      // Without a snapshot, the update is a rest of what was deleted. A newer snapshot follows in the log.
+      // An update without a snapshot is left over from pruning. A newer snapshot follows in the log.
       this.#partitions.set(id, {
         ...known,
         value: changed(known.value, value),
@@ -179,7 +179,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
     })
   }
 
-  /** Old snapshots prevent that the records after them are deleted. So the partitions of quiet groups get new ones. */
+  /** An old snapshot prevents pruning of all later records, so idle share partitions get new ones. */
   #coldSnapshots(now: number): Decided<void> {
     const records: ShareRecord[] = []
     const isShort = this.#endOffset.value - this.#neededFrom() <= this.#partitions.size

@@ -1,7 +1,4 @@
-/**
- * What a share group knows about one partition: where it begins to read, and how far its members are with the records
- * after that.
- */
+/** The state of one share partition: its start offset, and the delivery state of the records after it. */
 import type { Uuid } from '@ottla/base'
 import {
   createShareSnapshotKey,
@@ -19,7 +16,7 @@ export interface SharePartitionKey {
   readonly partition: number
 }
 
-/** The text that decides on the partition of `__share_group_state`. Brokers send it in FindCoordinator. */
+/** The FindCoordinator key, whose hash selects the partition of `__share_group_state`. */
 export function shareCoordinatorKey({ groupId, topicId, partition }: SharePartitionKey): string {
   return `${groupId}:${topicId}:${partition}`
 }

@@ -68,7 +68,7 @@ export class Member {
     return ErrorCode.NONE
   }
 
-  /** Gives up partitions first, and takes new ones in another step. */
+  /** Revokes partitions first, and takes new ones in another step. */
   follow(): void {
     const gone = [...this.owned].filter((partition) => !this.#target.has(partition))
     if (gone.length > 0) for (const partition of gone) this.owned.delete(partition)

@@ -94,7 +94,7 @@ export class StreamsMember {
     return ErrorCode.NONE
   }
 
-  /** Gives up tasks first, and takes new ones in another step. */
+  /** Revokes tasks first, and takes new ones in another step. */
   follow(): void {
     const kept = perKind((kind) => new Set([...this.owned[kind]].filter((task) => this.#target[kind].has(task))))
     this.owned = hasSameTasks(kept, this.owned) ? this.#target : kept

@@ -1,7 +1,4 @@
-/**
- * Brings the decision of a transaction to its partitions. It repeats this until every partition has the marker, or
- * until another broker is the coordinator.
- */
+/** Writes a transaction's markers, retrying until every partition has one or the coordinator moves. */
 import { backoffMs, type Clock, type Logger, sleep } from '@ottla/base'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicPartitions } from './topic-partitions.ts'
@@ -41,7 +38,7 @@ export class MarkerDelivery {
     this.#write = write
   }
 
-  /** null if no markers of this transactional id are on their way. */
+  /** null if no markers of this transactional id are in flight. */
   whenDone(transactionalId: string): Promise<void> | null {
     return this.#open.get(transactionalId)?.done ?? null
   }
@@ -102,5 +99,5 @@ export class MarkerDelivery {
   }
 }
 
-/** The log gets a warning after this number of pauses. */
+/** A warning is logged after this many retries. */
 const REPORTED_PAUSES = 8

@@ -77,9 +77,8 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   }
 
   /**
-   * A producer starts. It gets a new epoch, and its predecessor is shut out. If a transaction is open, the shard aborts
-   * it, and the producer has to ask again. `expected` is set if a running producer wants a new epoch for itself
-   * (KIP-360).
+   * Bumps the producer's epoch, which fences its predecessor. An ongoing transaction is aborted first, and the producer
+   * must retry. `expected` is set if a running producer requests the bump itself (KIP-360).
    */
   initProducerId(
     id: string,
@@ -101,11 +100,11 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     }
     const { producerId, producerEpoch, lastProducerEpoch } = known
     const isCurrent = expected === null || expected.producerEpoch === producerEpoch
-    // The producer asks again for its last epoch, because it got no response.
+    // The producer is retrying because the response was lost.
     const isRepeated = expected !== null && expected.producerEpoch === lastProducerEpoch
     if (!isCurrent && !isRepeated) return refuse(ErrorCode.PRODUCER_FENCED)
     const last = expected === null ? -1 : expected.producerEpoch
-    // A repeated request gets the same epoch again, unless the coordinator has used it to shut out the producer.
+    // A repeated request gets the same epoch again, unless the coordinator has used it to fence the producer.
     if (isCurrent ? isExhausted(producerEpoch) : producerEpoch === MAX_EPOCH) {
       if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
       const next = { producerId: newProducerId, producerEpoch: 0, lastProducerEpoch: last }
@@ -249,7 +248,9 @@ function success({ producerId, producerEpoch }: ProducerIdentity): ProducerResul
   return { errorCode: ErrorCode.NONE, producerId, producerEpoch }
 }
 
-/** True if the producer has this id, or had it until the epochs were used up. The second case is a repeated request. */
+/**
+ * True if the producer has this id, or had it until the epochs were exhausted. The second case is a repeated request.
+ */
 function isSameProducer(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
   return producerId === known.producerId || (producerId === known.previousProducerId && isExhausted(producerEpoch))
 }
@@ -273,7 +274,7 @@ function checkWriter(known: Transaction | undefined, { producerId, producerEpoch
 function endedBefore(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
   if (known.status === 'Ongoing' || known.status === 'Empty') return false
   if (known.producerId === producerId) return known.producerEpoch === producerEpoch + 1
-  // The epochs were used up, so the producer has got a new id.
+  // The epochs were exhausted, so the producer has got a new id.
   return known.previousProducerId === producerId && isExhausted(producerEpoch) && known.producerEpoch === 0
 }
 

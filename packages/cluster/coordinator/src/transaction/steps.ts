@@ -1,6 +1,5 @@
 /**
- * The steps of a transaction. Each function returns the next state and changes nothing. The shard decides whether a
- * step is allowed.
+ * The state transitions of a transaction, as pure functions. The shard decides whether a transition is allowed.
  *
  *     Empty -> Ongoing -> PrepareCommit -> CompleteCommit -> Ongoing ...
  *                      \> PrepareAbort  -> CompleteAbort  -> Ongoing ...
@@ -64,7 +63,7 @@ export function withPartitions(
   }
 }
 
-/** The producer has ended its transaction. `nextProducerId` is -1 unless the epochs are used up. */
+/** The producer has ended its transaction. `nextProducerId` is -1 unless the epochs are exhausted. */
 export function ended(
   before: Transaction,
   committed: boolean,
@@ -86,7 +85,7 @@ export function ended(
   }
 }
 
-/** The coordinator aborts the transaction. The new epoch shuts out the producer. */
+/** The coordinator aborts the transaction. The new epoch fences the producer. */
 export function fenced(before: Transaction, serverVersion: number, now: number): Transaction {
   return {
     ...ended(before, false, serverVersion, NO_PRODUCER_ID, now),
@@ -95,7 +94,7 @@ export function fenced(before: Transaction, serverVersion: number, now: number):
   }
 }
 
-/** All partitions know the decision. */
+/** All partitions have their markers. */
 export function completed(before: Transaction, now: number): Transaction {
   const { producerId, nextProducerId } = before
   return {

@@ -24,11 +24,11 @@ export interface Transaction {
   readonly producerEpoch: number
   /** The producer id before the last change of this state. */
   readonly previousProducerId: number
-  /** The producer id after this transaction, if the epochs of the current one are used up. -1 otherwise. */
+  /** The producer id after this transaction, if the epochs of the current one are exhausted. -1 otherwise. */
   readonly nextProducerId: number
   /**
-   * The epoch before the last one, if its producer may ask for the new one again. -1 otherwise. It is not stored, so
-   * after a move of the coordinator such a producer has to start again.
+   * The previous epoch if its producer may retry the bump, and -1 otherwise. It is not persisted, so such a producer is
+   * fenced after the coordinator moves.
    */
   readonly lastProducerEpoch: number
   readonly timeoutMs: number
@@ -48,12 +48,12 @@ export interface Transaction {
 /** With this transaction version the epoch changes after each transaction (KIP-890). */
 export const EPOCH_PER_TRANSACTION = 2
 
-/** The decision is stored, but some partitions may not know it yet. */
+/** The outcome is durable, but some partitions may still lack their marker. */
 export function isPrepared({ status }: Transaction): boolean {
   return status === 'PrepareCommit' || status === 'PrepareAbort'
 }
 
-/** The highest epoch. No client gets it. The coordinator keeps it to shut out a producer whose epochs are used up. */
+/** The highest epoch. No client gets it. The coordinator keeps it to fence a producer whose epochs are exhausted. */
 export const MAX_EPOCH = 0x7fff
 
 /** True if the producer needs a new id before its next epoch. */

@@ -1,4 +1,4 @@
-/** Lets the shard use a classic group through the interface `Group`. */
+/** Adapts a classic group to the `Group` interface. */
 import { type DescribeGroupsResponse, ErrorCode, type OffsetCommitRequest } from '@ottla/protocol'
 import { describeClassicGroup } from '../admin.ts'
 import type { Group, RetentionStart } from '../group.ts'

@@ -149,7 +149,7 @@ export class ClassicGroup {
     return max
   }
 
-  /** True if all known members, including unused member ids, wait for the next generation. */
+  /** True if all known members, including pending member ids, wait for the next generation. */
   get hasAllJoined(): boolean {
     return this.#awaitingJoin === this.size && this.pendingJoin.size === 0
   }
@@ -192,7 +192,7 @@ export class ClassicGroup {
     this.pendingJoin.delete(member.memberId)
   }
 
-  /** Removes a member or an unused member id. Does nothing if it is unknown. Answer its waiting requests first. */
+  /** Removes a member or a pending member id, if known. Complete its pending requests first. */
   remove(memberId: string): void {
     const member = this.#members.get(memberId)
     if (member !== undefined) {
@@ -220,8 +220,7 @@ export class ClassicGroup {
     this.#countProtocols(member, 1)
     member.rebalanceTimeoutMs = rebalanceTimeoutMs
     member.sessionTimeoutMs = sessionTimeoutMs
-    // A client that sends a second JoinGroup no longer waits for the first one. Answer the first one, so that it does
-    // not stay open for ever.
+    // A second JoinGroup supersedes the first, which must be completed so that it does not stay pending forever.
     if (reply !== null) this.respondToJoin(member, joinError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId))
     this.#park(member, reply)
   }
@@ -281,7 +280,7 @@ export class ClassicGroup {
     return this.#members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
   }
 
-  /** Answers the member's waiting JoinGroup. Returns false if there is none. */
+  /** Completes the member's pending JoinGroup. Returns false if there is none. */
   respondToJoin(member: ClassicMember, response: JoinGroupResponse): boolean {
     const reply = member.awaitingJoin
     if (reply === null) return false
@@ -291,7 +290,7 @@ export class ClassicGroup {
     return true
   }
 
-  /** Answers the member's waiting SyncGroup. Returns false if there is none. */
+  /** Completes the member's pending SyncGroup. Returns false if there is none. */
   respondToSync(member: ClassicMember, response: SyncGroupResponse): boolean {
     const reply = member.awaitingSync
     if (reply === null) return false

@@ -97,7 +97,7 @@ function joinNewMember(scope: ClassicScope, group: ClassicGroup, operation: Join
 
 function rejoin(scope: ClassicScope, group: ClassicGroup, operation: JoinOperation, now: number): Outcome {
   const { memberId, groupInstanceId, protocols, reply } = operation
-  // An unused member id belongs to a dynamic member. A request with an instance id cannot own it.
+  // A pending member id belongs to a dynamic member. A request with an instance id cannot own it.
   if (groupInstanceId === null && group.pendingJoin.has(memberId)) return admit(scope, group, operation, memberId, now)
   const error = group.validateMember(memberId, groupInstanceId)
   const member = group.member(memberId)
@@ -205,8 +205,8 @@ function replaceStaticMember(
   return {
     records: [classicGroupRecord(group, assignments)],
     settled: (errorCode) => {
-      // In the meantime the member may have been replaced again, removed, or included in a rebalance, which will answer
-      // it.
+      // In the meantime the member may have been replaced again, removed, or included in a rebalance, which will
+      // respond to it.
       if (group.member(newMemberId) !== member || group.state !== 'Stable' || group.generation !== generation) return
       if (errorCode !== ErrorCode.NONE) {
         const parked = member.awaitingJoin

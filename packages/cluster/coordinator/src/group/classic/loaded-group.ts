@@ -2,7 +2,7 @@ import type { GroupMetadataValue } from '@ottla/protocol'
 import { ClassicGroup } from './group.ts'
 import { ClassicMember } from './member.ts'
 
-/** Builds the group in memory from its last record. `value` is null if the group has only offsets and no record. */
+/** Rebuilds the in-memory group from its latest record. `value` is null if the group has only offsets. */
 export function loadedGroup(groupId: string, value: GroupMetadataValue | null): ClassicGroup {
   const protocolType = value === null || value.protocolType === '' ? null : value.protocolType
   const protocol = value?.protocol ?? null

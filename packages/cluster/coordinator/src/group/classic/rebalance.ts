@@ -1,12 +1,12 @@
 /**
- * Leads a classic group from one generation to the next. The JoinGroup requests of all members wait until everybody has
- * joined or the time is up. Then all are answered together with the new generation. The SyncGroup requests wait until
- * the leader's assignment is committed.
+ * Drives a classic group from one generation to the next. JoinGroup requests are delayed until all members have joined
+ * or the rebalance times out, and then complete together. SyncGroup requests are delayed until the leader's assignment
+ * is committed.
  *
- * There are three kinds of timers. They are lost when the coordinator moves, and are started again there:
- * - join: ends the wait for members after the rebalance timeout, or after the initial delay of a group that was empty
- * - sync: removes members that got a generation but never sent a SyncGroup
- * - session: one for each member. Removes a member that sends no requests
+ * Three kinds of timers exist only in memory, and restart when the coordinator moves:
+ * - join: ends the join phase after the rebalance timeout, or after the initial delay of an empty group
+ * - sync: removes members that joined a generation but never sent SyncGroup
+ * - session: one per member, which removes it if it stops sending requests
  */
 import { assert } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -74,7 +74,7 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
   return NOTHING
 }
 
-/** Clears all assignments and answers waiting SyncGroups with the error. */
+/** Clears all assignments and fails the pending SyncGroup requests. */
 export function resetAssignments(scope: ClassicScope, group: ClassicGroup, errorCode: number): void {
   for (const member of group.members) {
     member.assignment = EMPTY_BYTES
@@ -105,7 +105,7 @@ export function cancelExpiry(scope: ClassicScope, group: ClassicGroup, memberId:
   scope.timers.cancel(sessionKey(group, memberId))
 }
 
-/** Removes a member or an unused member id, and its timer. Answer its waiting requests first. */
+/** Removes a member or a pending member id, and its timer. Complete its pending requests first. */
 export function forget(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
   group.remove(memberId)
   cancelExpiry(scope, group, memberId)

@@ -5,7 +5,7 @@ import type { GroupObserver } from '../observer.ts'
 import type { GroupRecord } from '../records.ts'
 import type { ClassicGroup } from './group.ts'
 
-/** Everything besides the group that decisions about a classic group need. */
+/** The dependencies of operations on a classic group. */
 export interface ClassicScope {
   readonly config: GroupConfig
   readonly timers: ShardTimers<GroupRecord>

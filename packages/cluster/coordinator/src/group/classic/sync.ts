@@ -53,7 +53,7 @@ function storeAssignment(scope: ClassicScope, group: ClassicGroup, request: Sync
     settled: (errorCode, now) => {
       if (group.storingGeneration === generation) group.storingGeneration = -1
       // While the record was being committed, a member may have joined or left. Then this assignment is invalid, and
-      // the waiting SyncGroups were already answered.
+      // the waiting SyncGroups have already failed.
       if (group.state !== 'CompletingRebalance' || group.generation !== generation) return
       if (errorCode === ErrorCode.NONE) {
         becomeStable(scope, group, assignments, now)

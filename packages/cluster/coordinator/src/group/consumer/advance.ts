@@ -50,7 +50,7 @@ export interface ReconciledMember {
   readonly isWaiting: boolean
 }
 
-/** `group` has no members if the group is new. Throws Refusal. */
+/** `group` has no members if the group is new. Throws GroupError. */
 export function advance(
   scope: ConsumerScope,
   group: StoredConsumerGroup,

@@ -50,7 +50,7 @@ const range: Assignor = (members, partitions) => {
   for (const [topicId, count] of partitions) {
     const readers = sorted.filter(({ topics }) => topics.has(topicId))
     for (let partition = 0; partition < count && readers.length > 0; partition++) {
-      // If the partitions cannot be shared out equally, the first members get one more.
+      // If the partitions do not divide evenly, the first members get one more.
       const larger = count % readers.length
       const size = Math.floor(count / readers.length)
       const inLarger = partition < larger * (size + 1)

@@ -5,7 +5,7 @@ import { Refusal } from './refusal.ts'
 
 const LEAVING = -1
 
-/** Checks everything that does not depend on the group. Throws Refusal. */
+/** Checks everything that does not depend on the group. Throws GroupError. */
 export function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, assignors: readonly string[]): void {
   const { groupId, memberId, memberEpoch, instanceId, rackId, topicPartitions, serverAssignor } = request
   const demand = (isRight: boolean, message: string): void => {

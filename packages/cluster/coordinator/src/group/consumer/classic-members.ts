@@ -1,6 +1,6 @@
 /**
  * Handles members of a consumer group that still use the classic protocol. So an application can change to the other
- * protocol one process at a time. The broker assigns the partitions. When such a member must give up partitions or can
+ * protocol one process at a time. The broker assigns the partitions. When such a member must revoke partitions or can
  * get new ones, the response to its heartbeat tells it to join again. The member never waits for other members.
  */
 import {
@@ -32,7 +32,7 @@ import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic } from './subscriptions.ts'
 import { classicMemberMetadata } from './upgrade.ts'
 
-/** JoinGroup. Throws Refusal. */
+/** JoinGroup. Throws GroupError. */
 export function join(
   scope: ConsumerScope,
   groupId: string,
@@ -112,7 +112,7 @@ function find(
   return { memberId, metadata, assignment: group.assignments.get(memberId) ?? NEW_MEMBER, replaces: null }
 }
 
-/** SyncGroup. Throws Refusal. */
+/** SyncGroup. Throws GroupError. */
 export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: SyncGroupRequest): SyncGroupResponse {
   const { groupId, memberId, protocolType, protocolName } = request
   const { member, assignment } = classicMemberOf(group, request)
@@ -121,7 +121,7 @@ export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: 
   if ((protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE || !isKnown) {
     return syncError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   }
-  // If the member must give up partitions, it gets the partitions that it keeps now, and joins again later.
+  // If the member must revoke partitions, it gets the partitions that it keeps now, and joins again later.
   if (group.assignmentEpoch > assignment.epoch && assignment.state !== MemberState.UNREVOKED_PARTITIONS) {
     awaitNextStep(scope, groupId, memberId, member.rebalanceTimeoutMs, false)
     return syncError(ErrorCode.REBALANCE_IN_PROGRESS)
@@ -135,7 +135,7 @@ export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: 
   })
 }
 
-/** Heartbeat. Returns the error code of the response. Throws Refusal. */
+/** Heartbeat. Returns the error code of the response. Throws GroupError. */
 export function heartbeat(scope: ConsumerScope, group: StoredConsumerGroup, request: HeartbeatRequest): number {
   const { groupId, memberId } = request
   const { member, assignment } = classicMemberOf(group, request)
@@ -182,7 +182,7 @@ export function leave(
   return { records: removeMembers(scope, groupId, group, [...gone], now), results }
 }
 
-/** Throws Refusal. */
+/** Throws GroupError. */
 function classicMemberOf(
   group: StoredConsumerGroup,
   { groupId, memberId, groupInstanceId, generationId }: SyncGroupRequest | HeartbeatRequest,

@@ -59,7 +59,7 @@ describe('a consumer group', () => {
     world.advance(1000)
     b.beat()
     a.beat()
-    // `a` must give up a partition, but only sends heartbeats.
+    // `a` must revoke a partition, but only sends heartbeats.
     for (let i = 0; i < 70; i++) {
       world.advance(1000)
       b.beat()

@@ -1,4 +1,4 @@
-/** Lets the shard use a consumer group (KIP-848) through the interface `Group`. */
+/** Adapts a consumer group (KIP-848) to the `Group` interface. */
 import {
   type ConsumerGroupDescribeResponse,
   createConsumerGroupDescribeResponseDescribedGroup,

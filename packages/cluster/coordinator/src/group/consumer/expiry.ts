@@ -9,7 +9,7 @@ import type { ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic, metadataHash } from './subscriptions.ts'
 
-/** Starts the session timeout of a member again. */
+/** Restarts the session timeout of a member. */
 export function watchMember(
   scope: ConsumerScope,
   groupId: string,
@@ -26,7 +26,7 @@ export function watchMember(
   })
 }
 
-/** Starts the rebalance timeout if the member must give up partitions. Ends it otherwise. */
+/** Starts the rebalance timeout if the member must revoke partitions. Ends it otherwise. */
 export function watchRebalance(
   scope: ConsumerScope,
   groupId: string,
@@ -112,7 +112,7 @@ export function removeMembers(
   ])
 }
 
-/** Starts the timers of all members again, because the times of their last heartbeats are unknown. */
+/** Restarts the timers of all members, because the times of their last heartbeats are unknown. */
 export function watchAll(scope: ConsumerScope, groupId: string, group: StoredConsumerGroup): void {
   for (const [memberId, member] of group.members) {
     watchMember(scope, groupId, memberId, member)

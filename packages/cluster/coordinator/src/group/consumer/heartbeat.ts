@@ -1,6 +1,6 @@
 /**
  * ConsumerGroupHeartbeat (KIP-848): the only request that a member needs. The member joins with epoch 0. Later it
- * reports a new subscription, and confirms that it gave up partitions. The response has the partitions of the member.
+ * reports a new subscription, and confirms that it revoked partitions. The response has the partitions of the member.
  * It comes at once, without waiting for other members.
  */
 import {
@@ -23,13 +23,10 @@ import type { ConsumerHeartbeat, ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic } from './subscriptions.ts'
 
-/** The epoch of a static member that has left for a short time. */
+/** The epoch of a static member that has left temporarily. */
 export const AWAY = -2
 
-/**
- * A member that waits for partitions may ask again after this time in ms, so that a rebalance does not take several
- * heartbeats.
- */
+/** The shorter heartbeat interval of a member that awaits partitions, so that a rebalance completes sooner. */
 const WAITING_INTERVAL_MS = 500
 
 export interface HeartbeatResult {
@@ -37,7 +34,7 @@ export interface HeartbeatResult {
   readonly response: ConsumerGroupHeartbeatResponse
 }
 
-/** `group` has no members if the group is new. Throws Refusal. */
+/** `group` has no members if the group is new. Throws GroupError. */
 export function heartbeat(
   scope: ConsumerScope,
   group: StoredConsumerGroup,
@@ -95,7 +92,7 @@ function find(scope: ConsumerScope, group: StoredConsumerGroup, request: Consume
   return { memberId, metadata, assignment, replaces: null }
 }
 
-/** Throws Refusal if the member is new and the group is full. */
+/** Throws GroupError if the member is new and the group is full. */
 export function checkSize({ config }: ConsumerScope, group: StoredConsumerGroup, memberId: string): void {
   const { maxSize } = config.consumer
   if (group.members.size < maxSize || group.members.has(memberId)) return

@@ -13,8 +13,8 @@ import type { ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 
 /**
- * A member leaves. A static member may leave for a short time. Then it keeps its partitions until its session ends.
- * Throws Refusal.
+ * A member leaves. A static member may leave temporarily. Then it keeps its partitions until its session ends.
+ * Throws GroupError.
  */
 export function leave(
   scope: ConsumerScope,

@@ -42,7 +42,7 @@ export function partitionSet(topics: readonly TopicPartitions[]): Set<PartitionK
   return new Set(topics.flatMap(({ topicId, partitions }) => partitions.map((one) => partitionKey(topicId, one))))
 }
 
-/** Returns the partitions by topic, in the form of messages. */
+/** Groups the partitions by topic, as protocol messages do. */
 export function byTopic(keys: Iterable<PartitionKey>): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
   const topics = new Map<Uuid, number[]>()
   for (const key of keys) {

@@ -6,7 +6,7 @@ import { Pattern } from '@ottla/base/pattern'
 import { ErrorCode } from '@ottla/protocol'
 import { Refusal } from './refusal.ts'
 
-/** Returns a function that checks if the whole name matches. Throws Refusal for a wrong pattern. */
+/** Returns a function that checks if the whole name matches. Throws GroupError for a wrong pattern. */
 export function compile(pattern: string): (topic: string) => boolean {
   try {
     const compiled = new Pattern(pattern)

@@ -1,5 +1,5 @@
 /**
- * Moves one member towards its target assignment (KIP-848). First the member gives up partitions and confirms that.
+ * Moves one member towards its target assignment (KIP-848). First the member revokes partitions and confirms that.
  * Then it gets partitions that no other member has. So a partition never has two readers.
  */
 import { isSameSet, type PartitionEpochs, type PartitionKey } from './partitions.ts'
@@ -7,7 +7,7 @@ import { isSameSet, type PartitionEpochs, type PartitionKey } from './partitions
 /** Records store these numbers, so they must not change. */
 export const MemberState = {
   STABLE: 0,
-  /** The member must give up partitions first. */
+  /** The member must revoke partitions first. */
   UNREVOKED_PARTITIONS: 1,
   /** The member waits for partitions that other members still have. */
   UNRELEASED_PARTITIONS: 2,
@@ -19,7 +19,7 @@ export interface MemberAssignment {
   readonly previousEpoch: number
   readonly state: number
   readonly assigned: PartitionEpochs
-  /** Partitions that the member must give up. */
+  /** Partitions that the member must revoke. */
   readonly revoking: PartitionEpochs
 }
 

@@ -1,4 +1,4 @@
-/** A request to a consumer group that gets an error. */
+/** Rejects a group request with a protocol error code. */
 export class Refusal extends Error {
   override name = 'Refusal'
   readonly errorCode: number

@@ -7,7 +7,7 @@ import type { Members, ResolvedPatterns } from './subscriptions.ts'
 
 /**
  * Finds the topics for the patterns of all members. Returns records for the patterns whose topics have changed. If a
- * pattern cannot be checked now, it keeps its old topics, and `isComplete` is false. Throws Refusal for a wrong
+ * pattern cannot be checked now, it keeps its old topics, and `isComplete` is false. Throws GroupError for a wrong
  * pattern.
  */
 export function resolvePatterns(

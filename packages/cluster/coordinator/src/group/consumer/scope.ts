@@ -7,7 +7,7 @@ import type { GroupObserver } from '../observer.ts'
 import type { GroupRecord } from '../records.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 
-/** What the functions for consumer groups need, besides the group itself. */
+/** The dependencies of operations on a consumer group. */
 export interface ConsumerScope {
   readonly config: GroupConfig
   readonly timers: ShardTimers<GroupRecord>

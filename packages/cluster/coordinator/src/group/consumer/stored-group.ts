@@ -23,7 +23,7 @@ export class StoredConsumerGroup extends StoredGroup<
   /** The topics that match each pattern. */
   readonly patterns: TimelineMap<string, ConsumerGroupRegularExpressionValue>
   /**
-   * For each partition, the member that has it. A member that must give up a partition has it until it confirms that.
+   * For each partition, the member that has it. A member that must revoke a partition has it until it confirms that.
    */
   readonly #owners: TimelineMap<PartitionKey, string>
 

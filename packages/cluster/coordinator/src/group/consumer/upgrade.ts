@@ -26,7 +26,7 @@ import { metadataHash } from './subscriptions.ts'
 /**
  * When a member with the new protocol joins a classic group, the group becomes a consumer group. Returns the records
  * for this change. The old members keep their partitions and their generation, and continue with the classic protocol.
- * Throws Refusal if the group cannot change.
+ * Throws GroupError if the group cannot change.
  */
 export function upgrade(scope: ConsumerScope, group: ClassicGroup): ConsumerRecord[] {
   const { groupId, generation } = group

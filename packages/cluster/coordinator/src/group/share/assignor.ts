@@ -1,7 +1,7 @@
 /**
  * The assignor `simple` for share groups. Several members may read the same partition. If there are enough partitions,
- * each one has exactly one member. Otherwise each member has one partition. The work is shared out equally, and few
- * partitions move.
+ * each one has exactly one member. Otherwise each member has one partition. The load is balanced, and few partitions
+ * move.
  */
 import { assignBalanced, type Uuid } from '@ottla/base'
 import { type PartitionKey, topicOf } from '../consumer/partitions.ts'

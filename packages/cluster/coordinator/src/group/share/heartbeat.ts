@@ -34,7 +34,7 @@ import {
 import { initializing } from './state-partitions.ts'
 import type { StoredShareGroup } from './stored-group.ts'
 
-/** A member that waits for partitions may ask again after this time in ms, so that a group starts soon. */
+/** The shorter heartbeat interval of a member that awaits partitions, so that a group starts sooner. */
 const WAITING_INTERVAL_MS = 500
 const NEW_MEMBER: ShareAssignment = { epoch: 0, previousEpoch: 0, partitions: new Set() }
 
@@ -47,7 +47,7 @@ export interface ShareReply {
   readonly groupEpoch: number
 }
 
-/** Checks everything that does not depend on the group. Throws Refusal. */
+/** Checks everything that does not depend on the group. Throws GroupError. */
 export function checkHeartbeat(request: ShareGroupHeartbeatRequest): void {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request
   const demand = (isRight: boolean, message: string): void => {
@@ -63,7 +63,7 @@ export function checkHeartbeat(request: ShareGroupHeartbeatRequest): void {
   )
 }
 
-/** `group` has no members if the group is new. Throws Refusal. */
+/** `group` has no members if the group is new. Throws GroupError. */
 export function heartbeat(
   scope: ShareScope,
   group: StoredShareGroup,
@@ -102,8 +102,7 @@ export function heartbeat(
 
   const uninitialized = partitions.filter((partition) => !group.state.initialized.has(partition))
   const isNoted = uninitialized.every((partition) => group.state.initializing.has(partition))
-  // The group notes them before the share coordinator gets their state. So if the group is deleted now, that state is
-  // deleted, too.
+  // Recorded before the share coordinator creates their state, so that deleting the group deletes that state too.
   if (!isNoted) records.push(stateRecord(groupId, initializing(group.state, uninitialized), scope.topics))
 
   watchMember(scope, groupId, memberId)

@@ -6,7 +6,7 @@ import type { ShareScope } from './scope.ts'
 import { epochRecord, memberTombstones, targetEpochRecord } from './share-records.ts'
 import type { StoredShareGroup } from './stored-group.ts'
 
-/** Starts the session timeout of a member again. */
+/** Restarts the session timeout of a member. */
 export function watchMember(scope: ShareScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.share.settings(groupId)
   const removal: Removal<StoredShareGroup> = {

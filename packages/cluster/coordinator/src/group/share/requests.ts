@@ -24,7 +24,6 @@ import {
 } from './state-partitions.ts'
 import { StoredShareGroup } from './stored-group.ts'
 
-/** The request gets an error. */
 export interface Refused {
   readonly errorCode: number
   readonly errorMessage: string
@@ -132,7 +131,7 @@ export class ShareGroupRequests {
     throw new Refusal(ErrorCode.NON_EMPTY_GROUP, `The share group ${groupId} has members.`)
   }
 
-  /** Throws Refusal if the group does not exist, or has another type. */
+  /** Throws GroupError if the group does not exist, or has another type. */
   #find(groupId: string, mayCreate: boolean): StoredShareGroup {
     const type = this.#typeOf(groupId)
     if (type === 'share') return this.#scope.findShareGroup(groupId)!

@@ -6,7 +6,7 @@ import type { GroupRequestContext, TopicResolver } from '../context.ts'
 import type { GroupRecord } from '../records.ts'
 import type { StoredShareGroup } from './stored-group.ts'
 
-/** What the functions for share groups need, besides the group itself. */
+/** The dependencies of operations on a share group. */
 export interface ShareScope {
   readonly config: GroupConfig
   readonly timers: ShardTimers<GroupRecord>

@@ -1,6 +1,6 @@
 /**
- * Lets the shard use a share group (KIP-932) through the interface `Group`. Share groups do not commit offsets. The
- * share coordinator has their state.
+ * Adapts a share group (KIP-932) to the `Group` interface. Instead of committing offsets, share groups keep their state
+ * in the share coordinator.
  */
 import {
   createShareGroupDescribeResponseDescribedGroup,

@@ -1,14 +1,14 @@
 /**
- * A share group notes for which partitions the share coordinator has its state. The share coordinator may be another
- * broker, so each change has two steps: the group notes it before the request to the share coordinator, and again after
- * the response. If the second step is missing, the first one is repeated.
+ * Tracks the partitions whose state a share group has in the share coordinator. That may be another broker, so each
+ * change is recorded twice: as an intent before the request, and as complete after the response. An incomplete change
+ * is retried.
  */
 import type { Uuid } from '@ottla/base'
 import { type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
 import type { TopicResolver } from '../context.ts'
 import type { StatePartitions } from './share-records.ts'
 
-/** The share coordinator gets the state of these partitions now. */
+/** Records the intent to initialize these partitions. */
 export function initializing(state: StatePartitions, partitions: readonly PartitionKey[]): StatePartitions {
   return {
     initializing: new Set([...state.initializing, ...partitions]),
@@ -25,7 +25,7 @@ export function initialized(state: StatePartitions, partitions: readonly Partiti
   }
 }
 
-/** The share coordinator deletes the state of these topics now. */
+/** Records the intent to delete the state of these topics. */
 export function deleting(state: StatePartitions, topicIds: ReadonlySet<Uuid>): StatePartitions {
   return { ...deleted(state, topicIds), deleting: new Set([...state.deleting, ...topicIds]) }
 }

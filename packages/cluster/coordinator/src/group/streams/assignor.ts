@@ -101,7 +101,7 @@ class Quota {
     this.#takers = takers
   }
 
-  /** If the tasks cannot be shared out equally, some members may have one more. */
+  /** If the tasks do not divide evenly, some members may have one more. */
   allows(taker: Taker): boolean {
     const least = Math.floor(this.#tasks / this.#takers.length)
     const count = countOf(taker)

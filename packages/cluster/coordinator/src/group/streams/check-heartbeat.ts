@@ -3,7 +3,7 @@ import { isBlank } from '../blank.ts'
 import { Refusal } from '../consumer/refusal.ts'
 import { AWAY } from './members.ts'
 
-/** Checks everything that does not depend on the group. Throws Refusal. */
+/** Checks everything that does not depend on the group. Throws GroupError. */
 export function checkHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   const { groupId, memberId, memberEpoch, instanceId, rackId, topology } = request
   const { activeTasks, standbyTasks, warmupTasks } = request

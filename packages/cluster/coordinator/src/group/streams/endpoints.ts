@@ -1,4 +1,4 @@
-/** Tells members where the state of each partition is, so that an application can answer queries about all of it. */
+/** Maps partitions to the endpoints of the members that host their state, for interactive queries. */
 import {
   createStreamsGroupHeartbeatResponseEndpoint,
   createStreamsGroupHeartbeatResponseEndpointToPartitions,

@@ -1,4 +1,4 @@
-/** Removes members that leave, that send no heartbeats, or that do not give up their tasks in time. */
+/** Removes members that leave, that send no heartbeats, or that do not revoke their tasks in time. */
 import {
   createStreamsGroupHeartbeatResponse,
   type StreamsGroupHeartbeatRequest,
@@ -14,14 +14,14 @@ import type { StoredStreamsGroup } from './stored-group.ts'
 import { assignmentRecord, epochRecord, memberTombstones, targetEpochRecord } from './streams-records.ts'
 import { NO_HELD_TASKS, perKind } from './tasks.ts'
 
-/** Starts the session timeout of a member again. */
+/** Restarts the session timeout of a member. */
 export function watchMember(scope: StreamsScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.streams.settings(groupId)
   const key = `streams-session/${groupId}/${memberId}`
   expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SILENT })
 }
 
-/** Starts the rebalance timeout if the member must give up tasks. Ends it otherwise. */
+/** Starts the rebalance timeout if the member must revoke tasks. Ends it otherwise. */
 export function watchRebalance(
   scope: StreamsScope,
   groupId: string,
@@ -47,7 +47,7 @@ export function watchRebalance(
   })
 }
 
-/** Starts the timers of all members again, because the times of their last heartbeats are unknown. */
+/** Restarts the timers of all members, because the times of their last heartbeats are unknown. */
 export function watchAll(scope: StreamsScope, groupId: string, group: StoredStreamsGroup): void {
   for (const [memberId, { rebalanceTimeoutMs }] of group.members) {
     watchMember(scope, groupId, memberId)
@@ -57,8 +57,8 @@ export function watchAll(scope: StreamsScope, groupId: string, group: StoredStre
 }
 
 /**
- * A member leaves. A static member may leave for a short time. Then it keeps its tasks until its session ends. Throws
- * Refusal if the member is unknown.
+ * A member leaves. A static member may leave temporarily. Then it keeps its tasks until its session ends. Throws
+ * GroupError if the member is unknown.
  */
 export function leave(
   scope: StreamsScope,

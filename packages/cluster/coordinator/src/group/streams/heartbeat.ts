@@ -1,6 +1,6 @@
 /**
  * StreamsGroupHeartbeat (KIP-1071): the only request that a member needs. The member joins with epoch 0 and describes
- * the topology of its application. Later it confirms that it gave up tasks. The response has the tasks of the member,
+ * the topology of its application. Later it confirms that it revoked tasks. The response has the tasks of the member,
  * or the reason why the application cannot run yet.
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
@@ -29,7 +29,7 @@ export interface StreamsReply {
   readonly missingTopics: readonly StreamsGroupTopologyValueTopicInfo[]
 }
 
-/** `group` has no members if the group is new. Throws Refusal. */
+/** `group` has no members if the group is new. Throws GroupError. */
 export function heartbeat(
   scope: StreamsScope,
   group: StoredStreamsGroup,

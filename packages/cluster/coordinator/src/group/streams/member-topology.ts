@@ -13,7 +13,7 @@ import { partitionOf, subtopologyOf, TASK_KINDS, type Tasks } from './tasks.ts'
 import { type ConfiguredTopology, configure } from './topology.ts'
 
 /**
- * Returns the group's own topology object, if the request does not change it. Throws Refusal if the application has
+ * Returns the group's own topology object, if the request does not change it. Throws GroupError if the application has
  * another one.
  */
 export function topologyOf(
@@ -49,7 +49,7 @@ export function configuredOf(
   return result
 }
 
-/** Throws Refusal if the member reports tasks that do not exist. */
+/** Throws GroupError if the member reports tasks that do not exist. */
 export function checkTasks(owned: Tasks, { subtopologies, problem }: ConfiguredTopology): void {
   if (subtopologies === null || problem !== null) return
   for (const task of TASK_KINDS.flatMap((kind) => [...owned[kind]])) {

@@ -14,7 +14,7 @@ import { type MemberAssignment, NEW_MEMBER } from './reconcile.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { TASK_KINDS, type Tasks, taskSet } from './tasks.ts'
 
-/** The epoch of a static member that has left for a short time. */
+/** The epoch of a static member that has left temporarily. */
 export const AWAY = -2
 
 /** A member before its heartbeat. */
@@ -26,7 +26,7 @@ export interface FoundMember {
   readonly replaces: string | null
 }
 
-/** Throws Refusal if the member is unknown, or if it has missed a change of its tasks. */
+/** Throws GroupError if the member is unknown, or if it has missed a change of its tasks. */
 export function findMember(
   group: StoredStreamsGroup,
   { groupId, memberId, memberEpoch, instanceId }: StreamsGroupHeartbeatRequest,

@@ -7,8 +7,8 @@ type CountOf = (topic: string) => number | null
 
 /**
  * Returns the number of partitions by topic, for repartition topics and changelog topics. `existing` returns the number
- * of partitions of a topic that exists. Throws TopicProblem if topics cannot be read together, and Refusal if the
- * topology cannot work.
+ * of partitions of a topic that exists. Throws TopicConfigurationError if topics cannot be read together, and
+ * GroupError if the topology cannot work.
  */
 export function partitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Map<string, number> {
   const counts = repartitionCounts(subtopologies, existing)

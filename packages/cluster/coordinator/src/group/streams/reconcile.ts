@@ -1,5 +1,5 @@
 /**
- * Moves one member towards its target assignment (KIP-1071). First the member gives up tasks and confirms that. Then it
+ * Moves one member towards its target assignment (KIP-1071). First the member revokes tasks and confirms that. Then it
  * gets tasks that are free. Two members never process the same task, and a process never has two replicas of a task's
  * state, because both would use the same directory.
  */
@@ -17,7 +17,7 @@ import {
 /** Records store these numbers, so they must not change. */
 export const MemberState = {
   STABLE: 1,
-  /** The member must give up tasks first. */
+  /** The member must revoke tasks first. */
   UNREVOKED_TASKS: 2,
   /** The member waits for tasks that other members still have. */
   UNRELEASED_TASKS: 3,
@@ -29,7 +29,7 @@ export interface MemberAssignment {
   readonly previousEpoch: number
   readonly state: number
   readonly assigned: HeldTasks
-  /** Tasks that the member must give up. */
+  /** Tasks that the member must revoke. */
   readonly revoking: HeldTasks
 }
 

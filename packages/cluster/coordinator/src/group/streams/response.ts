@@ -16,7 +16,7 @@ import type { ComputedTarget } from './target.ts'
 import { bySubtopology, hasSameTasks, type Tasks } from './tasks.ts'
 import type { ConfiguredTopology } from './topology.ts'
 
-/** A member that waits for topics or tasks may ask again after this time in ms, so that the application starts soon. */
+/** The shorter heartbeat interval of a member that awaits topics or tasks, so that the application starts sooner. */
 const WAITING_INTERVAL_MS = 500
 
 /** The member after its heartbeat, and what was found out about its application. */

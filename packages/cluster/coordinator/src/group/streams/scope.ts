@@ -8,7 +8,7 @@ import type { StoredStreamsGroup } from './stored-group.ts'
 import type { TaskKey } from './tasks.ts'
 import type { ConfiguredTopology } from './topology.ts'
 
-/** What the functions for streams groups need, besides the group itself. */
+/** The dependencies of operations on a streams group. */
 export interface StreamsScope {
   readonly config: GroupConfig
   readonly timers: ShardTimers<GroupRecord>
@@ -18,7 +18,7 @@ export interface StreamsScope {
   findStreamsGroup(groupId: string): StoredStreamsGroup | null
 }
 
-/** The part of a streams group that is not stored. It begins again when the coordinator moves. */
+/** The in-memory state of a streams group, which is lost when the coordinator moves. */
 export interface StreamsMemory {
   /** In ms since 1970. A new group waits until then for more members before its first assignment. */
   delayedUntil: number

@@ -1,4 +1,4 @@
-/** Texts in the responses to members of streams groups that say why the application cannot run yet. */
+/** The statuses that tell the members of a streams group why the application cannot run yet. */
 import { createStreamsGroupHeartbeatResponseStatus, type StreamsGroupHeartbeatResponseStatus } from '@ottla/protocol'
 
 /** The codes of StreamsGroupHeartbeat. */
@@ -16,9 +16,7 @@ export function statusOf(statusCode: number, statusDetail: string): StreamsGroup
   return createStreamsGroupHeartbeatResponseStatus({ statusCode, statusDetail })
 }
 
-/**
- * The topics of the cluster do not fit to the topology. This may change, so the member stays in its group and waits.
- */
+/** The cluster's topics do not match the topology. That may change, so the member stays in its group and waits. */
 export class TopicProblem extends Error {
   override name = 'TopicProblem'
   readonly code: number

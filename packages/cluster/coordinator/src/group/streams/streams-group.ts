@@ -1,4 +1,4 @@
-/** Lets the shard use a streams group (KIP-1071) through the interface `Group`. */
+/** Adapts a streams group (KIP-1071) to the `Group` interface. */
 import {
   createStreamsGroupDescribeResponseAssignment,
   createStreamsGroupDescribeResponseDescribedGroup,

@@ -22,7 +22,7 @@ interface ChangedGroup {
 
 export interface ComputedTarget extends Target {
   readonly records: readonly StreamsRecord[]
-  /** Why the new assignment comes later. null if it is there. */
+  /** Why the new assignment is delayed, or null. */
   readonly delay: { readonly reason: string; readonly ms: number } | null
 }
 

@@ -20,7 +20,7 @@ export type HeldTasks = Readonly<Record<TaskKind, ReadonlyMap<TaskKey, number>>>
 export const NO_TASKS: Tasks = { active: new Set(), standby: new Set(), warmup: new Set() }
 export const NO_HELD_TASKS: HeldTasks = { active: new Map(), standby: new Map(), warmup: new Map() }
 
-/** Tasks in the form of messages. */
+/** Tasks as they appear in protocol messages. */
 export interface TaskIds {
   readonly subtopologyId: string
   readonly partitions: readonly number[]
@@ -60,7 +60,7 @@ export function taskEpochs(ids: readonly TaskIds[], epoch: number): Map<TaskKey,
   return result
 }
 
-/** Returns the tasks by subtopology, in the form of messages. Both levels are sorted. */
+/** Groups the tasks by subtopology, as protocol messages do. Both levels are sorted. */
 export function bySubtopology(
   tasks: Iterable<TaskKey>,
 ): { subtopologyId: string; partitions: number[]; unknownTags: null }[] {

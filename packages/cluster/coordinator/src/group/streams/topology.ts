@@ -24,7 +24,7 @@ export interface ConfiguredSubtopology {
   readonly isStateful: boolean
 }
 
-/** Throws Refusal if the topology cannot work with any topics. */
+/** Throws GroupError if the topology cannot work with any topics. */
 export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: TopicCatalog): ConfiguredTopology {
   const changelogs = subtopologies.flatMap(({ stateChangelogTopics }) => stateChangelogTopics)
   const internal = new Map(
