@@ -3,13 +3,13 @@
  * node or member loses its session. This file does the work that the skipped time would have caused.
  */
 import { settledWithin } from '@ottla/base'
-import type { GoneMember } from '@ottla/coordinator'
+import type { DisconnectedMember } from '@ottla/coordinator'
 import type { Broker } from './broker.ts'
 
 export interface SkippedTime {
   readonly ms: number
   /** The group members that could not have sent a heartbeat. */
-  readonly goneMembers: readonly GoneMember[]
+  readonly goneMembers: readonly DisconnectedMember[]
   /** The brokers that could not have fetched from this one. */
   readonly goneFollowers: readonly number[]
   /** The longest wait in ms for records of the coordinators. They cannot commit while a replica is unreachable. */

@@ -66,7 +66,7 @@ import {
 import { silentObserver } from './group/observer.ts'
 import { type GroupRecord, groupRecordCodec } from './group/records.ts'
 import { GroupShard } from './group/shard.ts'
-import { type GoneMember, skippedMsOf } from './group/skipped-time.ts'
+import { type DisconnectedMember, skippedMsOf } from './group/skipped-time.ts'
 import type { StreamsReply } from './group/streams/heartbeat.ts'
 import type { StreamsHeartbeat } from './group/streams/scope.ts'
 import type { DescribedStreamsGroup } from './group/streams/streams-group.ts'
@@ -145,8 +145,8 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /** For tests that advance the clock by `ms`. Expires offsets and the sessions of disconnected members. */
-  async skipTime(ms: number, gone: readonly GoneMember[]): Promise<void> {
-    await this.#hosts.fastForward((key) => skippedMsOf(key, ms, gone, this.#config))
+  async skipTime(ms: number, disconnected: readonly DisconnectedMember[]): Promise<void> {
+    await this.#hosts.fastForward((key) => skippedMsOf(key, ms, disconnected, this.#config))
   }
 
   /** Resolves when the group's partition is loaded or cannot be loaded; at once if another broker leads it. */
@@ -225,7 +225,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     if (sessionTimeoutMs < minSessionTimeoutMs || sessionTimeoutMs > maxSessionTimeoutMs) {
       return joinError(ErrorCode.INVALID_SESSION_TIMEOUT, memberId)
     }
-    return this.#parked<JoinGroupResponse>(
+    return this.#delayed<JoinGroupResponse>(
       groupId,
       (shard, now, reply) => shard.join(request, context, now, reply),
       (error) => joinError(error, ''),
@@ -240,7 +240,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
       return syncError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     }
     if (request.groupId === '') return syncError(ErrorCode.INVALID_GROUP_ID)
-    return this.#parked<SyncGroupResponse>(
+    return this.#delayed<SyncGroupResponse>(
       request.groupId,
       (shard, _now, reply) => shard.sync(request, reply),
       syncError,
@@ -443,7 +443,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /** For requests that the group may delay. The response comes later from the group, or from a failed write. */
-  #parked<T>(
+  #delayed<T>(
     groupId: string,
     operation: (shard: GroupShard, now: number, reply: (response: T) => void) => Outcome,
     onError: (errorCode: number) => T,

@@ -20,7 +20,7 @@ const SESSION_MS = 45_000
 /** No member is removed because it keeps its work. The scripts test that. */
 const rebalanceTimeoutMs = 100_000_000
 const PARTITIONS = 4
-const LEAVING = -1
+const LEAVE_GROUP_MEMBER_EPOCH = -1
 
 interface Reply {
   readonly errorCode: number
@@ -122,7 +122,7 @@ class Model {
 
   /** If the record is lost, the member stays in the group until its session ends. */
   leave(id: string, isLost: boolean): void {
-    expect(this.#send(id, LEAVING, new Set(), isLost).errorCode).toBe(ErrorCode.NONE)
+    expect(this.#send(id, LEAVE_GROUP_MEMBER_EPOCH, new Set(), isLost).errorCode).toBe(ErrorCode.NONE)
     if (isLost) Object.assign(this.members.get(id)!, { has: new Set(), isStopped: true })
     else this.members.delete(id)
   }

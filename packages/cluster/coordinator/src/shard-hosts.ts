@@ -26,7 +26,7 @@ export type Result<T> = { readonly reply: T } | { readonly error: number }
  * For operations with a delayed response. `settled` is called once, when the records are committed (NONE) or lost
  * (error code).
  */
-export interface Settling<R> {
+export interface DelayedOutcome<R> {
   readonly records: readonly R[]
   readonly settled: ((errorCode: number, now: number) => void) | null
 }
@@ -135,8 +135,8 @@ export class ShardHosts<R, S extends Shard<R>> {
   }
 
   /** For operations with a delayed response. Resolves to NONE or an error code after `settled` was called. */
-  async writeThenSettle(partition: number, operation: (shard: S, now: number) => Settling<R>): Promise<number> {
-    const decided: { settled: Settling<R>['settled'] } = { settled: null }
+  async writeThenSettle(partition: number, operation: (shard: S, now: number) => DelayedOutcome<R>): Promise<number> {
+    const decided: { settled: DelayedOutcome<R>['settled'] } = { settled: null }
     const result = await this.write(partition, (shard, now) => {
       const { records, settled } = operation(shard, now)
       decided.settled = settled

@@ -19,7 +19,7 @@ import type { Coordinator, RecordCodec } from './coordinator.ts'
 import { partitionFor } from './partition-for.ts'
 import { type Result, ShardHosts } from './shard-hosts.ts'
 import type { TransactionConfig } from './transaction/config.ts'
-import { described, listed, type TransactionFilter, unknownStates } from './transaction/list.ts'
+import { describeTransaction, listTransactions, type TransactionFilter, unknownStates } from './transaction/list.ts'
 import { MarkerDelivery, type WriteMarkers } from './transaction/marker-delivery.ts'
 import { type TransactionStateRecord, transactionRecordCodec } from './transaction/records.ts'
 import {
@@ -176,7 +176,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
         if ('error' in result) return refused(result.error)
         return result.reply === undefined
           ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
-          : described(transactionalId, result.reply)
+          : describeTransaction(transactionalId, result.reply)
       }),
     )
   }
@@ -187,7 +187,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
       this.#hosts.partitions().map((partition) =>
         this.#hosts.write(partition, (shard, now) => ({
           records: [],
-          reply: listed(shard.transactions.entries(), filter, now),
+          reply: listTransactions(shard.transactions.entries(), filter, now),
         })),
       ),
     )

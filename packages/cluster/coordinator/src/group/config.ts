@@ -22,7 +22,7 @@ export interface GroupConfig {
 /** Settings for groups with the protocol of KIP-848. */
 export interface ConsumerGroupConfig {
   /** The current settings of a group. An admin client can change them at any time. */
-  readonly settings: (groupId: string) => MemberTimes
+  readonly settings: (groupId: string) => MemberTimeouts
   /** `group.consumer.max.size` */
   readonly maxSize: number
   /**
@@ -78,14 +78,14 @@ export interface ShareGroupConfig {
   /** `group.share.max.size` */
   readonly maxSize: number
   /** The current settings of a group. An admin client can change them at any time. */
-  readonly settings: (groupId: string) => MemberTimes
+  readonly settings: (groupId: string) => MemberTimeouts
 }
 
 /**
  * Configs of a consumer group or a share group, after `consumer.` or `share.`. The broker's config `group.NAME` is the
  * default of each.
  */
-export interface MemberTimes {
+export interface MemberTimeouts {
   /** `session.timeout.ms` */
   readonly sessionTimeoutMs: number
   /** `heartbeat.interval.ms`, which the broker passes on to members. */
@@ -94,7 +94,7 @@ export interface MemberTimes {
   readonly assignmentIntervalMs: number
 }
 
-const DEFAULT_TIMES: MemberTimes = {
+const DEFAULT_TIMEOUTS: MemberTimeouts = {
   sessionTimeoutMs: 45_000,
   heartbeatIntervalMs: 5_000,
   assignmentIntervalMs: 1_000,
@@ -107,13 +107,13 @@ export const defaultGroupConfig: GroupConfig = {
   initialRebalanceDelayMs: 3_000,
   maxSize: 2_147_483_647,
   consumer: {
-    settings: () => DEFAULT_TIMES,
+    settings: () => DEFAULT_TIMEOUTS,
     maxSize: 2_147_483_647,
     migrationPolicy: 'bidirectional',
     assignors: ['uniform', 'range'],
   },
   streams: { maxSize: 2_147_483_647, settings: () => DEFAULT_STREAMS_SETTINGS },
-  share: { maxSize: 200, settings: () => DEFAULT_TIMES },
+  share: { maxSize: 200, settings: () => DEFAULT_TIMEOUTS },
   offsetMetadataMaxBytes: 4_096,
   offsetsRetentionMs: 10_080 * 60_000,
   offsetsRetentionCheckIntervalMs: 600_000,

@@ -21,8 +21,8 @@ export function expireGroup(
   for (const [topic, partitions] of state.offsets.topicsOf(groupId)) {
     const canExpire = start !== null && !group.isSubscribedTo(topic)
     for (const [partition, committed] of partitions) {
-      const isGone = canExpire && isExpired(committed, start, retentionMs, now)
-      if (isGone && !state.hasPendingOffset(groupId, topic, partition)) {
+      const isDeleted = canExpire && isExpired(committed, start, retentionMs, now)
+      if (isDeleted && !state.hasPendingOffset(groupId, topic, partition)) {
         records.push(offsetTombstone(groupId, topic, partition))
       } else {
         isEmptied = false

@@ -133,7 +133,7 @@ export class GroupState {
 }
 
 interface StoredGroup<R> {
-  readonly isGone: boolean
+  readonly isDeleted: boolean
   replay(record: R): void
 }
 
@@ -150,5 +150,5 @@ function replayInto<R extends { readonly value: unknown }, G extends StoredGroup
     groups.set(groupId, group)
   }
   group.replay(record)
-  if (group.isGone) groups.delete(groupId)
+  if (group.isDeleted) groups.delete(groupId)
 }

@@ -1,5 +1,5 @@
 import { ErrorCode } from '@ottla/protocol'
-import { Refusal } from './consumer/refusal.ts'
+import { GroupError } from './group-error.ts'
 
 interface Members<M> {
   readonly members: { get(memberId: string): M | undefined }
@@ -14,9 +14,9 @@ interface Members<M> {
 export function memberOf<M>(group: Members<M>, groupId: string, memberId: string, instanceId: string | null): M {
   if (instanceId !== null) {
     const known = group.staticMember(instanceId)
-    if (known === null) throw new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+    if (known === null) throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
     if (known !== memberId) {
-      throw new Refusal(
+      throw new GroupError(
         ErrorCode.FENCED_INSTANCE_ID,
         `Static member ${memberId} with instance id ${instanceId} was fenced by member ${known}.`,
       )
@@ -24,7 +24,7 @@ export function memberOf<M>(group: Members<M>, groupId: string, memberId: string
   }
   const member = group.members.get(memberId)
   if (member === undefined) {
-    throw new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`)
+    throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`)
   }
   return member
 }

@@ -29,7 +29,7 @@ const NO_EPOCH = -1
 /** The `retentionTimeMs` of a commit without its own retention. */
 const DEFAULT_RETENTION = -1
 /** Larger than any possible time. Kafka does not check for this overflow. */
-const TIMES_END = 2 ** 63
+const INT64_LIMIT = 2 ** 63
 
 /** Each offset is stored with its topic id, even if the request has only the name. See `isOtherTopic`. */
 export function commitOffsets(
@@ -51,7 +51,7 @@ export function commitOffsets(
         if (metadata.length > config.offsetMetadataMaxBytes) {
           return createOffsetCommitResponsePartition({ partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE })
         }
-        if (expireTimestamp >= TIMES_END) {
+        if (expireTimestamp >= INT64_LIMIT) {
           return createOffsetCommitResponsePartition({ partitionIndex, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
         }
         const value = {

@@ -24,14 +24,14 @@ import {
 } from '@ottla/protocol'
 import type { Decision, ReplayContext, Shard, ShardTimers, TransactionalProducer } from '@ottla/state-machine'
 import { describeMissingGroup, type ListedGroup, listedGroup, passesFilters } from './admin.ts'
-import { ClassicAsGroup } from './classic/classic-as-group.ts'
 import { ClassicGroup, joinError, syncError } from './classic/group.ts'
+import { ClassicGroupAdapter } from './classic/group-adapter.ts'
 import { heartbeat } from './classic/heartbeat.ts'
 import { join, joinOperation } from './classic/join.ts'
 import { type LeaveResults, type LeavingMember, leave, leaveResult } from './classic/leave.ts'
-import { loadedGroup } from './classic/loaded-group.ts'
+import { loadGroup } from './classic/load-group.ts'
 import type { JoinReply, SyncReply } from './classic/member.ts'
-import { cancelTimers, keepSession, prepareRebalance } from './classic/rebalance.ts'
+import { cancelTimers, prepareRebalance, renewSession } from './classic/rebalance.ts'
 import { type ClassicScope, NOTHING, type Outcome } from './classic/scope.ts'
 import { sync } from './classic/sync.ts'
 import type { GroupConfig } from './config.ts'
@@ -44,10 +44,9 @@ import {
 } from './consumer/classic-members.ts'
 import { ConsumerGroup, type DescribedConsumerGroup } from './consumer/consumer-group.ts'
 import { UnfinishedDowngrades } from './consumer/downgrade.ts'
-import { watchAll, watchMember } from './consumer/expiry.ts'
+import { scheduleAllTimeouts, scheduleSessionTimeout } from './consumer/expiry.ts'
 import { heartbeat as consumerHeartbeat } from './consumer/heartbeat.ts'
 import { leave as leaveConsumerGroup } from './consumer/leave.ts'
-import { Refusal } from './consumer/refusal.ts'
 import type { ConsumerHeartbeat, ConsumerScope } from './consumer/scope.ts'
 import { StoredConsumerGroup } from './consumer/stored-group.ts'
 import { preferredAssignor } from './consumer/target.ts'
@@ -55,6 +54,7 @@ import { upgrade } from './consumer/upgrade.ts'
 import type { GroupRequestContext, TopicCatalog } from './context.ts'
 import { expireGroup } from './expiry.ts'
 import type { Group } from './group.ts'
+import { GroupError } from './group-error.ts'
 import { GroupState } from './group-state.ts'
 import type { GroupObserver } from './observer.ts'
 import { commitOffsets, deleteAllOffsets, deleteOffsets, deleteOffsetsOfTopics, fetchOffsets } from './offsets.ts'
@@ -65,12 +65,12 @@ import {
   newClassicGroupRecord,
   streamsRecords,
 } from './records.ts'
-import { watchMember as watchShareMember } from './share/members.ts'
+import { scheduleSessionTimeout as watchShareMember } from './share/members.ts'
 import { ShareGroupRequests } from './share/requests.ts'
 import type { ShareScope } from './share/scope.ts'
 import { ShareGroup } from './share/share-group.ts'
 import { checkHeartbeat as checkStreamsHeartbeat } from './streams/check-heartbeat.ts'
-import { leave as leaveStreamsGroup, watchAll as watchStreamsGroup } from './streams/expiry.ts'
+import { leave as leaveStreamsGroup, scheduleAllTimeouts as watchStreamsGroup } from './streams/expiry.ts'
 import { type StreamsReply, heartbeat as streamsHeartbeat } from './streams/heartbeat.ts'
 import type { StreamsHeartbeat, StreamsScope } from './streams/scope.ts'
 import { StoredStreamsGroup } from './streams/stored-group.ts'
@@ -87,7 +87,7 @@ export interface GroupShardOptions {
 }
 
 /** The maximum number of tombstones in one write. */
-const MAX_TOMBSTONES_AT_ONCE = 1_000
+const MAX_TOMBSTONES_PER_WRITE = 1_000
 
 export const EXPIRY_TIMER = 'expire-offsets'
 
@@ -110,11 +110,11 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#scope = {
       ...options,
       checkedTopics: new Map(),
-      awaitedSteps: new Set(),
+      joinSyncTimers: new Set(),
       becomesClassic: (groupId) => this.#rebalanceSoon(groupId),
       find: (groupId) => this.classicGroup(groupId),
       findConsumerGroup: (groupId) => this.state.consumer.get(groupId) ?? null,
-      streamsMemory: new Map(),
+      streamsSoftState: new Map(),
       findStreamsGroup: (groupId) => this.state.streams.get(groupId) ?? null,
       findShareGroup: (groupId) => this.state.share.get(groupId) ?? null,
       shareGroups: () => this.state.share,
@@ -131,7 +131,7 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#downgrades?.replay(offset, record)
     if (record.kind === 'classic' && record.value === null) this.#drop(record.group)
     if (record.kind === 'streams' && !this.state.streams.has(record.group))
-      this.#scope.streamsMemory.delete(record.group)
+      this.#scope.streamsSoftState.delete(record.group)
   }
 
   replayMarker(producerId: number, _producerEpoch: number, committed: boolean): void {
@@ -152,7 +152,7 @@ export class GroupShard implements Shard<GroupRecord> {
     }
     for (const groupId of this.#downgrades?.groupIds ?? []) this.#rebalanceSoon(groupId)
     this.#downgrades = null
-    for (const [groupId, group] of this.state.consumer) watchAll(this.#scope, groupId, group)
+    for (const [groupId, group] of this.state.consumer) scheduleAllTimeouts(this.#scope, groupId, group)
     for (const [groupId, group] of this.state.streams) watchStreamsGroup(this.#scope, groupId, group)
     for (const [groupId, { members }] of this.state.share) {
       for (const memberId of members.keys()) watchShareMember(this.#scope, groupId, memberId)
@@ -173,7 +173,7 @@ export class GroupShard implements Shard<GroupRecord> {
     if (live !== undefined) return live
     const value = this.state.classic.get(groupId)
     if (value === undefined) return null
-    const group = loadedGroup(groupId, value)
+    const group = loadGroup(groupId, value)
     this.#live.set(groupId, group)
     return group
   }
@@ -186,7 +186,7 @@ export class GroupShard implements Shard<GroupRecord> {
         const group = this.state.consumer.get(groupId)!
         return joinConsumerGroup(this.#scope, groupId, group, joinOperation(request, context, reply), now)
       } catch (error) {
-        if (!(error instanceof Refusal)) throw error
+        if (!(error instanceof GroupError)) throw error
         reply(joinError(error.errorCode, error.memberId))
         return NOTHING
       }
@@ -214,7 +214,7 @@ export class GroupShard implements Shard<GroupRecord> {
     reply(
       consumer === undefined
         ? syncError(ErrorCode.UNKNOWN_MEMBER_ID)
-        : orRefusal(() => syncConsumerGroup(this.#scope, consumer, request), syncError),
+        : catchGroupError(() => syncConsumerGroup(this.#scope, consumer, request), syncError),
     )
     return NOTHING
   }
@@ -225,7 +225,7 @@ export class GroupShard implements Shard<GroupRecord> {
     if (group !== null) return heartbeat(this.#scope, group, request)
     const consumer = this.state.consumer.get(request.groupId)
     if (consumer === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
-    return orRefusal(
+    return catchGroupError(
       () => heartbeatToConsumerGroup(this.#scope, consumer, request),
       (errorCode) => errorCode,
     )
@@ -261,7 +261,7 @@ export class GroupShard implements Shard<GroupRecord> {
       if (before.length > 0) this.#drop(request.groupId, ErrorCode.REBALANCE_IN_PROGRESS)
       return { records: [...before, ...consumerRecords(records)], reply: response }
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error
+      if (!(error instanceof GroupError)) throw error
       const { errorCode, message } = error
       return { records: [], reply: createConsumerGroupHeartbeatResponse({ errorCode, errorMessage: message }) }
     }
@@ -279,14 +279,14 @@ export class GroupShard implements Shard<GroupRecord> {
     if (type === 'consumer') return { group: this.state.consumer.get(groupId)!, before: [] }
     if (!isJoining || (type !== null && type !== 'classic')) {
       const message = type === null ? `Group ${groupId} not found.` : `Group ${groupId} is not a consumer group.`
-      throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message)
+      throw new GroupError(ErrorCode.GROUP_ID_NOT_FOUND, message)
     }
     const group = new StoredConsumerGroup(new Timeline())
     if (type === null) return { group, before: [] }
     const classic = this.classicGroup(groupId)!
-    const records = new ClassicAsGroup(classic).isUnused ? [] : upgrade(this.#scope, classic)
+    const records = new ClassicGroupAdapter(classic).isUnused ? [] : upgrade(this.#scope, classic)
     for (const record of records) group.replay(record)
-    for (const [memberId, member] of group.members) watchMember(this.#scope, groupId, memberId, member)
+    for (const [memberId, member] of group.members) scheduleSessionTimeout(this.#scope, groupId, memberId, member)
     return { group, before: [classicGroupTombstone(groupId), ...consumerRecords(records)] }
   }
 
@@ -316,9 +316,9 @@ export class GroupShard implements Shard<GroupRecord> {
       const { records, reply } = streamsHeartbeat(this.#scope, group, call, now)
       return { records: [...before, ...streamsRecords(records)], reply }
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error
+      if (!(error instanceof GroupError)) throw error
       const { errorCode, message } = error
-      if (!this.state.streams.has(request.groupId)) this.#scope.streamsMemory.delete(request.groupId)
+      if (!this.state.streams.has(request.groupId)) this.#scope.streamsSoftState.delete(request.groupId)
       const response = createStreamsGroupHeartbeatResponse({ errorCode, errorMessage: message })
       return { records: [], reply: { response, missingTopics: [] } }
     }
@@ -335,10 +335,10 @@ export class GroupShard implements Shard<GroupRecord> {
     const group = this.#group(groupId)
     if (group?.type === 'streams') return { group: this.state.streams.get(groupId)!, before: [] }
     if (group === null && !isJoining) {
-      throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Streams group ${groupId} not found.`)
+      throw new GroupError(ErrorCode.GROUP_ID_NOT_FOUND, `Streams group ${groupId} not found.`)
     }
     if (group !== null && !(isJoining && group.type === 'classic' && group.isUnused)) {
-      throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a streams group.`)
+      throw new GroupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a streams group.`)
     }
     return { group: new StoredStreamsGroup(new Timeline()), before: group?.tombstones() ?? [] }
   }
@@ -348,7 +348,7 @@ export class GroupShard implements Shard<GroupRecord> {
       return createStreamsGroupDescribeResponseDescribedGroup({ errorCode: ErrorCode.INVALID_GROUP_ID })
     const group = this.#otherGroup(groupId)
     if (group instanceof StreamsGroup) {
-      return group.describeMembers(this.#scope.streamsMemory.get(groupId)?.configured?.result ?? null)
+      return group.describeMembers(this.#scope.streamsSoftState.get(groupId)?.configured?.result ?? null)
     }
     const isOther = this.state.typeOf(groupId) !== null
     return createStreamsGroupDescribeResponseDescribedGroup({
@@ -370,7 +370,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const classic = this.classicGroup(request.groupId)
     const member = classic?.member(request.memberId)
     // In the classic protocol, a commit renews the session like a heartbeat.
-    if (classic !== null && member !== undefined) keepSession(this.#scope, classic, member)
+    if (classic !== null && member !== undefined) renewSession(this.#scope, classic, member)
     const { records, topics } = commitOffsets(this.#scope.config, this.#scope.topics, request, now)
     this.#scope.observer.offsetsCommitted(records.length)
     return { records, reply: topics }
@@ -453,9 +453,9 @@ export class GroupShard implements Shard<GroupRecord> {
   /** The tombstones for offsets of deleted topics, grouped by write. */
   topicsDeleted(topics: ReadonlySet<string>): GroupRecord[][] {
     const records = deleteOffsetsOfTopics(this.state, this.#scope.topics, topics)
-    const units = Math.ceil(records.length / MAX_TOMBSTONES_AT_ONCE)
+    const units = Math.ceil(records.length / MAX_TOMBSTONES_PER_WRITE)
     return Array.from({ length: units }, (_, i) =>
-      records.slice(i * MAX_TOMBSTONES_AT_ONCE, (i + 1) * MAX_TOMBSTONES_AT_ONCE),
+      records.slice(i * MAX_TOMBSTONES_PER_WRITE, (i + 1) * MAX_TOMBSTONES_PER_WRITE),
     )
   }
 
@@ -463,7 +463,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const other = this.#otherGroup(groupId)
     if (other !== null) return other
     const classic = this.classicGroup(groupId)
-    return classic === null ? null : new ClassicAsGroup(classic)
+    return classic === null ? null : new ClassicGroupAdapter(classic)
   }
 
   /** null if the group is classic or does not exist. */
@@ -523,7 +523,7 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#scope.timers.schedule(EXPIRY_TIMER, delayMs, (now) => {
       const records = this.#expire(now)
       this.#scope.observer.offsetsExpired(records.filter((record) => record.kind === 'offset').length)
-      const isMore = records.length >= MAX_TOMBSTONES_AT_ONCE
+      const isMore = records.length >= MAX_TOMBSTONES_PER_WRITE
       this.#scheduleExpiry(isMore ? 1 : this.#scope.config.offsetsRetentionCheckIntervalMs)
       return { records, reply: undefined }
     })
@@ -534,7 +534,7 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const groupId of this.state.groupIds()) {
       const group = this.#group(groupId)!
       records.push(...expireGroup(this.state, groupId, group, this.#scope.config.offsetsRetentionMs, now))
-      if (records.length >= MAX_TOMBSTONES_AT_ONCE) break
+      if (records.length >= MAX_TOMBSTONES_PER_WRITE) break
     }
     return records
   }
@@ -550,7 +550,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   #startSessions(group: ClassicGroup): void {
-    for (const member of group.members) keepSession(this.#scope, group, member)
+    for (const member of group.members) renewSession(this.#scope, group, member)
   }
 
   /** Removes a group from memory and fails its pending requests. */
@@ -570,11 +570,11 @@ export class GroupShard implements Shard<GroupRecord> {
  * Returns the result of `work`. If `work` throws a GroupError, calls `refused` with the error code and returns that
  * result.
  */
-function orRefusal<T>(work: () => T, refused: (errorCode: number) => T): T {
+function catchGroupError<T>(work: () => T, refused: (errorCode: number) => T): T {
   try {
     return work()
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error
+    if (!(error instanceof GroupError)) throw error
     return refused(error.errorCode)
   }
 }

@@ -1,7 +1,7 @@
 import type { GroupConfig } from './config.ts'
 import { EXPIRY_TIMER } from './shard.ts'
 
-export interface GoneMember {
+export interface DisconnectedMember {
   readonly groupId: string
   readonly memberId: string
 }
@@ -10,12 +10,17 @@ export interface GoneMember {
  * How far a group timer advances when a test skips `ms`. Live members had no real time to heartbeat or rejoin, so only
  * the sessions of disconnected members are shortened.
  */
-export function skippedMsOf(key: string, ms: number, gone: readonly GoneMember[], config: GroupConfig): number {
+export function skippedMsOf(
+  key: string,
+  ms: number,
+  disconnected: readonly DisconnectedMember[],
+  config: GroupConfig,
+): number {
   // The check also deletes empty groups, so it keeps its interval, unless a test has set a shorter retention.
   if (key === EXPIRY_TIMER) return config.offsetsRetentionMs < config.offsetsRetentionCheckIntervalMs ? Infinity : ms
-  const isOf = ({ groupId, memberId }: GoneMember): boolean =>
+  const isOf = ({ groupId, memberId }: DisconnectedMember): boolean =>
     key.startsWith('session\0')
       ? key.endsWith(`\0${groupId}\0${memberId}`)
       : key.endsWith(`-session/${groupId}/${memberId}`)
-  return gone.some(isOf) ? ms : 0
+  return disconnected.some(isOf) ? ms : 0
 }

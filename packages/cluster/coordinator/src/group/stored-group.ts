@@ -59,7 +59,7 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
   }
 
   /** True if the group has no record any more. */
-  get isGone(): boolean {
+  get isDeleted(): boolean {
     const isEmpty = [this.members, this.targets, this.assignments].every(({ size }) => size === 0)
     return isEmpty && this.groupRecord.value === null && this.targetRecord.value === null && !this.hasOtherRecords()
   }

@@ -37,7 +37,7 @@ export function resolveCommitTopics(
 ): { readonly known: CommitTopics; readonly refused: CommittedTopics } {
   const byId = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS
   const known: CommitTopics = []
-  const refused = new Merged<CommittedTopics[number]>()
+  const refused = new TopicResults<CommittedTopics[number]>()
   for (const topic of topics) {
     const name = byId ? resolver.nameOf(topic.topicId) : topic.name
     const count = name === null ? null : resolver.partitionCountOf(name)
@@ -58,7 +58,7 @@ export function resolveCommitTopics(
 /** Combines both results. Refused topics come first, and each topic appears once. */
 export function mergeCommitted(refused: CommittedTopics, committed: CommittedTopics): CommittedTopics {
   if (refused.length === 0) return committed
-  return mergedOf(refused, committed)
+  return mergeResults(refused, committed)
 }
 
 export function commitError(topics: CommitTopics, errorCode: number): CommittedTopics {
@@ -124,7 +124,7 @@ export function resolveDeleteTopics(
   resolver: TopicResolver,
 ): { readonly known: DeleteTopics; readonly refused: DeletedTopics } {
   const known: DeleteTopics = []
-  const refused = new Merged<DeletedTopics[number]>()
+  const refused = new TopicResults<DeletedTopics[number]>()
   for (const topic of topics) {
     const count = resolver.partitionCountOf(topic.name)
     const valid = topic.partitions.filter(({ partitionIndex }) => isPartition(partitionIndex, count))
@@ -141,10 +141,10 @@ export function resolveDeleteTopics(
 
 export function mergeDeleted(refused: DeletedTopics, deleted: DeletedTopics): DeletedTopics {
   if (refused.length === 0) return deleted
-  return mergedOf(refused, deleted)
+  return mergeResults(refused, deleted)
 }
 
-interface AnsweredTopic {
+interface TopicResult {
   readonly name: string
   /** Only in versions that have it. */
   readonly topicId?: Uuid
@@ -152,7 +152,7 @@ interface AnsweredTopic {
 }
 
 /** Combines results by topic. Each topic appears once, even if a request contains it many times. */
-class Merged<T extends AnsweredTopic> {
+class TopicResults<T extends TopicResult> {
   readonly topics: T[] = []
   readonly #byKey = new Map<string, T>()
 
@@ -170,8 +170,8 @@ class Merged<T extends AnsweredTopic> {
   }
 }
 
-function mergedOf<T extends AnsweredTopic>(first: readonly T[], second: readonly T[]): T[] {
-  const merged = new Merged<T>()
+function mergeResults<T extends TopicResult>(first: readonly T[], second: readonly T[]): T[] {
+  const merged = new TopicResults<T>()
   for (const topic of first) merged.add(topic)
   for (const topic of second) merged.add(topic)
   return merged.topics

@@ -9,7 +9,7 @@ import { ErrorCode, errorInfo, type ShareRecord, type ShareSnapshotValue } from 
 import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
 import type { ShareStateConfig } from './config.ts'
 import {
-  changed,
+  applyChange,
   type ShareChange,
   type SharePartition,
   type SharePartitionKey,
@@ -39,7 +39,7 @@ const SUCCESS: Outcome = { errorCode: ErrorCode.NONE, errorMessage: null }
 const COLD_TIMER = 'cold-snapshots'
 const PRUNE_TIMER = 'prune'
 /** The maximum number of records in one write that no client waits for. The rest follows in the next write. */
-const MAX_AT_ONCE = 500
+const MAX_RECORDS_PER_WRITE = 500
 const UNKNOWN = -1
 
 export class ShareStateShard implements Shard<ShareRecord> {
@@ -71,7 +71,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
       // An update without a snapshot is left over from pruning. A newer snapshot follows in the log.
       this.#partitions.set(id, {
         ...known,
-        value: changed(known.value, value),
+        value: applyChange(known.value, value),
         updates: known.updates + 1,
         highestLeaderEpoch: Math.max(known.highestLeaderEpoch, value.leaderEpoch),
       })
@@ -154,7 +154,10 @@ export class ShareStateShard implements Shard<ShareRecord> {
   /** The reply is true if there is more to delete. */
   topicsDeleted(topicIds: ReadonlySet<Uuid>): Decided<boolean> {
     const gone = [...this.#partitions.values()].filter(({ key }) => topicIds.has(key.topicId))
-    return { records: gone.slice(0, MAX_AT_ONCE).map(({ key }) => tombstone(key)), reply: gone.length > MAX_AT_ONCE }
+    return {
+      records: gone.slice(0, MAX_RECORDS_PER_WRITE).map(({ key }) => tombstone(key)),
+      reply: gone.length > MAX_RECORDS_PER_WRITE,
+    }
   }
 
   #missing({ topicId, partition }: SharePartitionKey): Outcome | null {
@@ -164,7 +167,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
   #record(known: SharePartition, change: ShareChange, now: number): ShareRecord {
     if (known.updates < this.#options.config.updatesPerSnapshot) return updateRecord(known, change)
     return snapshotRecord(known.key, {
-      ...changed(known.value, change),
+      ...applyChange(known.value, change),
       snapshotEpoch: known.value.snapshotEpoch + 1,
       createTimestamp: now,
       writeTimestamp: now,
@@ -174,7 +177,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
   #every(key: string, intervalMs: number, operation: (now: number) => Decided<void>, delayMs = intervalMs): void {
     this.#options.timers.schedule(key, delayMs, (now) => {
       const decision = operation(now)
-      this.#every(key, intervalMs, operation, decision.records.length >= MAX_AT_ONCE ? 1 : intervalMs)
+      this.#every(key, intervalMs, operation, decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs)
       return decision
     })
   }
@@ -186,7 +189,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
     for (const { key, value } of isShort ? [] : this.#partitions.values()) {
       if (now - value.writeTimestamp < this.#options.config.coldSnapshotIntervalMs) continue
       records.push(snapshotRecord(key, { ...value, snapshotEpoch: value.snapshotEpoch + 1, writeTimestamp: now }))
-      if (records.length >= MAX_AT_ONCE) break
+      if (records.length >= MAX_RECORDS_PER_WRITE) break
     }
     return { records, reply: undefined }
   }

@@ -55,7 +55,7 @@ export interface ShareChange {
  * A write can arrive late, after a newer one. So the start offset never goes back here. Only a new snapshot can set it
  * back.
  */
-export function changed(before: ShareSnapshotValue, change: ShareChange): ShareSnapshotValue {
+export function applyChange(before: ShareSnapshotValue, change: ShareChange): ShareSnapshotValue {
   const startOffset = Math.max(before.startOffset, change.startOffset)
   const isLate = change.startOffset !== -1 && change.startOffset < before.startOffset
   return {

@@ -29,9 +29,9 @@ export class Member {
   epoch = 0
   owned: Set<string> = new Set()
   #target = new Set<string>()
-  #isTold = true
+  #isReported = true
   /** After a lost response, the next heartbeat has all fields. Then the response has the partitions again. */
-  #isUnsure = false
+  #needsFullRequest = false
 
   constructor(world: ShardWorld, id: string, first: Partial<ConsumerGroupHeartbeatRequest> = {}) {
     this.#world = world
@@ -47,9 +47,13 @@ export class Member {
       memberId,
       memberEpoch: epoch,
       instanceId: this.#first.instanceId ?? null,
-      ...(epoch === 0 || this.#isUnsure ? whole : this.#isTold ? {} : { topicPartitions: grouped(this.owned) }),
+      ...(epoch === 0 || this.#needsFullRequest
+        ? whole
+        : this.#isReported
+          ? {}
+          : { topicPartitions: grouped(this.owned) }),
     })
-    this.#isUnsure = isLost
+    this.#needsFullRequest = isLost
     if (isLost) return ErrorCode.NETWORK_EXCEPTION
     if (response.errorCode !== ErrorCode.NONE) {
       this.epoch = 0
@@ -58,7 +62,7 @@ export class Member {
       return response.errorCode
     }
     this.epoch = response.memberEpoch
-    this.#isTold = true
+    this.#isReported = true
     if (response.assignment !== null) {
       const { topicPartitions } = response.assignment
       this.#target = new Set(
@@ -73,7 +77,7 @@ export class Member {
     const gone = [...this.owned].filter((partition) => !this.#target.has(partition))
     if (gone.length > 0) for (const partition of gone) this.owned.delete(partition)
     else for (const partition of this.#target) this.owned.add(partition)
-    this.#isTold = false
+    this.#isReported = false
   }
 
   leave(memberEpoch = -1): void {

@@ -55,7 +55,7 @@ export class StreamsMember {
   owned: Tasks = NO_TASKS
   #target: Tasks = NO_TASKS
   /** False if the next heartbeat must have all tasks: after a change, and after a lost response. */
-  #isTold = false
+  #isReported = false
 
   constructor(world: ShardWorld, id: string, processId: string = id) {
     this.#world = world
@@ -74,10 +74,10 @@ export class StreamsMember {
     const { response, missingTopics } = beatStreams(this.#world, {
       memberId,
       ...(this.epoch === 0 ? { ...joining(wordCount()), processId } : { memberEpoch: this.epoch }),
-      ...(this.#isTold ? {} : tasks),
+      ...(this.#isReported ? {} : tasks),
     })
     for (const { name, partitions } of missingTopics) this.#world.topics.set(name, partitions)
-    this.#isTold = !isLost
+    this.#isReported = !isLost
     if (isLost) return ErrorCode.NETWORK_EXCEPTION
     if (response.errorCode !== ErrorCode.NONE) {
       this.#forget()
@@ -98,7 +98,7 @@ export class StreamsMember {
   follow(): void {
     const kept = perKind((kind) => new Set([...this.owned[kind]].filter((task) => this.#target[kind].has(task))))
     this.owned = hasSameTasks(kept, this.owned) ? this.#target : kept
-    this.#isTold = false
+    this.#isReported = false
   }
 
   leave(): void {
@@ -110,6 +110,6 @@ export class StreamsMember {
     this.epoch = 0
     this.owned = NO_TASKS
     this.#target = NO_TASKS
-    this.#isTold = false
+    this.#isReported = false
   }
 }

@@ -12,7 +12,7 @@ import { TRANSACTION_STATUSES, type Transaction } from './transaction.ts'
 type Described = DescribeTransactionsResponse['transactionStates'][number]
 type Listed = ListTransactionsResponse['transactionStates'][number]
 
-export function described(transactionalId: string, transaction: Transaction): Described {
+export function describeTransaction(transactionalId: string, transaction: Transaction): Described {
   return createDescribeTransactionsResponseTransactionState({
     transactionalId,
     transactionState: transaction.status,
@@ -42,7 +42,7 @@ export function unknownStates(stateFilters: readonly string[]): string[] {
  * An empty filter matches everything. The duration counts from the start of the last transaction, even if that
  * transaction has ended.
  */
-export function listed(
+export function listTransactions(
   transactions: Iterable<[string, Transaction]>,
   { stateFilters, producerIdFilters, durationFilter, matches }: TransactionFilter,
   now: number,

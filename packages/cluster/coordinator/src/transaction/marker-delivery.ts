@@ -22,8 +22,8 @@ export interface Delivery {
   readonly complete: () => Promise<boolean>
 }
 
-const FIRST_PAUSE_MS = 20
-const LONGEST_PAUSE_MS = 1000
+const INITIAL_BACKOFF_MS = 20
+const MAX_BACKOFF_MS = 1000
 
 export class MarkerDelivery {
   readonly #clock: Clock
@@ -66,38 +66,38 @@ export class MarkerDelivery {
   /** Resolves to false if another broker is the coordinator now. */
   async #deliverAll({ transactionalId, marker, partitions, isCurrent }: Delivery): Promise<boolean> {
     let left = partitions
-    for (let pauses = 0; left.size > 0; pauses++) {
+    for (let retries = 0; left.size > 0; retries++) {
       left = await this.#write(marker, left)
       if (!isCurrent()) return false
       if (left.size === 0) break
-      if (pauses === REPORTED_PAUSES) {
+      if (retries === RETRIES_BEFORE_WARNING) {
         const missing = Array.from(left, ([topic, indexes]) => `${topic}-${indexes.join(',')}`)
         this.#logger.log('warn', 'some partitions did not accept the marker of a transaction; trying again', {
           transactionalId,
           partitions: missing,
         })
       }
-      await this.#pause(pauses)
+      await this.#backOff(retries)
       if (!isCurrent()) return false
     }
     return isCurrent()
   }
 
   async #complete({ isCurrent, complete }: Delivery, end: () => void): Promise<void> {
-    for (let pauses = 0; isCurrent(); pauses++) {
+    for (let retries = 0; isCurrent(); retries++) {
       const written = complete()
       // The next transaction may begin before this record is committed. If the log loses this record, it also loses all
       // later ones.
       end()
       if (await written) return
-      await this.#pause(pauses)
+      await this.#backOff(retries)
     }
   }
 
-  async #pause(pauses: number): Promise<void> {
-    await sleep(this.#clock, backoffMs(pauses, FIRST_PAUSE_MS, LONGEST_PAUSE_MS))
+  async #backOff(retries: number): Promise<void> {
+    await sleep(this.#clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS))
   }
 }
 
 /** A warning is logged after this many retries. */
-const REPORTED_PAUSES = 8
+const RETRIES_BEFORE_WARNING = 8

@@ -27,19 +27,19 @@ export function transactionRecordCodec(transactionVersion: () => number): Record
         type: 'TransactionLog',
         key: { transactionalId },
         version,
-        value: value === null ? null : stored(value, version),
+        value: value === null ? null : toLogValue(value, version),
       })
     },
     decode: (key, value) => {
       const record = key === null ? null : decodeTransactionRecord(key, value)
       if (record === null) return null
       const { transactionalId } = record.key
-      return { transactionalId, value: record.value === null ? null : loaded(record.value) }
+      return { transactionalId, value: record.value === null ? null : fromLogValue(record.value) }
     },
   }
 }
 
-function stored(transaction: Transaction, version: number): TransactionLogValue {
+function toLogValue(transaction: Transaction, version: number): TransactionLogValue {
   const { status, partitions } = transaction
   return createTransactionLogValue({
     producerId: transaction.producerId,
@@ -64,7 +64,7 @@ function stored(transaction: Transaction, version: number): TransactionLogValue 
   })
 }
 
-function loaded(value: TransactionLogValue): Transaction {
+function fromLogValue(value: TransactionLogValue): Transaction {
   const status = TRANSACTION_STATUSES[value.transactionStatus]
   if (status === undefined) throw new Error(`unknown transaction status ${value.transactionStatus}`)
   return {

@@ -9,9 +9,16 @@ import { ErrorCode } from '@ottla/protocol'
 import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
 import type { TransactionConfig } from './config.ts'
 import type { TransactionStateRecord } from './records.ts'
-import { completed, ended, fenced, newTransaction, started, withPartitions } from './steps.ts'
 import { contains, containsAll, type TopicPartitions } from './topic-partitions.ts'
 import { EPOCH_PER_TRANSACTION, isExhausted, isPrepared, MAX_EPOCH, type Transaction } from './transaction.ts'
+import {
+  completeTransaction,
+  initProducer,
+  newTransaction,
+  prepareEnd,
+  prepareFence,
+  withPartitions,
+} from './transitions.ts'
 
 export interface TransactionShardOptions {
   readonly config: TransactionConfig
@@ -45,7 +52,7 @@ type Decided<T> = Decision<TransactionStateRecord, T>
 export const ABORT_TIMER = 'abort-timed-out'
 const EXPIRY_TIMER = 'expire-ids'
 /** The maximum number of records in one write of a timer. The rest follows in the next write. */
-const MAX_AT_ONCE = 500
+const MAX_RECORDS_PER_WRITE = 500
 const NO_ID = -1
 
 export class TransactionShard implements Shard<TransactionStateRecord> {
@@ -89,29 +96,29 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   ): Decided<ProducerReply> {
     const known = this.transactions.get(id)
     if (known === undefined) {
-      if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
+      if (newProducerId === null) return respond(NEEDS_PRODUCER_ID)
       return this.#started(id, newTransaction(newProducerId, timeoutMs, now))
     }
     if (expected !== null && !isSameProducer(known, expected)) return refuse(ErrorCode.PRODUCER_FENCED)
     if (isPrepared(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS)
     if (known.status === 'Ongoing') {
-      const aborted = fenced(known, this.#options.transactionVersion(), now)
+      const aborted = prepareFence(known, this.#options.transactionVersion(), now)
       return this.#prepared(id, aborted, failure(ErrorCode.CONCURRENT_TRANSACTIONS))
     }
     const { producerId, producerEpoch, lastProducerEpoch } = known
     const isCurrent = expected === null || expected.producerEpoch === producerEpoch
     // The producer is retrying because the response was lost.
-    const isRepeated = expected !== null && expected.producerEpoch === lastProducerEpoch
-    if (!isCurrent && !isRepeated) return refuse(ErrorCode.PRODUCER_FENCED)
+    const isRetry = expected !== null && expected.producerEpoch === lastProducerEpoch
+    if (!isCurrent && !isRetry) return refuse(ErrorCode.PRODUCER_FENCED)
     const last = expected === null ? -1 : expected.producerEpoch
     // A repeated request gets the same epoch again, unless the coordinator has used it to fence the producer.
     if (isCurrent ? isExhausted(producerEpoch) : producerEpoch === MAX_EPOCH) {
-      if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
+      if (newProducerId === null) return respond(NEEDS_PRODUCER_ID)
       const next = { producerId: newProducerId, producerEpoch: 0, lastProducerEpoch: last }
-      return this.#started(id, started(known, next, timeoutMs, now))
+      return this.#started(id, initProducer(known, next, timeoutMs, now))
     }
     const next = { producerId, producerEpoch: isCurrent ? producerEpoch + 1 : producerEpoch, lastProducerEpoch: last }
-    return this.#started(id, started(known, next, timeoutMs, now))
+    return this.#started(id, initProducer(known, next, timeoutMs, now))
   }
 
   /** The reply is an error code. `clientVersion` is the transaction version of the client. */
@@ -124,8 +131,8 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   ): Decided<number> {
     const known = this.transactions.get(id)
     const error = checkWriter(known, producer)
-    if (known === undefined || error !== ErrorCode.NONE) return answer(error)
-    if (known.status === 'Ongoing' && containsAll(known.partitions, partitions)) return answer(ErrorCode.NONE)
+    if (known === undefined || error !== ErrorCode.NONE) return respond(error)
+    if (known.status === 'Ongoing' && containsAll(known.partitions, partitions)) return respond(ErrorCode.NONE)
     const value = withPartitions(known, partitions, clientVersion, now)
     return { records: [{ transactionalId: id, value }], reply: ErrorCode.NONE }
   }
@@ -155,20 +162,20 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     const known = this.transactions.get(id)
     if (known === undefined) return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
     const hasNewEpoch = clientVersion >= EPOCH_PER_TRANSACTION
-    const isRepeated = hasNewEpoch && endedBefore(known, producer)
-    const error = isRepeated ? ErrorCode.NONE : checkEnd(known, producer, hasNewEpoch)
+    const isRetry = hasNewEpoch && endedBefore(known, producer)
+    const error = isRetry ? ErrorCode.NONE : checkEnd(known, producer, hasNewEpoch)
     if (error !== ErrorCode.NONE) return refuse(error)
     if (known.status !== 'Ongoing') {
       // With version 2, a producer may abort before its first record has reached a partition.
-      const mayAbort = hasNewEpoch && !isRepeated && !committed
-      if (!mayAbort) return answer(resultAfterEnd(known, committed, hasNewEpoch, isRepeated))
+      const mayAbort = hasNewEpoch && !isRetry && !committed
+      if (!mayAbort) return respond(resultAfterEnd(known, committed, hasNewEpoch, isRetry))
     }
     let nextProducerId = NO_ID
     if (hasNewEpoch && isExhausted(known.producerEpoch)) {
-      if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
+      if (newProducerId === null) return respond(NEEDS_PRODUCER_ID)
       nextProducerId = newProducerId
     }
-    const next = ended(known, committed, clientVersion, nextProducerId, now)
+    const next = prepareEnd(known, committed, clientVersion, nextProducerId, now)
     const reply = nextProducerId === NO_ID ? next : { producerId: nextProducerId, producerEpoch: 0 }
     return this.#prepared(id, next, success(reply))
   }
@@ -178,7 +185,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     const known = this.transactions.get(id)
     const { producerId, producerEpoch } = prepared
     const isSame = known?.producerId === producerId && known.producerEpoch === producerEpoch && isPrepared(known)
-    const value = isSame ? completed(known, now) : null
+    const value = isSame ? completeTransaction(known, now) : null
     return { records: value === null ? [] : [{ transactionalId: id, value }], reply: undefined }
   }
 
@@ -195,7 +202,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   #every(key: string, intervalMs: number, operation: (now: number) => Decided<void>, delayMs = intervalMs): void {
     this.#options.timers.schedule(key, delayMs, (now) => {
       const decision = operation(now)
-      this.#every(key, intervalMs, operation, decision.records.length >= MAX_AT_ONCE ? 1 : intervalMs)
+      this.#every(key, intervalMs, operation, decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs)
       return decision
     })
   }
@@ -210,9 +217,9 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
         // `read_committed` consumers for days, so the timeout starts again.
         corrected.push({ transactionalId, value: { ...known, startMs: now, lastUpdateMs: now } })
       } else if (known.startMs + known.timeoutMs < now) {
-        aborted.push({ transactionalId, value: fenced(known, this.#options.transactionVersion(), now) })
+        aborted.push({ transactionalId, value: prepareFence(known, this.#options.transactionVersion(), now) })
       }
-      if (aborted.length + corrected.length >= MAX_AT_ONCE) break
+      if (aborted.length + corrected.length >= MAX_RECORDS_PER_WRITE) break
     }
     const onCommitted = (): void => {
       for (const { transactionalId, value } of aborted) this.#options.onPrepared(transactionalId, value)
@@ -226,18 +233,18 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
       const isOpen = known.status === 'Ongoing' || isPrepared(known)
       if (isOpen || known.lastUpdateMs > now - this.#options.config.idExpirationMs) continue
       records.push({ transactionalId, value: null })
-      if (records.length >= MAX_AT_ONCE) break
+      if (records.length >= MAX_RECORDS_PER_WRITE) break
     }
     return { records, reply: undefined }
   }
 }
 
-function answer<T>(reply: T): Decided<T> {
+function respond<T>(reply: T): Decided<T> {
   return { records: [], reply }
 }
 
 function refuse(errorCode: number): Decided<ProducerReply> {
-  return answer(failure(errorCode))
+  return respond(failure(errorCode))
 }
 
 export function failure(errorCode: number): ProducerResult {
@@ -291,11 +298,11 @@ function resultAfterEnd(
   known: Transaction,
   committed: boolean,
   hasNewEpoch: boolean,
-  isRepeated: boolean,
+  isRetry: boolean,
 ): ProducerResult {
   const isSameDecision = known.status === (committed ? 'CompleteCommit' : 'CompleteAbort')
   if (known.status === (committed ? 'PrepareCommit' : 'PrepareAbort')) return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
-  if (!isSameDecision || (hasNewEpoch && !isRepeated)) return failure(ErrorCode.INVALID_TXN_STATE)
+  if (!isSameDecision || (hasNewEpoch && !isRetry)) return failure(ErrorCode.INVALID_TXN_STATE)
   if (!hasNewEpoch) return failure(ErrorCode.NONE)
   return known.producerEpoch === MAX_EPOCH ? failure(ErrorCode.PRODUCER_FENCED) : success(known)
 }

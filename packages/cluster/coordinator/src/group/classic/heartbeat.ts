@@ -1,7 +1,7 @@
 /** Heartbeat: keeps a session alive, and tells the member if it has to rejoin. */
 import { ErrorCode, type HeartbeatRequest } from '@ottla/protocol'
 import type { ClassicGroup } from './group.ts'
-import { keepSession } from './rebalance.ts'
+import { renewSession } from './rebalance.ts'
 import type { ClassicScope } from './scope.ts'
 
 /** Returns the error code of the response. */
@@ -11,6 +11,6 @@ export function heartbeat(scope: ClassicScope, group: ClassicGroup, request: Hea
   if (error !== ErrorCode.NONE || member === undefined) return error
   if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION
   // Renew the session also during a rebalance: the member is alive, but has not rejoined yet.
-  keepSession(scope, group, member)
+  renewSession(scope, group, member)
   return group.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE
 }

@@ -6,7 +6,7 @@ import { classicGroupRecord } from '../records.ts'
 import { type ClassicGroup, joinError } from './group.ts'
 import { ClassicMember, EMPTY_BYTES, type JoinReply, type MemberProtocol } from './member.ts'
 import { generateMemberId } from './member-id.ts'
-import { keepSession, maybeCompleteJoin, prepareRebalance, rebalanceOrComplete, scheduleExpiry } from './rebalance.ts'
+import { maybeCompleteJoin, prepareRebalance, rebalanceOrComplete, renewSession, scheduleExpiry } from './rebalance.ts'
 import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
 
 /** Since this version, a new dynamic member first gets a member id and must join again with it (KIP-394). */
@@ -49,7 +49,7 @@ export function joinOperation(
 
 export function join(scope: ClassicScope, group: ClassicGroup, operation: JoinOperation, now: number): Outcome {
   const { memberId, protocolType, protocols, reply } = operation
-  if (!hasRoomFor(scope, group, memberId)) {
+  if (!canAcceptMember(scope, group, memberId)) {
     const member = group.member(memberId)
     if (member !== undefined) group.respondToJoin(member, joinError(ErrorCode.GROUP_MAX_SIZE_REACHED, ''))
     group.remove(memberId)
@@ -67,7 +67,7 @@ export function join(scope: ClassicScope, group: ClassicGroup, operation: JoinOp
  * `group.max.size` only stops new members, not existing ones. During a rebalance, the members that already wait count.
  * So if the limit was lowered, the members that rejoin last are refused.
  */
-function hasRoomFor(scope: ClassicScope, group: ClassicGroup, memberId: string): boolean {
+function canAcceptMember(scope: ClassicScope, group: ClassicGroup, memberId: string): boolean {
   const member = group.member(memberId)
   switch (group.state) {
     case 'Empty':
@@ -152,7 +152,7 @@ function admit(
   group.add(member, operation.reply)
   // The client may not know its new member id yet, so it cannot send heartbeats. If it gave up, it joins again with
   // another id. So the waiting join needs its own time limit.
-  keepSession(scope, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
+  renewSession(scope, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
   return rebalanceOrComplete(scope, group, now)
 }
 
@@ -184,7 +184,7 @@ function replaceStaticMember(
   const before = group.member(oldMemberId)!
   const leaderBefore = group.leaderId
   const member = group.replaceStatic(instanceId, oldMemberId, newMemberId)
-  keepSession(scope, group, member)
+  renewSession(scope, group, member)
   const { protocols, rebalanceTimeoutMs, sessionTimeoutMs, reply } = operation
   group.update(member, protocols, rebalanceTimeoutMs, sessionTimeoutMs, reply)
   switch (group.state) {
@@ -212,7 +212,7 @@ function replaceStaticMember(
         const parked = member.awaitingJoin
         group.update(member, before.protocols, before.rebalanceTimeoutMs, before.sessionTimeoutMs, null)
         const old = group.replaceStatic(instanceId, newMemberId, oldMemberId)
-        keepSession(scope, group, old)
+        renewSession(scope, group, old)
         parked?.(joinError(errorCode, ''))
         return
       }
@@ -226,7 +226,7 @@ function replaceStaticMember(
         response.members = []
       }
       // While its join was waiting here, its session was not checked. Start it again.
-      if (group.respondToJoin(member, response)) keepSession(scope, group, member)
+      if (group.respondToJoin(member, response)) renewSession(scope, group, member)
     },
   }
 }

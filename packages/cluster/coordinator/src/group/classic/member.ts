@@ -74,7 +74,7 @@ export class ClassicMember {
    * A member with a waiting request is alive, although it sends no heartbeats. But a member that has never been in a
    * generation may expire: its client may have given up and joined again with another id.
    */
-  get isExcusedFromHeartbeat(): boolean {
+  get hasSatisfiedHeartbeat(): boolean {
     return !this.isNew && (this.awaitingJoin !== null || this.awaitingSync !== null)
   }
 }

@@ -66,7 +66,7 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
   if (group.size === 0) return { records: [classicGroupRecord(group, new Map())], settled: null }
   for (const member of group.members) {
     group.respondToJoin(member, group.joinResponseFor(member))
-    keepSession(scope, group, member)
+    renewSession(scope, group, member)
     member.isNew = false
     group.pendingSync.add(member.memberId)
   }
@@ -78,12 +78,12 @@ export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: numb
 export function resetAssignments(scope: ClassicScope, group: ClassicGroup, errorCode: number): void {
   for (const member of group.members) {
     member.assignment = EMPTY_BYTES
-    if (group.respondToSync(member, syncError(errorCode))) keepSession(scope, group, member)
+    if (group.respondToSync(member, syncError(errorCode))) renewSession(scope, group, member)
   }
 }
 
 /** Restarts the session of a member: it may be silent for `timeoutMs` from now on. */
-export function keepSession(
+export function renewSession(
   scope: ClassicScope,
   group: ClassicGroup,
   member: ClassicMember,
@@ -131,7 +131,7 @@ function expireMember(scope: ClassicScope, group: ClassicGroup, memberId: string
     return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : NOTHING
   }
   const member = group.member(memberId)
-  if (member === undefined || member.isExcusedFromHeartbeat) return NOTHING
+  if (member === undefined || member.hasSatisfiedHeartbeat) return NOTHING
   scope.logger.log('info', 'member expired', { group: group.groupId, member: memberId })
   // A new member may have a waiting join here. If its client is still alive, it joins again.
   group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))

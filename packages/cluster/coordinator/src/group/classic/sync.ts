@@ -3,7 +3,7 @@ import { ErrorCode, type SyncGroupRequest } from '@ottla/protocol'
 import { classicGroupRecord } from '../records.ts'
 import { type ClassicGroup, syncError } from './group.ts'
 import { EMPTY_BYTES, type SyncReply } from './member.ts'
-import { keepSession, rebalanceOrComplete, resetAssignments, syncReceived } from './rebalance.ts'
+import { rebalanceOrComplete, renewSession, resetAssignments, syncReceived } from './rebalance.ts'
 import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
 
 export function sync(scope: ClassicScope, group: ClassicGroup, request: SyncGroupRequest, reply: SyncReply): Outcome {
@@ -78,6 +78,6 @@ function becomeStable(
   for (const member of group.members) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_BYTES
     // While its request was waiting, the session was not checked. Start it again.
-    if (group.respondToSync(member, group.syncResponseFor(member))) keepSession(scope, group, member)
+    if (group.respondToSync(member, group.syncResponseFor(member))) renewSession(scope, group, member)
   }
 }

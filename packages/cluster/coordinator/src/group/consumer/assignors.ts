@@ -35,8 +35,8 @@ const uniform: Assignor = (members, partitions) => {
     })
   })
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
-  for (const [i, taker] of assignBalanced(items, members.length).entries()) {
-    if (taker >= 0) result.get(members[taker]!.memberId)!.add(keys[i]!)
+  for (const [i, assignee] of assignBalanced(items, members.length).entries()) {
+    if (assignee >= 0) result.get(members[assignee]!.memberId)!.add(keys[i]!)
   }
   return result
 }

@@ -19,14 +19,14 @@ import { type LeaveResults, type LeavingMember, leaveResult } from '../classic/l
 import { generateMemberId } from '../classic/member-id.ts'
 import type { Outcome } from '../classic/scope.ts'
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts'
+import { GroupError } from '../group-error.ts'
 import { memberOf } from '../member-of.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { advance, type FoundMember } from './advance.ts'
 import { assignmentFor, partitionsOf, readSubscription } from './embedded-protocol.ts'
-import { awaitNextStep, removeMembers, stepsDone, watchMember } from './expiry.ts'
+import { cancelJoinSyncTimeout, removeMembers, scheduleJoinSyncTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { checkSize, isSameSubscription } from './heartbeat.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
-import { Refusal } from './refusal.ts'
 import type { ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic } from './subscriptions.ts'
@@ -48,7 +48,7 @@ export function join(
   const member = classicMemberMetadata({ ...operation, ...context })
   if (member === null || !supportsProtocols(group, operation)) throw inconsistent(memberId)
   if (isUnknown && member.instanceId === null && context.apiVersion >= FIRST_VERSION_THAT_REQUIRES_MEMBER_ID) {
-    throw new Refusal(ErrorCode.MEMBER_ID_REQUIRED, '', memberId)
+    throw new GroupError(ErrorCode.MEMBER_ID_REQUIRED, '', memberId)
   }
   const found = find(group, groupId, memberId, member.instanceId, isUnknown)
   const { metadata } = found
@@ -70,20 +70,20 @@ export function join(
     records: consumerRecords(records),
     settled: (errorCode) => {
       if (errorCode !== ErrorCode.NONE) return reply(joinError(errorCode, ''))
-      watchMember(scope, groupId, memberId, member)
-      awaitNextStep(scope, groupId, memberId, member.rebalanceTimeoutMs, true)
-      reply(joined(memberId, assignment.epoch, protocols[0]!.name))
+      scheduleSessionTimeout(scope, groupId, memberId, member)
+      scheduleJoinSyncTimeout(scope, groupId, memberId, member.rebalanceTimeoutMs, true)
+      reply(joinResponse(memberId, assignment.epoch, protocols[0]!.name))
     },
   }
 }
 
 /** The member is never the leader, because the broker assigns the partitions. */
-function joined(memberId: string, generationId: number, protocolName: string): JoinGroupResponse {
+function joinResponse(memberId: string, generationId: number, protocolName: string): JoinGroupResponse {
   return createJoinGroupResponse({ memberId, generationId, protocolType: CONSUMER_PROTOCOL_TYPE, protocolName })
 }
 
-function inconsistent(memberId: string): Refusal {
-  return new Refusal(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '', memberId)
+function inconsistent(memberId: string): GroupError {
+  return new GroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '', memberId)
 }
 
 /** All members with the classic protocol need a common protocol, in case the group becomes a classic group again. */
@@ -123,11 +123,11 @@ export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: 
   }
   // If the member must revoke partitions, it gets the partitions that it keeps now, and joins again later.
   if (group.assignmentEpoch > assignment.epoch && assignment.state !== MemberState.UNREVOKED_PARTITIONS) {
-    awaitNextStep(scope, groupId, memberId, member.rebalanceTimeoutMs, false)
+    scheduleJoinSyncTimeout(scope, groupId, memberId, member.rebalanceTimeoutMs, false)
     return syncError(ErrorCode.REBALANCE_IN_PROGRESS)
   }
-  stepsDone(scope, groupId, memberId)
-  watchMember(scope, groupId, memberId, member)
+  cancelJoinSyncTimeout(scope, groupId, memberId)
+  scheduleSessionTimeout(scope, groupId, memberId, member)
   return createSyncGroupResponse({
     protocolType,
     protocolName,
@@ -139,13 +139,13 @@ export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: 
 export function heartbeat(scope: ConsumerScope, group: StoredConsumerGroup, request: HeartbeatRequest): number {
   const { groupId, memberId } = request
   const { member, assignment } = classicMemberOf(group, request)
-  watchMember(scope, groupId, memberId, member)
-  if (!mustJoinAgain(group, memberId, assignment)) return ErrorCode.NONE
-  awaitNextStep(scope, groupId, memberId, member.rebalanceTimeoutMs, false)
+  scheduleSessionTimeout(scope, groupId, memberId, member)
+  if (!mustRejoin(group, memberId, assignment)) return ErrorCode.NONE
+  scheduleJoinSyncTimeout(scope, groupId, memberId, member.rebalanceTimeoutMs, false)
   return ErrorCode.REBALANCE_IN_PROGRESS
 }
 
-function mustJoinAgain(
+function mustRejoin(
   group: StoredConsumerGroup,
   memberId: string,
   { epoch, state, assigned }: MemberAssignment,
@@ -173,7 +173,7 @@ export function leave(
     try {
       memberOf(group, groupId, memberId, groupInstanceId)
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error
+      if (!(error instanceof GroupError)) throw error
       return leaveResult(each, error.errorCode)
     }
     gone.add(memberId)
@@ -188,8 +188,8 @@ function classicMemberOf(
   { groupId, memberId, groupInstanceId, generationId }: SyncGroupRequest | HeartbeatRequest,
 ): { readonly member: ConsumerGroupMemberMetadataValue; readonly assignment: MemberAssignment } {
   const member = memberOf(group, groupId, memberId, groupInstanceId)
-  if (!isClassic(member)) throw new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, '')
+  if (!isClassic(member)) throw new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, '')
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
-  if (assignment.epoch !== generationId) throw new Refusal(ErrorCode.ILLEGAL_GENERATION, '')
+  if (assignment.epoch !== generationId) throw new GroupError(ErrorCode.ILLEGAL_GENERATION, '')
   return { member, assignment }
 }

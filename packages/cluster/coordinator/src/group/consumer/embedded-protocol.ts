@@ -19,7 +19,7 @@ interface NamedPartitions {
 
 /** Returns null if the bytes are not a subscription. */
 export function readSubscription(metadata: Buffer): ConsumerProtocolSubscription | null {
-  return readable(ConsumerProtocolSubscriptionType, metadata)
+  return tryDecode(ConsumerProtocolSubscriptionType, metadata)
 }
 
 /**
@@ -29,7 +29,7 @@ export function readSubscription(metadata: Buffer): ConsumerProtocolSubscription
 export function readAssignment(bytes: Buffer, topics: TopicResolver): Set<PartitionKey> | null {
   // A member that has never sent a SyncGroup has no assignment.
   if (bytes.length === 0) return new Set()
-  const assignment = readable(ConsumerProtocolAssignmentType, bytes)
+  const assignment = tryDecode(ConsumerProtocolAssignmentType, bytes)
   if (assignment === null || (assignment.userData?.length ?? 0) > 0) return null
   return partitionsOf(assignment.assignedPartitions, topics)
 }
@@ -54,7 +54,7 @@ export function assignmentFor(partitions: Iterable<PartitionKey>, subscription: 
   return encodeConsumerMessage(ConsumerProtocolAssignmentType, message, subscription.readInt16BE(0))
 }
 
-function readable<T>(type: MessageType<T>, bytes: Buffer): T | null {
+function tryDecode<T>(type: MessageType<T>, bytes: Buffer): T | null {
   try {
     return decodeConsumerMessage(type, bytes)
   } catch (error) {

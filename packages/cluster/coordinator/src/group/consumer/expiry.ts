@@ -1,6 +1,6 @@
 /** Removes members that leave, that send no heartbeats, or that do not follow a rebalance in time. */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
-import { type Expiry, type Removal, removeAfter, SILENT } from '../member-timers.ts'
+import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { epochRecord, memberTombstones, patternTombstone } from './consumer-records.ts'
 import { downgrade } from './downgrade.ts'
@@ -10,7 +10,7 @@ import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic, metadataHash } from './subscriptions.ts'
 
 /** Restarts the session timeout of a member. */
-export function watchMember(
+export function scheduleSessionTimeout(
   scope: ConsumerScope,
   groupId: string,
   memberId: string,
@@ -22,12 +22,12 @@ export function watchMember(
     memberId,
     key: sessionKey(groupId, memberId),
     timeoutMs,
-    reason: SILENT,
+    reason: SESSION_EXPIRED,
   })
 }
 
 /** Starts the rebalance timeout if the member must revoke partitions. Ends it otherwise. */
-export function watchRebalance(
+export function scheduleRebalanceTimeout(
   scope: ConsumerScope,
   groupId: string,
   memberId: string,
@@ -56,16 +56,16 @@ export function watchRebalance(
  * A member with the classic protocol must send its next JoinGroup or SyncGroup within the rebalance timeout. If the
  * timeout is already running, it does not start again, unless `isNewStep` is set.
  */
-export function awaitNextStep(
+export function scheduleJoinSyncTimeout(
   scope: ConsumerScope,
   groupId: string,
   memberId: string,
   timeoutMs: number,
   isNewStep: boolean,
 ): void {
-  const key = stepKey(groupId, memberId)
-  if (scope.awaitedSteps.has(key) && !isNewStep) return
-  scope.awaitedSteps.add(key)
+  const key = joinSyncKey(groupId, memberId)
+  if (scope.joinSyncTimers.has(key) && !isNewStep) return
+  scope.joinSyncTimers.add(key)
   expireAfter(scope, {
     groupId,
     memberId,
@@ -76,9 +76,9 @@ export function awaitNextStep(
 }
 
 /** The member has sent the SyncGroup that ends its part of a rebalance. */
-export function stepsDone(scope: ConsumerScope, groupId: string, memberId: string): void {
-  const key = stepKey(groupId, memberId)
-  scope.awaitedSteps.delete(key)
+export function cancelJoinSyncTimeout(scope: ConsumerScope, groupId: string, memberId: string): void {
+  const key = joinSyncKey(groupId, memberId)
+  scope.joinSyncTimers.delete(key)
   scope.timers.cancel(key)
 }
 
@@ -113,18 +113,18 @@ export function removeMembers(
 }
 
 /** Restarts the timers of all members, because the times of their last heartbeats are unknown. */
-export function watchAll(scope: ConsumerScope, groupId: string, group: StoredConsumerGroup): void {
+export function scheduleAllTimeouts(scope: ConsumerScope, groupId: string, group: StoredConsumerGroup): void {
   for (const [memberId, member] of group.members) {
-    watchMember(scope, groupId, memberId, member)
+    scheduleSessionTimeout(scope, groupId, memberId, member)
     const assignment = group.assignments.get(memberId)
     if (assignment === undefined || isClassic(member)) continue
-    watchRebalance(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
+    scheduleRebalanceTimeout(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
   }
 }
 
 function forget(scope: ConsumerScope, groupId: string, memberId: string): void {
   scope.timers.cancel(rebalanceKey(groupId, memberId))
-  stepsDone(scope, groupId, memberId)
+  cancelJoinSyncTimeout(scope, groupId, memberId)
 }
 
 function expireAfter(scope: ConsumerScope, expiry: Expiry<StoredConsumerGroup>): void {
@@ -144,6 +144,6 @@ function rebalanceKey(groupId: string, memberId: string): string {
   return `consumer-rebalance/${groupId}/${memberId}`
 }
 
-function stepKey(groupId: string, memberId: string): string {
+function joinSyncKey(groupId: string, memberId: string): string {
   return `consumer-step/${groupId}/${memberId}`
 }

@@ -12,19 +12,19 @@ import {
   ErrorCode,
 } from '@ottla/protocol'
 import { generateMemberId } from '../classic/member-id.ts'
+import { GroupError } from '../group-error.ts'
 import { memberOf } from '../member-of.ts'
 import { advance, type FoundMember } from './advance.ts'
 import type { ConsumerRecord } from './consumer-records.ts'
-import { watchMember, watchRebalance } from './expiry.ts'
+import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { byTopic, isSameSet, partitionSet } from './partitions.ts'
 import { type MemberAssignment, NEW_MEMBER } from './reconcile.ts'
-import { Refusal } from './refusal.ts'
 import type { ConsumerHeartbeat, ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic } from './subscriptions.ts'
 
 /** The epoch of a static member that has left temporarily. */
-export const AWAY = -2
+export const LEAVE_GROUP_STATIC_MEMBER_EPOCH = -2
 
 /** The shorter heartbeat interval of a member that awaits partitions, so that a rebalance completes sooner. */
 const WAITING_INTERVAL_MS = 500
@@ -45,7 +45,7 @@ export function heartbeat(
   const { groupId } = request
   const found = find(scope, group, request)
   const { memberId, metadata } = found
-  const member = updated(metadata, request, context)
+  const member = updateMember(metadata, request, context)
   const owned = request.topicPartitions === null ? null : partitionSet(request.topicPartitions)
   const hasNewTopics = metadata === null || !isSameSubscription(metadata, member)
   const hasChanged = metadata === null || !isSameMember(metadata, member)
@@ -55,8 +55,9 @@ export function heartbeat(
     { ...found, groupId, member, hasChanged, hasNewTopics, owned, describable },
     now,
   )
-  if (assignment !== found.assignment) watchRebalance(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
-  watchMember(scope, groupId, memberId, member)
+  if (assignment !== found.assignment)
+    scheduleRebalanceTimeout(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
+  scheduleSessionTimeout(scope, groupId, memberId, member)
 
   const { heartbeatIntervalMs } = scope.config.consumer.settings(groupId)
   const response = createConsumerGroupHeartbeatResponse({
@@ -96,7 +97,7 @@ function find(scope: ConsumerScope, group: StoredConsumerGroup, request: Consume
 export function checkSize({ config }: ConsumerScope, group: StoredConsumerGroup, memberId: string): void {
   const { maxSize } = config.consumer
   if (group.members.size < maxSize || group.members.has(memberId)) return
-  throw new Refusal(
+  throw new GroupError(
     ErrorCode.GROUP_MAX_SIZE_REACHED,
     `The consumer group has reached its maximum capacity of ${maxSize} members.`,
   )
@@ -111,8 +112,8 @@ function replacement(
 ): Omit<FoundMember, 'memberId'> {
   const assignment = group.assignments.get(known) ?? NEW_MEMBER
   // A static member with the classic protocol sends no request when it stops for a short time.
-  if (assignment.epoch !== AWAY && !isClassic(group.members.get(known))) {
-    throw new Refusal(
+  if (assignment.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH && !isClassic(group.members.get(known))) {
+    throw new GroupError(
       ErrorCode.UNRELEASED_INSTANCE_ID,
       `Static member with instance id ${instanceId} cannot join the group ${groupId}, because member ${known} owns the instance id.`,
     )
@@ -131,20 +132,20 @@ function checkEpoch(
 ): void {
   const { epoch, previousEpoch, assigned } = assignment
   if (memberEpoch === epoch) return
-  const isRepeated =
+  const isRetry =
     memberEpoch === previousEpoch &&
     topicPartitions !== null &&
     [...partitionSet(topicPartitions)].every((partition) => assigned.has(partition))
-  if (memberEpoch < epoch && isRepeated) return
+  if (memberEpoch < epoch && isRetry) return
   const relation = memberEpoch > epoch ? 'greater' : 'smaller'
-  throw new Refusal(
+  throw new GroupError(
     ErrorCode.FENCED_MEMBER_EPOCH,
     `The consumer group member has a ${relation} member epoch (${memberEpoch}) than the one known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`,
   )
 }
 
 /** Fields that are null in the request have not changed. */
-function updated(
+function updateMember(
   before: ConsumerGroupMemberMetadataValue | null,
   request: ConsumerGroupHeartbeatRequest,
   { clientId, clientHost }: ConsumerHeartbeat['context'],

@@ -7,7 +7,7 @@ import { memberOf } from '../member-of.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { assignmentRecord } from './consumer-records.ts'
 import { removeMembers } from './expiry.ts'
-import { AWAY } from './heartbeat.ts'
+import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './heartbeat.ts'
 import { NEW_MEMBER } from './reconcile.ts'
 import type { ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
@@ -25,10 +25,11 @@ export function leave(
   const { groupId, memberId, memberEpoch, instanceId } = request
   memberOf(group, groupId, memberId, instanceId)
   const response = createConsumerGroupHeartbeatResponse({ memberId, memberEpoch })
-  if (memberEpoch !== AWAY) return { records: removeMembers(scope, groupId, group, [memberId], now), response }
+  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
+    return { records: removeMembers(scope, groupId, group, [memberId], now), response }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   // The member comes back with epoch 0, so it must own its partitions since epoch 0.
   const assigned = new Map([...assignment.assigned.keys()].map((partition) => [partition, 0]))
-  const away = { ...assignment, epoch: AWAY, assigned, revoking: new Map<string, number>() }
+  const away = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: new Map<string, number>() }
   return { records: consumerRecords([assignmentRecord(groupId, memberId, away)]), response }
 }

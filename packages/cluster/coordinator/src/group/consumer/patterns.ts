@@ -4,7 +4,7 @@
  */
 import { Pattern } from '@ottla/base/pattern'
 import { ErrorCode } from '@ottla/protocol'
-import { Refusal } from './refusal.ts'
+import { GroupError } from '../group-error.ts'
 
 /** Returns a function that checks if the whole name matches. Throws GroupError for a wrong pattern. */
 export function compile(pattern: string): (topic: string) => boolean {
@@ -13,7 +13,7 @@ export function compile(pattern: string): (topic: string) => boolean {
     return (topic) => compiled.matches(topic)
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
-    throw new Refusal(
+    throw new GroupError(
       ErrorCode.INVALID_REGULAR_EXPRESSION,
       `SubscribedTopicRegex \`${pattern}\` is not a valid regular expression: ${reason}.`,
     )

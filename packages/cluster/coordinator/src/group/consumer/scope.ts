@@ -18,7 +18,7 @@ export interface ConsumerScope {
   /** For each group, the version of the topics that its last assignment considers. */
   readonly checkedTopics: Map<string, number>
   /** Timer keys of members with the classic protocol that must send JoinGroup or SyncGroup. */
-  readonly awaitedSteps: Set<string>
+  readonly joinSyncTimers: Set<string>
   /**
    * Call this when the group becomes a classic group. The classic group rebalances as soon as its records are replayed.
    */

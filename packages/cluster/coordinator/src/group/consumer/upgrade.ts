@@ -8,6 +8,7 @@ import {
 import type { ClassicGroup } from '../classic/group.ts'
 import type { ClassicMember, MemberProtocol } from '../classic/member.ts'
 import type { GroupRequestContext } from '../context.ts'
+import { GroupError } from '../group-error.ts'
 import {
   assignmentRecord,
   type ConsumerRecord,
@@ -19,7 +20,6 @@ import {
 import { readAssignment, readSubscription } from './embedded-protocol.ts'
 import type { PartitionKey } from './partitions.ts'
 import { NEW_MEMBER } from './reconcile.ts'
-import { Refusal } from './refusal.ts'
 import type { ConsumerScope } from './scope.ts'
 import { metadataHash } from './subscriptions.ts'
 
@@ -32,7 +32,7 @@ export function upgrade(scope: ConsumerScope, group: ClassicGroup): ConsumerReco
   const { groupId, generation } = group
   const { migrationPolicy, maxSize } = scope.config.consumer
   const refuse = (reason: string): never => {
-    throw new Refusal(
+    throw new GroupError(
       ErrorCode.GROUP_ID_NOT_FOUND,
       `Cannot upgrade classic group ${groupId} to consumer group because ${reason}.`,
     )

@@ -28,7 +28,8 @@ export function assignShares(
     })),
     members.length,
   )
-  for (const [i, taker] of takers.entries()) if (taker >= 0) result.get(members[taker]!.memberId)!.add(partitions[i]!)
+  for (const [i, assignee] of takers.entries())
+    if (assignee >= 0) result.get(members[assignee]!.memberId)!.add(partitions[i]!)
 
   const idle = members.filter(({ memberId }) => result.get(memberId)!.size === 0)
   const taken = assignBalanced(

@@ -15,11 +15,11 @@ import {
 } from '@ottla/protocol'
 import { isBlank } from '../blank.ts'
 import { byTopic, type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
-import { Refusal } from '../consumer/refusal.ts'
+import { GroupError } from '../group-error.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
 import { assignShares } from './assignor.ts'
-import { watchMember } from './members.ts'
+import { scheduleSessionTimeout } from './members.ts'
 import type { ShareHeartbeat, ShareScope } from './scope.ts'
 import {
   assignmentRecord,
@@ -50,14 +50,14 @@ export interface ShareReply {
 /** Checks everything that does not depend on the group. Throws GroupError. */
 export function checkHeartbeat(request: ShareGroupHeartbeatRequest): void {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request
-  const demand = (isRight: boolean, message: string): void => {
-    if (!isRight) throw new Refusal(ErrorCode.INVALID_REQUEST, message)
+  const requireValid = (isValid: boolean, message: string): void => {
+    if (!isValid) throw new GroupError(ErrorCode.INVALID_REQUEST, message)
   }
-  demand(!isBlank(memberId), "MemberId can't be empty.")
-  demand(!isBlank(groupId), "GroupId can't be empty.")
-  demand(!isBlank(rackId), "RackId can't be empty.")
-  demand(memberEpoch >= -1, 'MemberEpoch is invalid.')
-  demand(
+  requireValid(!isBlank(memberId), "MemberId can't be empty.")
+  requireValid(!isBlank(groupId), "GroupId can't be empty.")
+  requireValid(!isBlank(rackId), "RackId can't be empty.")
+  requireValid(memberEpoch >= -1, 'MemberEpoch is invalid.')
+  requireValid(
     memberEpoch !== 0 || (subscribedTopicNames?.length ?? 0) > 0,
     'SubscribedTopicNames must be set in first request.',
   )
@@ -74,7 +74,7 @@ export function heartbeat(
   const settings = scope.config.share.settings(groupId)
   const before = findMember(group, request, scope.config.share.maxSize)
   const assigned = group.assignments.get(memberId) ?? NEW_MEMBER
-  const member = updated(before, request, context)
+  const member = updateMember(before, request, context)
   const members = new Map(group.members).set(memberId, member)
   const records: ShareGroupRecord[] = []
   if (before === null || !isSame(before, member)) records.push(memberRecord(groupId, memberId, member))
@@ -101,11 +101,11 @@ export function heartbeat(
   if (assignment !== assigned) records.push(assignmentRecord(groupId, memberId, assignment))
 
   const uninitialized = partitions.filter((partition) => !group.state.initialized.has(partition))
-  const isNoted = uninitialized.every((partition) => group.state.initializing.has(partition))
+  const isRecorded = uninitialized.every((partition) => group.state.initializing.has(partition))
   // Recorded before the share coordinator creates their state, so that deleting the group deletes that state too.
-  if (!isNoted) records.push(stateRecord(groupId, initializing(group.state, uninitialized), scope.topics))
+  if (!isRecorded) records.push(stateRecord(groupId, initializing(group.state, uninitialized), scope.topics))
 
-  watchMember(scope, groupId, memberId)
+  scheduleSessionTimeout(scope, groupId, memberId)
   const isWaiting = uninitialized.length > 0 || epoch > targets.epoch
   const response = createShareGroupHeartbeatResponse({
     memberId,
@@ -115,8 +115,8 @@ export function heartbeat(
       : settings.heartbeatIntervalMs,
   })
   // A member sends its topics if it does not know the state of the group.
-  const isUnsure = request.memberEpoch === 0 || request.subscribedTopicNames !== null
-  if (isUnsure || !isSameSet(assigned.partitions, assignment.partitions)) {
+  const isFullRequest = request.memberEpoch === 0 || request.subscribedTopicNames !== null
+  if (isFullRequest || !isSameSet(assigned.partitions, assignment.partitions)) {
     response.assignment = { topicPartitions: byTopic(assignment.partitions), unknownTags: null }
   }
   return { records: shareRecords(records), reply: { response, uninitialized, groupEpoch: epoch } }
@@ -131,7 +131,7 @@ function findMember(
   const member = group.members.get(memberId) ?? null
   if (member === null && group.members.size >= maxSize) {
     const message = `The share group has reached its maximum capacity of ${maxSize} members.`
-    throw new Refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message)
+    throw new GroupError(ErrorCode.GROUP_MAX_SIZE_REACHED, message)
   }
   if (memberEpoch === 0) return member
   if (member === null) throw unknownMember(groupId, memberId)
@@ -139,18 +139,18 @@ function findMember(
   // The response with the new epoch may have been lost.
   if (memberEpoch === epoch || (memberEpoch < epoch && memberEpoch === previousEpoch)) return member
   const relation = memberEpoch > epoch ? 'greater' : 'smaller'
-  throw new Refusal(
+  throw new GroupError(
     ErrorCode.FENCED_MEMBER_EPOCH,
     `The share group member has a ${relation} member epoch (${memberEpoch}) than the one known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`,
   )
 }
 
-export function unknownMember(groupId: string, memberId: string): Refusal {
-  return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`)
+export function unknownMember(groupId: string, memberId: string): GroupError {
+  return new GroupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`)
 }
 
 /** Fields that are null in the request have not changed. */
-function updated(
+function updateMember(
   before: ShareGroupMemberMetadataValue | null,
   { rackId, subscribedTopicNames }: ShareGroupHeartbeatRequest,
   { clientId, clientHost }: ShareHeartbeat['context'],

@@ -1,5 +1,5 @@
 /** Removes members that leave or that send no heartbeats. */
-import { type Removal, removeAfter, SILENT } from '../member-timers.ts'
+import { type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
 import type { ShareScope } from './scope.ts'
@@ -7,7 +7,7 @@ import { epochRecord, memberTombstones, targetEpochRecord } from './share-record
 import type { StoredShareGroup } from './stored-group.ts'
 
 /** Restarts the session timeout of a member. */
-export function watchMember(scope: ShareScope, groupId: string, memberId: string): void {
+export function scheduleSessionTimeout(scope: ShareScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.share.settings(groupId)
   const removal: Removal<StoredShareGroup> = {
     message: 'a consumer is removed from its share group',
@@ -15,7 +15,7 @@ export function watchMember(scope: ShareScope, groupId: string, memberId: string
     remove: (_groupId, group) => removeMember(scope, groupId, group, memberId),
   }
   const key = `share-session/${groupId}/${memberId}`
-  removeAfter(scope, removal, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SILENT })
+  removeAfter(scope, removal, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED })
 }
 
 /** The next heartbeat of another member computes a new assignment. */

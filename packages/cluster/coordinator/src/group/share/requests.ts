@@ -6,8 +6,8 @@ import {
   ErrorCode,
 } from '@ottla/protocol'
 import type { PartitionKey } from '../consumer/partitions.ts'
-import { Refusal } from '../consumer/refusal.ts'
 import type { GroupType } from '../group.ts'
+import { GroupError } from '../group-error.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { checkHeartbeat, heartbeat, type ShareReply, unknownMember } from './heartbeat.ts'
 import { removeMember } from './members.ts'
@@ -47,7 +47,7 @@ export class ShareGroupRequests {
   heartbeat(call: ShareHeartbeat, now: number): Reply<ShareReply> {
     const { groupId, memberId, memberEpoch } = call.request
     const only = (response: ShareReply['response']): ShareReply => ({ response, uninitialized: [], groupEpoch: 0 })
-    const { records, reply } = orRefused<ShareReply>(() => {
+    const { records, reply } = catchGroupError<ShareReply>(() => {
       checkHeartbeat(call.request)
       const group = this.#find(groupId, memberEpoch === 0)
       if (memberEpoch >= 0) return heartbeat(this.#scope, group, call, now)
@@ -59,7 +59,7 @@ export class ShareGroupRequests {
   }
 
   describe(groupId: string): DescribedShareGroup {
-    const { reply } = orRefused(() => ({ records: [], reply: { group: this.#find(groupId, false) } }))
+    const { reply } = catchGroupError(() => ({ records: [], reply: { group: this.#find(groupId, false) } }))
     if ('errorCode' in reply) return createShareGroupDescribeResponseDescribedGroup({ groupId, ...reply })
     return new ShareGroup(groupId, reply.group).describeMembers(this.#scope.topics)
   }
@@ -79,7 +79,7 @@ export class ShareGroupRequests {
    * coordinator.
    */
   alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Reply<{ stateEpoch: number } | Refused> {
-    return orRefused(() => {
+    return catchGroupError(() => {
       const group = this.#findEmpty(groupId, true)
       const record = stateRecord(groupId, initializing(group.state, partitions), this.#scope.topics)
       return { records: shareRecords([record]), reply: { stateEpoch: group.epoch } }
@@ -94,7 +94,7 @@ export class ShareGroupRequests {
     groupId: string,
     topicIds: ReadonlySet<Uuid> | null,
   ): Reply<{ partitions: readonly PartitionKey[] } | Refused> {
-    return orRefused(() => {
+    return catchGroupError(() => {
       const { state } = this.#findEmpty(groupId, false)
       const { topics } = this.#scope
       const known = topicsWithState(state)
@@ -128,7 +128,7 @@ export class ShareGroupRequests {
   #findEmpty(groupId: string, mayCreate: boolean): StoredShareGroup {
     const group = this.#find(groupId, mayCreate)
     if (group.members.size === 0) return group
-    throw new Refusal(ErrorCode.NON_EMPTY_GROUP, `The share group ${groupId} has members.`)
+    throw new GroupError(ErrorCode.NON_EMPTY_GROUP, `The share group ${groupId} has members.`)
   }
 
   /** Throws GroupError if the group does not exist, or has another type. */
@@ -137,15 +137,15 @@ export class ShareGroupRequests {
     if (type === 'share') return this.#scope.findShareGroup(groupId)!
     if (type === null && mayCreate) return new StoredShareGroup(new Timeline())
     const message = type === null ? `Group ${groupId} not found.` : `Group ${groupId} is not a share group.`
-    throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message)
+    throw new GroupError(ErrorCode.GROUP_ID_NOT_FOUND, message)
   }
 }
 
-function orRefused<T>(work: () => Reply<T>): Reply<T | Refused> {
+function catchGroupError<T>(work: () => Reply<T>): Reply<T | Refused> {
   try {
     return work()
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error
+    if (!(error instanceof GroupError)) throw error
     return { records: [], reply: { errorCode: error.errorCode, errorMessage: error.message } }
   }
 }

@@ -20,7 +20,7 @@ class Member {
   epoch = 0
   partitions: readonly string[] = []
   /** After a lost response, the next heartbeat has all fields. Then the response has the partitions again. */
-  #isUnsure = false
+  #needsFullRequest = false
 
   constructor(id: string, topics: readonly string[]) {
     this.id = id
@@ -29,8 +29,8 @@ class Member {
 
   /** `isLost`: the member gets no response. */
   beat(world: ShardWorld, isLost = false): void {
-    const isWhole = this.epoch === 0 || this.#isUnsure
-    this.#isUnsure = isLost
+    const isWhole = this.epoch === 0 || this.#needsFullRequest
+    this.#needsFullRequest = isLost
     const response = beat(world, {
       memberId: this.id,
       memberEpoch: this.epoch,

@@ -27,137 +27,142 @@ export function assignTasks(
     )
   const active = tasksOf(() => true)
   const stateful = standbys > 0 ? tasksOf((isStateful) => isStateful) : []
-  const takers = takersOf(members)
-  if (takers.length > 0) {
-    assignActive(active, takers)
-    assignStandby(stateful, standbys, takers, new Quota(active.length + stateful.length * standbys, takers))
+  const assignees = createAssignees(members)
+  if (assignees.length > 0) {
+    assignActive(active, assignees)
+    assignStandby(stateful, standbys, assignees, new Quota(active.length + stateful.length * standbys, assignees))
   }
-  return new Map(takers.map(({ member, tasks }) => [member.memberId, tasks]))
+  return new Map(assignees.map(({ member, tasks }) => [member.memberId, tasks]))
 }
 
 interface Process {
-  readonly takers: Taker[]
+  readonly assignees: Assignee[]
   readonly tasks: Set<TaskKey>
 }
 
-interface Taker {
+interface Assignee {
   readonly member: AssignorMember
   readonly owner: Process
   readonly tasks: Record<TaskKind, Set<TaskKey>>
 }
 
-function takersOf(members: readonly AssignorMember[]): Taker[] {
+function createAssignees(members: readonly AssignorMember[]): Assignee[] {
   const processes = new Map<string, Process>()
   return members.map((member) => {
-    const owner = processes.get(member.processId) ?? { takers: [], tasks: new Set() }
+    const owner = processes.get(member.processId) ?? { assignees: [], tasks: new Set() }
     processes.set(member.processId, owner)
-    const taker = { member, owner, tasks: perKind(() => new Set<TaskKey>()) }
-    owner.takers.push(taker)
-    return taker
+    const assignee = { member, owner, tasks: perKind(() => new Set<TaskKey>()) }
+    owner.assignees.push(assignee)
+    return assignee
   })
 }
 
-function assignActive(tasks: readonly TaskKey[], takers: readonly Taker[]): void {
-  const quota = new Quota(tasks.length, takers)
-  const takeFirst = (candidates: readonly Taker[], task: TaskKey): boolean => {
-    const taker = leastLoaded(candidates)
-    if (taker === null || !quota.allows(taker)) return false
-    give(taker, 'active', task)
+function assignActive(tasks: readonly TaskKey[], assignees: readonly Assignee[]): void {
+  const quota = new Quota(tasks.length, assignees)
+  const takeFirst = (candidates: readonly Assignee[], task: TaskKey): boolean => {
+    const assignee = leastLoaded(candidates)
+    if (assignee === null || !quota.allows(assignee)) return false
+    assignTask(assignee, 'active', task)
     return true
   }
-  const hadActive = previousTakers(takers, 'active')
-  const haveState = takersWithState(takers)
+  const hadActive = previousAssignees(assignees, 'active')
+  const haveState = assigneesWithState(assignees)
   const moved = tasks.toSorted(byPartition).filter((task) => !takeFirst(hadActive.get(task) ?? [], task))
   const free = moved.filter((task) => !takeFirst(haveState.get(task) ?? [], task))
-  for (const task of free.sort(bySubtopology)) give(leastLoaded(takers)!, 'active', task)
+  for (const task of free.sort(bySubtopology)) assignTask(leastLoaded(assignees)!, 'active', task)
 }
 
 /** If there are fewer processes than replicas, some replicas are left out. */
-function assignStandby(tasks: readonly TaskKey[], standbys: number, takers: readonly Taker[], quota: Quota): void {
-  const hadActive = previousTakers(takers, 'active')
-  const haveState = takersWithState(takers)
+function assignStandby(
+  tasks: readonly TaskKey[],
+  standbys: number,
+  assignees: readonly Assignee[],
+  quota: Quota,
+): void {
+  const hadActive = previousAssignees(assignees, 'active')
+  const haveState = assigneesWithState(assignees)
   const free: TaskKey[] = []
   for (const task of tasks.toSorted(byPartition).reverse()) {
     for (let copy = 0; copy < standbys; copy++) {
       const known = [hadActive, haveState].map((had) => leastLoaded(withoutTask(had.get(task) ?? [], task)))
-      const taker = known.find((one) => one !== null && quota.allows(one)) ?? null
-      if (taker === null) free.push(task)
-      else give(taker, 'standby', task)
+      const assignee = known.find((one) => one !== null && quota.allows(one)) ?? null
+      if (assignee === null) free.push(task)
+      else assignTask(assignee, 'standby', task)
     }
   }
   for (const task of free.sort(bySubtopology).reverse()) {
-    const taker = leastLoaded(withoutTask(takers, task))
-    if (taker !== null) give(taker, 'standby', task)
+    const assignee = leastLoaded(withoutTask(assignees, task))
+    if (assignee !== null) assignTask(assignee, 'standby', task)
   }
 }
 
 /** The number of tasks that each member may keep, so that others get their share. */
 class Quota {
   readonly #tasks: number
-  readonly #takers: readonly Taker[]
+  readonly #assignees: readonly Assignee[]
 
-  constructor(tasks: number, takers: readonly Taker[]) {
+  constructor(tasks: number, assignees: readonly Assignee[]) {
     this.#tasks = tasks
-    this.#takers = takers
+    this.#assignees = assignees
   }
 
   /** If the tasks do not divide evenly, some members may have one more. */
-  allows(taker: Taker): boolean {
-    const least = Math.floor(this.#tasks / this.#takers.length)
-    const count = countOf(taker)
+  allows(assignee: Assignee): boolean {
+    const least = Math.floor(this.#tasks / this.#assignees.length)
+    const count = countOf(assignee)
     if (count < least) return true
-    const larger = this.#takers.filter((one) => countOf(one) > least).length
-    return count === least && larger < this.#tasks % this.#takers.length
+    const larger = this.#assignees.filter((one) => countOf(one) > least).length
+    return count === least && larger < this.#tasks % this.#assignees.length
   }
 }
 
-function give({ owner, tasks }: Taker, kind: TaskKind, task: TaskKey): void {
+function assignTask({ owner, tasks }: Assignee, kind: TaskKind, task: TaskKey): void {
   owner.tasks.add(task)
   tasks[kind].add(task)
 }
 
-function countOf({ tasks }: Taker): number {
+function countOf({ tasks }: Assignee): number {
   return tasks.active.size + tasks.standby.size
 }
 
 /** A process with more members may have more tasks. */
-function leastLoaded(takers: readonly Taker[]): Taker | null {
-  const loadOf = ({ owner }: Taker): number => owner.tasks.size / owner.takers.length
-  return takers.reduce<Taker | null>((best, taker) => {
-    if (best === null) return taker
-    const difference = loadOf(taker) - loadOf(best) || countOf(taker) - countOf(best)
-    return difference < 0 ? taker : best
+function leastLoaded(assignees: readonly Assignee[]): Assignee | null {
+  const loadOf = ({ owner }: Assignee): number => owner.tasks.size / owner.assignees.length
+  return assignees.reduce<Assignee | null>((best, assignee) => {
+    if (best === null) return assignee
+    const difference = loadOf(assignee) - loadOf(best) || countOf(assignee) - countOf(best)
+    return difference < 0 ? assignee : best
   }, null)
 }
 
-function withoutTask(takers: readonly Taker[], task: TaskKey): Taker[] {
-  return takers.filter(({ owner }) => !owner.tasks.has(task))
+function withoutTask(assignees: readonly Assignee[], task: TaskKey): Assignee[] {
+  return assignees.filter(({ owner }) => !owner.tasks.has(task))
 }
 
-function previousTakers(takers: readonly Taker[], kind: TaskKind): Map<TaskKey, Taker[]> {
-  const result = new Map<TaskKey, Taker[]>()
-  for (const taker of takers) {
-    for (const task of taker.member.previous[kind]) {
+function previousAssignees(assignees: readonly Assignee[], kind: TaskKind): Map<TaskKey, Assignee[]> {
+  const result = new Map<TaskKey, Assignee[]>()
+  for (const assignee of assignees) {
+    for (const task of assignee.member.previous[kind]) {
       const known = result.get(task) ?? []
       result.set(task, known)
-      known.push(taker)
+      known.push(assignee)
     }
   }
   return result
 }
 
 /** For each task, the members that can start it without copying all of its state. The best ones come first. */
-function takersWithState(takers: readonly Taker[]): Map<TaskKey, Taker[]> {
-  const result = previousTakers(takers, 'standby')
-  const found = takers.flatMap((taker) =>
-    Array.from(taker.member.offsets, ([task, offset]) => ({ taker, task, offset })).filter(
-      ({ task }) => !taker.member.previous.standby.has(task),
+function assigneesWithState(assignees: readonly Assignee[]): Map<TaskKey, Assignee[]> {
+  const result = previousAssignees(assignees, 'standby')
+  const found = assignees.flatMap((assignee) =>
+    Array.from(assignee.member.offsets, ([task, offset]) => ({ assignee, task, offset })).filter(
+      ({ task }) => !assignee.member.previous.standby.has(task),
     ),
   )
-  for (const { taker, task } of found.sort((a, b) => b.offset - a.offset)) {
+  for (const { assignee, task } of found.sort((a, b) => b.offset - a.offset)) {
     const known = result.get(task) ?? []
     result.set(task, known)
-    known.push(taker)
+    known.push(assignee)
   }
   return result
 }

@@ -11,13 +11,13 @@ import {
 import type { TopicResolver } from '../context.ts'
 import { sourcesOf } from './partition-counts.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
-import { bySubtopology, type HeldTasks, type TaskKey } from './tasks.ts'
+import { bySubtopology, type TaskEpochs, type TaskKey } from './tasks.ts'
 
 interface ChangedMember {
   readonly memberId: string
   readonly replaces: string | null
   readonly member: StreamsGroupMemberMetadataValue
-  readonly assigned: HeldTasks
+  readonly assigned: TaskEpochs
 }
 
 /** Members without an endpoint are left out. `changed` is the member after its heartbeat. */

@@ -5,24 +5,24 @@ import {
   type StreamsGroupHeartbeatResponse,
 } from '@ottla/protocol'
 import { memberOf } from '../member-of.ts'
-import { type Expiry, type Removal, removeAfter, SILENT } from '../member-timers.ts'
+import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
-import { AWAY } from './members.ts'
+import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './members.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
-import { memoryOf, type StreamsScope } from './scope.ts'
+import { type StreamsScope, softStateOf } from './scope.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { assignmentRecord, epochRecord, memberTombstones, targetEpochRecord } from './streams-records.ts'
-import { NO_HELD_TASKS, perKind } from './tasks.ts'
+import { NO_TASK_EPOCHS, perKind } from './tasks.ts'
 
 /** Restarts the session timeout of a member. */
-export function watchMember(scope: StreamsScope, groupId: string, memberId: string): void {
+export function scheduleSessionTimeout(scope: StreamsScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.streams.settings(groupId)
   const key = `streams-session/${groupId}/${memberId}`
-  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SILENT })
+  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED })
 }
 
 /** Starts the rebalance timeout if the member must revoke tasks. Ends it otherwise. */
-export function watchRebalance(
+export function scheduleRebalanceTimeout(
   scope: StreamsScope,
   groupId: string,
   memberId: string,
@@ -48,11 +48,11 @@ export function watchRebalance(
 }
 
 /** Restarts the timers of all members, because the times of their last heartbeats are unknown. */
-export function watchAll(scope: StreamsScope, groupId: string, group: StoredStreamsGroup): void {
+export function scheduleAllTimeouts(scope: StreamsScope, groupId: string, group: StoredStreamsGroup): void {
   for (const [memberId, { rebalanceTimeoutMs }] of group.members) {
-    watchMember(scope, groupId, memberId)
+    scheduleSessionTimeout(scope, groupId, memberId)
     const assignment = group.assignments.get(memberId)
-    if (assignment !== undefined) watchRebalance(scope, groupId, memberId, assignment, rebalanceTimeoutMs)
+    if (assignment !== undefined) scheduleRebalanceTimeout(scope, groupId, memberId, assignment, rebalanceTimeoutMs)
   }
 }
 
@@ -66,13 +66,14 @@ export function leave(
   { groupId, memberId, memberEpoch, instanceId, shutdownApplication }: StreamsGroupHeartbeatRequest,
 ): { readonly records: readonly GroupRecord[]; readonly response: StreamsGroupHeartbeatResponse } {
   memberOf(group, groupId, memberId, instanceId)
-  if (shutdownApplication) memoryOf(scope, groupId).shutdownBy ??= memberId
+  if (shutdownApplication) softStateOf(scope, groupId).shutdownBy ??= memberId
   const response = createStreamsGroupHeartbeatResponse({ memberId, memberEpoch, status: [] })
-  if (memberEpoch !== AWAY) return { records: removeMember(scope, groupId, group, memberId), response }
+  if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH)
+    return { records: removeMember(scope, groupId, group, memberId), response }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
   // The member comes back with epoch 0, so it must have its tasks since epoch 0.
   const assigned = perKind((kind) => new Map([...assignment.assigned[kind].keys()].map((task) => [task, 0])))
-  const away = { ...assignment, epoch: AWAY, assigned, revoking: NO_HELD_TASKS }
+  const away = { ...assignment, epoch: LEAVE_GROUP_STATIC_MEMBER_EPOCH, assigned, revoking: NO_TASK_EPOCHS }
   return { records: streamsRecords([assignmentRecord(groupId, memberId, away)]), response }
 }
 
@@ -94,10 +95,10 @@ function removeMember(
 ): GroupRecord[] {
   scope.timers.cancel(rebalanceKey(groupId, memberId))
   // The request to stop the application ends with its last member.
-  const memory = memoryOf(scope, groupId)
-  memory.taskOffsets.delete(memberId)
+  const softState = softStateOf(scope, groupId)
+  softState.taskOffsets.delete(memberId)
   const isLast = group.members.size === 1
-  if (isLast) memory.shutdownBy = null
+  if (isLast) softState.shutdownBy = null
   const metadata = group.metadata!
   const assignmentConfigs = new Map((metadata.lastAssignmentConfigs ?? []).map(({ key, value }) => [key, value]))
   const next = { ...metadata, epoch: group.epoch + 1, assignmentConfigs }

@@ -4,12 +4,12 @@
  * or the reason why the application cannot run yet.
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
-import { watchMember, watchRebalance } from './expiry.ts'
+import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { checkTasks, configuredOf, topologyOf } from './member-topology.ts'
 import { type FoundMember, findMember, isSameForTasks, isSameMember, ownedTasks, updatedMember } from './members.ts'
 import { reconcile } from './reconcile.ts'
-import { answer } from './response.ts'
-import { memoryOf, type StreamsHeartbeat, type StreamsScope } from './scope.ts'
+import { buildResponse } from './response.ts'
+import { type StreamsHeartbeat, type StreamsScope, softStateOf } from './scope.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import {
   assignmentRecord,
@@ -44,11 +44,11 @@ export function heartbeat(
   const { metadata, assignment: before, replaces } = found
   const topology = topologyOf(group, request)
   const member = updatedMember(metadata, request, context)
-  const memory = memoryOf(scope, groupId)
-  const configured = configuredOf(scope, memory, topology)
+  const softState = softStateOf(scope, groupId)
+  const configured = configuredOf(scope, softState, topology)
   if (owned !== null) checkTasks(owned, configured)
-  if (request.taskOffsets !== null) memory.taskOffsets.set(memberId, taskOffsets(request.taskOffsets))
-  if (request.shutdownApplication) memory.shutdownBy ??= memberId
+  if (request.taskOffsets !== null) softState.taskOffsets.set(memberId, taskOffsets(request.taskOffsets))
+  if (request.shutdownApplication) softState.shutdownBy ??= memberId
 
   const records = replacementRecords(group, groupId, memberId, found)
   const hasChanged = metadata === null || !isSameMember(metadata, member)
@@ -65,17 +65,17 @@ export function heartbeat(
   const isNewEpoch = isOther || hasNewTopics(group, next) || hasNewConfigs(group, next.assignmentConfigs)
   if (isNewEpoch) records.push(epochRecord(groupId, group.metadata, next))
 
-  if (group.members.size === 0) memory.delayedUntil = now + settings.initialRebalanceDelayMs
+  if (group.members.size === 0) softState.delayedUntil = now + settings.initialRebalanceDelayMs
   const epoch = isNewEpoch ? next.epoch : group.epoch
   const target = computeTarget(scope, group, { groupId, epoch, memberId, replaces, member, configured }, now)
   records.push(...target.records)
   const assignment = reconcile(before, target, owned, takenTasks(group, replaces ?? memberId, member.processId))
   if (assignment !== before) {
     records.push(assignmentRecord(groupId, memberId, assignment))
-    watchRebalance(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
+    scheduleRebalanceTimeout(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
   }
-  watchMember(scope, groupId, memberId)
-  const response = answer(scope, group, call, { found, member, owned, assignment, topology, configured, target })
+  scheduleSessionTimeout(scope, groupId, memberId)
+  const response = buildResponse(scope, group, call, { found, member, owned, assignment, topology, configured, target })
   return { records, reply: { response, missingTopics: configured.missing } }
 }
 

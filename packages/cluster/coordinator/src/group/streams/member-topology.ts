@@ -6,8 +6,8 @@ import {
   type StreamsGroupTopologyValue,
   StreamsGroupTopologyValueType,
 } from '@ottla/protocol'
-import { Refusal } from '../consumer/refusal.ts'
-import type { StreamsMemory, StreamsScope } from './scope.ts'
+import { GroupError } from '../group-error.ts'
+import type { StreamsScope, StreamsSoftState } from './scope.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { partitionOf, subtopologyOf, TASK_KINDS, type Tasks } from './tasks.ts'
 import { type ConfiguredTopology, configure } from './topology.ts'
@@ -23,13 +23,13 @@ export function topologyOf(
   const known = group.topology
   if (topology === null) {
     if (known !== null) return known
-    throw new Refusal(ErrorCode.STREAMS_INVALID_TOPOLOGY, 'The group has no topology. The member must join again.')
+    throw new GroupError(ErrorCode.STREAMS_INVALID_TOPOLOGY, 'The group has no topology. The member must join again.')
   }
   if (known === null) return topology
   // The member runs an older version of the application. The response has a status that says so.
   if (known.epoch > topology.epoch) return known
   if (bytesOf(known).equals(bytesOf(topology))) return known
-  throw new Refusal(ErrorCode.INVALID_REQUEST, 'Topology updates are not supported yet.')
+  throw new GroupError(ErrorCode.INVALID_REQUEST, 'Topology updates are not supported yet.')
 }
 
 function bytesOf({ epoch, subtopologies }: StreamsGroupTopologyValue): Buffer {
@@ -39,13 +39,13 @@ function bytesOf({ epoch, subtopologies }: StreamsGroupTopologyValue): Buffer {
 
 export function configuredOf(
   { topics }: StreamsScope,
-  memory: StreamsMemory,
+  softState: StreamsSoftState,
   topology: StreamsGroupTopologyValue,
 ): ConfiguredTopology {
-  const { configured } = memory
+  const { configured } = softState
   if (configured?.topology === topology && configured.topicsVersion === topics.version) return configured.result
   const result = configure(topology, topics)
-  memory.configured = { topology, topicsVersion: topics.version, result }
+  softState.configured = { topology, topicsVersion: topics.version, result }
   return result
 }
 
@@ -56,11 +56,11 @@ export function checkTasks(owned: Tasks, { subtopologies, problem }: ConfiguredT
     const id = subtopologyOf(task)
     const count = subtopologies.get(id)?.taskCount
     if (count === undefined) {
-      throw new Refusal(ErrorCode.INVALID_REQUEST, `Subtopology ${id} does not exist in the topology.`)
+      throw new GroupError(ErrorCode.INVALID_REQUEST, `Subtopology ${id} does not exist in the topology.`)
     }
     const partition = partitionOf(task)
     if (partition >= 0 && partition < count) continue
-    throw new Refusal(
+    throw new GroupError(
       ErrorCode.INVALID_REQUEST,
       `Task ${partition} for subtopology ${id} is invalid. Number of tasks for this subtopology: ${count}`,
     )

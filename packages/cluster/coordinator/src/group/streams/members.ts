@@ -7,15 +7,15 @@ import {
   type StreamsGroupMemberMetadataValue,
   StreamsGroupMemberMetadataValueType,
 } from '@ottla/protocol'
-import { Refusal } from '../consumer/refusal.ts'
 import type { GroupRequestContext } from '../context.ts'
+import { GroupError } from '../group-error.ts'
 import { memberOf } from '../member-of.ts'
 import { type MemberAssignment, NEW_MEMBER } from './reconcile.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { TASK_KINDS, type Tasks, taskSet } from './tasks.ts'
 
 /** The epoch of a static member that has left temporarily. */
-export const AWAY = -2
+export const LEAVE_GROUP_STATIC_MEMBER_EPOCH = -2
 
 /** A member before its heartbeat. */
 export interface FoundMember {
@@ -39,7 +39,7 @@ export function findMember(
     if (known !== null && known !== memberId) return replacement(group, memberId, known, instanceId!)
     const metadata = group.members.get(memberId) ?? null
     if (metadata === null && group.members.size >= maxSize) {
-      throw new Refusal(
+      throw new GroupError(
         ErrorCode.GROUP_MAX_SIZE_REACHED,
         `The streams group has reached its maximum capacity of ${maxSize} members.`,
       )
@@ -54,8 +54,8 @@ export function findMember(
 /** A static member comes back with a new member id. It keeps its tasks. */
 function replacement(group: StoredStreamsGroup, memberId: string, known: string, instanceId: string): FoundMember {
   const assignment = group.assignments.get(known) ?? NEW_MEMBER
-  if (assignment.epoch !== AWAY) {
-    throw new Refusal(
+  if (assignment.epoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
+    throw new GroupError(
       ErrorCode.UNRELEASED_INSTANCE_ID,
       `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ${known} member.`,
     )
@@ -70,13 +70,13 @@ function replacement(group: StoredStreamsGroup, memberId: string, known: string,
 /** The previous epoch is accepted if the response with the new one may have been lost. */
 function checkEpoch({ epoch, previousEpoch, assigned }: MemberAssignment, received: number, owned: Tasks | null): void {
   if (received === epoch) return
-  const isRepeated =
+  const isRetry =
     received === previousEpoch &&
     owned !== null &&
     TASK_KINDS.every((kind) => [...owned[kind]].every((task) => assigned[kind].has(task)))
-  if (received < epoch && isRepeated) return
+  if (received < epoch && isRetry) return
   const relation = received > epoch ? 'greater' : 'smaller'
-  throw new Refusal(
+  throw new GroupError(
     ErrorCode.FENCED_MEMBER_EPOCH,
     `The streams group member has a ${relation} member epoch (${received}) than the one known by the group coordinator (${epoch}). The member must abandon all its partitions and rejoin.`,
   )

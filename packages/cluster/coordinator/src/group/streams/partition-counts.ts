@@ -1,7 +1,7 @@
 /** Decides how many partitions the internal topics of a Streams application need. */
 import { ErrorCode, type StreamsGroupTopologyValueSubtopology as Subtopology } from '@ottla/protocol'
-import { Refusal } from '../consumer/refusal.ts'
-import { TopicProblem, TopologyStatus } from './status.ts'
+import { GroupError } from '../group-error.ts'
+import { TopicConfigurationError, TopologyStatus } from './status.ts'
 
 type CountOf = (topic: string) => number | null
 
@@ -71,8 +71,8 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
 function copartitioned({ copartitionGroups, sourceTopics, repartitionSourceTopics }: Subtopology): string[][] {
   return copartitionGroups.map((group) => [
     ...new Set([
-      ...group.sourceTopics.map((i) => sourceTopics[i] ?? outside(i)),
-      ...group.repartitionSourceTopics.map((i) => repartitionSourceTopics[i]?.name ?? outside(i)),
+      ...group.sourceTopics.map((i) => sourceTopics[i] ?? throwInvalidTopicIndex(i)),
+      ...group.repartitionSourceTopics.map((i) => repartitionSourceTopics[i]?.name ?? throwInvalidTopicIndex(i)),
     ]),
   ])
 }
@@ -96,7 +96,7 @@ function alignCounts(
   const used = [...new Set(leading.map((topic) => countOf(topic) ?? 0))]
   if (used.length > 1) {
     const list = leading.toSorted().map((topic) => `${topic}=${countOf(topic)}`)
-    throw new TopicProblem(
+    throw new TopicConfigurationError(
       TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS,
       `Following topics do not have the same number of partitions: [{${list.join(', ')}}]`,
     )
@@ -104,7 +104,7 @@ function alignCounts(
   const count = used[0] ?? Math.max(...internal.map((topic) => countOf(topic) ?? 0))
   for (const topic of internal) {
     if (fixed.has(topic) && countOf(topic) !== count) {
-      throw new TopicProblem(
+      throw new TopicConfigurationError(
         TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS,
         `Number of partitions [${countOf(topic)}] of repartition topic [${topic}] doesn't match number of partitions [${count}] of the source topic.`,
       )
@@ -113,10 +113,10 @@ function alignCounts(
   }
 }
 
-function outside(index: number): never {
+function throwInvalidTopicIndex(index: number): never {
   throw invalid(`A copartition group has the topic number ${index}, but the subtopology has fewer topics.`)
 }
 
-function invalid(message: string): Refusal {
-  return new Refusal(ErrorCode.STREAMS_INVALID_TOPOLOGY, message)
+function invalid(message: string): GroupError {
+  return new GroupError(ErrorCode.STREAMS_INVALID_TOPOLOGY, message)
 }

@@ -4,11 +4,11 @@
  * state, because both would use the same directory.
  */
 import {
-  type HeldTasks,
   hasSameTasks,
-  NO_HELD_TASKS,
+  NO_TASK_EPOCHS,
   perKind,
   TASK_KINDS,
+  type TaskEpochs,
   type TaskKey,
   type TaskKind,
   type Tasks,
@@ -28,17 +28,17 @@ export interface MemberAssignment {
   /** The member may repeat a heartbeat with this epoch, because the response may have been lost. */
   readonly previousEpoch: number
   readonly state: number
-  readonly assigned: HeldTasks
+  readonly assigned: TaskEpochs
   /** Tasks that the member must revoke. */
-  readonly revoking: HeldTasks
+  readonly revoking: TaskEpochs
 }
 
 export const NEW_MEMBER: MemberAssignment = {
   epoch: 0,
   previousEpoch: 0,
   state: MemberState.STABLE,
-  assigned: NO_HELD_TASKS,
-  revoking: NO_HELD_TASKS,
+  assigned: NO_TASK_EPOCHS,
+  revoking: NO_TASK_EPOCHS,
 }
 
 export interface Target {
@@ -58,7 +58,7 @@ export function reconcile(
   isTaken: (kind: TaskKind, task: TaskKey) => boolean,
 ): MemberAssignment {
   if (member.state === MemberState.STABLE && member.epoch === target.epoch) return member
-  const stillHas = (tasks: HeldTasks): boolean =>
+  const stillHas = (tasks: TaskEpochs): boolean =>
     TASK_KINDS.some((kind) => [...tasks[kind].keys()].some((task) => owned === null || owned[kind].has(task)))
   if (member.state === MemberState.UNREVOKED_TASKS && stillHas(member.revoking)) return member
 
@@ -78,7 +78,7 @@ export function reconcile(
       else kept[kind].set(task, target.epoch)
     }
   }
-  return withEpoch(member, target.epoch, { state, assigned: kept, revoking: NO_HELD_TASKS })
+  return withEpoch(member, target.epoch, { state, assigned: kept, revoking: NO_TASK_EPOCHS })
 }
 
 function withEpoch(

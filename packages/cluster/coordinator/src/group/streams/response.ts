@@ -9,7 +9,7 @@ import {
 import { partitionsByEndpoint } from './endpoints.ts'
 import type { FoundMember } from './members.ts'
 import { type MemberAssignment, MemberState } from './reconcile.ts'
-import { memoryOf, type StreamsHeartbeat, type StreamsScope } from './scope.ts'
+import { type StreamsHeartbeat, type StreamsScope, softStateOf } from './scope.ts'
 import { statusOf, TopologyStatus } from './status.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import type { ComputedTarget } from './target.ts'
@@ -30,7 +30,7 @@ export interface HandledHeartbeat {
   readonly target: ComputedTarget
 }
 
-export function answer(
+export function buildResponse(
   scope: StreamsScope,
   group: StoredStreamsGroup,
   { request, context }: StreamsHeartbeat,
@@ -51,7 +51,7 @@ export function answer(
       ...statusesOf(scope, group, groupId, handled),
       ...missingTags(member, context.apiVersion, settings.rackAwareTags),
     ],
-    endpointInformationEpoch: memoryOf(scope, groupId).endpointEpoch,
+    endpointInformationEpoch: softStateOf(scope, groupId).endpointEpoch,
   })
   // A member that reports other tasks may have missed a response.
   if (request.memberEpoch === 0 || isMoved || (owned !== null && !hasSameTasks(owned, assignment.assigned))) {
@@ -80,11 +80,11 @@ function nextEndpointEpoch(
   { found, member: { userEndpoint } }: HandledHeartbeat,
   isMoved: boolean,
 ): number {
-  const memory = memoryOf(scope, groupId)
+  const softState = softStateOf(scope, groupId)
   const before = found.metadata?.userEndpoint ?? null
   const isSame = before?.host === userEndpoint?.host && before?.port === userEndpoint?.port
-  const next = memory.endpointEpoch + (!isSame || (isMoved && userEndpoint !== null) ? 1 : 0)
-  if (group.metadata !== null) memory.endpointEpoch = next
+  const next = softState.endpointEpoch + (!isSame || (isMoved && userEndpoint !== null) ? 1 : 0)
+  if (group.metadata !== null) softState.endpointEpoch = next
   return next
 }
 
@@ -101,7 +101,7 @@ function statusesOf(
   }
   if (delay !== null) statuses.push(statusOf(TopologyStatus.ASSIGNMENT_DELAYED, delay.reason))
   if (problem !== null) statuses.push(statusOf(problem.code, problem.message))
-  const { shutdownBy } = memoryOf(scope, groupId)
+  const { shutdownBy } = softStateOf(scope, groupId)
   if (shutdownBy !== null) {
     const detail = `Streams group member ${shutdownBy} encountered a fatal error and requested a shutdown for the entire application.`
     statuses.push(statusOf(TopologyStatus.SHUTDOWN_APPLICATION, detail))

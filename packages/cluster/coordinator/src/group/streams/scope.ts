@@ -14,12 +14,12 @@ export interface StreamsScope {
   readonly timers: ShardTimers<GroupRecord>
   readonly logger: Logger
   readonly topics: TopicCatalog
-  readonly streamsMemory: Map<string, StreamsMemory>
+  readonly streamsSoftState: Map<string, StreamsSoftState>
   findStreamsGroup(groupId: string): StoredStreamsGroup | null
 }
 
 /** The in-memory state of a streams group, which is lost when the coordinator moves. */
-export interface StreamsMemory {
+export interface StreamsSoftState {
   /** In ms since 1970. A new group waits until then for more members before its first assignment. */
   delayedUntil: number
   /** Changes when the tasks of members with an endpoint change. */
@@ -40,16 +40,16 @@ export interface StreamsHeartbeat {
   readonly context: GroupRequestContext
 }
 
-export function memoryOf({ streamsMemory }: StreamsScope, groupId: string): StreamsMemory {
-  const known = streamsMemory.get(groupId)
+export function softStateOf({ streamsSoftState }: StreamsScope, groupId: string): StreamsSoftState {
+  const known = streamsSoftState.get(groupId)
   if (known !== undefined) return known
-  const memory: StreamsMemory = {
+  const softState: StreamsSoftState = {
     delayedUntil: 0,
     endpointEpoch: 0,
     shutdownBy: null,
     taskOffsets: new Map(),
     configured: null,
   }
-  streamsMemory.set(groupId, memory)
-  return memory
+  streamsSoftState.set(groupId, softState)
+  return softState
 }

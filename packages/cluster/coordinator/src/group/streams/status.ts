@@ -17,8 +17,8 @@ export function statusOf(statusCode: number, statusDetail: string): StreamsGroup
 }
 
 /** The cluster's topics do not match the topology. That may change, so the member stays in its group and waits. */
-export class TopicProblem extends Error {
-  override name = 'TopicProblem'
+export class TopicConfigurationError extends Error {
+  override name = 'TopicConfigurationError'
   readonly code: number
 
   constructor(code: number, message: string) {

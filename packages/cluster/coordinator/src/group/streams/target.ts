@@ -3,7 +3,7 @@ import type { StreamsGroupMemberMetadataValue } from '@ottla/protocol'
 import type { StreamsGroupSettings } from '../config.ts'
 import { assignTasks } from './assignor.ts'
 import type { Target } from './reconcile.ts'
-import { memoryOf, type StreamsScope } from './scope.ts'
+import { type StreamsScope, softStateOf } from './scope.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { type StreamsRecord, targetEpochRecord, targetRecord } from './streams-records.ts'
 import { hasSameTasks, NO_TASKS, perKind, type TaskKey, type TaskKind } from './tasks.ts'
@@ -53,7 +53,7 @@ export function computeTarget(
   }
   if (assignmentEpoch >= epoch) return later(null)
   const settings = scope.config.streams.settings(groupId)
-  const { delayedUntil, taskOffsets } = memoryOf(scope, groupId)
+  const { delayedUntil, taskOffsets } = softStateOf(scope, groupId)
   const firstInMs = delayedUntil - now
   if (firstInMs > 0 && firstInMs <= settings.initialRebalanceDelayMs) {
     return later({ reason: 'Assignment delayed due to the configured initial rebalance delay.', ms: firstInMs })

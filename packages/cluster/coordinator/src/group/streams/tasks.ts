@@ -15,10 +15,10 @@ export const TASK_KINDS: readonly TaskKind[] = ['active', 'standby', 'warmup']
 export type Tasks = Readonly<Record<TaskKind, ReadonlySet<TaskKey>>>
 
 /** The tasks of a member. The value is the member epoch in which it got the task. */
-export type HeldTasks = Readonly<Record<TaskKind, ReadonlyMap<TaskKey, number>>>
+export type TaskEpochs = Readonly<Record<TaskKind, ReadonlyMap<TaskKey, number>>>
 
 export const NO_TASKS: Tasks = { active: new Set(), standby: new Set(), warmup: new Set() }
-export const NO_HELD_TASKS: HeldTasks = { active: new Map(), standby: new Map(), warmup: new Map() }
+export const NO_TASK_EPOCHS: TaskEpochs = { active: new Map(), standby: new Map(), warmup: new Map() }
 
 /** Tasks as they appear in protocol messages. */
 export interface TaskIds {

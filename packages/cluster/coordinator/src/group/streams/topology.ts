@@ -3,7 +3,7 @@ import type { StreamsGroupTopologyValue, StreamsGroupTopologyValueTopicInfo as T
 import type { TopicCatalog } from '../context.ts'
 import { topicsHash } from '../topics-hash.ts'
 import { partitionCounts, taskCount } from './partition-counts.ts'
-import { TopicProblem, TopologyStatus } from './status.ts'
+import { TopicConfigurationError, TopologyStatus } from './status.ts'
 
 export interface ConfiguredTopology {
   /** Changes when a topic of the application is created or deleted, or gets more partitions. */
@@ -15,7 +15,7 @@ export interface ConfiguredTopology {
   /** Internal topics that do not exist yet, with their numbers of partitions. */
   readonly missing: readonly TopicInfo[]
   /** The reason why the application cannot run yet. null if it can. */
-  readonly problem: TopicProblem | null
+  readonly problem: TopicConfigurationError | null
 }
 
 export interface ConfiguredSubtopology {
@@ -38,7 +38,10 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
   try {
     const lost = [...new Set(sources)].filter((topic) => existing(topic) === null).sort()
     if (lost.length > 0) {
-      throw new TopicProblem(TopologyStatus.MISSING_SOURCE_TOPICS, `Source topics ${summary(lost)} are missing.`)
+      throw new TopicConfigurationError(
+        TopologyStatus.MISSING_SOURCE_TOPICS,
+        `Source topics ${summary(lost)} are missing.`,
+      )
     }
     const counts = partitionCounts(subtopologies, existing)
     const missing = [...internal.values()]
@@ -55,20 +58,20 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
     const problem =
       missing.length === 0
         ? null
-        : new TopicProblem(
+        : new TopicConfigurationError(
             TopologyStatus.MISSING_INTERNAL_TOPICS,
             `Internal topics are missing: ${summary(missing.map(({ name }) => name))}`,
           )
     return { metadataHash, subtopologies: new Map(configured), partitionCounts: counts, missing, problem }
   } catch (error) {
-    if (!(error instanceof TopicProblem)) throw error
+    if (!(error instanceof TopicConfigurationError)) throw error
     return { metadataHash, subtopologies: null, partitionCounts: new Map(), missing: [], problem: error }
   }
 }
 
 function checkCount(topic: string, existing: number | null, expected: number): void {
   if (existing === null || existing === expected) return
-  throw new TopicProblem(
+  throw new TopicConfigurationError(
     TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS,
     `Existing topic ${topic} has different number of partitions: expected ${expected}, found ${existing}`,
   )

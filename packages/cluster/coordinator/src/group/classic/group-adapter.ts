@@ -5,7 +5,7 @@ import type { Group, RetentionStart } from '../group.ts'
 import { classicGroupTombstone, type GroupRecord } from '../records.ts'
 import type { ClassicGroup } from './group.ts'
 
-export class ClassicAsGroup implements Group {
+export class ClassicGroupAdapter implements Group {
   readonly type = 'classic'
   readonly hasOffsets = true
   readonly #group: ClassicGroup

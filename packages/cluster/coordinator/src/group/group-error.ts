@@ -1,6 +1,6 @@
 /** Rejects a group request with a protocol error code. */
-export class Refusal extends Error {
-  override name = 'Refusal'
+export class GroupError extends Error {
+  override name = 'GroupError'
   readonly errorCode: number
   /** The member id in the response to JoinGroup. */
   readonly memberId: string

@@ -3,7 +3,7 @@ import { ClassicGroup } from './group.ts'
 import { ClassicMember } from './member.ts'
 
 /** Rebuilds the in-memory group from its latest record. `value` is null if the group has only offsets. */
-export function loadedGroup(groupId: string, value: GroupMetadataValue | null): ClassicGroup {
+export function loadGroup(groupId: string, value: GroupMetadataValue | null): ClassicGroup {
   const protocolType = value === null || value.protocolType === '' ? null : value.protocolType
   const protocol = value?.protocol ?? null
   return new ClassicGroup({

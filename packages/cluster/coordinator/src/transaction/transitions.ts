@@ -28,7 +28,7 @@ export function newTransaction(producerId: number, timeoutMs: number, now: numbe
 }
 
 /** A producer starts, or starts again, with this producer id and epoch. */
-export function started(
+export function initProducer(
   before: Transaction,
   producer: Pick<Transaction, 'producerId' | 'producerEpoch' | 'lastProducerEpoch'>,
   timeoutMs: number,
@@ -64,7 +64,7 @@ export function withPartitions(
 }
 
 /** The producer has ended its transaction. `nextProducerId` is -1 unless the epochs are exhausted. */
-export function ended(
+export function prepareEnd(
   before: Transaction,
   committed: boolean,
   clientVersion: number,
@@ -86,16 +86,16 @@ export function ended(
 }
 
 /** The coordinator aborts the transaction. The new epoch fences the producer. */
-export function fenced(before: Transaction, serverVersion: number, now: number): Transaction {
+export function prepareFence(before: Transaction, serverVersion: number, now: number): Transaction {
   return {
-    ...ended(before, false, serverVersion, NO_PRODUCER_ID, now),
+    ...prepareEnd(before, false, serverVersion, NO_PRODUCER_ID, now),
     producerEpoch: before.producerEpoch + 1,
     lastProducerEpoch: serverVersion >= EPOCH_PER_TRANSACTION ? before.producerEpoch : NO_EPOCH,
   }
 }
 
 /** All partitions have their markers. */
-export function completed(before: Transaction, now: number): Transaction {
+export function completeTransaction(before: Transaction, now: number): Transaction {
   const { producerId, nextProducerId } = before
   return {
     ...before,
