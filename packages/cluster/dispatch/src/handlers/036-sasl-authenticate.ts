@@ -43,10 +43,10 @@ async function authenticate({ authBytes }: SaslAuthenticateRequest, call: BaseCa
       errorMessage: result.error,
     })
   }
-  const { answer, user, sessionMs } = result
+  const { challenge, user, sessionMs } = result
   if (user !== null) {
     connection.principal = `User:${user}`
     call.frame.connection.authenticated(connection.principal)
   }
-  return createSaslAuthenticateResponse({ authBytes: answer, sessionLifetimeMs: sessionMs })
+  return createSaslAuthenticateResponse({ authBytes: challenge, sessionLifetimeMs: sessionMs })
 }

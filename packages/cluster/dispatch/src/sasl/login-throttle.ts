@@ -52,7 +52,7 @@ export class LoginThrottle {
     name: string,
     address: string,
     compare: () => Promise<T>,
-    isWrong: (result: T) => boolean,
+    isFailure: (result: T) => boolean,
   ): Promise<T | typeof THROTTLED> {
     const user = name.slice(0, MAX_NAME_LENGTH)
     const pair = `pair ${address} ${user}`
@@ -66,7 +66,7 @@ export class LoginThrottle {
     let delayMs = 0
     const compareNow = async (): Promise<T> => {
       const compared = await compare()
-      if (isWrong(compared)) {
+      if (isFailure(compared)) {
         if (this.#count(pair) === 0) for (const key of wider) this.#fail(key)
         delayMs = this.#fail(pair)
       } else this.#proven.set(pair, true)

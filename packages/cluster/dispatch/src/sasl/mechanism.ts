@@ -7,7 +7,7 @@ export interface SaslExchange {
 }
 
 export interface SaslResponse {
-  readonly answer: Buffer
+  readonly challenge: Buffer
   /** null until authentication is complete. */
   readonly user: string | null
   /** The time on the wall clock when the credentials of the user end. Missing if they do not end. */

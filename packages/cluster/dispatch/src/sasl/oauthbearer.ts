@@ -42,7 +42,7 @@ class OAuthBearerExchange implements SaslExchange {
     const checked = await this.#check(token)
     if (checked === null) {
       this.#isRefused = true
-      return { answer: Buffer.from(REFUSED), user: null }
+      return { challenge: Buffer.from(REFUSED), user: null }
     }
     const { user, expiresAtMs } = checked
     const [, authorizationId = ''] = header
@@ -51,6 +51,6 @@ class OAuthBearerExchange implements SaslExchange {
         `Authentication failed: Client requested an authorization id (${authorizationId}) that is different from the token's principal name (${user})`,
       )
     }
-    return { answer: Buffer.alloc(0), user, expiresAtMs }
+    return { challenge: Buffer.alloc(0), user, expiresAtMs }
   }
 }

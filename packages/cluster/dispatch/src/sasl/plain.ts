@@ -23,7 +23,7 @@ export function plainMechanism(cryptography: Cryptography, passwords: ReadonlyMa
           ),
         )
       }
-      return Promise.resolve({ answer: Buffer.alloc(0), user })
+      return Promise.resolve({ challenge: Buffer.alloc(0), user })
     },
   })
 }

@@ -55,7 +55,7 @@ export function scramMechanism(options: ScramOptions): SaslMechanism {
   return () => new ScramExchange(options, secret)
 }
 
-interface Begun {
+interface FirstExchange {
   readonly user: string
   readonly token: TokenLogin | null
   readonly header: string
@@ -68,7 +68,7 @@ class ScramExchange implements SaslExchange {
   readonly #options: ScramOptions
   readonly #secret: Uint8Array
   readonly #hash: HashAlgorithm
-  #begun: Begun | null = null
+  #state: FirstExchange | null = null
 
   constructor(options: ScramOptions, secret: Uint8Array) {
     this.#options = options
@@ -77,14 +77,14 @@ class ScramExchange implements SaslExchange {
   }
 
   claimedUser(): string | null {
-    return this.#begun?.user ?? null
+    return this.#state?.user ?? null
   }
 
   async evaluate(message: Buffer): Promise<SaslResponse> {
     const text = message.toString()
-    const result = this.#begun === null ? await this.#first(text) : this.#final(text, this.#begun)
+    const result = this.#state === null ? await this.#first(text) : this.#final(text, this.#state)
     if (result !== null) return result
-    const { user = null, token = null, credential = null } = this.#begun ?? {}
+    const { user = null, token = null, credential = null } = this.#state ?? {}
     throw new SaslError(
       `Authentication failed during authentication due to invalid credentials with SASL mechanism ${this.#options.name}`,
       credential === null ? null : (token?.owner ?? user),
@@ -101,22 +101,22 @@ class ScramExchange implements SaslExchange {
     const isByToken = /,tokenauth=true(?:,|$)/i.test(extensions)
     const token = isByToken ? await this.#options.token(user) : null
     const known = (isByToken ? token?.credential : credential(user)) ?? null
-    const like = known ?? example()
+    const template = known ?? example()
     const salt =
       known?.salt ??
       cryptography
-        .hmac('sha512', like?.serverKey ?? this.#secret, Buffer.from(user))
-        .subarray(0, like?.salt.length ?? SALT_BYTES)
+        .hmac('sha512', template?.serverKey ?? this.#secret, Buffer.from(user))
+        .subarray(0, template?.salt.length ?? SALT_BYTES)
     const nonce = clientNonce! + random.bytes(18).toString('base64url')
-    const iterations = like?.iterations ?? ITERATIONS
-    const answer = `r=${nonce},s=${Buffer.from(salt).toString('base64')},i=${iterations}`
-    this.#begun = { user, token, header: header!, nonce, messages: `${bare},${answer}`, credential: known }
-    return { answer: Buffer.from(answer), user: null }
+    const iterations = template?.iterations ?? ITERATIONS
+    const challenge = `r=${nonce},s=${Buffer.from(salt).toString('base64')},i=${iterations}`
+    this.#state = { user, token, header: header!, nonce, messages: `${bare},${challenge}`, credential: known }
+    return { challenge: Buffer.from(challenge), user: null }
   }
 
-  #final(message: string, begun: Begun): SaslResponse | null {
+  #final(message: string, state: FirstExchange): SaslResponse | null {
     const match = FINAL.exec(message)
-    const { credential, user, token, header, nonce, messages } = begun
+    const { credential, user, token, header, nonce, messages } = state
     if (match === null || credential === null) return null
     const [, withoutProof, binding, sentNonce, sentProof] = match
     if (sentNonce !== nonce || Buffer.from(binding!, 'base64').toString() !== header) return null
@@ -128,14 +128,14 @@ class ScramExchange implements SaslExchange {
     if (proof.length !== signature.length) return null
     const clientKey = proof.map((byte, i) => byte ^ signature[i]!)
     if (!isSameSecret(cryptography.hash(this.#hash, clientKey), credential.storedKey)) return null
-    const answer = Buffer.from(`v=${hmac(credential.serverKey, signed).toString('base64')}`)
+    const challenge = Buffer.from(`v=${hmac(credential.serverKey, signed).toString('base64')}`)
     if (token !== null) {
       const { owner, expiresAtMs, isDeleted } = token
-      return isDeleted() ? null : { answer, user: owner, expiresAtMs, isByToken: true, isDeleted }
+      return isDeleted() ? null : { challenge, user: owner, expiresAtMs, isByToken: true, isDeleted }
     }
     const { credential: current } = this.#options
     // The user may have been deleted, or may have got a new password, since the first message.
     if (!isSameSecret(current(user)?.storedKey ?? new Uint8Array(), credential.storedKey)) return null
-    return { answer, user, isDeleted: () => current(user) === undefined }
+    return { challenge, user, isDeleted: () => current(user) === undefined }
   }
 }

@@ -13,12 +13,12 @@ export interface SaslServer {
 }
 
 export type LoginResult =
-  | { readonly answer: Buffer; readonly user: string | null; readonly sessionMs: number }
+  | { readonly challenge: Buffer; readonly user: string | null; readonly sessionMs: number }
   | { readonly error: string }
   | typeof THROTTLED
 
 /** Kafka accepts a new login on the same connection only after this time in ms. */
-const LEAST_SESSION_MS = 1000
+const MIN_REAUTH_INTERVAL_MS = 1000
 
 const BEFORE_LOGIN: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake])
 
@@ -85,7 +85,7 @@ export class SaslSession {
     this.#exchange =
       this.#user === null || mechanism === this.#mechanism
         ? start()
-        : refusing(
+        : rejectingExchange(
             `SASL mechanism '${mechanism}' requested by client is not supported for re-authentication of mechanism '${this.#mechanism}'`,
           )
     this.#mechanism = mechanism
@@ -99,18 +99,18 @@ export class SaslSession {
     if (exchange === null) return null
     const claimed = exchange.claimedUser?.(message) ?? null
     const step = (): Promise<LoginResult> => this.#step(exchange, message)
-    const isWrong = (result: LoginResult): boolean => result !== THROTTLED && 'error' in result
-    if (claimed !== null) return await throttle.attempt(claimed, this.#clientHost, step, isWrong)
+    const isFailure = (result: LoginResult): boolean => result !== THROTTLED && 'error' in result
+    if (claimed !== null) return await throttle.attempt(claimed, this.#clientHost, step, isFailure)
     const result = await step()
-    if (isWrong(result)) await throttle.failedWithoutUser(this.#clientHost)
+    if (isFailure(result)) await throttle.failedWithoutUser(this.#clientHost)
     return result
   }
 
   async #step(exchange: SaslExchange, message: Buffer): Promise<LoginResult> {
     try {
       const response = await exchange.evaluate(message)
-      const { answer, user } = response
-      return { answer, user, sessionMs: user === null ? 0 : this.#open(user, response) }
+      const { challenge, user } = response
+      return { challenge, user, sessionMs: user === null ? 0 : this.#open(user, response) }
     } catch (error) {
       if (!(error instanceof SaslError)) throw error
       this.#failedUser = error.user
@@ -136,11 +136,11 @@ export class SaslSession {
     if (limits.length === 0) return 0
     const sessionMs = Math.min(...limits)
     this.#endsAtMs = clock.monotonic() + sessionMs
-    this.#renewableAtMs = clock.monotonic() + LEAST_SESSION_MS
+    this.#renewableAtMs = clock.monotonic() + MIN_REAUTH_INTERVAL_MS
     return sessionMs
   }
 }
 
-function refusing(reason: string): SaslExchange {
+function rejectingExchange(reason: string): SaslExchange {
   return { evaluate: () => Promise.reject(new SaslError(reason)) }
 }

@@ -41,7 +41,7 @@ function scram(random: Random = new NodeRandom()): SaslExchange {
 }
 
 async function say(exchange: SaslExchange, message: string): Promise<string> {
-  return String((await exchange.evaluate(Buffer.from(message))).answer)
+  return String((await exchange.evaluate(Buffer.from(message))).challenge)
 }
 
 /** Returns the last message of a client that knows the password, and sends this nonce. */

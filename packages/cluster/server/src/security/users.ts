@@ -103,7 +103,7 @@ export class NodeUsers {
     let last: SaslResponse | null = null
     const send = async (message: Buffer): Promise<Buffer> => {
       last = await exchange.evaluate(message)
-      return last.answer
+      return last.challenge
     }
     try {
       await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, HERE)
