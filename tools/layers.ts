@@ -79,7 +79,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing'),
     entryPoints: ['/connect-rest', '/dead-letter-headers', '/internal', '/kafkajs', '/moves'],
   },
-  dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net') },
+  dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net'), tests: below('io-node') },
   // The console needs only what a client can know, so it works with every Kafka cluster.
   console: {
     level: 5,

@@ -3,8 +3,9 @@ import { MetricRegistry } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import { BROKER, batch, EPOCH, lead, makeDisk, openLog } from '@ottla/broker/test-support'
 import { SimBucket, type SimClock } from '@ottla/io-sim'
-import type { LogConfig, PartitionLog } from '@ottla/log'
+import type { LogConfig, PartitionLog, RemoteLog } from '@ottla/log'
 import type { TieringSettings } from './context.ts'
+import { uploadedEnd } from './metadata/lineage.ts'
 import { type RemoteSegment, RemoteSegments, SegmentState } from './metadata/remote-segments.ts'
 import { TieringMetrics } from './metrics.ts'
 import type { ReaderContext } from './read/segment-reader.ts'
@@ -65,4 +66,9 @@ export async function uploadAll({ clock, log, partition, segments, store }: Tier
     await clock.drive(local.withFiles((files) => store.put(segment, files)))
     segments.of(partition).add(segment)
   }
+}
+
+/** Lets the log see what is uploaded, without the ability to read it. */
+export function attachUploadedEnd({ log, partition, segments }: TieredPartition): void {
+  log.remote = { uploadedEnd: (from) => uploadedEnd(log, segments.of(partition), from) } as RemoteLog
 }

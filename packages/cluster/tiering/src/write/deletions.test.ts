@@ -1,8 +1,9 @@
 import { MetadataImage } from '@ottla/metadata'
-import { expect, it } from 'vitest'
-import type { RemoteSegment } from '../metadata/remote-segments.ts'
+import { expect, it, vi } from 'vitest'
+import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 import { tieredPartition, uploadAll } from '../tiered-partition.test-support.ts'
-import { deleteSegments } from './deletions.ts'
+import { deleteSegments, obsoleteSegments } from './deletions.ts'
+import { addSegment, leaderContext } from './write.test-support.ts'
 
 const UNTOUCHED = { readableSegments: 3, objects: 9 }
 
@@ -35,3 +36,41 @@ it('deletes nothing if catching up reveals that the broker has lost leadership',
   }
   expect(await remainingAfterDeletion(catchUp, () => isLeader)).toEqual(UNTOUCHED)
 })
+
+it('hides segments from readers before it deletes them, and forgets only those that the store has deleted', async () => {
+  const fixture = await tieredPartition()
+  await uploadAll(fixture)
+  const segments = fixture.segments.of(fixture.partition)
+  vi.spyOn(fixture.store, 'delete').mockResolvedValueOnce().mockRejectedValue(new Error('unavailable'))
+  await expect(deleteSegments(leaderContext(fixture).context, () => segments.all)).rejects.toThrow('unavailable')
+  expect(segments.all.map(({ state }) => state)).toEqual([SegmentState.DELETE_STARTED, SegmentState.DELETE_STARTED])
+})
+
+it('selects expired segments, interrupted deletions, and unfinished uploads that another segment covers', async () => {
+  const fixture = await tieredPartition()
+  fixture.log.updateHighWatermark(3)
+  await fixture.clock.drive(fixture.log.deleteRecordsTo(1))
+  const obsolete = [
+    addSegment(fixture, 0, 1),
+    addSegment(fixture, 1, 2, { state: SegmentState.COPY_STARTED }),
+    addSegment(fixture, 2, 3, { state: SegmentState.DELETE_STARTED }),
+  ]
+  addSegment(fixture, 1, 2)
+  addSegment(fixture, 2, 3, { state: SegmentState.COPY_STARTED })
+  expect(obsoleteSegments(leaderContext(fixture).context, fixture.partition)).toEqual(obsolete)
+})
+
+it.each([
+  [false, 'true', 1],
+  [false, 'false', 0],
+  [true, 'true', 0],
+])(
+  'with remote.storage.enable=%s and remote.log.delete.on.disable=%s, selects %i segments',
+  async (remoteStorage, flag, count) => {
+    const fixture = await tieredPartition({ remoteStorage })
+    addSegment(fixture, 0, 1)
+    const { context, cluster } = leaderContext(fixture)
+    cluster.configs.set('remote.log.delete.on.disable', flag)
+    expect(obsoleteSegments(context, fixture.partition)).toHaveLength(count)
+  },
+)
