@@ -1,6 +1,8 @@
 /** Reads stored records for the broker itself. Any client may have written them, so each call has a budget. */
 import type { LoopBudget } from '@ottla/base'
 import {
+  AbortedBatches,
+  type AbortedTransaction,
   BATCH_HEADER_SIZE,
   batchBaseOffset,
   batchLastOffsetDelta,
@@ -32,8 +34,6 @@ export interface StoredRecords {
   readonly next: number
   /** The reason why the batch that ends before `next` lacks records here, or null. */
   readonly error: string | null
-  /** The error is a checksum mismatch. Unlike the others, it disappears when an intact replica becomes the leader. */
-  readonly isCorrupt?: true
 }
 
 /** Returns the first records from the offset `first` to `last` in the batches of `bytes`, without their headers. */
@@ -42,10 +42,13 @@ export async function storedRecords(
   first: number,
   last: number,
   budget: LoopBudget,
+  abortedTransactions: readonly AbortedTransaction[] = [],
 ): Promise<StoredRecords> {
   const records: StoredRecord[] = []
   const cursor = new RecordCursor()
-  let [next, kept] = [first, 0]
+  const aborted = new AbortedBatches(abortedTransactions)
+  let next = first
+  let kept = 0
   /** Returns false if the record is left for the next call. */
   const add = ({ offset, timestamp, key, value }: StoredRecord): boolean => {
     if (offset > last || records.length >= MAX_RECORDS || kept >= MAX_BYTES) return false
@@ -60,7 +63,7 @@ export async function storedRecords(
       // A leader serves a damaged batch if no other replica is in sync.
       const following = offsetAfterDamaged(bytes, at, size) ?? 0
       budget.spend(size)
-      return { records, next: Math.max(next + 1, following), error: 'the checksum is wrong', isCorrupt: true }
+      return { records, next: Math.max(next + 1, following), error: 'the checksum is wrong' }
     }
     let error: string | null = null
     if (batchMagic(bytes, at) < 2) {
@@ -69,7 +72,7 @@ export async function storedRecords(
       budget.spend(READ_LIMITS.bytes)
       const left = legacy.records?.find((record) => record.offset >= first && !add(record))
       if (left !== undefined) return { records, next: left.offset, error }
-    } else if (!isControlBatch(bytes, at)) {
+    } else if (!aborted.isAborted(bytes, at) && !isControlBatch(bytes, at)) {
       cursor.open(bytes, at)
       let isFull = false
       while (!isFull && cursor.next()) isFull = cursor.offset >= first && !add(cursor)

@@ -1,6 +1,6 @@
 /**
  * Refuses records that break a rule of their topic. The rules are in the topic of the schema registry, and every broker
- * follows that topic.
+ * follows its committed records, as the registry does.
  *
  * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end
  *   before it refuses anything.
@@ -8,27 +8,25 @@
  *   stop all others. Then only the topics that had a check before refuse their records, until the rules are known.
  */
 
-import { backoffMs, type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
+import { type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
 import type { TopicImage } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
-import { OperationError } from '@ottla/state-machine'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
+import { StateTopicReader } from '../fetch/state-topic-reader.ts'
+import type { StoredRecord } from '../fetch/stored-records.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { checkBatch, type Refusal, refusalOf } from './batch-check.ts'
 import type { CheckedTopics } from './checked-topics.ts'
 import { FairQueue } from './fair-queue.ts'
 import type { BatchCheck, RecordRules, RecordRulesSource } from './rules.ts'
-import { EARLIEST, LATEST, offsetOf, type ReadResult, readFrom } from './topic-reader.ts'
 
 /** The maximum time in ms that records wait after the start of a broker. */
 const FIRST_READ_MS = 5_000
 const CATCH_UP_MS = 5_000
 /** The leader of the topic answers earlier if there is a new record. */
 const MAX_WAIT_MS = 5_000
-/** Parsing a record of the registry takes this many times as long as decompressing it. */
-const APPLY_COST = 16
-const RETRY_MS = 50
-const MAX_RETRY_MS = 1_000
+const RETRY_MS = 1_000
 
 export interface WrittenBatch {
   readonly topic: string
@@ -57,6 +55,7 @@ export interface RecordChecksOptions {
   readonly logger: Logger
   readonly metadata: MetadataView
   readonly peers: BrokerPeers
+  readonly replicas: Pick<ReplicaManager, 'findByName'>
 }
 
 export class RecordChecks {
@@ -67,14 +66,11 @@ export class RecordChecks {
   readonly #fairQueue = new FairQueue()
   /** null: no topic has a rule. */
   #rules: RecordRules | null = null
-  /** The rules that get the records. They replace `#rules` when they have read the whole topic. */
-  #reading: RecordRules | null = null
+  /** null while the registry's topic does not exist. */
+  #reader: StateTopicReader | null = null
   #topicId: string | null = null
-  /** null: the next read begins with the first record. */
-  #next: number | null = null
-  #isRunning = false
   #isClosed = false
-  /** False from the start until the topic has been read to its end. */
+  /** False until a new or recreated topic has been read to its last stable offset. */
   #isKnown = true
   /** null: records no longer wait for the rules. */
   #firstRead: Promise<void> | null = null
@@ -90,33 +86,25 @@ export class RecordChecks {
 
   /** Call this when clients can see a new image. */
   onMetadataUpdate(): void {
-    if (this.#source === null || this.#isRunning || this.#isClosed) return
-    if (this.#topic() === undefined) {
+    if (this.#source === null || this.#isClosed) return
+    const topic = this.#options.metadata.image.topics.topic(this.#source.topic)
+    if (topic === undefined) {
+      this.#reader?.close()
+      this.#reader = null
       this.#checked?.clear()
-      return
+      this.#activate(null)
+      this.#wake()
+    } else if (topic.id !== this.#topicId) {
+      this.#holdRecords()
+      this.#replay(topic, null)
     }
-    this.#isRunning = true
-    this.#isKnown = false
-    const { clock, logger } = this.#options
-    const read = new Promise<void>((resolve) => {
-      this.#firstReadDone = resolve
-    })
-    this.#firstRead = settledWithin(clock, FIRST_READ_MS, read).then(() => {
-      if (this.#firstRead === null || this.#isClosed) return
-      this.#firstRead = null
-      const fields = { topic: this.#source!.topic }
-      logger.log(
-        'warn',
-        'the topic of the schemas cannot be read, so topics that may have a check refuse records',
-        fields,
-      )
-    })
-    void this.#follow()
+    this.#topicId = topic?.id ?? null
+    this.#reader?.update()
   }
 
   /** False if all topics may have their batches now. Otherwise ask `refusals`. */
   isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
-    if (!this.#isRunning) return false
+    if (this.#reader === null) return false
     if (this.#firstRead !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
     return batches().some((batch) => {
       if (this.#mustWait(batch)) return true
@@ -130,7 +118,9 @@ export class RecordChecks {
   async refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     if (this.#firstRead !== null) await this.#firstRead
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))
-    const [readUntil, wasKnown] = [this.#next, this.#isKnown]
+    const rules = this.#rules
+    const position = this.#reader?.position(0)
+    const wasKnown = this.#isKnown
     const refused = await this.#refusals(batches)
     if (refused.size === 0 || !this.#isKnown) return refused
     const { clock, logger } = this.#options
@@ -143,13 +133,15 @@ export class RecordChecks {
     )
     await settledWithin(clock, CATCH_UP_MS, catchUp)
     if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
-    return wasKnown && this.#next === readUntil ? refused : await this.#refusals(batches)
+    const isUnchanged = wasKnown && this.#rules === rules && this.#reader?.position(0) === position
+    return isUnchanged ? refused : await this.#refusals(batches)
   }
 
   close(): void {
     this.#isClosed = true
+    this.#reader?.close()
     this.#firstReadDone()
-    this.#moved()
+    this.#wake()
   }
 
   /**
@@ -162,9 +154,10 @@ export class RecordChecks {
       if (this.#mustWait(batch)) refusals.set(batch.records, TRY_AGAIN)
       const check = this.#checkOf(batch)
       if (check === null) continue
+      const isProvisional = batch.topic === this.#source?.topic && this.#mayHaveUnreadRules()
       const path = [check.rest === null ? 'loop' : 'thread', batch.principal, batch.topic]
       const refusal = await this.#fairQueue.run(path, () => this.#refusalOf(batch, check))
-      if (refusal !== null) refusals.set(batch.records, refusal)
+      if (refusal !== null) refusals.set(batch.records, isProvisional ? TRY_AGAIN : refusal)
     }
     return refusals
   }
@@ -190,9 +183,10 @@ export class RecordChecks {
   #checkOf({ topic, mayConfigure }: WrittenBatch): BatchCheck | null {
     if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
     const { configuredBy } = this.#source
+    const mayHaveUnreadRules = this.#mayHaveUnreadRules()
     const known = new Map<string, boolean>()
     const hasRule = (name: string): boolean => {
-      if (!known.has(name)) known.set(name, this.#rules?.hasRule(name) === true)
+      if (!known.has(name)) known.set(name, mayHaveUnreadRules || this.#rules?.hasRule(name) === true)
       return known.get(name)!
     }
     const check: BatchCheck['check'] = ({ key, value }) => {
@@ -208,103 +202,86 @@ export class RecordChecks {
     return checkBatch(records, check, maxRecordBytes, this.#budget)
   }
 
-  #topic(): TopicImage | undefined {
-    return this.#options.metadata.image.topics.topic(this.#source!.topic)
+  /**
+   * An open transaction hides all later records. Without this check, its producer could delete a rule that is written
+   * but not yet visible. Only the leader accepts writes, so the local log is current.
+   */
+  #mayHaveUnreadRules(): boolean {
+    const partition = this.#options.replicas.findByName(this.#source!.topic, 0)
+    const log = typeof partition === 'number' ? null : partition.log
+    return !this.#isKnown || (log !== null && log.lastStableOffset < log.highWatermark)
   }
 
   async #catchUp(): Promise<void> {
-    const topic = this.#topic()
-    if (topic === undefined) return
-    const end = await offsetOf(this.#options.peers, topic, LATEST)
-    while (!this.#isClosed && (this.#next ?? 0) < end) {
+    const reader = this.#reader
+    if (reader === null) return
+    const end = await reader.lastStableOffset(0)
+    const isReplaced = (): boolean => this.#isClosed || this.#reader !== reader
+    while (!isReplaced() && reader.position(0) < end) {
       await new Promise<void>((resolve) => this.#progress.push(resolve))
     }
-    if (this.#isClosed) throw new Error('this broker stops')
+    if (isReplaced()) throw new Error('the reader of the schema topic was closed')
   }
 
-  #moved(): void {
-    const waiting = this.#progress
-    this.#progress = []
-    for (const resolve of waiting) resolve()
+  #wake(): void {
+    for (const resolve of this.#progress.splice(0)) resolve()
   }
 
-  /** Reads the topic as long as it exists. Never rejects. */
-  async #follow(): Promise<void> {
+  /** Delays all records until the rules are known, or for `FIRST_READ_MS`. */
+  #holdRecords(): void {
+    this.#isKnown = false
+    if (this.#firstRead !== null) return
     const { clock, logger } = this.#options
-    let retries = 0
-    for (let topic = this.#topic(); topic !== undefined && !this.#isClosed; topic = this.#topic()) {
-      try {
-        await this.#read(topic)
-        retries = 0
-      } catch (error) {
-        if (this.#isClosed) return
-        logger.log('debug', 'the topic of the schemas cannot be read; trying again', { topic: topic.name, error })
-        await sleep(clock, backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
+    const read = new Promise<void>((resolve) => {
+      this.#firstReadDone = resolve
+    })
+    const firstRead: Promise<void> = settledWithin(clock, FIRST_READ_MS, read).then(() => {
+      if (this.#firstRead !== firstRead || this.#isClosed) return
+      this.#firstRead = null
+      const message = 'the topic of the schemas cannot be read, so topics that may have a check refuse records'
+      logger.log('warn', message, { topic: this.#source!.topic })
+    })
+    this.#firstRead = firstRead
+  }
+
+  /**
+   * Replays the topic into `rules`, which replace the active rules once they are complete. With null, it only scans for
+   * the marker, so a cluster without rules keeps no schemas in memory.
+   */
+  #replay(topic: TopicImage, rules: RecordRules | null): void {
+    const apply = ({ key, value, timestamp }: StoredRecord): void => {
+      if (key !== null) rules?.apply(String(key), value === null ? null : String(value), timestamp)
+      if (rules === null && value?.includes(this.#source!.marker) === true) void this.#loadRules(topic, reader)
+    }
+    const onProgress = (): void => {
+      if ([...topic.partitions.keys()].every((index) => reader.isLoaded(index))) {
+        this.#checked?.set(rules?.checkedTopics() ?? [])
+        this.#activate(rules)
       }
+      this.#wake()
     }
-    if (this.#isClosed) return
-    this.#isRunning = false
-    this.#topicId = null
-    this.#known(null)
+    const onRewind = (): void => this.#replay(topic, null)
+    const options = { topic, isCompacted: true, maxWaitMs: MAX_WAIT_MS, apply, onProgress, onRewind }
+    const reader = new StateTopicReader(this.#options, options)
+    this.#reader?.close()
+    this.#reader = reader
+    reader.update()
+    this.#wake()
   }
 
-  async #read(topic: TopicImage): Promise<void> {
-    const { id } = topic
-    if (id !== this.#topicId) {
-      this.#topicId = id
-      this.#next = null
-    }
-    if (this.#next === null) {
-      this.#reading = null
-      this.#next = await offsetOf(this.#options.peers, topic, EARLIEST)
-    }
-    const isWaiting = this.#firstRead === null && this.#reading === this.#rules
-    let result: ReadResult
-    try {
-      result = await readFrom(this.#options.peers, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0, this.#budget)
-    } catch (error) {
-      // The leader may have lost or deleted the records at this place.
-      if (error instanceof OperationError && error.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#next = null
-      throw error
-    }
-    if (result.error !== null) {
-      const fields = { topic: topic.name, offset: result.next - 1, reason: result.error }
-      this.#options.logger.log('warn', 'a batch of the schemas cannot be read and is skipped', fields)
-    }
-    const { marker, open } = this.#source!
-    if (this.#reading === null && result.records.some(({ value }) => value?.includes(marker) === true)) {
-      this.#reading = await open()
-      this.#next = await offsetOf(this.#options.peers, topic, EARLIEST)
-      return
-    }
-    await this.#apply(topic, result)
-    this.#next = result.next
-    if (result.isAtEnd) this.#known(this.#reading)
-    this.#moved()
+  async #loadRules(topic: TopicImage, scanner: StateTopicReader): Promise<void> {
+    scanner.close()
+    const rules = await this.#source!.open().catch(async (error: unknown) => {
+      this.#options.logger.log('error', 'the record rules cannot be loaded; retrying', { error })
+      await sleep(this.#options.clock, RETRY_MS)
+      return null
+    })
+    if (this.#reader === scanner && !this.#isClosed) this.#replay(topic, rules)
   }
 
-  /** Logs one line for all invalid records, because a small batch can have a million of them. */
-  async #apply(topic: TopicImage, { records }: ReadResult): Promise<void> {
-    let invalid: { count: number; readonly offset: number; readonly error: unknown } | null = null
-    for (const { key, value, timestamp, offset } of records) {
-      if (key === null) continue
-      while (this.#budget.isSpent) await this.#budget.refilled()
-      this.#budget.spend(APPLY_COST * (key.length + (value?.length ?? 0)))
-      try {
-        this.#budget.timed(() => this.#reading?.apply(String(key), value === null ? null : String(value), timestamp))
-      } catch (error) {
-        invalid ??= { count: 0, offset, error }
-        invalid.count++
-      }
-    }
-    if (invalid === null) return
-    this.#options.logger.log('warn', 'a record of the schemas is not valid', { topic: topic.name, ...invalid })
-  }
-
-  #known(rules: RecordRules | null): void {
+  #activate(rules: RecordRules | null): void {
     this.#rules = rules
     this.#isKnown = true
-    if (!this.#isClosed) this.#checked?.set(rules?.checkedTopics() ?? [])
     this.#firstRead = null
     this.#firstReadDone()
   }

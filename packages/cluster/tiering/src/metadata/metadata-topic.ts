@@ -2,7 +2,7 @@
 
 import { type Logger, settledWithin, type Uuid } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC as METADATA_TOPIC } from '@ottla/base/system-topics'
-import { type Broker, type BrokerPeers, writeToTopic } from '@ottla/broker'
+import { type Broker, type BrokerPeers, StateTopicReader, writeToTopic } from '@ottla/broker'
 import {
   BatchBuilder,
   CreateTopicsRequestType,
@@ -16,10 +16,10 @@ import {
 import type { TieringSettings } from '../context.ts'
 import { metadataPartitionOf, recordOf } from './records.ts'
 import { type PartitionId, type RemoteSegment, RemoteSegments, SegmentState } from './remote-segments.ts'
-import { TopicFollower } from './topic-follower.ts'
 
 /** How long in ms a write may take until this broker has read it. */
 const WRITE_TIMEOUT_MS = 60_000
+const MAX_WAIT_MS = 1000
 
 export type MetadataTopicBroker = Pick<Broker, 'clock' | 'controller' | 'id' | 'metadata' | 'replicas'>
 
@@ -30,7 +30,7 @@ export class MetadataTopic {
   readonly #logger: Logger
   readonly #settings: TieringSettings['metadataTopic']
   readonly #waiting = new Set<() => void>()
-  #follower: TopicFollower | null = null
+  #reader: StateTopicReader | null = null
   #topicId: Uuid | null = null
   #isClosed = false
 
@@ -53,13 +53,19 @@ export class MetadataTopic {
     if (topic === undefined || this.#isClosed) return
     if (topic.id !== this.#topicId) {
       this.#topicId = topic.id
-      this.#follower?.close()
-      this.#follower = new TopicFollower(this.#broker, this.#peers, this.#logger, topic.id, {
-        replay: (value) => this.segments.replay(decodeRemoteLogRecord(value)),
-        moved: () => this.#wake(),
+      this.#reader?.close()
+      const { clock, metadata } = this.#broker
+      const context = { clock, metadata, peers: this.#peers, logger: this.#logger }
+      // The known segments stay, because their objects still exist. Replaying a record twice changes nothing.
+      this.#reader = new StateTopicReader(context, {
+        topic,
+        isCompacted: false,
+        maxWaitMs: MAX_WAIT_MS,
+        apply: ({ value }) => this.segments.replay(decodeRemoteLogRecord(value ?? Buffer.alloc(0))),
+        onProgress: () => this.#wake(),
       })
     }
-    this.#follower!.update()
+    this.#reader!.update()
   }
 
   /** Creates the topic if it is missing. Rejects with the reason of the controller. */
@@ -91,7 +97,7 @@ export class MetadataTopic {
 
   /** True if this broker has read the records of the partition to their end, at least once. */
   isLoaded(partition: PartitionId): boolean {
-    return this.#follower?.isLoaded(this.#partitionOf(partition)) === true
+    return this.#reader?.isLoaded(this.#partitionOf(partition)) === true
   }
 
   /** True if this broker leads the partition of this topic that has the records of `partition`. */
@@ -131,7 +137,7 @@ export class MetadataTopic {
 
   close(): void {
     this.#isClosed = true
-    this.#follower?.close()
+    this.#reader?.close()
     this.#peers.close()
     this.#wake()
   }
