@@ -37,7 +37,7 @@ const BROKER = [
   'packages/app/cli/src/commands/storage-recover.ts',
   'packages/app/cli/src/commands/storage-repair.ts',
 ]
-const CLIENT = [...CORE, 'packages/clients/client/']
+const CLIENT = [...CORE, 'packages/clients/client/', 'packages/clients/platform/']
 const CLUSTER = [...BROKER, ...CLIENT]
 const SECURITY = [...CLUSTER, ...APP]
 const SCHEMAS = [...CLIENT, ...APP, 'packages/services/registry/', 'packages/clients/schema/']

@@ -80,11 +80,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/connect-rest', '/dead-letter-headers', '/internal', '/kafkajs', '/moves'],
   },
   dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net'), tests: below('io-node') },
+  platform: { level: 4, pure: true, imports: below('base', 'protocol', 'client'), tests: below('testing') },
   // The console needs only what a client can know, so it works with every Kafka cluster.
   console: {
     level: 5,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'schema', 'client', 'sql'),
+    imports: below('base', 'http', 'protocol', 'schema', 'client', 'sql', 'platform'),
     tests: below('testing', 'server', 'host'),
     entryPoints: ['/recorders'],
   },
@@ -101,7 +102,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   backup: {
     level: 4,
     pure: true,
-    imports: below('base', 'protocol', 'client', 'metadata'),
+    imports: below('base', 'protocol', 'client', 'metadata', 'platform'),
     tests: below('server', 'streams', 'testing'),
   },
   // The registry needs only a client, so it works with every Kafka cluster.
@@ -188,7 +189,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'protocol', 'log', 'metadata', 'client', 'broker'),
     entryPoints: ['/test-support'],
-    tests: below('backup', 'mirror', 'server'),
+    tests: below('backup', 'mirror', 'server', 'platform'),
   },
   server: {
     level: 6,
@@ -201,7 +202,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   project: {
     level: 7,
     pure: false,
-    imports: below('base', 'client', 'metadata', 'registry', 'schema'),
+    imports: below('base', 'client', 'metadata', 'registry', 'schema', 'platform'),
     entryPoints: ['/acls'],
     tests: below('cli', 'testing'),
   },
@@ -257,6 +258,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'sql',
       'io-sim',
       'testing',
+      'platform',
     ),
     tests: below('http', 'registry', 'streams', 'testing'),
     entryPoints: ['/test-support'],

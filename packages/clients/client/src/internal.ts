@@ -3,15 +3,6 @@
  */
 export { delegationTokenOption, parseJaas, unsupportedJaas } from '@ottla/net'
 export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './admin/audit.ts'
-export { type BackupReport, readBackups, reportBackup } from './admin/backups.ts'
-export {
-  CATALOG_PREFIX,
-  type CatalogEntry,
-  checkedEntry,
-  NO_ENTRY,
-  readCatalog,
-  writeCatalog,
-} from './admin/catalog.ts'
 export { commitOffsets, committedOffsets } from './admin/committed.ts'
 export {
   checkHealth,
@@ -39,7 +30,6 @@ export { beginReverse, planReverse, type ReversePlan } from './admin/mirrors/rev
 export { agrees } from './admin/mirrors/same-batch.ts'
 export { type Comparison, comparePartition } from './admin/mirrors/verify.ts'
 export { wholeBatches } from './admin/mirrors/whole-batches.ts'
-export { type RemotePartition, RemoteUsage } from './admin/remote-usage.ts'
 export { setShareOffsets } from './admin/share-groups.ts'
 export { kafkaOptionsOf } from './client-properties.ts'
 export { BatchReader } from './consumer/batch-reader.ts'
@@ -49,10 +39,9 @@ export { PeerGroup } from './consumer/group/peer-group.ts'
 export { Proofs } from './consumer/group/proofs.ts'
 export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
-export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'
 export { Ledger } from './dead-letters/ledger.ts'
 export { beginsWithDeadLetter, countWaiting } from './dead-letters/peek.ts'
-export { committedAt, type LetterSource, type Range, rangesNow } from './dead-letters/read.ts'
+export { type LetterSource, rangesNow } from './dead-letters/read.ts'
 export { callLeaders, type PartitionRequest } from './engine/call-leaders.ts'
 export { parseAddress } from './engine/channels.ts'
 export { Deadline } from './engine/deadline.ts'
@@ -75,4 +64,9 @@ export { brokerError, toKafkaError } from './errors.ts'
 export { type NodeWorldOptions, nodeWorld } from './node-world.ts'
 export { Acknowledge, acquiredIn } from './share/acquired.ts'
 export { ShareMember } from './share/share-member.ts'
+export { committedAt, type Range } from './store/committed-records.ts'
+export { prepareCompacted } from './store/compacted-topic.ts'
+export { TopicLog, type TopicLogOptions } from './store/topic-log.ts'
+export { TopicReader } from './store/topic-reader.ts'
+export { TopicStore } from './store/topic-store.ts'
 export { adoptByHeaders, type OpenSpan, Spans } from './tracing/spans.ts'

@@ -33,7 +33,7 @@ export class StatusTopic {
   async catchUp(): Promise<void> {
     const { broker, local } = this.#world
     if (broker.metadata.image.topics.topic(MIRROR_STATUS_TOPIC) === undefined) {
-      await prepareCompacted(local, { topic: MIRROR_STATUS_TOPIC, configs: CONFIGS })
+      await prepareCompacted(local.engine, { topic: MIRROR_STATUS_TOPIC, configs: CONFIGS })
     }
     await this.reports.catchUp()
   }

@@ -1,5 +1,6 @@
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from './access/decide.ts'
 import { routes } from './api/routes.ts'
 import type { OwnBroker } from './brokers/facts.ts'
@@ -17,7 +18,6 @@ import { Leaders } from './records/leaders.ts'
 import type { SearchLimit } from './records/search-limit.ts'
 import { Volumes } from './records/volume.ts'
 import { SearchThread } from './search/thread.ts'
-import { CatalogCache } from './team/catalog.ts'
 import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
 
@@ -100,7 +100,7 @@ export class Console {
       volumes: new Volumes(leaders),
       declared: new DeclaredTopics(),
       tagged: new TaggedTopics(),
-      catalog: new CatalogCache(),
+      catalog: new TopicCatalog(kafka),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
       mover: new Mover(kafka.admin(), clock, logger),

@@ -1,6 +1,6 @@
 /** Describes topics as AsyncAPI 3.0, with version 0.5.0 of Kafka's bindings. */
 import type { TopicInfo } from '@ottla/client'
-import type { CatalogEntry } from '@ottla/client/internal'
+import type { CatalogEntry } from '@ottla/platform'
 import type { Reader } from '../client/topic-readers.ts'
 import { BINDING, type Contract, messageOf, schemaOf } from './message.ts'
 

@@ -1,6 +1,6 @@
 /** Where the records of a tiered topic are, for `ottla topic describe`. */
 import type { Kafka } from '@ottla/client'
-import { RemoteUsage } from '@ottla/client/internal'
+import { RemoteUsage } from '@ottla/platform'
 import { type Columns, duration, note } from './print.ts'
 
 /** A value is null if the user may not see it. */

@@ -1,8 +1,8 @@
 /** `ottla asyncapi`: the topics of a cluster with their contracts, as a document of AsyncAPI. */
 import { isManagedTopic } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { NO_ENTRY, readCatalog } from '@ottla/client/internal'
 import { defaultRegistry } from '@ottla/host/addresses'
+import { NO_ENTRY, readCatalog } from '@ottla/platform'
 import { RegistryClient } from '@ottla/schema'
 import type { Command } from 'commander'
 import { asyncApiOf, type Channel } from '../asyncapi/document.ts'

@@ -1,6 +1,7 @@
 /** `ottla topic catalog`: the owners, descriptions and tags of topics. */
-import { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/client/internal'
+
 import { CliError } from '@ottla/host/process'
+import { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, printRows, withOutput } from '../client/print.ts'

@@ -2,8 +2,8 @@
 
 import { didYouMean } from '@ottla/base/similar'
 import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
-import { type BackupReport, readBackups } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'

@@ -1,5 +1,5 @@
 import { KafkaError } from '@ottla/client'
-import { type CatalogEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/client/internal'
+import { type CatalogEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/platform'
 import type { DeclaredTopic } from '../read/project.ts'
 import type { Draft } from './types.ts'
 

@@ -1,8 +1,8 @@
 import { HIDDEN } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
-import { type ConsumerRecord, KafkaError } from '@ottla/client'
+import { KafkaError } from '@ottla/client'
 import { type ConnectFailure, connectRequest } from '@ottla/client/connect-rest'
-import { readRanges, topicRights } from '@ottla/client/internal'
+import { TopicStore, topicRights } from '@ottla/client/internal'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredConnector, type Project, REGISTRY_URL } from '../read/project.ts'
 import type { Draft } from './types.ts'
@@ -90,17 +90,9 @@ async function differences(
 
 async function storedConfig(name: string, { kafka }: Draft): Promise<Props | null> {
   if (!(await topicRights(kafka.engine, CONNECT_CONFIG_TOPIC)).mayRead) return null
-  const [start] = await kafka.admin().offsets.list(CONNECT_CONFIG_TOPIC, 'start')
-  const [end] = await kafka.admin().offsets.list(CONNECT_CONFIG_TOPIC, 'end', { isolation: 'committed' })
-  const values: (Buffer | null)[] = []
-  const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
-    for (const { key, value } of records) if (key?.toString() === `connector-${name}`) values[0] = value
-    return null
-  }
-  await readRanges(kafka, [{ ...end!, from: start!.offset, to: end!.offset }], keep, {
-    isolationLevel: 'read_committed',
-  })
-  return (JSON.parse(values[0]?.toString() ?? '{}') as { properties?: Props }).properties ?? null
+  const parse = (json: unknown): Props | undefined => (json as { properties?: Props }).properties
+  const store = new TopicStore(kafka.engine, { topic: CONNECT_CONFIG_TOPIC, prefix: 'connector-', parse })
+  return (await store.read()).get(name) ?? null
 }
 
 async function ask<T>({ connectUrl }: Draft, method: string, path: string, body?: object): Promise<T> {

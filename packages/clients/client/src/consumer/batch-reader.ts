@@ -1,6 +1,7 @@
 import {
   AbortedBatches,
   type AbortedTransaction,
+  type BatchLimits,
   type BatchRecord,
   batchError,
   batchLastOffset,
@@ -9,6 +10,7 @@ import {
   isControlBatch,
   lastOffsetOf,
   nextBatch,
+  READ_LIMITS,
   RecordCursor,
   readRecords,
 } from '@ottla/protocol'
@@ -35,6 +37,7 @@ export class BatchReader {
   readonly #partition: number
   readonly #checkCrcs: boolean
   readonly #maxHeaders: number
+  readonly #limits: BatchLimits
   readonly #cursor = new RecordCursor()
   #chunk: Chunk | null = null
   #at = 0
@@ -50,7 +53,14 @@ export class BatchReader {
   exceedsLimit = false
   #listBytes = 0
 
-  constructor(topic: string, partition: number, checkCrcs: boolean, maxHeaders: number = Infinity) {
+  constructor(
+    topic: string,
+    partition: number,
+    checkCrcs: boolean,
+    maxHeaders: number = Infinity,
+    limits: BatchLimits = READ_LIMITS,
+  ) {
+    this.#limits = limits
     this.#topic = topic
     this.#partition = partition
     this.#checkCrcs = checkCrcs
@@ -170,7 +180,7 @@ export class BatchReader {
       this.#batchEnd = batchLastOffset(bytes, at) + 1
       this.#leaderEpoch = batchLeaderEpoch(bytes, at)
       if (this.#batchEnd > this.position && this.#isVisible(bytes, at)) {
-        this.#open = this.#cursor.open(bytes, at)
+        this.#open = this.#cursor.open(bytes, at, this.#limits)
         this.#takeError()
         this.#listBytes += this.#cursor.work
         return this.#open

@@ -6,30 +6,22 @@
  * created again has another id, so old entries do not count for it. A mirror has another id too, but the entries of its
  * source count.
  */
-import {
-  AbortedBatches,
-  type BatchLimits,
-  batchError,
-  isControlBatch,
-  lastOffsetOf,
-  nextBatch,
-  RecordCursor,
-} from '@ottla/protocol'
+import type { BatchLimits } from '@ottla/protocol'
 import { Mirrors } from '../admin/mirrors/mirrors.ts'
 import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import type { Engine } from '../engine/engine.ts'
-import type { FetchedBatches } from '../engine/fetch-batches.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
+import type { Range } from '../store/committed-records.ts'
+import { TopicReader } from '../store/topic-reader.ts'
 import { ledgerTopicOf } from './headers.ts'
-import { committedAt, type Range, rangesNow } from './read.ts'
 
 /** The first offset, and the offset after the last one. */
 export type Span = readonly [from: number, to: number]
 
-/** A console may share its thread with a broker, so a batch must not grow to any size. */
+/** Bounds the time for which one hostile batch can block the console. */
 export const SMALL_BATCH: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
 const MAX_SPANS = 2_000_000
 
@@ -46,14 +38,21 @@ export class Ledger {
   /** The id of the topic that this one mirrors. undefined until an entry has an unknown id. */
   #sourceId: string | null | undefined
   #hasUnknownId = false
-  /** The entries before this offset are read. */
-  position = 0
+  #exists = false
+  readonly #reader: TopicReader
 
   constructor(engine: Engine, info: TopicInfo, options: AdminCallOptions) {
     this.#engine = engine
     this.#info = info
     this.#options = options
     this.name = ledgerTopicOf(info.name)
+    this.#reader = new TopicReader(engine, {
+      topic: this.name,
+      // A skipped entry would redrive its records twice.
+      isStrict: true,
+      batchLimits: SMALL_BATCH,
+      apply: ({ key, value }) => this.#add(String(key), value),
+    })
   }
 
   has({ partition, offset }: { readonly partition: number; readonly offset: number }): boolean {
@@ -97,31 +96,36 @@ export class Ledger {
 
   /** Creates the topic if it is missing. It is as safe as the dead letters: it has their replication factor. */
   async create(): Promise<void> {
-    if (await this.#exists()) return
+    if (this.#exists) return
     const replicationFactor = this.#info.partitions[0]!.replicas.length
     const configs = { 'cleanup.policy': 'compact', 'compression.type': 'uncompressed' }
     const wanted = { name: this.name, partitions: 1, replicationFactor, configs }
     const { failed } = await partial(new Topics(this.#engine).create(wanted, this.#options))
     for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    this.#exists = true
   }
 
   /** Reads the entries that were committed since the last call. */
   async refresh(): Promise<void> {
-    if (!(await this.#exists())) return
-    await this.readTo((await rangesNow(this.#engine, this.name, this.#options))[0]!.to)
+    await this.#read(async () => {
+      this.#exists = await this.#reader.catchUpIfExists(this.#options)
+    })
   }
 
   /** Waits until the transactions before `to` have ended. */
   async readTo(to: number): Promise<void> {
-    while (this.position < to) {
-      const range = { topic: this.name, partition: 0, from: this.position, to }
-      const fetched = await committedAt(this.#engine, range, this.#options)
-      if (typeof fetched === 'number') this.position = fetched
-      else this.#read(fetched)
-      if (this.#hasUnknownId && this.#sourceId === undefined) {
-        this.#sourceId = await this.#findSourceId()
-        if (this.#sourceId !== null) this.position = 0
-      }
+    await this.#read(() => this.#reader.readTo(0, to, this.#options))
+  }
+
+  async #read(advance: () => Promise<void>): Promise<void> {
+    await advance().catch((error: unknown) => {
+      throw error instanceof KafkaError && error.code === 'CORRUPT_MESSAGE' ? this.#unreadable() : error
+    })
+    if (this.#hasUnknownId && this.#sourceId === undefined) {
+      this.#sourceId = await this.#findSourceId()
+      const end = this.#reader.position(0)
+      if (this.#sourceId !== null) this.#reader.rewind()
+      await this.readTo(end)
     }
     for (const [partition, spans] of this.#spans) this.#spans.set(partition, joined(spans))
   }
@@ -140,34 +144,14 @@ export class Ledger {
     }
   }
 
-  async #exists(): Promise<boolean> {
-    if (this.position > 0) return true
-    const { failed } = await partial(new Topics(this.#engine).describe(this.name, this.#options))
-    for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
-    return failed.size === 0
-  }
-
-  #read({ bytes, aborted: list }: FetchedBatches): void {
-    const aborted = new AbortedBatches(list)
-    const cursor = new RecordCursor()
-    for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
-      if (batchError(bytes, at, at + size) !== null) throw this.#unreadable()
-      if (!aborted.isAborted(bytes, at) && !isControlBatch(bytes, at)) {
-        if (!cursor.open(bytes, at, SMALL_BATCH)) throw this.#unreadable()
-        while (cursor.next()) this.#add(String(cursor.key), cursor.value)
-        if (cursor.error !== null) throw this.#unreadable()
-      }
-      this.position = lastOffsetOf(bytes, at) + 1
-    }
-  }
-
   #add(key: string, value: Buffer | null): void {
     const [id, number] = key.split('/')
     if (id !== this.#info.id && id !== this.#sourceId) return void (this.#hasUnknownId = true)
     if (value === null) return void this.#entries.delete(key)
-    const spans = spansOf(value)
-    this.#spanCount += spans?.length ?? 0
-    if (spans === null || this.#spanCount > MAX_SPANS) throw this.#unreadable()
+    const spans: unknown = JSON.parse(String(value))
+    if (!isSpanList(spans)) throw this.#unreadable()
+    this.#spanCount += spans.length
+    if (this.#spanCount > MAX_SPANS) throw this.#unreadable()
     const partition = Number(number)
     const known = this.#spans.get(partition) ?? []
     for (const span of spans) known.push(span)
@@ -177,20 +161,15 @@ export class Ledger {
 
   #unreadable(): KafkaError {
     const message =
-      `the topic "${this.name}" has a record at or after offset ${this.position} that no redrive has written. ` +
+      `the topic "${this.name}" has a record at or after offset ${this.#reader.position(0)} that no redrive has written. ` +
       `So it is unknown which records of "${this.#info.name}" are redriven. If you delete "${this.name}", all of them wait again`
     return new KafkaError('CORRUPT_MESSAGE', message, { topic: this.name })
   }
 }
 
-function spansOf(value: Buffer): Span[] | null {
+function isSpanList(json: unknown): json is Span[] {
   const isSpan = (one: unknown): boolean => Array.isArray(one) && one.length === 2 && one.every(Number.isSafeInteger)
-  try {
-    const spans: unknown = JSON.parse(value.toString())
-    return Array.isArray(spans) && spans.length > 0 && spans.every(isSpan) ? (spans as Span[]) : null
-  } catch {
-    return null
-  }
+  return Array.isArray(json) && json.length > 0 && json.every(isSpan)
 }
 
 function joined(spans: readonly Span[]): Span[] {

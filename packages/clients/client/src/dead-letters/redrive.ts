@@ -4,9 +4,10 @@ import type { AdminCallOptions } from '../admin/partial.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
+import { type Range } from '../store/committed-records.ts'
 import { HEADER, redriveTopicOf, withoutFailure } from './headers.ts'
 import type { Ledger, Span } from './ledger.ts'
-import { type DeadLetter, type LetterSource, type Range, rangesNow } from './read.ts'
+import { type DeadLetter, type LetterSource, rangesNow } from './read.ts'
 import { type Move, Writer } from './writer.ts'
 
 export interface RedriveOptions extends AdminCallOptions {

@@ -10,8 +10,8 @@ import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
 import type { ProducerRecord } from '../producer/record.ts'
 import type { Transaction } from '../producer/transaction.ts'
+import type { Range } from '../store/committed-records.ts'
 import type { Ledger, Span } from './ledger.ts'
-import type { Range } from './read.ts'
 
 /** One dead letter on its way. */
 export interface Move {

@@ -1,4 +1,5 @@
-import { fetchBatches, RemoteUsage } from '@ottla/client/internal'
+import { fetchBatches } from '@ottla/client/internal'
+import { RemoteUsage } from '@ottla/platform'
 import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'

@@ -1,6 +1,7 @@
 import { cancelRestore, createBackup, listBackup } from '@ottla/backup'
 import type { Kafka } from '@ottla/client'
-import { readBackups, setShareOffsets } from '@ottla/client/internal'
+import { setShareOffsets } from '@ottla/client/internal'
+import { readBackups } from '@ottla/platform'
 import { loadOptionalParts } from '@ottla/server'
 import { describe, expect, it } from 'vitest'
 import { OPEN_ACLS, Site, WITH_ACLS } from './backup.test-support.ts'

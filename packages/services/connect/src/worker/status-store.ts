@@ -33,6 +33,8 @@ export class StatusStore {
       replicationFactor: config['status.storage.replication.factor'],
       configs: topicConfigsOf(workerProps, 'status'),
       apply: (key, value) => store.#apply(key, value),
+      // Running tasks do not report again, so the known statuses outlive a recreated topic.
+      reset: () => {},
     })
     return store
   }

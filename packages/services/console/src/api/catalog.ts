@@ -1,9 +1,11 @@
 /** The calls about the owners, descriptions and tags of topics. */
 import { KafkaError } from '@ottla/client'
-import { type CatalogEntry, checkedEntry, topicRights, writeCatalog } from '@ottla/client/internal'
+import { topicRights } from '@ottla/client/internal'
 import { checked, jsonObject } from '@ottla/http'
+import { type CatalogEntry, checkedEntry, writeCatalog } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Route } from '../http/route.ts'
+import { storeCall } from '../team/store-call.ts'
 import type { Catalog, TopicEntry } from '../team-types.ts'
 
 const EntryBody = jsonObject({ owner: v.string(), description: v.string(), tags: v.array(v.string()) })
@@ -17,7 +19,8 @@ export const catalogRoutes: readonly Route[] = [
     run: async (call): Promise<Catalog> => {
       const { topics } = await call.watcher.latest()
       try {
-        const all = Array.from(await call.catalog.entries(call), ([topic, entry]) => ({ topic, ...entry }))
+        const stored = await storeCall(call, (options) => call.catalog.entries(options))
+        const all = Array.from(stored, ([topic, entry]) => ({ topic, ...entry }))
         const entries = all.filter(({ topic }) => topics.has(topic)).sort((a, b) => (a.topic < b.topic ? -1 : 1))
         return { entries, problem: null }
       } catch (error) {

@@ -1,15 +1,17 @@
 /** The calls about the filters that all users of a cluster share. */
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
+import { TopicStore, topicRights } from '@ottla/client/internal'
 import { checked, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { checkReader, EntryStore } from '../team/entry-store.ts'
 import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
+import { storeCall } from '../team/store-call.ts'
 import type { NamedFilter, SharedFilters } from '../team-types.ts'
 import { checkFilter } from './records.ts'
 
 const PATH = '/api/topics/{topic}/filters'
+const MAX_ENTRY_BYTES = 64 * 1024
 
 const FilterBody = jsonObject({
   name: v.pipe(
@@ -38,7 +40,7 @@ export const sharedFilterRoutes: readonly Route[] = [
     answer: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
       const store = await storeOf(call)
-      return await filtersOn(store).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
+      return await filtersOn(call, store).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
     },
   },
   {
@@ -51,14 +53,14 @@ export const sharedFilterRoutes: readonly Route[] = [
       const { name } = added
       checkFilter(added.filter, [])
       const store = await storeOf(call)
-      const filters = await filtersOn(store)
+      const filters = await filtersOn(call, store)
       if (filters.some((one) => one.name === name)) {
         throw new ApiError(409, 'ALREADY_EXISTS', `A shared filter has the name "${name}". Choose another name.`)
       }
       if (filters.length >= MAX_FILTERS) {
         throw new ApiError(409, 'TOO_MANY', `A topic can have ${MAX_FILTERS} shared filters. Delete one first.`)
       }
-      await store.write([[name, added]])
+      await storeCall(call, () => store.write(name, added))
       call.logger.log('info', 'console: filter shared', { topic: call.path['topic'], name })
       return listOf([...filters, added])
     },
@@ -71,10 +73,10 @@ export const sharedFilterRoutes: readonly Route[] = [
     run: async (call): Promise<SharedFilters> => {
       const { name } = checked(FilterName, call.body)
       const store = await storeOf(call)
-      const filters = await filtersOn(store)
+      const filters = await filtersOn(call, store)
       // Somebody else may have deleted it already.
       if (filters.some((one) => one.name === name)) {
-        await store.write([[name, null]])
+        await storeCall(call, () => store.write(name, null))
         call.logger.log('info', 'console: shared filter deleted', { topic: call.path['topic'], name })
       }
       return listOf(filters.filter((one) => one.name !== name))
@@ -82,15 +84,24 @@ export const sharedFilterRoutes: readonly Route[] = [
   },
 ]
 
-async function storeOf(call: Call): Promise<EntryStore<NamedFilter>> {
-  const topic = call.path['topic']!
-  await checkReader(call, topic)
-  return new EntryStore(call, CONSOLE_TOPIC, `filter/${topic}/`, FilterBody)
+/** A filter can quote records of its topic, so it requires READ for that topic. */
+async function storeOf({ kafka, path }: Call): Promise<TopicStore<NamedFilter>> {
+  const topic = path['topic']!
+  const [, { mayRead }] = await Promise.all([kafka.admin().topics.describe(topic), topicRights(kafka.engine, topic)])
+  if (!mayRead)
+    throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `You need the permission READ for the topic ${topic}.`)
+  return new TopicStore(kafka.engine, {
+    topic: CONSOLE_TOPIC,
+    prefix: `filter/${topic}/`,
+    maxEntryBytes: MAX_ENTRY_BYTES,
+    parse: (json) => v.parse(FilterBody, json, { abortEarly: true }),
+  })
 }
 
-/** Nobody could delete a filter whose key has another name. */
-async function filtersOn(store: EntryStore<NamedFilter>): Promise<NamedFilter[]> {
-  return [...(await store.read())].flatMap(([name, one]) => (one.name === name ? [one] : []))
+/** Omits a filter whose key has another name, because nobody could delete it. */
+async function filtersOn(call: Call, store: TopicStore<NamedFilter>): Promise<NamedFilter[]> {
+  const entries = await storeCall(call, (options) => store.read(options))
+  return [...entries].flatMap(([name, one]) => (one.name === name ? [one] : []))
 }
 
 function listOf(filters: readonly NamedFilter[]): SharedFilters {

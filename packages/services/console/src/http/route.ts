@@ -1,6 +1,7 @@
 /** How an API is declared. The same table answers requests and describes the API. */
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
+import type { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '../access/decide.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
@@ -13,7 +14,6 @@ import type { Leaders } from '../records/leaders.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
 import type { Volumes } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
-import type { CatalogCache } from '../team/catalog.ts'
 import type { AlertLog } from '../watch/alert-log.ts'
 import type { Watcher } from '../watch/watcher.ts'
 
@@ -28,7 +28,7 @@ export interface Call {
   readonly volumes: Volumes
   readonly declared: DeclaredTopics
   readonly tagged: TaggedTopics
-  readonly catalog: CatalogCache
+  readonly catalog: TopicCatalog
   readonly demo: Demo
   readonly mover: Mover
   /** null if this console does not manage connectors. */

@@ -1,4 +1,4 @@
-import { readCatalog, writeCatalog } from '@ottla/client/internal'
+import { readCatalog, writeCatalog } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { ask, openGuardedConsole } from './team.test-support.ts'
 

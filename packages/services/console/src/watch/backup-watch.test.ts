@@ -1,4 +1,4 @@
-import { reportBackup } from '@ottla/client/internal'
+import { reportBackup } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 

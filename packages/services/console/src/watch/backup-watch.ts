@@ -1,7 +1,7 @@
 /** Reads the notes of backups beside the rounds, when there is a new one. */
 import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka, TopicInfo } from '@ottla/client'
-import { type BackupReport, readBackups } from '@ottla/client/internal'
+import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Round } from './round.ts'
 
 export class BackupWatch {

@@ -1,6 +1,6 @@
 /** Follows what tiered topics have in the object store, and finds uploads that do not end. */
 import type { Kafka } from '@ottla/client'
-import { type RemotePartition, RemoteUsage } from '@ottla/client/internal'
+import { type RemotePartition, RemoteUsage } from '@ottla/platform'
 import type { ClusterProblem } from './problems.ts'
 import { CALL, type Round, type TopicState } from './round.ts'
 

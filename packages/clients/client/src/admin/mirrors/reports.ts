@@ -3,10 +3,8 @@
  * reports about the mirror as a whole. Times are in ms since 1970, by the clock of the broker.
  */
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
-import { batchNextOffset, ErrorCode, isControlBatch, nextBatch, RecordCursor } from '@ottla/protocol'
 import type { Engine } from '../../engine/engine.ts'
-import { fetchBatches } from '../../engine/fetch-batches.ts'
-import { KafkaError } from '../../errors.ts'
+import { TopicStore } from '../../store/topic-store.ts'
 import type { AdminCallOptions } from '../partial.ts'
 
 /**
@@ -69,45 +67,37 @@ export const linkReportKey = (linkId: string): string => `${linkId}/link`
 export const groupReportKey = (linkId: string, groupId: string): string => `${linkId}/group/${groupId}`
 export const brokerReportKey = (linkId: string, brokerId: number): string => `${linkId}/broker/${brokerId}`
 
-const PARTITION = { topic: MIRROR_STATUS_TOPIC, partition: 0 }
-const FETCH_BYTES = 1 << 20
-
-/** Follows the topic, and keeps the newest record of each key. */
+/** The newest report of each key. */
 export class MirrorReports {
-  readonly #engine: Engine
-  readonly #values = new Map<string, { readonly json: string; parsed?: unknown }>()
-  #offset = 0
-  #reading: Promise<void> = Promise.resolve()
+  readonly #store: TopicStore<unknown>
 
   constructor(engine: Engine) {
-    this.#engine = engine
+    this.#store = new TopicStore(engine, { topic: MIRROR_STATUS_TOPIC, parse: (json) => json })
   }
 
   /** Reads the topic to its end. A missing topic has no reports. Throws a KafkaError. */
-  catchUp(options: AdminCallOptions = {}): Promise<void> {
-    const reading = this.#reading.then(() => this.#read(options))
-    this.#reading = reading.catch(() => {})
-    return reading
+  async catchUp(options: AdminCallOptions = {}): Promise<void> {
+    await this.#store.read(options)
   }
 
   keys(): string[] {
-    return [...this.#values.keys()]
+    return [...this.#store.entries.keys()]
   }
 
   ofLink(linkId: string): LinkReport | null {
-    const report = this.#parsed(linkReportKey(linkId)) as Partial<LinkReport> | null
+    const report = this.#store.entries.get(linkReportKey(linkId)) as Partial<LinkReport> | null
     return [report?.problems, report?.warnings, report?.acls].every(Array.isArray) ? (report as LinkReport) : null
   }
 
   ofGroup(linkId: string, groupId: string): GroupReport {
-    return (this.#parsed(groupReportKey(linkId, groupId)) as GroupReport | null) ?? {}
+    return (this.#store.entries.get(groupReportKey(linkId, groupId)) as GroupReport | null) ?? {}
   }
 
   /** The report of the latest leader of each partition, by `reportedName`. */
   ofPartitions(linkId: string): Map<string, PartitionReport & { readonly atMs: number }> {
     const newest = new Map<string, PartitionReport & { readonly atMs: number }>()
-    for (const key of this.#values.keys()) {
-      const report = key.startsWith(`${linkId}/broker/`) ? (this.#parsed(key) as Partial<BrokerReport> | null) : null
+    for (const [key, value] of this.#store.entries) {
+      const report = key.startsWith(`${linkId}/broker/`) ? (value as Partial<BrokerReport> | null) : null
       if (!Array.isArray(report?.partitions)) continue
       for (const one of (report as BrokerReport).partitions) {
         const name = reportedName(one.topicId, one.partition)
@@ -115,47 +105,6 @@ export class MirrorReports {
       }
     }
     return newest
-  }
-
-  #parsed(key: string): unknown {
-    const value = this.#values.get(key)
-    if (value === undefined) return null
-    try {
-      return (value.parsed ??= JSON.parse(value.json))
-    } catch {
-      // Without ACLs, any client can write to the topic. Its broker replaces the record with its next report.
-      return null
-    }
-  }
-
-  async #read(options: AdminCallOptions): Promise<void> {
-    const engine = this.#engine
-    await engine.refresh([MIRROR_STATUS_TOPIC])
-    if (engine.metadata.topicError(MIRROR_STATUS_TOPIC) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return
-    try {
-      for (let goal = Infinity; this.#offset < goal; ) {
-        const { bytes, end } = await fetchBatches(engine, PARTITION, this.#offset, FETCH_BYTES, options)
-        goal = Math.min(goal, bytes.length === 0 ? 0 : end)
-        this.#take(bytes)
-      }
-    } catch (error) {
-      // The topic was created again. The next call begins anew.
-      if (error instanceof KafkaError && error.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.#offset = 0
-      throw error
-    }
-  }
-
-  #take(bytes: Buffer): void {
-    const cursor = new RecordCursor()
-    for (let at = 0, size = 0; (size = nextBatch(bytes, at)) > 0; at += size) {
-      this.#offset = batchNextOffset(bytes, at)
-      if (isControlBatch(bytes, at) || !cursor.open(bytes, at)) continue
-      while (cursor.next()) {
-        const { key, value } = cursor
-        if (value === null) this.#values.delete(String(key))
-        else this.#values.set(String(key), { json: String(value) })
-      }
-    }
   }
 }
 

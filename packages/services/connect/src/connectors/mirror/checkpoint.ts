@@ -1,5 +1,6 @@
 /** Translates the offsets of the source's groups, writes them as checkpoints, and can commit them in the target. */
 import { KafkaError, partial } from '@ottla/client'
+import { TopicReader } from '@ottla/client/internal'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Connector, SourceRecord, TaskContext } from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
@@ -8,7 +9,7 @@ import { reconnecting } from '../reconnect.ts'
 import { Clusters, problemsOfClusters, type Side } from './clusters.ts'
 import { type Checkpoint, readCheckpoint, writeCheckpoint } from './formats.ts'
 import { checkpointsTopic, filterOf, offsetSyncsTopic, remoteName } from './names.ts'
-import { keyOf, OffsetSyncs, readToEnd } from './offset-syncs.ts'
+import { keyOf, OffsetSyncs } from './offset-syncs.ts'
 import { assigned, divided, rounds } from './rounds.ts'
 import {
   AS_BYTES,
@@ -103,10 +104,15 @@ class Groups {
 
   async load(): Promise<void> {
     const { config, signal } = this.#context
-    await readToEnd(await this.#clusters.kafka('target', 'consumer'), checkpointsTopic(config), 0, signal, (record) => {
-      const one = readCheckpoint(record)
-      if (one !== null) this.#last.get(one.group)?.set(keyOf(one), one)
+    const { engine } = await this.#clusters.kafka('target', 'consumer')
+    const reader = new TopicReader(engine, {
+      topic: checkpointsTopic(config),
+      apply: (record) => {
+        const one = readCheckpoint(record)
+        if (one !== null) this.#last.get(one.group)?.set(keyOf(one), one)
+      },
     })
+    await reader.catchUp({ signal })
   }
 
   /** Resolves to the checkpoints that have changed. */

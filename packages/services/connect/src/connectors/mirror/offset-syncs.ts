@@ -3,8 +3,8 @@
  * on either side, so an offset inside a run is translated exactly.
  */
 import type { Clock, Timer } from '@ottla/base'
-import type { ConsumerRecord, Kafka, RecordMetadata, TopicPartition } from '@ottla/client'
-import { readRanges } from '@ottla/client/internal'
+import type { Kafka, RecordMetadata, TopicPartition } from '@ottla/client'
+import { TopicReader } from '@ottla/client/internal'
 import type { RawRecord } from '../../worker/cluster-source.ts'
 import { type OffsetSync, type Run, readOffsetSync } from './formats.ts'
 
@@ -71,14 +71,19 @@ export class OffsetSyncWriter {
 export class OffsetSyncs {
   /** The runs of a partition are in the order of their offsets on both sides, and do not overlap. */
   readonly #runs = new Map<string, Run[]>()
-  #next = 0
+  #reader: TopicReader | null = null
 
   /** Reads the records that the topic has got since the last call. */
   async catchUp(kafka: Kafka, topic: string, signal: AbortSignal): Promise<void> {
-    this.#next = await readToEnd(kafka, topic, this.#next, signal, (record) => {
-      const sync = readOffsetSync(record)
-      if (sync !== null) this.add(sync)
+    this.#reader ??= new TopicReader(kafka.engine, {
+      topic,
+      apply: (record) => {
+        const sync = readOffsetSync(record)
+        if (sync !== null) this.add(sync)
+      },
+      reset: () => this.#runs.clear(),
     })
+    await this.#reader.catchUp({ signal })
   }
 
   add(sync: OffsetSync): void {
@@ -112,25 +117,4 @@ export class OffsetSyncs {
     const last = this.#runs.get(keyOf(partition))?.at(-1)
     return last === undefined ? null : last.upstream + 1
   }
-}
-
-/** Reads the committed records of partition 0. Resolves to the offset at which the next call goes on. */
-export async function readToEnd(
-  kafka: Kafka,
-  topic: string,
-  from: number,
-  signal: AbortSignal,
-  each: (record: ConsumerRecord) => void,
-): Promise<number> {
-  const ends = await kafka.admin().offsets.list(topic, 'end', { isolation: 'committed', signal })
-  const to = ends.find(({ partition }) => partition === 0)!.offset
-  const take = async (records: readonly ConsumerRecord[]): Promise<null> => {
-    for (const record of records) each(record)
-    return null
-  }
-  // The topic may have been created again.
-  const range = { topic, partition: 0, from: from > to ? 0 : from, to }
-  await readRanges(kafka, [range], take, { signal, isolationLevel: 'read_committed' })
-  signal.throwIfAborted()
-  return to
 }

@@ -1,8 +1,8 @@
 import { type Logger, silentLogger } from '@ottla/base'
-import { Kafka } from '@ottla/client'
-import { TopicLog } from '@ottla/client/internal'
+import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
-import { startKafka } from './index.ts'
+import { Kafka } from '../kafka.ts'
+import { TopicLog } from './topic-log.ts'
 
 it('many invalid records in a topic of state give one warning, and the valid ones are applied', async () => {
   const warnings: unknown[] = []

@@ -2,13 +2,12 @@
 
 import type { Uuid } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
+import { type AdminCallOptions, type Kafka, KafkaError } from '@ottla/client'
+import { TopicReader } from '@ottla/client/internal'
 import { decodeRemoteLogRecord, type RemoteLogRecord } from '@ottla/protocol'
-import { readRanges } from '../consumer/read-ranges.ts'
-import { KafkaError } from '../errors.ts'
-import type { Kafka } from '../kafka.ts'
-import type { AdminCallOptions } from './partial.ts'
 
-const [STARTED, FINISHED] = [0, 1]
+const STARTED = 0
+const FINISHED = 1
 
 export interface RemotePartition {
   readonly remoteBytes: number
@@ -31,32 +30,24 @@ interface Uploads {
 }
 
 export class RemoteUsage {
-  readonly #kafka: Kafka
-  readonly #positions = new Map<number, number>()
+  readonly #reader: TopicReader
   readonly #partitions = new Map<string, Uploads>()
 
   constructor(kafka: Kafka) {
-    this.#kafka = kafka
+    this.#reader = new TopicReader(kafka.engine, {
+      topic: REMOTE_LOG_METADATA_TOPIC,
+      apply: ({ value }) => this.#replay(decodeRemoteLogRecord(value!)),
+      reset: () => this.#partitions.clear(),
+    })
   }
 
   /** Reads what is new. Resolves to false if the user may not read the topic. Throws KafkaError. */
   async refresh(options: AdminCallOptions = {}): Promise<boolean> {
     try {
-      const ends = await this.#kafka.admin().offsets.list(REMOTE_LOG_METADATA_TOPIC, 'end', options)
-      const ranges = ends.map(({ partition, offset: to }) => {
-        return { topic: REMOTE_LOG_METADATA_TOPIC, partition, from: this.#positions.get(partition) ?? 0, to }
-      })
-      await readRanges(this.#kafka, ranges, async (records) => {
-        for (const { partition, offset, value } of records) {
-          this.#positions.set(partition, offset + 1)
-          this.#replay(value)
-        }
-        return null
-      })
+      await this.#reader.catchUpIfExists(options)
       return true
     } catch (error) {
       if (error instanceof KafkaError && error.code === 'TOPIC_AUTHORIZATION_FAILED') return false
-      if (error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') return true
       throw error
     }
   }
@@ -64,23 +55,18 @@ export class RemoteUsage {
   /** `start` and `end` are the offsets of the partition. */
   of(topicId: Uuid, partition: number, start: number, end: number): RemotePartition {
     const { segments, attempt } = this.#partitions.get(`${topicId}/${partition}`) ?? {}
-    let [remoteBytes, uploaded] = [0, start]
+    let remoteBytes = 0
+    let uploaded = start
     for (const { size, nextOffset, isFinished } of segments?.values() ?? []) {
-      if (isFinished) [remoteBytes, uploaded] = [remoteBytes + size, Math.max(uploaded, nextOffset)]
+      if (!isFinished) continue
+      remoteBytes += size
+      uploaded = Math.max(uploaded, nextOffset)
     }
     const uploadingSinceMs = attempt != null && attempt.nextOffset > uploaded ? attempt.atMs : null
     return { remoteBytes, uploadLag: Math.max(0, end - uploaded), uploadingSinceMs }
   }
 
-  #replay(value: Buffer | null): void {
-    let decoded: RemoteLogRecord
-    try {
-      decoded = decodeRemoteLogRecord(value!)
-    } catch {
-      // The brokers skip it too, and log it.
-      return
-    }
-    const { type, record } = decoded
+  #replay({ type, record }: RemoteLogRecord): void {
     if (type !== 'RemoteLogSegmentMetadataRecord' && type !== 'RemoteLogSegmentMetadataUpdateRecord') return
     const { id, topicIdPartition } = record.remoteLogSegmentId
     const key = `${topicIdPartition.id}/${topicIdPartition.partition}`

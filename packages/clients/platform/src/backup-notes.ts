@@ -1,0 +1,55 @@
+/** Each backup leaves a note in the cluster, so that people can see its age without access to the store. */
+
+import { type Uuid, ZERO_UUID } from '@ottla/base'
+import { BACKUPS_TOPIC } from '@ottla/base/system-topics'
+import { type Kafka, KafkaError } from '@ottla/client'
+import { TopicStore } from '@ottla/client/internal'
+
+export interface BackupReport {
+  /** It has no credentials. */
+  readonly url: string
+  /** The time of the last complete run, in ms since 1970. */
+  readonly atMs: number
+}
+
+/** Keyed by the URL of the backup. */
+interface Note {
+  readonly atMs: number
+  readonly topics: readonly string[]
+}
+
+interface Named {
+  readonly name: string
+  readonly id: Uuid
+}
+
+/** A topic that was created again is not the one in the backup. */
+const identityOf = ({ name, id }: Named): string => (id === ZERO_UUID ? name : id)
+
+export async function reportBackup(kafka: Kafka, { url, atMs }: BackupReport, topics: readonly Named[]): Promise<void> {
+  await storeOf(kafka).write(url, { atMs, topics: topics.map(identityOf) })
+}
+
+/** The result gives all backups, or those of a topic, newest first. It has none if the user may not read the notes. */
+export async function readBackups(kafka: Kafka): Promise<(topic?: Named) => BackupReport[]> {
+  const store = storeOf(kafka)
+  await store.read().catch((error: unknown) => {
+    if (!(error instanceof KafkaError) || error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
+  })
+  const notes = Array.from(store.entries, ([url, { atMs, topics }]) => ({ url, atMs, topics: new Set(topics) }))
+  notes.sort((a, b) => b.atMs - a.atMs)
+  return (topic) =>
+    notes
+      .filter(({ topics }) => topic === undefined || topics.has(identityOf(topic)))
+      .map(({ url, atMs }) => ({ url, atMs }))
+}
+
+function storeOf({ engine }: Kafka): TopicStore<Note> {
+  return new TopicStore(engine, { topic: BACKUPS_TOPIC, configs: { 'segment.ms': '86400000' }, partition: 0, parse })
+}
+
+function parse(json: unknown): Note {
+  const { atMs, topics } = json as Note
+  if (!Number.isSafeInteger(atMs) || !Array.isArray(topics)) throw new Error('the record is not a backup note')
+  return { atMs, topics }
+}

@@ -1,0 +1,94 @@
+/** The owner, the description and the tags of topics. They are in a compacted topic, so any Kafka can keep them. */
+import { CATALOG_TOPIC } from '@ottla/base/system-topics'
+import { type AdminCallOptions, type Kafka, KafkaError } from '@ottla/client'
+import { TopicStore, topicRights } from '@ottla/client/internal'
+
+const MAX_OWNER = 100
+const MAX_DESCRIPTION = 2000
+const MAX_TAGS = 20
+const TAG = /^[\p{L}\p{N}_.:/=-]{1,60}$/u
+const MAX_ENTRY_BYTES = 64 * 1024
+
+/** An empty value means that it is not set. */
+export interface CatalogEntry {
+  readonly owner: string
+  readonly description: string
+  readonly tags: readonly string[]
+}
+
+export const NO_ENTRY: CatalogEntry = { owner: '', description: '', tags: [] }
+
+/** Returns the entry in its stored form. A missing part is empty. Throws a KafkaError with INVALID_REQUEST. */
+export function checkedEntry(given: { readonly [Part in keyof CatalogEntry]?: unknown }): CatalogEntry {
+  const { owner = '', description = '', tags = [] } = given
+  if (typeof owner !== 'string' || owner.length > MAX_OWNER || /\p{Cc}/u.test(owner))
+    refuse(`the owner must be one line with at most ${MAX_OWNER} characters`)
+  const text = typeof description === 'string' ? description.replaceAll('\r\n', '\n').trim() : null
+  if (text === null || text.length > MAX_DESCRIPTION || /[^\P{Cc}\n\t]/u.test(text))
+    refuse(`the description must have at most ${MAX_DESCRIPTION} characters, and no control characters`)
+  if (!Array.isArray(tags) || tags.length > MAX_TAGS) refuse(`the tags must be a list of at most ${MAX_TAGS}`)
+  if (!tags.every((tag): tag is string => typeof tag === 'string' && TAG.test(tag)))
+    refuse('a tag must have 1 to 60 letters, digits or characters of _.:/=-, and no space')
+  return { owner: owner.trim(), description: text, tags: [...new Set(tags)].sort() }
+}
+
+function refuse(message: string): never {
+  throw new KafkaError('INVALID_REQUEST', message)
+}
+
+function storeOf(kafka: Kafka): TopicStore<CatalogEntry> {
+  return new TopicStore(kafka.engine, {
+    topic: CATALOG_TOPIC,
+    configs: { 'segment.ms': '86400000' },
+    partition: 0,
+    prefix: 'topic/',
+    maxEntryBytes: MAX_ENTRY_BYTES,
+    parse: (json) => checkedEntry(json as object),
+  })
+}
+
+/** Reads the catalog incrementally, for callers that poll it. */
+export class TopicCatalog {
+  readonly #kafka: Kafka
+  readonly #store: TopicStore<CatalogEntry>
+
+  constructor(kafka: Kafka) {
+    this.#kafka = kafka
+    this.#store = storeOf(kafka)
+  }
+
+  /** By topic, including topics that the user may not describe. */
+  async entries(options: AdminCallOptions = {}): Promise<ReadonlyMap<string, CatalogEntry>> {
+    // Without new records the store fetches nothing, and would not notice a revoked permission.
+    const { mayRead, isMissing } = await topicRights(this.#kafka.engine, CATALOG_TOPIC)
+    if (isMissing) return new Map()
+    if (!mayRead) throw denied(`READ for the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
+    return await this.#store.read(options)
+  }
+}
+
+/**
+ * The entries of the topics that exist and that the user may describe, by topic. Creates nothing. Rejects with a
+ * KafkaError, for example TOPIC_AUTHORIZATION_FAILED.
+ */
+export async function readCatalog(kafka: Kafka): Promise<Map<string, CatalogEntry>> {
+  const entries = await new TopicCatalog(kafka).entries()
+  const visible = new Set((await kafka.admin().topics.list({ internal: true })).map(({ name }) => name))
+  return new Map([...entries].filter(([topic]) => visible.has(topic)))
+}
+
+/**
+ * Replaces the entry of a topic. An empty entry deletes it. The first call creates the catalog's topic. Rejects with a
+ * KafkaError, for example TOPIC_AUTHORIZATION_FAILED.
+ */
+export async function writeCatalog(kafka: Kafka, topic: string, given: CatalogEntry): Promise<void> {
+  const entry = checkedEntry(given)
+  const { mayAlterConfigs, isMissing } = await topicRights(kafka.engine, topic)
+  // The responding broker may not know a new topic yet.
+  if (!mayAlterConfigs && !isMissing) throw denied(`ALTER_CONFIGS for the topic ${topic}`)
+  await storeOf(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)
+}
+
+function denied(permission: string): KafkaError {
+  return new KafkaError('TOPIC_AUTHORIZATION_FAILED', `you need the permission ${permission}`)
+}
