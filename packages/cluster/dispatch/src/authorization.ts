@@ -1,3 +1,4 @@
+import { AclOperation } from '@ottla/protocol'
 /**
  * The permissions of clients. Every handler calls `authorize` of its call, and leaves out or refuses names without
  * permission. Operations and resources have the names of Kafka's ACLs.
@@ -77,20 +78,7 @@ const OPERATIONS: Readonly<Record<'TOPIC' | 'GROUP' | 'CLUSTER', readonly Operat
 }
 
 /** Codes of the operations in ACLs; in a bit field each operation is the bit of its code. */
-export const OPERATION_CODES: Readonly<Record<Operation, number>> = {
-  READ: 3,
-  WRITE: 4,
-  CREATE: 5,
-  DELETE: 6,
-  ALTER: 7,
-  DESCRIBE: 8,
-  CLUSTER_ACTION: 9,
-  DESCRIBE_CONFIGS: 10,
-  ALTER_CONFIGS: 11,
-  IDEMPOTENT_WRITE: 12,
-  CREATE_TOKENS: 13,
-  DESCRIBE_TOKENS: 14,
-}
+export const OPERATION_CODES: Readonly<Record<Operation, number>> = AclOperation
 
 /** The client's permissions for each of the names, as the bit field in responses (KIP-430). */
 export function allowedOperations(

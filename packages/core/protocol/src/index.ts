@@ -1,3 +1,5 @@
+export { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
+export { type AclBinding, AclIndex, type AuthorizerSettings, isAllowed } from './acl-index.ts'
 export { type ApiInfo, type VersionRange } from './api-info.ts'
 export { ProtocolError } from './bytes/protocol-error.ts'
 export { EMPTY_BYTES, Reader } from './bytes/reader.ts'

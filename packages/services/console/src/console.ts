@@ -1,7 +1,7 @@
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { TopicCatalog } from '@ottla/platform'
-import type { AuthorizerSettings } from './access/decide.ts'
+import type { AuthorizerSettings } from '@ottla/protocol'
 import { routes } from './api/routes.ts'
 import type { OwnBroker } from './brokers/facts.ts'
 import { AllBrokers } from './brokers/others.ts'

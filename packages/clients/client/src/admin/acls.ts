@@ -1,5 +1,6 @@
 import { type OptionRules, option } from '@ottla/base'
 import {
+  type AclBinding,
   CreateAclsRequestType,
   DeleteAclsRequestType,
   DescribeAclsRequestType,
@@ -62,6 +63,19 @@ const ACL_FIELDS: OptionRules<Acl> = {
   permission: option.knownAs(option.oneOf(...Object.keys(PERMISSIONS)), 'permissionType'),
 }
 
+/** The ACL with the codes of the protocol. */
+export function bindingOf(acl: Acl): AclBinding {
+  return {
+    resourceType: RESOURCES[acl.resource],
+    resourceName: acl.name,
+    patternType: PATTERNS[acl.pattern],
+    principal: acl.principal,
+    host: acl.host,
+    operation: OPERATIONS[acl.operation],
+    permissionType: PERMISSIONS[acl.permission],
+  }
+}
+
 /** `admin.acls`: the permissions of users (KIP-140). */
 export class Acls {
   readonly #engine: Engine
@@ -99,16 +113,9 @@ export class Acls {
     )
     const type = CreateAclsRequestType
     const body = type.create({
-      creations: wanted.map((acl) => ({
-        resourceType: RESOURCES[acl.resource],
-        resourceName: acl.name,
-        resourcePatternType: PATTERNS[acl.pattern],
-        principal: acl.principal,
-        host: acl.host,
-        operation: OPERATIONS[acl.operation],
-        permissionType: PERMISSIONS[acl.permission],
-        unknownTags: null,
-      })),
+      creations: wanted
+        .map(bindingOf)
+        .map(({ patternType, ...binding }) => ({ ...binding, resourcePatternType: patternType, unknownTags: null })),
     })
     const { results } = await this.#engine.call(type, body, controller, options)
     const outcomes = new Outcomes<Acl>()

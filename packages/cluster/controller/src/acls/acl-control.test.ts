@@ -1,13 +1,16 @@
 import {
+  AclOperation,
   BrokerRegistrationRequestType,
   CreateAclsRequestType,
   createCreateAclsRequest,
   createCreateAclsRequestAclCreation,
   ErrorCode,
+  PatternType,
+  PermissionType,
+  ResourceType,
 } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { activated, registration } from '../host.test-support.ts'
-import { AclOperation, PatternType, PermissionType, ResourceType } from './codes.ts'
 
 it('refuses an ACL for a network while a node would ignore it', async () => {
   const host = await activated({ hasAuthorizer: true })

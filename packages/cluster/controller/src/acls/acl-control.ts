@@ -3,6 +3,7 @@ import { parseIpNetwork, type Random, randomUuid, type Uuid } from '@ottla/base'
 import { CLUSTER_NAME } from '@ottla/dispatch'
 import { type StandardAcl, versionedRecord } from '@ottla/metadata'
 import {
+  AclOperation,
   type CreateAclsRequest,
   type CreateAclsRequestAclCreation,
   type CreateAclsResponse,
@@ -17,10 +18,12 @@ import {
   type DeleteAclsResponse,
   ErrorCode,
   type MetadataRecord,
+  PatternType,
+  PermissionType,
+  ResourceType,
 } from '@ottla/protocol'
 import { ControllerError } from '../controller-error.ts'
 import type { ControllerState } from '../state.ts'
-import { AclOperation, PatternType, PermissionType, ResourceType } from './codes.ts'
 import { filterRefusal, isMatching } from './filter.ts'
 
 /** Kafka's limit for the records of one request. */

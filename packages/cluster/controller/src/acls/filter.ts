@@ -1,5 +1,5 @@
 import type { StandardAcl } from '@ottla/metadata'
-import { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from './codes.ts'
+import { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from '@ottla/protocol'
 
 /** A filter in DescribeAcls and DeleteAcls. null accepts every text. */
 export interface AclFilter {

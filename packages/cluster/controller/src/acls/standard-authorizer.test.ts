@@ -1,9 +1,15 @@
 import { OPERATION_CODES, type Operation } from '@ottla/dispatch'
 import { SimRandom } from '@ottla/io-sim'
 import { MetadataDelta, MetadataImage, type StandardAcl } from '@ottla/metadata'
-import { createAccessControlEntryRecord, metadataRecord } from '@ottla/protocol'
+import {
+  AclOperation,
+  createAccessControlEntryRecord,
+  metadataRecord,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
-import { AclOperation, PatternType, PermissionType, ResourceType } from './codes.ts'
 import { StandardAuthorizer } from './standard-authorizer.ts'
 
 const ALICE = { principal: 'User:alice', clientHost: '::1' }

@@ -120,7 +120,7 @@ const ACL_CODES: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   resourceType: { ANY: 1, TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7 },
   resourcePatternType: PATTERN_TYPES,
   patternType: PATTERN_TYPES,
-  operation: { ANY: 1, ALL: 2, ...OPERATION_CODES, TWO_PHASE_COMMIT: 15 },
+  operation: OPERATION_CODES,
   permissionType: { ANY: 1, DENY: 2, ALLOW: 3 },
 }
 

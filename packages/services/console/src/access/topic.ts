@@ -1,7 +1,8 @@
 /** Answers "who may use this topic?". */
 import type { Acl } from '@ottla/client'
+import { type AuthorizerSettings } from '@ottla/protocol'
 import type { TopicAccess, UserAccess, Verdict } from '../api-types.ts'
-import { type AuthorizerSettings, isAbout, verdictOf } from './decide.ts'
+import { aclsOfTopic, verdictOf } from './decide.ts'
 
 const EVERYBODY = 'User:*'
 
@@ -16,7 +17,7 @@ export function topicAccess(
   const topic = { resource: 'topic', name } as const
   // Brokers list the rules in any order.
   const keyOf = (acl: Acl): string => Object.values(acl).join(' ')
-  const rules = acls.filter((acl) => isAbout(acl, topic)).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
+  const rules = aclsOfTopic(acls, name).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
   const byUser = Map.groupBy(rules, ({ principal }) => principal)
   const named = [...byUser.keys()].filter((principal) => principal !== EVERYBODY).sort()
   const users = [...new Set([...(settings?.superUsers ?? []), ...named, EVERYBODY])].flatMap((principal) => {

@@ -2,7 +2,7 @@
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
 import type { TopicCatalog } from '@ottla/platform'
-import type { AuthorizerSettings } from '../access/decide.ts'
+import type { AuthorizerSettings } from '@ottla/protocol'
 import type { AllBrokers } from '../brokers/others.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'

@@ -1,0 +1,123 @@
+/** The decision of Kafka's StandardAuthorizer. Brokers enforce it, and the console explains it. */
+import { type IpNetwork, isInNetwork, LruCache, parseIpNetwork } from '@ottla/base'
+import { AclOperation, PatternType, PermissionType, WILDCARD } from './acl-codes.ts'
+
+export interface AclBinding {
+  readonly resourceType: number
+  readonly resourceName: string
+  readonly patternType: number
+  readonly principal: string
+  readonly host: string
+  readonly operation: number
+  readonly permissionType: number
+}
+
+export interface AuthorizerSettings {
+  /** `super.users`: they may do everything. */
+  readonly superUsers: ReadonlySet<string>
+  /** `allow.everyone.if.no.acl.found`: a resource without ACLs is open to everybody. */
+  readonly allowsWithoutAcl: boolean
+}
+
+interface Requester {
+  readonly principal: string
+  /** An address, or a network that stands for all its addresses. */
+  readonly clientHost: string
+}
+
+/** The deciding ACL, or why there is none: the resource is open (`no rule about it`), or no ACL matches. */
+type Decision<T> = T | 'super user' | 'no rule about it' | 'no rule'
+
+export function isAllowed(decision: Decision<AclBinding>): boolean {
+  return typeof decision === 'string' ? decision !== 'no rule' : decision.permissionType === PermissionType.ALLOW
+}
+
+/** An operation is also allowed by an ACL for one of these. A denial implies nothing. */
+const IMPLIED_BY: Readonly<Record<number, readonly number[]>> = {
+  [AclOperation.DESCRIBE]: [AclOperation.READ, AclOperation.WRITE, AclOperation.DELETE, AclOperation.ALTER],
+  [AclOperation.DESCRIBE_CONFIGS]: [AclOperation.ALTER_CONFIGS],
+}
+
+interface OfType<T> {
+  readonly all: T[]
+  readonly literal: Map<string, T[]>
+  readonly prefixed: Map<string, T[]>
+  /** The lengths of all prefixes. */
+  readonly lengths: Set<number>
+}
+
+const MAX_CLIENT_HOSTS = 10_000
+
+/** Finds the ACLs of a resource. Every request needs them, so they are sorted once for each change of the ACLs. */
+export class AclIndex<T extends AclBinding> {
+  readonly #types = new Map<number, OfType<T>>()
+  /** The hosts of the ACLs. null for one that is neither an address nor a network. */
+  readonly #networks = new Map<string, IpNetwork | null>()
+  readonly #settings: AuthorizerSettings
+  readonly #clientHosts = new LruCache<string, IpNetwork | null>({ maxSize: MAX_CLIENT_HOSTS })
+
+  constructor(acls: Iterable<T>, settings: AuthorizerSettings) {
+    this.#settings = settings
+    for (const acl of acls) this.#add(acl)
+  }
+
+  /** A denial wins over every grant. A direct grant is reported before an implied one. */
+  decide(who: Requester, operation: number, resourceType: number, name: string): Decision<T> {
+    if (this.#settings.superUsers.has(who.principal)) return 'super user'
+    const acls = this.of(resourceType, name)
+    if (acls.length === 0 && this.#settings.allowsWithoutAcl) return 'no rule about it'
+    let direct: T | undefined
+    let implied: T | undefined
+    for (const acl of acls) {
+      if (!this.appliesTo(acl, who)) continue
+      const isDenial = acl.permissionType === PermissionType.DENY
+      if (acl.operation === operation || acl.operation === AclOperation.ALL) {
+        if (isDenial) return acl
+        direct ??= acl
+      } else if (!isDenial && IMPLIED_BY[operation]?.includes(acl.operation) === true) implied ??= acl
+    }
+    return direct ?? implied ?? 'no rule'
+  }
+
+  /** Returns the ACLs whose pattern fits the name. */
+  of(resourceType: number, name: string): T[] {
+    const type = this.#types.get(resourceType)
+    if (type === undefined) return []
+    const found = [...(type.literal.get(name) ?? [])]
+    if (name !== WILDCARD) found.push(...(type.literal.get(WILDCARD) ?? []))
+    for (const length of type.lengths) {
+      if (length <= name.length) found.push(...(type.prefixed.get(name.slice(0, length)) ?? []))
+    }
+    return found
+  }
+
+  ofType(resourceType: number): readonly T[] {
+    return this.#types.get(resourceType)?.all ?? []
+  }
+
+  /** Matches principal and host. An ACL's host can be an address in any notation, or a network (KIP-1276). */
+  appliesTo({ principal, host }: T, who: Requester): boolean {
+    if (principal !== who.principal && principal !== 'User:*') return false
+    if (host === WILDCARD || host === who.clientHost) return true
+    const network = this.#networks.get(host) ?? null
+    if (network === null) return false
+    const client = this.#clientHosts.getOrCompute(who.clientHost, parseIpNetwork)
+    return client !== null && client.prefixLength >= network.prefixLength && isInNetwork(client, network)
+  }
+
+  #add(acl: T): void {
+    if (!this.#networks.has(acl.host)) this.#networks.set(acl.host, parseIpNetwork(acl.host))
+    let type = this.#types.get(acl.resourceType)
+    if (type === undefined) {
+      type = { all: [], literal: new Map(), prefixed: new Map(), lengths: new Set() }
+      this.#types.set(acl.resourceType, type)
+    }
+    type.all.push(acl)
+    const isPrefix = acl.patternType === PatternType.PREFIXED
+    if (isPrefix) type.lengths.add(acl.resourceName.length)
+    const names = isPrefix ? type.prefixed : type.literal
+    const same = names.get(acl.resourceName)
+    if (same === undefined) names.set(acl.resourceName, [acl])
+    else same.push(acl)
+  }
+}
