@@ -1,8 +1,8 @@
-import { AclOperation } from '@ottla/protocol'
 /**
  * The permissions of clients. Every handler calls `authorize` of its call, and leaves out or refuses names without
  * permission. Operations and resources have the names of Kafka's ACLs.
  */
+import { AclOperation } from '@ottla/protocol'
 
 export type Operation =
   | 'READ'

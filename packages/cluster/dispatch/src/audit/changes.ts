@@ -1,6 +1,6 @@
 /** Splits a request that changes something into its resources, each with its own result. */
-import { ApiKey, ErrorCode } from '@ottla/protocol'
-import { CLUSTER_NAME, OPERATION_CODES } from '../authorization.ts'
+import { AclOperation, ApiKey, ErrorCode, PatternType, PermissionType, ResourceType } from '@ottla/protocol'
+import { CLUSTER_NAME } from '../authorization.ts'
 import type { AuditResource } from './event.ts'
 
 /** A request, a response, or a part of one. */
@@ -115,13 +115,12 @@ const deletedAcls: Split = (request, response) =>
   })
 const aclOf = (acl: Fields): AuditResource => resourceOf('ACL', acl['resourceName'])
 
-const PATTERN_TYPES = { ANY: 1, MATCH: 2, LITERAL: 3, PREFIXED: 4 }
 const ACL_CODES: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  resourceType: { ANY: 1, TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7 },
-  resourcePatternType: PATTERN_TYPES,
-  patternType: PATTERN_TYPES,
-  operation: OPERATION_CODES,
-  permissionType: { ANY: 1, DENY: 2, ALLOW: 3 },
+  resourceType: ResourceType,
+  resourcePatternType: PatternType,
+  patternType: PatternType,
+  operation: AclOperation,
+  permissionType: PermissionType,
 }
 
 /** Replaces the codes in ACLs and in their filters by names. An unknown code stays a number. */
