@@ -189,3 +189,27 @@ it('prunes neither redrive ledgers nor the topics that Streams creates', async (
   const { out } = await apply('topics: { pay.dead: {} }', '--prune', '--yes')
   expect(out.match(/delete topic \S+/g)).toEqual(['delete topic obsolete'])
 })
+
+it('checks the permission for ACLs before any change, and sends no DeleteAcls for it', async () => {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+  }
+  await using cluster = await startKafka({ config })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  use(cluster)
+  const { acls, topics } = kafka.admin()
+  const deleteAcls = vi.spyOn(Object.getPrototypeOf(acls) as typeof acls, 'delete')
+  const text = 'topics:\n  orders:\nacls:\n  - { user: a, allow: [read], topic: t }\n'
+  expect(await apply(text, '--dry-run')).toMatchObject({ code: 0 })
+  expect(deleteAcls).not.toHaveBeenCalled()
+
+  const own = { resource: 'cluster', name: 'kafka-cluster', principal: 'User:ANONYMOUS' } as const
+  await acls.create([
+    { ...own, operation: 'all' },
+    { ...own, operation: 'alter', permission: 'deny' },
+  ])
+  await expect.poll(() => acls.list(), { timeout: 20_000 }).toHaveLength(2)
+  expect((await apply(text)).err).toContain('ALTER for the cluster')
+  expect(await topics.list()).toEqual([])
+})

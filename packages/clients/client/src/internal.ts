@@ -60,7 +60,14 @@ export { type CallOptions, Engine } from './engine/engine.ts'
 export { type FetchedBatches, fetchBatches } from './engine/fetch-batches.ts'
 export type { Metadata, NamedLeader } from './engine/metadata.ts'
 export type { EngineOptions } from './engine/options.ts'
-export { hasNoSchemas, rightsOfTopics, type TopicRights, topicRights, unmaskRefusal } from './engine/topic-rights.ts'
+export {
+  hasNoSchemas,
+  mayAlterCluster,
+  rightsOfTopics,
+  type TopicRights,
+  topicRights,
+  unmaskRefusal,
+} from './engine/topic-rights.ts'
 export { brokerError, toKafkaError } from './errors.ts'
 export { type NodeWorldOptions, nodeWorld } from './node-world.ts'
 export { Acknowledge, acquiredIn } from './share/acquired.ts'

@@ -1,5 +1,6 @@
 import { isManagedTopic } from '@ottla/base/system-topics'
 import { type Acl, KafkaError } from '@ottla/client'
+import { mayAlterCluster } from '@ottla/client/internal'
 import { aclInWords } from '../acl-words.ts'
 import type { Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
@@ -32,8 +33,9 @@ export async function planAcls(project: Project, draft: Draft): Promise<void> {
   }
   if (isPruned) planDeletions(existing, wanted, draft)
   if (!draft.changes.some(({ kind }) => kind === 'acl')) return
-  // Kafka cannot validate a new ACL. A deletion needs the same permission, and nothing matches this one.
-  await acls.delete({ resource: 'cluster', name: 'no-such-cluster', pattern: 'literal', principal: 'User:ottla-plan' })
+  // CreateAcls and DeleteAcls have no validate-only mode.
+  if ((await mayAlterCluster(draft.kafka.engine)) === false)
+    throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED', 'changing ACLs needs the permission ALTER for the cluster')
 }
 
 function planDeletions(existing: readonly Acl[], wanted: ReadonlyMap<string, Acl>, draft: Draft): void {

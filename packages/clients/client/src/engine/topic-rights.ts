@@ -1,16 +1,21 @@
 import { settledWithin } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
-import { createMetadataRequestTopic, ErrorCode, MetadataRequestType } from '@ottla/protocol'
+import {
+  AclOperation,
+  createMetadataRequestTopic,
+  ErrorCode,
+  type MetadataRequest,
+  MetadataRequestType,
+} from '@ottla/protocol'
 import { anyBroker } from './destination.ts'
 import type { Engine } from './engine.ts'
 
 /** The first version of Metadata that contains permissions. */
 const WITH_PERMISSIONS = 8
 const TIMEOUT_MS = 1000
-/** The bits of Kafka's operations. */
-const READ = 1 << 3
-const WRITE = 1 << 4
-const ALTER_CONFIGS = 1 << 11
+/** The last version of Metadata that contains the permissions for the cluster. */
+const WITH_CLUSTER_PERMISSIONS = 10
+const { READ, WRITE, ALTER, ALTER_CONFIGS } = AclOperation
 
 /** ACLs apply to names, so the topic need not exist. */
 export interface TopicRights {
@@ -37,10 +42,20 @@ export async function rightsOfTopics(engine: Engine, names: readonly string[]): 
   const byName = new Map(topics.map((one) => [one.name, one]))
   return names.map((name) => {
     const found = byName.get(name)
-    const has = (bit: number): boolean => (Math.max(0, found?.topicAuthorizedOperations ?? 0) & bit) !== 0
+    const has = (operation: number): boolean =>
+      (Math.max(0, found?.topicAuthorizedOperations ?? 0) & (1 << operation)) !== 0
     const isMissing = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     return { mayRead: has(READ), mayWrite: has(WRITE), mayAlterConfigs: has(ALTER_CONFIGS), isMissing }
   })
+}
+
+/** Whether the user has ALTER for the cluster (KIP-430). null if the broker is too old to report it. */
+export async function mayAlterCluster(engine: Engine): Promise<boolean | null> {
+  const body = (version: number): MetadataRequest =>
+    MetadataRequestType.create({ topics: [], includeClusterAuthorizedOperations: version >= WITH_PERMISSIONS })
+  const response = await engine.call(MetadataRequestType, body, anyBroker, { maxVersion: WITH_CLUSTER_PERMISSIONS })
+  const operations = response.clusterAuthorizedOperations
+  return operations < 0 ? null : (operations & (1 << ALTER)) !== 0
 }
 
 /**
