@@ -69,11 +69,14 @@ export class Cuts {
     const firstMarkers = new Map(this.#latest)
     const groups = new GroupOffsets(this.#archive)
     for (let hasChanged = true; hasChanged; ) {
-      while ([...this.all.values()].filter((cut) => this.#settle(cut, firstMarkers)).length > 0);
+      this.#settleAll(firstMarkers)
       for (const cut of this.all.values()) {
         if (cut.log.topic === GROUP_TOPIC) await groups.readTo(cut.log, cut.offset, endingsOf(cut))
       }
-      hasChanged = groups.commits().filter((commit) => commit.isTransactional && this.#include(commit)).length > 0
+      hasChanged = false
+      for (const commit of groups.commits()) {
+        if (commit.isTransactional && this.#include(commit)) hasChanged = true
+      }
     }
     return groups.groups()
   }
@@ -96,7 +99,9 @@ export class Cuts {
           this.#saw(before.add(batch))
           continue
         }
-        const [producerId, marker, pending] = [producerOf(batch), markerOf(batch), openAtCut()]
+        const producerId = producerOf(batch)
+        const marker = markerOf(batch)
+        const pending = openAtCut()
         if (isTransactionData(batch)) {
           if (!pending.has(producerId)) pending.set(...begin(transactionOf(batch)))
           pending.get(producerId)!.next = batchNextOffset(batch, 0)
@@ -129,6 +134,17 @@ export class Cuts {
     const known = this.#latest.get(marker.producerId)
     const isLater = known === undefined || (marker.epoch - known.epoch || marker.atMs - known.atMs) > 0
     if (isLater) this.#latest.set(marker.producerId, marker)
+  }
+
+  /** A decision in one partition can decide transactions in others, so this repeats until nothing changes. */
+  #settleAll(firstMarkers: ReadonlyMap<string, Marker>): void {
+    let hasChanged = true
+    while (hasChanged) {
+      hasChanged = false
+      for (const cut of this.all.values()) {
+        if (this.#settle(cut, firstMarkers)) hasChanged = true
+      }
+    }
   }
 
   /** Returns true if it has decided a transaction. */
