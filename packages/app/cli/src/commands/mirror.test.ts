@@ -1,8 +1,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
-import { afterAll, expect, it, vi } from 'vitest'
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { output, run, runWith } from '../commands.test-support.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'ottla-mirror-'))
@@ -54,4 +55,31 @@ it('does not create a mirror whose source cannot be used, and sends a password o
   )
   expect(await create('--from', 'a:1', '--groups', '(')).toMatchObject({ code: 2 })
   expect(await output('mirror', 'status', '-o', 'json', '-b', kafka.bootstrapServers)).toBe('[]\n')
+})
+
+it('counts the topics of a new mirror despite a warning, whose advice silences it', { timeout: 60_000 }, async () => {
+  await using source = await startKafka({ topics: ['orders', '__reserved', 'connect-configs'] })
+  await using target = await startKafka()
+  await using kafka = new Kafka({ brokers: target.brokers })
+  const { mirrors } = kafka.admin()
+  const stored = mirrors.stored.bind(mirrors)
+  const prototype = Object.getPrototypeOf(mirrors) as typeof mirrors
+  // The whole first synchronization happens after the command has read the configs, and before it reads the reports.
+  const slow = vi.spyOn(prototype, 'stored').mockImplementation(async (options) => {
+    const configs = await stored(options)
+    if (configs.links.size === 0 || listing.mock.calls.length === 0) return configs
+    slow.mockRestore()
+    await expect.poll(async () => (await mirrors.describe('dr')).warnings, LONG_TIMEOUT).toHaveLength(1)
+    return { ...configs, marks: new Map() }
+  })
+  const listing = vi.spyOn(prototype, 'list')
+  onTestFinished(() => void vi.restoreAllMocks())
+  const at = ['-b', target.bootstrapServers]
+  const created = await run('mirror', 'create', 'dr', '--from', source.bootstrapServers, '--topics', '.*', ...at)
+  expect(created.out).toContain('1 topic from')
+
+  await output('mirror', 'update', 'dr', '--exclude', /--exclude '(.+)'/.exec(created.err)![1]!, ...at)
+  await expect
+    .poll(() => mirrors.describe('dr'), LONG_TIMEOUT)
+    .toMatchObject({ warnings: [], partitions: [{ topic: 'orders' }] })
 })

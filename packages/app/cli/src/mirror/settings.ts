@@ -27,6 +27,7 @@ interface SettingsOptions extends ClusterOptions {
 type Changes = { -readonly [Key in keyof MirrorSettings]?: MirrorSettings[Key] | null }
 
 const FIRST_ROUND_MS = 60_000
+const METADATA_LAG_MS = 2000
 const POLL_MS = 200
 const NONE = 'none'
 
@@ -124,11 +125,17 @@ async function create(kafka: Kafka, name: string, settings: MirrorSettings): Pro
   await mirrors.create(name, settings)
   const isReported = ({ lastContactMs, problems, warnings, partitions }: MirrorStatus): boolean =>
     problems.length + warnings.length > 0 || (lastContactMs !== null && partitions.length > 0)
-  let status = await mirrors.describe(name)
-  for (const untilMs = Date.now() + FIRST_ROUND_MS; !isReported(status) && Date.now() < untilMs; ) {
-    await sleep(POLL_MS)
-    status = await mirrors.describe(name)
+  const pollUntil = async (isDone: (status: MirrorStatus) => boolean, timeoutMs: number): Promise<MirrorStatus> => {
+    const untilMs = Date.now() + timeoutMs
+    for (;;) {
+      const current = await mirrors.describe(name)
+      if (isDone(current) || Date.now() >= untilMs) return current
+      await sleep(POLL_MS)
+    }
   }
+  await pollUntil(isReported, FIRST_ROUND_MS)
+  // A status combines several responses, so the first report can arrive before the topics that preceded it.
+  const status = await pollUntil((one) => one.lastContactMs === null || one.partitions.length > 0, METADATA_LAG_MS)
   if (status.lastContactMs === null && status.partitions.length === 0 && status.problems.length > 0) {
     await mirrors.delete(name)
     throw new CliError(`the mirror was not created. ${escaped(status.problems[0]!)}`)
