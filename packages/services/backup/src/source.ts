@@ -3,7 +3,7 @@
 import { sleep } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { ConfigEntry, Kafka, TopicPartition } from '@ottla/client'
-import { type FetchedBatches, fetchBatches, wholeBatches } from '@ottla/client/internal'
+import { fetchBatches, wholeBatches } from '@ottla/client/internal'
 import { batchNextOffset, isCrcValid } from '@ottla/protocol'
 import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
@@ -62,7 +62,7 @@ export async function offsetsOf(
   return new Map(found.map((one) => [nameOf(one), one.offset]))
 }
 
-export interface Fetched extends Pick<FetchedBatches, 'aborted'> {
+export interface Fetched {
   /** Empty only if compaction has left nothing from the offset to the end. */
   readonly batches: readonly Buffer[]
 }
@@ -75,23 +75,20 @@ export async function fetchFrom(
     readonly offset: number
     readonly end: number
     readonly mayHaveHoles: boolean
-    readonly isCommitted?: boolean
     readonly maxBytes?: number | undefined
   },
 ): Promise<Fetched> {
-  const { offset, isCommitted = false, maxBytes = FETCH_BYTES } = range
+  const { offset, maxBytes = FETCH_BYTES } = range
   for (let tries = 0; tries < EMPTY_TRIES; tries++) {
-    const { bytes, end, aborted } = await fetchBatches(kafka.engine, at, offset, maxBytes, { isCommitted }).catch(
-      (cause: unknown) => {
-        if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
-        throw new BackupError(
-          `partition ${nameOf(at)} has damaged or missing records at offset ${offset}. The log of its leader names the file or object. --exclude leaves a topic out`,
-          { cause },
-        )
-      },
-    )
+    const { bytes, end } = await fetchBatches(kafka.engine, at, offset, maxBytes).catch((cause: unknown) => {
+      if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
+      throw new BackupError(
+        `partition ${nameOf(at)} has damaged or missing records at offset ${offset}. The log of its leader names the file or object. --exclude leaves a topic out`,
+        { cause },
+      )
+    })
     const batches = checked(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
-    if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return { batches, aborted }
+    if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return { batches }
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
     await sleep(kafka.engine.world.clock, EMPTY_PAUSE_MS)
   }

@@ -48,9 +48,25 @@ export async function committedAt(
   return from
 }
 
+/** Repeats `committedAt` until it makes progress. */
+async function nextCommitted(
+  engine: Engine,
+  range: Range,
+  options: AdminCallOptions,
+): Promise<FetchedBatches | number> {
+  const { topic, partition, from } = range
+  const deadline = engine.deadline(options.totalTimeoutMs ?? Infinity)
+  do {
+    const fetched = await committedAt(engine, range, options)
+    if (fetched !== from) return fetched
+  } while (deadline.leftMs > 0)
+  const message = `the record ${partition}:${from} of "${topic}" is still not committed. A transaction may be open`
+  throw new KafkaError('REQUEST_TIMED_OUT', message, { topic, partition })
+}
+
 /**
- * Yields the records in order, and lets other tasks run in between. `totalTimeoutMs` limits each request. Throws
- * CORRUPT_MESSAGE at a batch that cannot be read.
+ * Yields the records in order, and lets other tasks run in between. `totalTimeoutMs` limits each wait for records.
+ * Throws CORRUPT_MESSAGE at a batch that cannot be read.
  */
 export async function* committedRecords(
   engine: Engine,
@@ -62,7 +78,7 @@ export async function* committedRecords(
   const budget = LoopBudget.of(engine.world.clock)
   const reader = new BatchReader(topic, partition, true, Infinity, decoding.batchLimits)
   for (reader.position = range.from; reader.position < to; ) {
-    const fetched = await committedAt(engine, { ...range, from: reader.position }, options)
+    const fetched = await nextCommitted(engine, { ...range, from: reader.position }, options)
     if (typeof fetched === 'number') {
       reader.position = fetched
       continue

@@ -1,14 +1,16 @@
 /** Reads the topics that hold encryption keys. */
 import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
-import { AbortedBatches, batchNextOffset, isControlBatch } from '@ottla/protocol'
-import { fetchFrom, offsetsOf, sourceTopics } from '../source.ts'
+import { committedRecords } from '@ottla/client/internal'
+import type { BatchRecord } from '@ottla/protocol'
+import { offsetsOf, sourceTopics } from '../source.ts'
 import { recordsOf } from '../transactions.ts'
 import { nameOf } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
 const DEFAULT_NAMES = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
+const READ_OPTIONS = { totalTimeoutMs: 60_000 }
 
 export interface ClusterKeys {
   readonly topics: readonly KeyTopic[]
@@ -36,24 +38,21 @@ export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
 
 async function readPartition(kafka: Kafka, at: TopicPartition, start: number, end: number): Promise<KeyPartition> {
   const latest = new Map<string, KeyPartition['records'][number]>()
-  let offset = start
-  while (offset < end) {
-    const { batches, aborted } = await fetchFrom(kafka, at, { offset, end, mayHaveHoles: true, isCommitted: true })
-    const filter = new AbortedBatches(aborted)
-    offset = batches.length === 0 ? end : batchNextOffset(batches.at(-1)!, 0)
-    for (const batch of batches) {
-      if (filter.isAborted(batch, 0) || isControlBatch(batch, 0)) continue
-      for (const record of keyedRecordsOf(batch).filter((one) => one.offset >= start)) {
-        latest.delete(record.key)
-        latest.set(record.key, record)
-      }
+  for await (const records of committedRecords(kafka.engine, { ...at, from: start, to: end }, READ_OPTIONS)) {
+    for (const record of keyed(records)) {
+      latest.delete(record.key)
+      latest.set(record.key, record)
     }
   }
-  return { start, end: offset, records: [...latest.values()] }
+  return { start, end, records: [...latest.values()] }
 }
 
 export function keyedRecordsOf(batch: Buffer): KeyPartition['records'] {
-  return recordsOf(batch).flatMap(({ offset, key, value }) =>
+  return keyed(recordsOf(batch))
+}
+
+function keyed(records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[]): KeyPartition['records'] {
+  return records.flatMap(({ offset, key, value }) =>
     key === null ? [] : { offset, key: key.toString('latin1'), value: value?.toString('latin1') ?? null },
   )
 }
