@@ -45,6 +45,11 @@ const systemTopicLiteral: Ban = {
   instead: 'its constant in @ottla/base/system-topics',
 }
 
+const systemTopicSuffix: Ban = {
+  pattern: /\.endsWith\('(?:-repartition|-changelog|\.redriven)'\)/g,
+  instead: 'topicPolicy of @ottla/base/system-topics',
+}
+
 /** Files that may compile a pattern, with the reason. */
 const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/core/base/src/pattern.ts': 'it wraps RE2',
@@ -78,7 +83,7 @@ export function banned(files: readonly SourceFile[]): Finding[] {
       !isTest(file.path) &&
       compilesPatterns[file.path] === undefined
     const bans = [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]
-    if (name !== null && name !== 'base' && !isTest(file.path)) bans.push(systemTopicLiteral)
+    if (name !== null && name !== 'base' && !isTest(file.path)) bans.push(systemTopicLiteral, systemTopicSuffix)
     for (const ban of bans) {
       for (const match of code.matchAll(ban.pattern)) {
         findings.push({

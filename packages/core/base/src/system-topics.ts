@@ -49,8 +49,10 @@ export interface TopicPolicy {
     | null
   /** The records may contain credentials, keys or audit events. MCP neither reads nor writes them. */
   readonly isSecret: boolean
-  /** The console lists the topic as internal, even if Kafka does not. */
+  /** The console and SHOW TOPICS treat the topic as internal, even if Kafka does not. */
   readonly isHidden: boolean
+  /** The owner deletes records as soon as it has processed them. */
+  readonly isPurged: boolean
   /**
    * - `by-pattern`: the mirror's `topics` and `exclude` decide.
    * - `opt-in`: likewise, but the default `exclude` matches, because the owner would start the source's workload.
@@ -75,6 +77,7 @@ const USER_TOPIC: TopicPolicy = {
   owner: null,
   isSecret: false,
   isHidden: false,
+  isPurged: false,
   mirror: 'by-pattern',
   backup: 'records',
   cutPhase: 'data',
@@ -84,8 +87,11 @@ const USER_TOPIC: TopicPolicy = {
 
 /** State that describes one cluster and would be wrong in any other. */
 const CLUSTER_LOCAL = { mirror: 'never', backup: 'never' } as const
-const KEYS = { owner: 'Schema Registry', isSecret: true, isHidden: true, backup: 'keyring' } as const
-const CONNECT = { owner: 'Kafka Connect', isHidden: true, mirror: 'opt-in', prune: 'keep' } as const
+/** The state of a service, which is never keyed by a person's id. */
+const SERVICE_STATE = { isHidden: true, erase: 'skip' } as const
+const KEYS = { owner: 'Schema Registry', isSecret: true, ...SERVICE_STATE, backup: 'keyring' } as const
+const CONNECT = { owner: 'Kafka Connect', ...SERVICE_STATE, mirror: 'opt-in', prune: 'keep' } as const
+const REDRIVE_HELPER = /\.(retry\.\d+|redriven)$/
 
 /** Every matching row applies, and later rows override earlier ones. */
 const TABLE: readonly Row[] = [
@@ -96,12 +102,13 @@ const TABLE: readonly Row[] = [
     owner: 'Streams',
     prune: 'keep',
   },
-  { topics: [/\.retry\.\d+$/, /\.redriven$/], owner: 'consumers', prune: 'keep' },
+  { topics: [/-repartition$/], isPurged: true },
+  { topics: [REDRIVE_HELPER], owner: 'consumers', prune: 'keep' },
 
   // Naming conventions, which cover configurable names and other vendors' topics. User topics can match too, so these
   // rows never exclude a topic from a backup, and a mirror warns when it skips a topic that has no owner.
-  { topics: [/^_/], isSecret: true, prune: 'keep', erase: 'skip' },
-  { topics: [/^__/], owner: null, mirror: 'never' },
+  { topics: [/^_/], isSecret: true, prune: 'keep' },
+  { topics: [/^__/], owner: null, mirror: 'never', erase: 'skip' },
   {
     topics: [/connect.*[-_.](configs?|offsets?|status(es)?)$/, /^mm2-/, /\.internal$/, /\.retry\.\w+$/],
     prune: 'keep',
@@ -111,12 +118,12 @@ const TABLE: readonly Row[] = [
 
   { topics: [GROUP_TOPIC], owner: 'brokers', mirror: 'never', cutPhase: 'offsets' },
   { topics: [TRANSACTION_TOPIC, SHARE_STATE_TOPIC, REMOTE_LOG_METADATA_TOPIC], owner: 'brokers', ...CLUSTER_LOCAL },
-  { topics: [DEV_AUDIT_TOPIC], owner: 'brokers', isSecret: true },
-  { topics: [MIRROR_STATUS_TOPIC], owner: 'mirroring', isHidden: true, ...CLUSTER_LOCAL },
-  { topics: [BACKUPS_TOPIC], owner: 'backup', isHidden: true, ...CLUSTER_LOCAL },
-  { topics: [CATALOG_TOPIC], owner: 'catalog', isHidden: true },
-  { topics: [CONSOLE_TOPIC], owner: 'console', isHidden: true },
-  { topics: [SCHEMAS_TOPIC], owner: 'Schema Registry', isHidden: true, mirror: 'with-schemas', cutPhase: 'schemas' },
+  { topics: [DEV_AUDIT_TOPIC], owner: 'brokers', isSecret: true, erase: 'skip' },
+  { topics: [MIRROR_STATUS_TOPIC], owner: 'mirroring', ...SERVICE_STATE, ...CLUSTER_LOCAL },
+  { topics: [BACKUPS_TOPIC], owner: 'backup', ...SERVICE_STATE, ...CLUSTER_LOCAL },
+  { topics: [CATALOG_TOPIC], owner: 'catalog', ...SERVICE_STATE },
+  { topics: [CONSOLE_TOPIC], owner: 'console', ...SERVICE_STATE },
+  { topics: [SCHEMAS_TOPIC], owner: 'Schema Registry', ...SERVICE_STATE, mirror: 'with-schemas', cutPhase: 'schemas' },
   // Without the keys, the encrypted fields of mirrored records would be unreadable.
   { topics: [DATA_KEY_TOPIC, PERSON_KEY_TOPIC], ...KEYS, mirror: 'with-schemas' },
   // A registry with a custom schema topic appends that topic's name.
@@ -125,7 +132,8 @@ const TABLE: readonly Row[] = [
   { topics: [CONNECT_OFFSETS_TOPIC], ...CONNECT, cutPhase: 'offsets' },
   { topics: [CONNECT_STATUS_TOPIC], ...CONNECT },
   { topics: [/^mm2-.*\.internal$/], owner: 'MirrorMaker', mirror: 'opt-in' },
-  { topics: [SQL_COMMANDS_TOPIC], owner: 'the SQL server', isHidden: true, mirror: 'opt-in' },
+  { topics: [/^heartbeats$/, /\.checkpoints\.internal$/], owner: 'MirrorMaker', prune: 'keep' },
+  { topics: [SQL_COMMANDS_TOPIC], owner: 'the SQL server', ...SERVICE_STATE, mirror: 'opt-in' },
 ]
 
 /** The default `exclude` pattern of a mirror, in RE2 syntax. */
@@ -151,4 +159,9 @@ export function isManagedTopic(name: string): boolean {
 /** True if the topic stores the keys of encrypted fields. */
 export function isKeyTopic(name: string): boolean {
   return topicPolicy(name).backup === 'keyring'
+}
+
+/** True for retry topics and redrive ledgers, whose names or records resemble those of dead letter topics. */
+export function isRedriveHelper(name: string): boolean {
+  return REDRIVE_HELPER.test(name)
 }

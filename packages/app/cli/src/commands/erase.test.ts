@@ -203,3 +203,13 @@ it('promises no time where a tombstone may not help, and says what has failed', 
     .poll(async () => (await run('erase', 'ada', '--dry-run', ...at(other))).err, LONG_TIMEOUT)
     .toContain('Erase in the source')
 })
+
+it('erases from a user topic whose name begins with an underscore, but not from a system topic', async () => {
+  const names = ['_profiles', '_ottla_catalog']
+  await using cluster = await startKafka({ registry: true, topics: names.map((name) => ({ name, configs: COMPACT })) })
+  await using kafka = connect(cluster)
+  for (const name of names) await kafka.producer().send(name, { key: 'ada', value: 'ada profile' })
+  const report = JSON.stringify(await erase(cluster, '--yes'))
+  expect(report).toContain('_profiles')
+  expect(await kafka.admin().offsets.list(names, 'end')).toMatchObject([{ offset: 2 }, { offset: 1 }])
+})

@@ -1,6 +1,7 @@
 import { option } from '@ottla/base'
+import { isRedriveHelper } from '@ottla/base/system-topics'
 import { checkOptions } from '../check-options.ts'
-import { isDeadLetterTopic, isRedriveHelper, kindOf } from '../dead-letters/headers.ts'
+import { isDeadLetterTopic, kindOf } from '../dead-letters/headers.ts'
 import { Ledger } from '../dead-letters/ledger.ts'
 import { beginsWithDeadLetter } from '../dead-letters/peek.ts'
 import { type DeadLetter, type LetterSource, lettersIn, rangesNow } from '../dead-letters/read.ts'

@@ -1,7 +1,8 @@
 /**
  * Applications that put aside a record say in its headers why, and from which topic it came. Each family of programs
- * has its own names. The pages of the console also use this file, so it imports nothing.
+ * has its own names. The pages of the console also use this file, so it must load in a browser.
  */
+import { isRedriveHelper } from '@ottla/base/system-topics'
 
 /** The headers of Ottla's client. Kafka's own dead letter queues have the same ones, except the last (KIP-1191). */
 export const HEADER = {
@@ -106,11 +107,6 @@ export function redriveTopicOf(groupId: string): string {
 /** Remembers which records of a dead letter topic are redriven. */
 export function ledgerTopicOf(topic: string): string {
   return `${topic}.redriven`
-}
-
-/** True for retry topics and ledgers. Their names or records look like those of dead letter topics. */
-export function isRedriveHelper(name: string): boolean {
-  return /\.(?:retry\.\d+|redriven)$/.test(name)
 }
 
 /** `orders.dlq`, `orders-dlt`, `orders.dead`, `dead-letters.orders` */

@@ -1,4 +1,6 @@
 /** The results of `show`, `describe` and `explain`, as data. */
+
+import { topicPolicy } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { functionNames } from '../functions/functions.ts'
@@ -67,7 +69,7 @@ export async function inspectCatalog(
     return { type: what, functions }
   }
   const topics = (await environment.kafka.admin().topics.list({ internal: true }))
-    .filter(({ name }) => what === 'all topics' || !/^_|^sql-.+-[\da-f]{8}-/.test(name))
+    .filter(({ name }) => what === 'all topics' || !isInternal(name))
     .map(({ name, partitions }) => ({
       name,
       partitions: partitions.length,
@@ -144,4 +146,9 @@ export function rowsOf(answer: InspectionResult): JsonObject[] {
   }
   const { columns } = answer.type === 'source' ? answer.source : answer
   return columns.map(({ name, type, role }) => ({ name, type: typeText(type), role }))
+}
+
+function isInternal(topic: string): boolean {
+  const { isHidden, owner } = topicPolicy(topic)
+  return isHidden || owner === 'brokers' || owner === 'Streams'
 }

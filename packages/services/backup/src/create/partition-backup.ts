@@ -1,5 +1,6 @@
 /** Copies the new batches of one partition into chunks. */
 import { crc32c } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka, TopicPartition } from '@ottla/client'
 import { agrees } from '@ottla/client/internal'
 import {
@@ -126,7 +127,7 @@ export class PartitionBackup {
 
   #skipTo(start: number): void {
     // Kafka Streams deletes these records as soon as it has read them.
-    if (!this.at.topic.endsWith('-repartition')) {
+    if (!topicPolicy(this.at.topic).isPurged) {
       const offsets = `the offsets ${this.end} to ${start - 1} of partition ${nameOf(this.at)}`
       this.#attempt.warn(`the cluster has deleted ${offsets} before they were copied. Back up more often`)
     }

@@ -18,8 +18,12 @@ function backUp(kafka: Kafka, beforeCut: () => unknown = () => {}): ReturnType<R
 }
 
 it.each(['request', 'reverse'])('takes a causally consistent cut when leaders respond in %s order', async (order) => {
-  const topicsInWriteOrder = ['_schemas', 'orders', 'connect-offsets']
+  const topicsInWriteOrder = ['_schemas', 'contracts', 'orders', 'connect-offsets']
   const kafka = await startSource(topicsInWriteOrder)
+  for (const name of ['contracts', 'orders'])
+    await kafka.admin().configs.change({ type: 'topic', name }, { set: { 'cleanup.policy': 'compact' } })
+  // A registry with a custom topic name.
+  await kafka.producer().send('contracts', { key: '{"keytype":"NOOP","magic":0}', value: null })
   const admin = kafka.admin()
   const producer = kafka.producer()
   let written = 0
@@ -49,6 +53,7 @@ it.each(['request', 'reverse'])('takes a causally consistent cut when leaders re
   expect(cutOf('__consumer_offsets')).toBeLessThanOrEqual(cutOf('orders'))
   expect(cutOf('connect-offsets')).toBeLessThanOrEqual(cutOf('orders'))
   expect(cutOf('orders')).toBeLessThanOrEqual(cutOf('_schemas'))
+  expect(cutOf('orders')).toBeLessThanOrEqual(cutOf('contracts') - 1)
 })
 
 it('fails if a topic is recreated during the run, and succeeds on the next run', async () => {

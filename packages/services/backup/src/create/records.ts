@@ -4,10 +4,11 @@
  */
 
 import { forEachConcurrently, sleep } from '@ottla/base'
-import { CUT_PHASES, topicPolicy } from '@ottla/base/system-topics'
+import { topicPolicy } from '@ottla/base/system-topics'
 import { BackupError, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
 import { isCompacted, offsetsOf, type SourceTopic, sourceTopics } from '../source.ts'
 import { CONCURRENCY, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { cutOrder } from './cut-order.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
 
 /** A partition with fewer new offsets waits for the cut, so that it needs one object and not two. */
@@ -44,15 +45,13 @@ export class RecordsBackup {
     await this.#copy('newer records', await this.#topics(), BULK_OFFSETS)
     for (let tries = 1; ; tries++) {
       const topics = await this.#topics()
+      const phases = await cutOrder(kafka, topics)
       const all = topics.flatMap(({ partitions }) => partitions)
       const starts = await offsetsOf(kafka, all, 'start')
       const groups = await readGroups()
       const atMs = Math.max(Math.floor(clock.now()), (this.#previous?.atMs ?? 0) + 1)
       const cuts = new Map<string, number>()
-      for (const phase of CUT_PHASES) {
-        const due = topics
-          .filter(({ name }) => topicPolicy(name).cutPhase === phase)
-          .flatMap(({ partitions }) => partitions)
+      for (const due of phases) {
         for (const [name, end] of await offsetsOf(kafka, due, 'end')) cuts.set(name, end)
       }
       await sleep(clock, MARKERS_MS)
@@ -109,7 +108,7 @@ export class RecordsBackup {
       'end',
     )
     const lagOf = (copy: PartitionBackup): number => ends.get(nameOf(copy.at))! - copy.end
-    const isPurged = ({ at }: PartitionBackup): number => Number(at.topic.endsWith('-repartition'))
+    const isPurged = ({ at }: PartitionBackup): number => Number(topicPolicy(at.topic).isPurged)
     const due = this.#copiesOf(topics)
       .filter((copy) => lagOf(copy) >= minimum)
       .sort((a, b) => isPurged(b) - isPurged(a))

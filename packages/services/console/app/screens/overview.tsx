@@ -1,3 +1,4 @@
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { VNode } from 'preact'
 import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
 import { groupPart, hrefOf } from '../../src/http/group-path.ts'
@@ -190,7 +191,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
 
 export function topicsInWords(topics: readonly string[]): string {
   // The user knows their own topics better than those that a streams application has made.
-  const isMade = (name: string): number => Number(name.endsWith('-repartition'))
+  const isMade = (name: string): number => Number(topicPolicy(name).isPurged)
   const shown = topics
     .toSorted((a, b) => isMade(a) - isMade(b))
     .slice(0, 2)

@@ -1,4 +1,7 @@
 /** Where records go. */
+
+import { topicPolicy } from '@ottla/base/system-topics'
+import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import type { Flow, FlowGroup } from '../api-types.ts'
 import { sinkGroup } from '../connect/rows.ts'
 import type { Expanded } from '../connect/worker.ts'
@@ -16,8 +19,6 @@ import { topicsOf } from './connectors.ts'
 import { exported } from './records.ts'
 import { groupRow } from './rows.ts'
 
-/** A streams application writes these topics for itself. They would hide the way of the records. */
-const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
 /** The group of a `create` of SQL has the name of its topic, and a checksum. */
 const OF_SQL = /^sql-(.+)-[0-9a-f]{8}$/
 /** The page shows the rest if a worker or a topic needs longer. */
@@ -121,9 +122,10 @@ function kindOf({ groupId, type, members }: GroupState, { topics }: Round): Flow
 
 /** Each consumer with a dead letter topic has a topic for redrives, which is usually empty. */
 function isShown({ info: { name, isInternal }, ends }: TopicState): boolean {
-  if (isInternal || OF_STREAMS.test(name)) return false
+  // The internal topics of Streams would obscure the path of the records.
+  if (isInternal || topicPolicy(name).owner === 'Streams') return false
   if (name.endsWith('.retry.0')) return [...ends.values()].some((end) => end > 0)
-  return !name.endsWith('.redriven')
+  return !name.endsWith(ledgerTopicOf(''))
 }
 
 /** A group keeps the offsets of topics that it does not read any more. */

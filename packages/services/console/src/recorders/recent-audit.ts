@@ -1,4 +1,6 @@
 /** The newest events of a broker's audit log, in memory. */
+
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { AuditEntry, AuditResult } from '../operation-types.ts'
 
 /** An event as the audit topic has it. */
@@ -47,7 +49,7 @@ export class RecentAudit {
     // Clients repeat a request that fails. That is one entry. Each change has its own, except when a streams
     // application cleans its repartition topics. It does that twice a minute, which would soon fill the list.
     const names = namesOf(event)
-    const isCleanup = api === 'DeleteRecords' && names[0]?.endsWith('-repartition') === true
+    const isCleanup = api === 'DeleteRecords' && topicPolicy(names[0] ?? '').isPurged
     const same = JSON.stringify([principal, host, api, errors, names, isCleanup ? '' : details])
     const key = (result === 'done' && !isCleanup) || result === 'export' ? String(id) : same
     const first = remove(pool, share, key) ?? { id, firstTime: time, count: 0, names }

@@ -1,6 +1,8 @@
 /** Finds the dead letter topics, and counts the records that wait in them. It works beside the rounds. */
+
+import { isRedriveHelper } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { isDeadLetterTopic, isRedriveHelper, ledgerTopicOf } from '@ottla/client/dead-letter-headers'
+import { isDeadLetterTopic, ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import { beginsWithDeadLetter, countWaiting, Ledger, type Range } from '@ottla/client/internal'
 import { CALL, type Round, type TopicState } from './round.ts'
 

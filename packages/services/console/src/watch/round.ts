@@ -1,7 +1,7 @@
 /** Asks the cluster for everything that the pages show all the time. */
 
 import type { Clock } from '@ottla/base'
-import { CONNECT_CONFIG_TOPIC, topicPolicy } from '@ottla/base/system-topics'
+import { CONNECT_CONFIG_TOPIC, isRedriveHelper, topicPolicy } from '@ottla/base/system-topics'
 import {
   type Admin,
   type ClusterDescription,
@@ -16,7 +16,6 @@ import {
   type TopicInfo,
   type TopicPartition,
 } from '@ottla/client'
-import { isRedriveHelper } from '@ottla/client/dead-letter-headers'
 import type { LivenessProbe, Silence } from '../brokers/liveness-probe.ts'
 
 export interface Round {
