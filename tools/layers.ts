@@ -47,7 +47,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 2,
     pure: true,
     imports: below('base', 'object-store'),
-    entryPoints: ['/avro', '/frame', '/serdes', '/stored-check'],
+    entryPoints: ['/avro', '/connect-schema', '/frame', '/serdes', '/stored-check', '/type-mapping'],
   },
   http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/light'] },
   'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws'] },

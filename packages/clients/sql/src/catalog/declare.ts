@@ -6,7 +6,7 @@ import { type Create, declaredName } from '../language/syntax.ts'
 import type { Planned } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
 import { type SqlType, structOf, typeText } from '../types/type.ts'
-import { checkProperties, encodingIn, fitted, timestampIn, windowIn } from './properties.ts'
+import { checkProperties, encodingIn, fitted, isOpen, timestampIn, windowIn } from './properties.ts'
 import { type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 
 const HEADERS = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
@@ -26,6 +26,12 @@ export async function declared(create: Create, statement: string, registry: Regi
     const isWhole =
       role === 'key' ? encoding.format !== 'PROTOBUF' : properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'
     const upper = inUpperCase(type)
+    if (isOpen(upper)) {
+      const name = upper.kind === 'STRUCT' ? upper.fields.find((field) => isOpen(field.type))!.name : `the ${role}`
+      throw new SqlError(
+        `the schema of ${topic} gives ${name} no single, finite type. List the columns in the statement`,
+      )
+    }
     if (!isWhole && upper.kind === 'STRUCT') return upper.fields.map((field) => ({ ...field, role }))
     if (isWhole) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: upper, role }]
     throw new SqlError(`the schema of ${topic} has no fields. Add wrap_single_value = false`)

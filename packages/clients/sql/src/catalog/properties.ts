@@ -80,7 +80,8 @@ export function fitted(
   return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
 }
 
-function isOpen(type: SqlType): boolean {
+/** True if the type, or a part of it, is not exact. */
+export function isOpen(type: SqlType): boolean {
   if (type.kind === 'STRUCT') return type.fields.some((field) => isOpen(field.type))
   return 'item' in type
     ? isOpen(type.item)

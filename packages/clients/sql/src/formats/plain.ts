@@ -5,7 +5,7 @@ import { simplest } from '../functions/numbers.ts'
 import { asText } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
 import type { Field, SqlType } from '../types/type.ts'
-import { jsonValue } from './json.ts'
+import { jsonValue } from './values.ts'
 
 const SIZES: Readonly<Record<string, number>> = { INTEGER: 4, BIGINT: 8, DOUBLE: 8 }
 export const KAFKA_TYPES: readonly string[] = [...Object.keys(SIZES), 'STRING', 'BYTES']

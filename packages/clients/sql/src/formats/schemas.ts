@@ -16,21 +16,14 @@ import {
 } from '@ottla/schema'
 import type { Encoding, Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
-import { valueOf } from '../functions/json.ts'
 import type { Value } from '../language/syntax.ts'
-import { named, type SqlType } from '../types/type.ts'
-import { avroSchema, avroType, avroValue } from './avro.ts'
-import { jsonSchema, jsonType, jsonValue } from './json.ts'
-import { protobufSchema, protobufType, protobufValue } from './protobuf.ts'
+import { itemOf, named, type SqlType } from '../types/type.ts'
+import { schemaText, typeOfSchema } from './schema-types.ts'
+import { avroValue, jsonValue, protobufValue } from './values.ts'
 
 export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PROTOBUF: 'PROTOBUF', JSON_SR: 'JSON' }
 
 type Described = Pick<Framed, 'known' | 'message'>
-
-export function typeOfSchema({ known: { schema }, message }: Described): SqlType {
-  if (isAvro(schema)) return avroType(schema.type)
-  return isProtobuf(schema) ? protobufType(schema.parsed, message!) : jsonType(valueOf(schema.text))
-}
 
 /** Of a Protobuf file, the first message counts, unless the source names another one. */
 function described(known: KnownSchema, { schemaName }: Encoding): Described & { readonly path: number[] | null } {
@@ -52,13 +45,9 @@ export async function latestSchema(
   return { id: latest.id, type: typeOfSchema(described(await registry.byId(latest.id, subject), encoding)) }
 }
 
-function ownSchema(type: SqlType, { format, schemaName }: Encoding): KnownSchema {
-  const schemaType = SCHEMA_TYPES[format]!
-  const text =
-    format === 'PROTOBUF'
-      ? protobufSchema(type.kind === 'STRUCT' ? type.fields : [], schemaName)
-      : JSON.stringify(format === 'AVRO' ? avroSchema(type, schemaName) : jsonSchema(type))
-  return { schemaType, schema: formats[schemaType]!.parse(text, []) }
+function ownSchema(type: SqlType, encoding: Encoding): KnownSchema {
+  const schemaType = SCHEMA_TYPES[encoding.format]!
+  return { schemaType, schema: formats[schemaType]!.parse(schemaText(type, encoding), []) }
 }
 
 /**
@@ -74,7 +63,7 @@ export async function schemaWriter(
   const subject = `${place.topic}-${place.part}`
   const latest = await latestSchema(registry, subject, encoding)
   const { id, known } =
-    latest !== null && hasAll(latest.type, type)
+    latest !== null && hasAll(latest.type, type, encoding.format === 'JSON_SR')
       ? { id: latest.id, known: await schemaForWriter(registry, subject, latest.id) }
       : await writerVersion(registry, subject, ownSchema(type, encoding), true)
   const { path, ...target } = described(known, encoding)
@@ -100,12 +89,22 @@ export async function schemaWriter(
   }
 }
 
-function hasAll(schema: SqlType, wanted: SqlType): boolean {
+/** JSON has few types, so a property of each kind also holds these columns. Every row is still validated. */
+const JSON_HOLDS: Partial<Record<SqlType['kind'], readonly SqlType['kind'][]>> = {
+  BIGINT: ['INTEGER', 'DATE', 'TIME', 'TIMESTAMP'],
+  DOUBLE: ['INTEGER', 'BIGINT', 'DECIMAL'],
+  STRING: ['BYTES'],
+  STRUCT: ['MAP'],
+}
+
+function hasAll(schema: SqlType, wanted: SqlType, isJson: boolean): boolean {
   if (schema.kind === 'ANY') return true
-  if (wanted.kind !== 'STRUCT')
-    return schema.kind === wanted.kind && (!('item' in wanted) || hasAll((schema as typeof wanted).item, wanted.item))
+  if (isJson && schema.kind === 'MAP' && wanted.kind === 'STRUCT')
+    return wanted.fields.every(({ type }) => hasAll(schema.item, type, isJson))
+  if (schema.kind !== wanted.kind) return isJson && JSON_HOLDS[schema.kind]?.includes(wanted.kind) === true
+  if (schema.kind !== 'STRUCT' || wanted.kind !== 'STRUCT') return hasAll(itemOf(schema), itemOf(wanted), isJson)
   return wanted.fields.every(({ name, type }) => {
-    const field = schema.kind === 'STRUCT' ? named(schema.fields, name) : undefined
-    return field !== undefined && hasAll(field.type, type)
+    const field = named(schema.fields, name)
+    return field !== undefined && hasAll(field.type, type, isJson)
   })
 }

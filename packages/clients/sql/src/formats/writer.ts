@@ -6,9 +6,9 @@ import type { Value } from '../language/syntax.ts'
 import type { JsonObject, Result, Window } from '../plan/row.ts'
 import { coerced } from '../types/coerce.ts'
 import { structOf } from '../types/type.ts'
-import { jsonValue } from './json.ts'
 import { toDelimited, toKafka } from './plain.ts'
 import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
+import { jsonValue } from './values.ts'
 
 type Encode = (values: readonly Value[]) => Buffer | null | Promise<Buffer>
 

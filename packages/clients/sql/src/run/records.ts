@@ -13,7 +13,7 @@ import {
   type RecordDecoder,
 } from '@ottla/schema'
 import { BadRecord, SqlError } from '../errors.ts'
-import { typeOfSchema } from '../formats/schemas.ts'
+import { typeOfSchema } from '../formats/schema-types.ts'
 import { valueOf } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'

@@ -1,18 +1,8 @@
-import { decimalToBytes, scaleOf } from '../data/decimal.ts'
+import { hasTextKeys, UNION } from '@ottla/schema/connect-schema'
+import { toAvroSchema } from '@ottla/schema/type-mapping'
+import { checked, decimalToBytes, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
-import { entriesOf, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
-
-/** Connect has no unions. A struct with this name has a field for each type, and only one of them is set. */
-export const UNION = 'io.confluent.connect.avro.Union'
-/** An enum is a string. The parameter with this name has the name of the enum, and each symbol has one below it. */
-export const ENUM = 'io.confluent.connect.avro.Enum'
-/** The parameter with the size of a `fixed` in a union. */
-export const FIXED_SIZE = 'connect.fixed.size'
-
-/** Maps with other keys than texts are lists of entries in Avro. */
-export function hasTextKeys({ keys }: Schema): boolean {
-  return keys?.type === 'string' && keys.optional !== true
-}
+import { entriesOf, type Fields, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
 
 /** True if the plain value of this branch of a union could be taken for that of another one. */
 function needsName({ fields }: Schema, at: number): boolean {
@@ -62,4 +52,28 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
     default:
       return value
   }
+}
+
+/** The Avro schema as JSON. Throws DataError. */
+export function avroSchemaOf(schema: Schema, hasMetadata = true): string {
+  return checked(() => toAvroSchema(schema, { hasMetadata, encodeDefault: (inner) => defaultOf(inner, inner.default) }))
+}
+
+/** In Avro, the bytes of a default are a string with one character for each byte, and a union names no branch. */
+function defaultOf(schema: Schema, given: unknown): unknown {
+  if ((given ?? null) === null) return null
+  if (schema.type === 'struct') {
+    const parts = schema.fields!.map(({ name, schema: inner }) => {
+      return [name, defaultOf(inner, (given as Fields)[name] ?? inner.default)] as const
+    })
+    return schema.name === UNION ? (parts.find(([, one]) => one !== null)?.[1] ?? null) : Object.fromEntries(parts)
+  }
+  if (schema.type === 'array') return itemsOf(given).map((item) => defaultOf(schema.items!, item))
+  if (schema.type === 'map') {
+    const entries = entriesOf(given).map(([key, one]) => [defaultOf(schema.keys!, key), defaultOf(schema.values!, one)])
+    return hasTextKeys(schema) ? Object.fromEntries(entries) : entries.map(([key, value]) => ({ key, value }))
+  }
+  const value = toAvro(schema, given)
+  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
+  return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
 }

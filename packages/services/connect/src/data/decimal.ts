@@ -1,9 +1,12 @@
 /** Connect's decimals are strings in memory. In records they are bytes, and the schema has their scale. */
+
 import { Decimal } from '@ottla/base'
+import { decimalScale } from '@ottla/schema/connect-schema'
 import { DataError } from '../errors.ts'
 import type { Schema } from './schema.ts'
 
-function checked<T>(work: () => T): T {
+/** Turns a RangeError into a DataError. */
+export function checked<T>(work: () => T): T {
   try {
     return work()
   } catch (error) {
@@ -12,9 +15,7 @@ function checked<T>(work: () => T): T {
 }
 
 export function scaleOf(schema: Schema): number {
-  const scale = Number(schema.parameters?.['scale'])
-  if (!Number.isInteger(scale)) throw new DataError('the schema of a Decimal needs the parameter `scale`')
-  return checked(() => new Decimal(0n, scale).scale)
+  return checked(() => decimalScale(schema))
 }
 
 /** `12.5` with scale 2 becomes the integer 1250 in two's complement, the highest byte first. */
@@ -33,10 +34,4 @@ export function decimalToText(bytes: Uint8Array, scale: number): string {
 /** Without an exponent. */
 export function plainDecimal(value: Decimal): string {
   return String(value.withScale(Math.max(value.scale, 0)))
-}
-
-/** The largest number of digits. Connect has no place of its own for it, but some sources add a parameter. */
-export function decimalPrecision(schema: Schema, otherwise: number): number {
-  const precision = Number(schema.parameters?.['connect.decimal.precision'])
-  return Number.isInteger(precision) ? precision : otherwise
 }

@@ -3,54 +3,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { type Field, LogicalType, type Schema } from '@ottla/schema/connect-schema'
 
-export type SchemaType =
-  | 'int8'
-  | 'int16'
-  | 'int32'
-  | 'int64'
-  | 'float'
-  | 'double'
-  | 'boolean'
-  | 'string'
-  | 'bytes'
-  | 'array'
-  | 'map'
-  | 'struct'
-
-/**
- * Describes a value. In this program, a value of each type is:
- *
- * - `int64`: a number, or a bigint if a number would lose digits
- * - `bytes`: a Buffer
- * - `array`, `struct`: an array, an object
- * - `map`: an object if its keys are strings, otherwise a Map
- * - Decimal: its text, such as `12.50`. Date, Time and Timestamp: a Date
- */
-export interface Schema {
-  readonly type: SchemaType
-  /** True if the value may be null. Default: false. */
-  readonly optional?: boolean
-  /** For logical types, such as `org.apache.kafka.connect.data.Decimal`, and for records of other programs. */
-  readonly name?: string
-  readonly version?: number
-  readonly doc?: string
-  readonly parameters?: Readonly<Record<string, string>>
-  /** Used in place of null. */
-  readonly default?: unknown
-  /** Only for `struct`. */
-  readonly fields?: readonly Field[]
-  /** Only for `array`. */
-  readonly items?: Schema
-  /** Only for `map`. */
-  readonly keys?: Schema
-  readonly values?: Schema
-}
-
-export interface Field {
-  readonly name: string
-  readonly schema: Schema
-}
+export { type Field, LogicalType, type Schema, type SchemaType } from '@ottla/schema/connect-schema'
 
 /** A value with its schema. The schema is null if the source of the data has none. */
 export interface Data {
@@ -59,13 +14,6 @@ export interface Data {
 }
 
 export const NOTHING: Data = { schema: null, value: null }
-
-export const LogicalType = {
-  decimal: 'org.apache.kafka.connect.data.Decimal',
-  date: 'org.apache.kafka.connect.data.Date',
-  time: 'org.apache.kafka.connect.data.Time',
-  timestamp: 'org.apache.kafka.connect.data.Timestamp',
-} as const
 
 export const struct = (
   fields: Readonly<Record<string, Schema>>,
@@ -94,10 +42,4 @@ export function fieldOf(schema: Schema, name: string): Field | undefined {
 /** Converters return the same object for the same schema, so the slow comparison is rare. */
 export function isSameSchema(a: Schema | null, b: Schema | null): boolean {
   return a === b || isDeepStrictEqual(a, b)
-}
-
-/** The schema for a type of another format, and a function that converts a value of this type. */
-export interface Typed {
-  readonly schema: Schema
-  readonly read: (value: unknown) => unknown
 }

@@ -1,18 +1,8 @@
 /** The settings of AvroConverter that change schemas. */
-import { UNION } from '../../avro/value.ts'
-import type { Schema, Typed } from '../../data/schema.ts'
-import { entriesOf, type Fields, isFields, mapOf } from '../../data/values.ts'
-
-/** `connect.meta.data=false`: removes the annotations that only Connect reads. */
-export function withoutMetadata(type: unknown): unknown {
-  if (Array.isArray(type)) return type.map(withoutMetadata)
-  if (!isFields(type)) return type
-  const kept = Object.entries(type).filter(([name]) => !/^connect\.(?!internal)/.test(name))
-  if (kept.length === 1 && typeof type['type'] === 'string') return type['type']
-  return Object.fromEntries(
-    kept.map(([name, one]) => [name, /^(type|items|values|fields)$/.test(name) ? withoutMetadata(one) : one]),
-  )
-}
+import { UNION } from '@ottla/schema/connect-schema'
+import type { Schema } from '../../data/schema.ts'
+import { entriesOf, type Fields, mapOf } from '../../data/values.ts'
+import type { Typed } from './typed.ts'
 
 /** `enhanced.avro.schema.support=true`: the members of a union have the full names of their types. */
 export function withFullNames(schema: Schema): Typed {

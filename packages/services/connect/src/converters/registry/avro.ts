@@ -1,20 +1,22 @@
 /** Confluent's AvroConverter. */
 
-import { parseJson, stringifyJson } from '@ottla/base'
+import { Decimal } from '@ottla/base'
 import { decoded, type KnownSchema } from '@ottla/schema'
 import { type Avro, type AvroSchema, encodeAvroRecord, parseAvro } from '@ottla/schema/avro'
-import { typedAvro } from '../../avro/read.ts'
-import { avroSchemaOf } from '../../avro/schema.ts'
+import { fromAvro } from '@ottla/schema/type-mapping'
 import { checkUnits } from '../../avro/units.ts'
-import { toAvro } from '../../avro/value.ts'
+import { avroSchemaOf, toAvro } from '../../avro/value.ts'
 import { boolean } from '../../config/key.ts'
 import { type Config, readConfig } from '../../config/read.ts'
-import type { Typed } from '../../data/schema.ts'
+import { checked, decimalToText, plainDecimal, scaleOf } from '../../data/decimal.ts'
+import { LogicalType } from '../../data/schema.ts'
+import { MS_PER_DAY } from '../../data/values.ts'
 import type { ConverterType } from '../converter.ts'
-import { withFullNames, withoutMetadata } from './avro-options.ts'
+import { withFullNames } from './avro-options.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { otherAvroSettings } from './other-settings.ts'
+import { MAX_TYPES, type Typed, typedOf } from './typed.ts'
 
 const avroConfig = {
   ...registryConfig,
@@ -33,43 +35,38 @@ export const avroConverter: ConverterType = {
   otherSettings: otherAvroSettings,
   make: (props, part) => {
     const config = readConfig(avroConfig, props)
-    return new RegistryConverter(withOptions(avroFormat(config['ignore.default.for.nullables']), config), config, part)
+    return new RegistryConverter(avroFormat(config), config, part)
   },
-}
-
-function withOptions(format: Format, config: Config<typeof avroConfig>): Format {
-  const textOf: Format['textOf'] = (schema) => stringifyJson(withoutMetadata(parseJson(format.textOf(schema))))
-  const reader: Format['reader'] = (first) => {
-    const read = format.reader(first)
-    let full: Typed | null = null
-    return (framed) => {
-      const { schema, value } = read(framed)
-      full ??= withFullNames(schema!)
-      return { schema: full.schema, value: full.read(value) }
-    }
-  }
-  return {
-    ...format,
-    ...(config['connect.meta.data'] ? {} : { textOf }),
-    ...(config['enhanced.avro.schema.support'] ? { reader } : {}),
-  }
 }
 
 const typeOf = ({ schema }: KnownSchema): Avro => (schema as AvroSchema).type
 
-function avroFormat(keepsNull: boolean): Format {
+function avroFormat(config: Config<typeof avroConfig>): Format {
+  const keepsNull = config['ignore.default.for.nullables']
   return {
     schemaType: 'AVRO',
-    textOf: avroSchemaOf,
+    textOf: (schema) => avroSchemaOf(schema, config['connect.meta.data']),
     writer: (schema, known) => {
       const type = typeOf(known)
       checkUnits(parseAvro(avroSchemaOf(schema)), type)
       return { indexes: null, encode: (value) => encodeAvroRecord(type, toAvro(schema, value, keepsNull)) }
     },
     reader: ({ known }) => {
-      const type = typeOf(known)
-      const { schema, read } = typedAvro(type)
-      return (value) => ({ schema, value: read(decoded(value)) })
+      const { schema, read } = checked(() => typedOf(fromAvro(typeOf(known), MAX_TYPES), withLogicalValues))
+      if (!config['enhanced.avro.schema.support']) return (value) => ({ schema, value: read(decoded(value)) })
+      const enhanced = withFullNames(schema)
+      return (value) => ({ schema: enhanced.schema, value: enhanced.read(read(decoded(value))) })
     },
+  }
+}
+
+function withLogicalValues({ schema, read }: Typed): Typed {
+  const { name } = schema
+  if (name === LogicalType.date) return { schema, read: (days) => new Date((days as number) * MS_PER_DAY) }
+  if (name === LogicalType.time || name === LogicalType.timestamp) return { schema, read: (ms) => new Date(Number(ms)) }
+  if (name !== LogicalType.decimal) return { schema, read }
+  return {
+    schema,
+    read: (value) => (value instanceof Decimal ? plainDecimal(value) : decimalToText(value as Buffer, scaleOf(schema))),
   }
 }

@@ -2,14 +2,16 @@
 
 import { parseJson } from '@ottla/base'
 import type { JsonSchema } from '@ottla/schema'
+import { fromJsonSchema, toJsonSchema } from '@ottla/schema/type-mapping'
 import { boolean, string } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
+import type { Schema } from '../../data/schema.ts'
 import type { ConverterType } from '../converter.ts'
 import { fromJson, type JsonOptions, toJson } from '../json-value.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
-import { jsonSchemaOf, schemaOfJsonSchema } from './json-schema-types.ts'
 import { otherJsonSchemaSettings } from './other-settings.ts'
+import { MAX_TYPES, typedOf, UnsupportedTypeError } from './typed.ts'
 
 const jsonSchemaConfig = {
   ...registryConfig,
@@ -38,16 +40,28 @@ export const jsonSchemaConverter: ConverterType = {
 }
 
 function jsonFormat(options: JsonOptions): Format {
+  const encodeDefault = (schema: Schema): unknown => toJson(schema, schema.default, options)
   return {
     schemaType: 'JSON',
-    textOf: (schema) => JSON.stringify(jsonSchemaOf(schema, options)),
+    textOf: (schema) => JSON.stringify(toJsonSchema(schema, { ...options, encodeDefault })),
     writer: (schema) => ({
       indexes: null,
       encode: (value) => Buffer.from(JSON.stringify(toJson(schema, value, options))),
     }),
     reader: ({ known }) => {
-      const schema = schemaOfJsonSchema((known.schema as JsonSchema).document)
+      const schema = connectSchemaOf(known.schema as JsonSchema)
       return ({ data }) => ({ schema, value: fromJson(schema, parseJson(data.toString()), true) })
     },
+  }
+}
+
+/** null if Connect cannot describe the values, which then arrive without a schema. */
+function connectSchemaOf({ document }: JsonSchema): Schema | null {
+  try {
+    const type = fromJsonSchema(document, MAX_TYPES)
+    return typedOf(type, ({ schema }) => ({ schema, read: (json) => fromJson(schema, json) })).schema
+  } catch (error) {
+    if (error instanceof UnsupportedTypeError) return null
+    throw error
   }
 }

@@ -1,14 +1,17 @@
 /** Confluent's ProtobufConverter. */
 
 import { decoded, encodeProto, type KnownSchema, type ParsedProto, type ProtobufSchema } from '@ottla/schema'
+import { type Nulls, toProtobufSchema } from '@ottla/schema/type-mapping'
 import { boolean } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
+import { checked } from '../../data/decimal.ts'
+import type { Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
 import type { ConverterType } from '../converter.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { otherProtobufSettings } from './other-settings.ts'
-import { typedProto } from './protobuf-read.ts'
-import { type Nulls, protoOf } from './protobuf-write.ts'
+import { toMessage, typedProto } from './protobuf-values.ts'
 
 const protobufConfig = {
   ...registryConfig,
@@ -34,19 +37,30 @@ export const protobufConverter: ConverterType = {
 
 const parsedOf = ({ schema }: KnownSchema): ParsedProto => (schema as ProtobufSchema).parsed
 
+function protoOf(schema: Schema, nulls: Nulls): { text: string; name: string } {
+  if (schema.type !== 'array' && schema.type !== 'map') return checked(() => toProtobufSchema(schema, { nulls }))
+  throw new DataError(
+    `Protobuf has no message for the type ${schema.type}. The transformation HoistField puts it into a struct`,
+  )
+}
+
 function protobufFormat(nulls: Nulls): Format {
   return {
     schemaType: 'PROTOBUF',
     textOf: (schema) => protoOf(schema, nulls).text,
     writer: (schema, known) => {
       const parsed = parsedOf(known)
-      const { name, write } = protoOf(schema, nulls)
+      const { name } = protoOf(schema, nulls)
       // A file that somebody else has registered may have several messages.
       const at = Math.max(
         parsed.file.messageType.findIndex((one) => one.name === name),
         0,
       )
-      return { indexes: [at], encode: (value) => encodeProto(parsed, parsed.file.messageType[at]!, write(value)) }
+      return {
+        indexes: [at],
+        encode: (value) =>
+          encodeProto(parsed, parsed.file.messageType[at]!, toMessage(schema, value, nulls === 'wrapper')),
+      }
     },
     reader: ({ known, message }) => {
       const { schema, read } = typedProto(parsedOf(known), message!, nulls === 'wrapper')

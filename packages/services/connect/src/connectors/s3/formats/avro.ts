@@ -1,8 +1,7 @@
 /** Avro's files. */
 import { type Avro, encodeAvro, parseAvro } from '@ottla/schema/avro'
 import { writeContainer } from '../../../avro/container.ts'
-import { avroSchemaOf } from '../../../avro/schema.ts'
-import { toAvro } from '../../../avro/value.ts'
+import { avroSchemaOf, toAvro } from '../../../avro/value.ts'
 import type { Schema } from '../../../data/schema.ts'
 import { DataError } from '../../../errors.ts'
 import type { FileContent } from '../format.ts'

@@ -1,7 +1,9 @@
 /** Parquet's files, for data warehouses. Each field of the value is a column. */
+
 import { gzipSync, zstdCompressSync } from 'node:zlib'
+import { decimalPrecision } from '@ottla/schema/connect-schema'
 import type { SchemaElement } from 'hyparquet'
-import { decimalPrecision, decimalToInteger, scaleOf } from '../../../data/decimal.ts'
+import { decimalToInteger, scaleOf } from '../../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../../data/schema.ts'
 import { fieldsOf, kindOf, valueOf } from '../../../data/values.ts'
 import { DataError } from '../../../errors.ts'

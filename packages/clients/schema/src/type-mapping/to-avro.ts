@@ -3,10 +3,18 @@
  * schema of Connect.
  */
 import { stringifyJson } from '@ottla/base'
-import { decimalPrecision, scaleOf } from '../data/decimal.ts'
-import { type Field, LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
-import { entriesOf, type Fields, itemsOf } from '../data/values.ts'
-import { ENUM, FIXED_SIZE, hasTextKeys, toAvro, UNION } from './value.ts'
+import {
+  decimalPrecision,
+  decimalScale,
+  ENUM,
+  FIXED_SIZE,
+  type Field,
+  hasTextKeys,
+  LogicalType,
+  type Schema,
+  type SchemaType,
+  UNION,
+} from './connect-schema.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -32,14 +40,25 @@ export const LOGICAL: Readonly<Record<string, string>> = {
   [LogicalType.timestamp]: 'timestamp-millis',
 }
 
-/** The Avro schema as JSON. */
-export function avroSchemaOf(schema: Schema): string {
-  return stringifyJson(new Writer().type(schema))
+interface AvroOptions {
+  /** Whether to write annotations such as `connect.name`. */
+  readonly hasMetadata: boolean
+  /** Returns the default of a schema as Avro's JSON. */
+  readonly encodeDefault?: (schema: Schema) => unknown
+}
+
+export function toAvroSchema(schema: Schema, options: AvroOptions): string {
+  return stringifyJson(new Writer(options).type(schema))
 }
 
 class Writer {
   readonly #names = new Set<string>()
+  readonly #options: AvroOptions
   #unnamed = 0
+
+  constructor(options: AvroOptions) {
+    this.#options = options
+  }
 
   type(schema: Schema): unknown {
     if (schema.name === UNION) return this.#union(schema)
@@ -68,7 +87,7 @@ class Writer {
     if (this.#names.has(name)) return name
     this.#names.add(name)
     if (size !== undefined) {
-      return { type: 'fixed', ...splitName(name), size: Number(size), ...sizeOf(schema), ...propsOf(schema) }
+      return { type: 'fixed', ...splitName(name), size: Number(size), ...sizeOf(schema), ...this.#props(schema) }
     }
     const symbols = Object.entries(parameters).flatMap(([key, symbol]) => (key.startsWith(`${ENUM}.`) ? symbol : []))
     return { type: 'enum', ...splitName(name), symbols }
@@ -81,13 +100,13 @@ class Writer {
       case 'struct':
         return this.#record(schema)
       case 'array':
-        return { type: 'array', items: this.type(schema.items!), ...propsOf(schema) }
+        return { type: 'array', items: this.type(schema.items!), ...this.#props(schema) }
       case 'map':
-        if (hasTextKeys(schema)) return { type: 'map', values: this.type(schema.values!), ...propsOf(schema) }
-        return { type: 'array', items: this.#entry(schema), ...propsOf(schema) }
+        if (hasTextKeys(schema)) return { type: 'map', values: this.type(schema.values!), ...this.#props(schema) }
+        return { type: 'array', items: this.#entry(schema), ...this.#props(schema) }
       default: {
         const type = SIMPLE[schema.type]!
-        const props = { ...sizeOf(schema), ...propsOf(schema) }
+        const props = { ...sizeOf(schema), ...this.#props(schema) }
         return Object.keys(props).length === 0 ? type : { type, ...props }
       }
     }
@@ -99,13 +118,13 @@ class Writer {
     if (this.#names.has(name)) return name
     this.#names.add(name)
     const fields = schema.fields!.map((field) => this.#field(field.name, field.schema))
-    return { type: 'record', ...splitName(name), fields, ...propsOf(schema) }
+    return { type: 'record', ...splitName(name), fields, ...this.#props(schema) }
   }
 
   #field(name: string, schema: Schema): Json {
     const type = this.type(schema)
     const doc = schema.doc === undefined ? {} : { doc: schema.doc }
-    if ((schema.default ?? null) !== null) return { name, type, ...doc, default: defaultOf(schema, schema.default) }
+    if ((schema.default ?? null) !== null) return { name, type, ...doc, default: this.#options.encodeDefault?.(schema) }
     return schema.optional === true ? { name, type, ...doc, default: null } : { name, type, ...doc }
   }
 
@@ -124,42 +143,23 @@ class Writer {
     this.#unnamed++
     return this.#unnamed === 1 ? name : `${name}${this.#unnamed}`
   }
-}
 
-/** What Avro cannot say, and the annotations that other programs know. */
-function propsOf(schema: Schema): Json {
-  const { type, name, version, parameters } = schema
-  return {
-    ...(version === undefined ? {} : { 'connect.version': version }),
-    ...(parameters === undefined ? {} : { 'connect.parameters': parameters }),
-    ...(name === undefined ? {} : { 'connect.name': name }),
-    ...(type === 'int8' || type === 'int16' ? { 'connect.type': type } : {}),
-    ...(name !== undefined && name in LOGICAL ? { logicalType: LOGICAL[name] } : {}),
+  #props({ type, name, version, parameters }: Schema): Json {
+    const logical = name !== undefined && Object.hasOwn(LOGICAL, name) ? { logicalType: LOGICAL[name] } : {}
+    if (!this.#options.hasMetadata) return logical
+    return {
+      ...(version === undefined ? {} : { 'connect.version': version }),
+      ...(parameters === undefined ? {} : { 'connect.parameters': parameters }),
+      ...(name === undefined ? {} : { 'connect.name': name }),
+      ...(type === 'int8' || type === 'int16' ? { 'connect.type': type } : {}),
+      ...logical,
+    }
   }
 }
 
 function sizeOf(schema: Schema): Json {
   if (schema.name !== LogicalType.decimal) return {}
-  return { scale: scaleOf(schema), precision: decimalPrecision(schema, 64) }
-}
-
-/** In Avro, the bytes of a default are a string with one character for each byte, and a union names no branch. */
-function defaultOf(schema: Schema, given: unknown): unknown {
-  if ((given ?? null) === null) return null
-  if (schema.type === 'struct') {
-    const parts = schema.fields!.map(({ name, schema: inner }) => {
-      return [name, defaultOf(inner, (given as Fields)[name] ?? inner.default)] as const
-    })
-    return schema.name === UNION ? (parts.find(([, one]) => one !== null)?.[1] ?? null) : Object.fromEntries(parts)
-  }
-  if (schema.type === 'array') return itemsOf(given).map((item) => defaultOf(schema.items!, item))
-  if (schema.type === 'map') {
-    const entries = entriesOf(given).map(([key, one]) => [defaultOf(schema.keys!, key), defaultOf(schema.values!, one)])
-    return hasTextKeys(schema) ? Object.fromEntries(entries) : entries.map(([key, value]) => ({ key, value }))
-  }
-  const value = toAvro(schema, given)
-  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
-  return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
+  return { scale: decimalScale(schema), precision: decimalPrecision(schema, 64) }
 }
 
 export function validName(name: string): string {

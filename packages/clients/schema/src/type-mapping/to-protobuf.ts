@@ -1,0 +1,131 @@
+/** Connect's schemas as Protobuf, in the form of Confluent's converter. */
+import { shortName, spaceOf } from '../avro/types.ts'
+import type { TimeKind } from '../times.ts'
+import { entryFields, type Field, LogicalType, type Schema, type SchemaType } from './connect-schema.ts'
+import { validName } from './to-avro.ts'
+
+/** How a field represents null. With `lost`, it reads back as 0 or as an empty string. */
+export type Nulls = 'lost' | 'optional' | 'wrapper'
+
+interface ProtobufOptions {
+  readonly nulls: Nulls
+  /** Writes `map<string, V>` instead of repeated entries. All keys must be strings then. */
+  readonly hasNativeMaps?: boolean
+}
+
+/** The type of Protobuf, and the message that wraps it. */
+const SIMPLE: Readonly<Partial<Record<SchemaType, readonly [string, string]>>> = {
+  int8: ['int32', 'Int32Value'],
+  int16: ['int32', 'Int32Value'],
+  int32: ['int32', 'Int32Value'],
+  int64: ['int64', 'Int64Value'],
+  float: ['float', 'FloatValue'],
+  double: ['double', 'DoubleValue'],
+  boolean: ['bool', 'BoolValue'],
+  string: ['string', 'StringValue'],
+  bytes: ['bytes', 'BytesValue'],
+}
+
+export const WELL_KNOWN = [
+  { kind: 'decimal', name: '.confluent.type.Decimal', file: 'confluent/type/decimal.proto' },
+  { kind: 'date', name: '.google.type.Date', file: 'google/type/date.proto' },
+  { kind: 'time', name: '.google.type.TimeOfDay', file: 'google/type/timeofday.proto' },
+  { kind: 'timestamp', name: '.google.protobuf.Timestamp', file: 'google/protobuf/timestamp.proto' },
+] as const
+
+/** The well-known message for a time. `nanos` is the fraction of its second. */
+export function timeMessage(kind: TimeKind, date: Date, nanos: number = date.getUTCMilliseconds() * 1e6): object {
+  if (kind === 'timestamp') return { seconds: Math.floor(date.getTime() / 1000), nanos }
+  if (kind === 'date') return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() }
+  return { hours: date.getUTCHours(), minutes: date.getUTCMinutes(), seconds: date.getUTCSeconds(), nanos }
+}
+
+/** The text of a `.proto` file, and the name of its message. A primitive becomes the field `value` of a wrapper. */
+export function toProtobufSchema(schema: Schema, options: ProtobufOptions): { text: string; name: string } {
+  const wrapper = SIMPLE[schema.type]?.[1]
+  const root: Schema =
+    wrapper === undefined
+      ? schema
+      : { type: 'struct', name: wrapper, fields: [{ name: 'value', schema: { ...schema, optional: false } }] }
+  const file = new ProtoFile(options)
+  const lines: string[] = []
+  const name = file.type(root, lines)
+  const space = spaceOf(validName(root.name ?? ''))
+  const imports = [...file.imports].sort().map((path) => `import "${path}";`)
+  return {
+    name,
+    text: ['syntax = "proto3";', ...(space ? [`package ${space};`] : []), ...imports, ...lines, ''].join('\n'),
+  }
+}
+
+class ProtoFile {
+  readonly imports = new Set<string>()
+  readonly #options: ProtobufOptions
+  #unnamed = 0
+
+  constructor(options: ProtobufOptions) {
+    this.#options = options
+  }
+
+  /** Returns the name of the type, and adds the messages that it needs to `lines`. */
+  type(schema: Schema, lines: string[]): string {
+    const logical = WELL_KNOWN.find(({ kind }) => LogicalType[kind] === schema.name)
+    if (logical !== undefined) {
+      this.imports.add(logical.file)
+      return logical.name
+    }
+    if (schema.type === 'struct')
+      return this.#message(
+        shortName(validName(schema.name ?? `ConnectDefault${++this.#unnamed}`)),
+        schema.fields!,
+        lines,
+      )
+    const simple = SIMPLE[schema.type]
+    if (simple === undefined)
+      throw new RangeError('Protobuf has no arrays or maps inside of others. Put a struct between them')
+    if (schema.optional !== true || this.#options.nulls !== 'wrapper') return simple[0]
+    this.imports.add('google/protobuf/wrappers.proto')
+    return `.google.protobuf.${simple[1]}`
+  }
+
+  #message(name: string, fields: readonly Field[], lines: string[]): string {
+    const nested: string[] = []
+    const own = fields.map(
+      (field, index) =>
+        `${this.#field(field.schema, nested)} ${field.name} = ${index + 1}${this.#fieldMeta(field.schema)};`,
+    )
+    // Two fields may have the same struct, as `before` and `after` of a change.
+    if (!lines.includes(`message ${name} {`))
+      lines.push(`message ${name} {`, ...[...own, ...nested].map((line) => `  ${line}`), '}')
+    return name
+  }
+
+  /** The type with its label. */
+  #field(schema: Schema, lines: string[]): string {
+    if (schema.type === 'array') return `repeated ${this.type(schema.items!, lines)}`
+    if (schema.type === 'map') {
+      if (this.#options.hasNativeMaps === true) return `map<string, ${this.type(schema.values!, lines)}>`
+      return `repeated ${this.#message(`ConnectDefault${++this.#unnamed}Entry`, entryFields(schema), lines)}`
+    }
+    const name = this.type(schema, lines)
+    return schema.optional === true && this.#options.nulls === 'optional' ? `optional ${name}` : name
+  }
+
+  /** What the type of Protobuf does not say. */
+  #fieldMeta(schema: Schema): string {
+    const mapValues = this.#options.hasNativeMaps === true ? schema.values : undefined
+    const { type, name, parameters } = schema.items ?? mapValues ?? schema
+    const params = {
+      'connect.type': type === 'int8' || type === 'int16' ? type : undefined,
+      ...(name === LogicalType.decimal
+        ? { precision: parameters?.['connect.decimal.precision'], scale: parameters?.['scale'] }
+        : {}),
+    }
+    const pairs = Object.entries(params).flatMap(([key, value]) =>
+      value === undefined ? [] : `{ key: "${key}", value: "${value}" }`,
+    )
+    if (pairs.length === 0) return ''
+    this.imports.add('confluent/meta.proto')
+    return ` [(confluent.field_meta) = { params: [${pairs.join(', ')}] }]`
+  }
+}

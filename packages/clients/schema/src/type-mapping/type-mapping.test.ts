@@ -1,0 +1,56 @@
+import { expect, it } from 'vitest'
+import { parseAvro } from '../avro.ts'
+import { formats } from '../formats.ts'
+import type { JsonSchema } from '../json/json.ts'
+import type { ProtobufSchema } from '../protobuf/protobuf.ts'
+import { type DataType, fromAvro, fromJsonSchema, fromProtobuf } from './index.ts'
+
+function summary(type: DataType): string {
+  const suffix = type.annotations?.optional === true ? '?' : ''
+  if (type.kind === 'array') return `[${summary(type.items)}]${suffix}`
+  if (type.kind === 'map') return `<${summary(type.keys)} ${summary(type.values)}>${suffix}`
+  if (type.kind !== 'struct') return (type.logical?.kind ?? type.kind) + suffix
+  const fields = type.fields.map((field) => `${field.name} ${summary(field.type)}`)
+  return `{${fields.join(', ')}${type.isPartial === true ? ' ...' : ''}}${suffix}`
+}
+
+const json = (schema: object): string =>
+  summary(fromJsonSchema((formats['JSON']!.parse(JSON.stringify(schema), []) as JsonSchema).document, 1000))
+const object = (properties: object): object => ({ type: 'object', properties })
+const BASE = { $ref: '#/$defs/base' }
+const $defs = { base: { ...object({ id: { type: 'integer' } }), required: ['id'] }, loop: { $ref: '#/$defs/loop' } }
+const EXTRA = { properties: { a: { type: 'string' } } }
+
+it.each<[object, string]>([
+  [object({ a: BASE, b: BASE }), '{a {id int64}?, b {id int64}?}'],
+  [{ anyOf: [BASE, { type: 'null' }] }, '{id int64}?'],
+  [{ allOf: [BASE, object({ child: BASE })] }, '{id int64, child {id int64}?}'],
+  [{ allOf: [BASE, { properties: { id: { minimum: 1 } } }] }, '{id int64}'],
+  [{ allOf: [BASE, { if: EXTRA, else: EXTRA }] }, '{id int64 ...}'],
+  [{ ...BASE, ...EXTRA }, '{id int64}'],
+  [{ $schema: 'https://json-schema.org/draft/2020-12/schema', ...BASE, ...EXTRA }, '{a string?, id int64}'],
+  [object({ children: { type: 'array', items: { $ref: '#' } } }), '{children [any]?}'],
+  [{ $ref: '#/$defs/loop' }, 'any'],
+  [{ oneOf: [BASE, { type: 'string' }] }, 'any'],
+  [{ enum: [null, 'a'] }, 'string?'],
+  [{ enum: ['a', 1] }, 'any'],
+  [{ type: 'integer', title: 'org.apache.kafka.connect.data.Date' }, 'date'],
+])('maps the JSON Schema %j', (schema, expected) => {
+  expect(json({ ...schema, $defs })).toBe(expected)
+})
+
+it('gives up on references that stand for billions of types', () => {
+  const next = (level: number): object => (level < 40 ? { $ref: `#/$defs/${level}` } : { type: 'string' })
+  const levels = Array.from({ length: 40 }, (_, level) => [level, object({ a: next(level + 1), b: next(level + 1) })])
+  expect(json({ ...next(0), $defs: Object.fromEntries(levels) as object })).toBe('any')
+})
+
+it('cuts off the recursion of Avro and Protobuf, and limits their size', () => {
+  const avro = parseAvro('{"type":"record","name":"A","fields":[{"name":"next","type":["null","A"]}]}')
+  expect(summary(fromAvro(avro, 10))).toBe('{next any?}')
+  expect(() => fromAvro(avro, 2)).toThrow('more than 2 types')
+  const text = 'syntax = "proto3"; message A { A next = 1; map<uint32, sint32> counts = 2; }'
+  const { parsed } = formats['PROTOBUF']!.parse(text, []) as ProtobufSchema
+  expect(summary(fromProtobuf(parsed, parsed.message('.A')!, 10))).toBe('{next any?, counts <int64 int32?>?}')
+  expect(() => fromProtobuf(parsed, parsed.message('.A')!, 1)).toThrow('more than 1 types')
+})

@@ -1,0 +1,95 @@
+/** Between SQL's types and the type mapping of `@ottla/schema`. */
+import { type Framed, isAvro, isProtobuf, type JsonSchema } from '@ottla/schema'
+import { LogicalType, type Schema } from '@ottla/schema/connect-schema'
+import * as mapping from '@ottla/schema/type-mapping'
+import type { Encoding } from '../catalog/source.ts'
+import { checked } from '../functions/numbers.ts'
+import { arrayOf, mapOf, type SqlType, structOf } from '../types/type.ts'
+
+const MAX_TYPES = 10_000
+const AVRO_NAME = 'io.confluent.ksql.avro_schemas.KsqlDataSourceSchema'
+
+const SQL_KINDS = {
+  boolean: 'BOOLEAN',
+  int8: 'INTEGER',
+  int16: 'INTEGER',
+  int32: 'INTEGER',
+  int64: 'BIGINT',
+  float: 'DOUBLE',
+  double: 'DOUBLE',
+  string: 'STRING',
+  bytes: 'BYTES',
+  null: 'ANY',
+  union: 'ANY',
+  any: 'ANY',
+} as const
+
+const CONNECT_SCHEMAS: Readonly<Record<string, Schema>> = {
+  BOOLEAN: { type: 'boolean' },
+  INTEGER: { type: 'int32' },
+  BIGINT: { type: 'int64' },
+  DOUBLE: { type: 'double' },
+  STRING: { type: 'string' },
+  BYTES: { type: 'bytes' },
+  DATE: { type: 'int32', name: LogicalType.date },
+  TIME: { type: 'int32', name: LogicalType.time },
+  TIMESTAMP: { type: 'int64', name: LogicalType.timestamp },
+}
+
+/** Unions and recursive references have the type `ANY`. Throws SqlError if the schema is too large. */
+export function typeOfSchema({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>): SqlType {
+  return checked(() => {
+    if (isAvro(schema)) return sqlType(mapping.fromAvro(schema.type, MAX_TYPES))
+    if (isProtobuf(schema)) return sqlType(mapping.fromProtobuf(schema.parsed, message!, MAX_TYPES))
+    return sqlType(mapping.fromJsonSchema((schema as JsonSchema).document, MAX_TYPES), true)
+  })
+}
+
+function sqlType(type: mapping.DataType, isJson = false): SqlType {
+  const { logical } = type
+  if (logical !== undefined) return { ...logical, kind: logical.kind.toUpperCase() as Uppercase<typeof logical.kind> }
+  if (type.kind === 'array') return arrayOf(sqlType(type.items, isJson))
+  if (type.kind === 'map') return mapOf(sqlType(type.values, isJson))
+  if (type.kind === 'struct')
+    return structOf(type.fields.map((field) => ({ ...field, type: sqlType(field.type, isJson) })))
+  // Stored declarations have BIGINT for these, and must keep matching their subjects.
+  if (isJson && (type.kind === 'int8' || type.kind === 'int16')) return { kind: 'BIGINT' }
+  return { kind: SQL_KINDS[type.kind] }
+}
+
+/** The schema to register for a type. Names and optional fields are ksqlDB's, so that its consumers keep working. */
+export function schemaText(type: SqlType, { format, schemaName }: Encoding): string {
+  if (format === 'JSON_SR')
+    return JSON.stringify(mapping.toJsonSchema(connectSchema(type, null), { decimals: 'NUMERIC' }))
+  const paths = new Set<string>()
+  let structs = 0
+  const nameOf = (path: string): string => {
+    structs++
+    if (format === 'PROTOBUF') return (structs === 1 ? schemaName : null) ?? `ConnectDefault${structs}`
+    // The columns A_B and A->B have the same path.
+    while (paths.has(path)) path += '_'
+    paths.add(path)
+    return (schemaName ?? AVRO_NAME) + path
+  }
+  const schema = connectSchema(type, nameOf)
+  if (format === 'AVRO') return mapping.toAvroSchema(schema, { hasMetadata: false })
+  return checked(() => mapping.toProtobufSchema(schema, { nulls: 'lost', hasNativeMaps: true }).text)
+}
+
+/** `nameOf` names each struct, outermost first. */
+function connectSchema(type: SqlType, nameOf: ((path: string) => string) | null, path = ''): Schema {
+  const inner = (child: SqlType, step: string): Schema => ({
+    ...connectSchema(child, nameOf, path + step),
+    optional: true,
+  })
+  if (type.kind === 'ARRAY') return { type: 'array', items: inner(type.item, '') }
+  if (type.kind === 'MAP') return { type: 'map', keys: { type: 'string' }, values: inner(type.item, '_MapValue') }
+  if (type.kind === 'DECIMAL') {
+    const parameters = { 'connect.decimal.precision': `${type.precision}`, scale: `${type.scale}` }
+    return { type: 'bytes', name: LogicalType.decimal, parameters }
+  }
+  if (type.kind !== 'STRUCT') return CONNECT_SCHEMAS[type.kind]!
+  const name = nameOf && { name: nameOf(path) }
+  const fields = type.fields.map((field) => ({ name: field.name, schema: inner(field.type, `_${field.name}`) }))
+  return { type: 'struct', ...name, fields }
+}

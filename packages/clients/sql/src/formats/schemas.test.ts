@@ -1,0 +1,92 @@
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { beforeAll, expect, it } from 'vitest'
+import { Script } from '../script.test-support.ts'
+import { typeText } from '../types/type.ts'
+import { latestSchema } from './schemas.ts'
+
+let kafka: Kafka
+let registry: RegistryClient
+beforeAll(async () => {
+  const server = await startKafka({ registry: true })
+  kafka = new Kafka({ brokers: server.brokers })
+  registry = new RegistryClient(server.registryUrl)
+  await register('address', ADDRESS)
+  return async () => {
+    await kafka.close()
+    await server.stop()
+  }
+})
+
+const object = (properties: object): object => ({ type: 'object', properties })
+const ADDRESS = object({ city: { type: 'string' }, zip: { type: 'integer' } })
+const LOCAL = { $ref: '#/definitions/address' }
+const withTopic = (topic: string, format = 'json_sr'): string =>
+  `with (kafka_topic = '${topic}', partitions = 2, value_format = '${format}');`
+
+async function register(topic: string, schema: object, references: readonly object[] = []): Promise<void> {
+  const body = { schemaType: 'JSON', schema: JSON.stringify(schema), references }
+  await registry.call('POST', `/subjects/${topic}-value/versions`, body)
+}
+
+it.each([
+  ['local', LOCAL],
+  ['external', { $ref: 'address.json' }],
+  ['nullable', { oneOf: [{ type: 'null' }, LOCAL] }],
+  ['merged', { allOf: [object({ city: { type: 'string' } }), object({ zip: { type: 'integer' } })] }],
+])('infers columns from a JSON Schema with a %s definition', async (topic, home) => {
+  const references = [{ name: 'address.json', subject: 'address-value', version: 1 }]
+  await register(topic, { ...object({ home }), definitions: { address: ADDRESS } }, references)
+  await using script = new Script({ kafka, registry })
+  const rows = await script.run(`create stream s ${withTopic(topic)}
+    insert into s (home) values (struct(city := 'Prague', zip := 11000));
+    select home->city, home->zip from s`)
+  expect(rows).toEqual([{ CITY: 'Prague', ZIP: 11_000 }])
+  expect(await registry.latestVersion(`${topic}-value`)).toMatchObject({ version: 1 })
+})
+
+it('writes declared columns with the existing JSON Schema if it can hold them', async () => {
+  await register('narrow', { ...object({ home: LOCAL }), definitions: { address: ADDRESS } })
+  await using script = new Script({ kafka, registry })
+  await script.run(`create stream s (home struct<zip int>) ${withTopic('narrow')}
+    insert into s (home) values (struct(zip := 1))`)
+  expect(await registry.latestVersion('narrow-value')).toMatchObject({ version: 1 })
+})
+
+it('asks for explicit columns if the schema is recursive', async () => {
+  await register('tree', object({ id: { type: 'integer' }, parent: { $ref: '#' } }))
+  await using script = new Script({ kafka, registry })
+  await expect(script.run(`create stream s ${withTopic('tree')}`)).rejects.toThrow(/PARENT.*List the columns/)
+})
+
+it('keeps the logical types of Avro that Connect lacks', async () => {
+  const fields = [
+    { name: 'a', type: ['null', { type: 'long', logicalType: 'timestamp-micros' }] },
+    { name: 'b', type: { type: 'int', 'connect.name': 'io.debezium.time.Date' } },
+    { name: 'c', type: { type: 'fixed', name: 'C', size: 4, logicalType: 'decimal', precision: 6, scale: 2 } },
+    { name: 'd', type: ['int', 'string'] },
+    { name: 'e', type: ['null', 'Row'] },
+  ]
+  await registry.register('logical', 'AVRO', JSON.stringify({ type: 'record', name: 'Row', fields }), true)
+  const { type } = (await latestSchema(registry, 'logical', { format: 'AVRO' }))!
+  expect(typeText(type)).toBe('STRUCT<`a` TIMESTAMP, `b` DATE, `c` DECIMAL(6, 2), `d` ANY, `e` ANY>')
+})
+
+// Existing subjects have these schemas, so a change must be compatible with them.
+it.each(['avro', 'json_sr', 'protobuf'])('registers a stable schema for %s', async (format) => {
+  await using script = new Script({ kafka, registry })
+  await script.run(`create stream s (b boolean, i int, l bigint, d double, n decimal(6, 2), s string, y bytes, dt date,
+    tm time, ts timestamp, a array<struct<x struct<z int>>>, m map<string, struct<x int>>, p map<string, decimal(4, 1)>)
+    ${withTopic(format, format)} insert into s (i) values (1)`)
+  const { schema } = await registry.byVersion(`${format}-value`, 1)
+  await expect(`${schema.normalized.trim()}\n`).toMatchFileSnapshot(`../../testdata/registered/${format}.txt`)
+})
+
+it('gives structs with the same path different Avro names', async () => {
+  await using script = new Script({ kafka, registry })
+  const rows =
+    await script.run(`create stream s (a struct<b struct<x int>>, a_b struct<y int>) ${withTopic('paths', 'avro')}
+    insert into s (a_b) values (struct(y := 1)); select a_b->y from s`)
+  expect(rows).toEqual([{ Y: 1 }])
+})

@@ -1,0 +1,89 @@
+/** Converts between Protobuf messages and Connect's values, like Confluent's converter. */
+import type { ParsedProto, ProtoMessage, TimeKind } from '@ottla/schema'
+import { entryFields } from '@ottla/schema/connect-schema'
+import { type DataType, fromProtobuf, timeMessage } from '@ottla/schema/type-mapping'
+import { checked, decimalToBytes, decimalToText, scaleOf } from '../../data/decimal.ts'
+import { type Field, LogicalType, type Schema } from '../../data/schema.ts'
+import { entriesOf, type Fields, fieldsOf, itemsOf, msOf, valueOf } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import { exactNumber } from '../simple.ts'
+import { MAX_TYPES, type Typed, typedOf } from './typed.ts'
+
+type Numbers = Readonly<Record<string, number>>
+
+const WRAPPER = /^(?:Double|Float|U?Int32|U?Int64|Bool|String|Bytes)Value$/
+const GOOGLE = 'google.protobuf.'
+const TIMES = ['date', 'time', 'timestamp'] as const
+
+/** With `unwraps`, fields such as google.protobuf.StringValue are primitives. A whole record of that type always is. */
+export function typedProto(parsed: ParsedProto, message: ProtoMessage, unwraps: boolean): Typed {
+  const root = checked(() => fromProtobuf(parsed, message, MAX_TYPES))
+  return typedOf(root, (typed, type) => {
+    const { name = '', fields } = typed.schema
+    const isWrapper =
+      type === root
+        ? WRAPPER.test(message.name)
+        : unwraps && name.startsWith(GOOGLE) && WRAPPER.test(name.slice(GOOGLE.length))
+    return isWrapper && fields?.length === 1 ? unwrapped(typed) : withProtobufValues(typed, type)
+  })
+}
+
+function unwrapped({ schema, read }: Typed): Typed {
+  const inner = schema.fields![0]!.schema
+  return { schema: inner, read: (value) => (read(value) as Fields)['value'] ?? emptyOf(inner) }
+}
+
+function emptyOf({ type }: Schema): unknown {
+  return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'boolean' && 0
+}
+
+function withProtobufValues({ schema, read }: Typed, { logical }: DataType): Typed {
+  if (logical?.kind === 'decimal')
+    return {
+      schema,
+      read: (parts) => decimalToText((parts as Fields)['value'] as Buffer, (parts as Numbers)['scale']!),
+    }
+  if (logical !== undefined) return { schema, read: (parts) => new Date(epochMs(logical.kind, parts as Numbers)) }
+  if (schema.type === 'map') return { schema: { ...schema, keys: { ...schema.keys!, optional: false } }, read }
+  // An unknown enum value is decoded as its number.
+  if (schema.type === 'string') return { schema, read: String }
+  // Connect has no unsigned integers, so the largest ones become negative.
+  return { schema, read: (value) => (typeof value === 'bigint' ? exactNumber(BigInt.asIntN(64, value)) : read(value)) }
+}
+
+function epochMs(kind: TimeKind, parts: Numbers): number {
+  const { year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, nanos = 0 } = parts
+  if (kind !== 'date') return (hours * 3600 + minutes * 60 + seconds) * 1000 + Math.floor(nanos / 1e6)
+  if (month === 0 || day === 0) throw new DataError('a google.type.Date has no month or no day, so it is no date')
+  // `Date.UTC` would put the years up to 99 into the 20th century.
+  return new Date(0).setUTCFullYear(year, month - 1, day)
+}
+
+/** The message for the schema that `toProtobufSchema` has generated. With `wraps`, optional primitives are wrapped. */
+export function toMessage(schema: Schema, value: unknown, wraps: boolean): unknown {
+  if (schema.type === 'struct') return messageOf(schema.fields!, fieldsOf(value, 'a struct'), wraps)
+  return messageOf([{ name: 'value', schema: { ...schema, optional: false } }], { value }, wraps)
+}
+
+function messageOf(fields: readonly Field[], values: Fields, wraps: boolean): Fields {
+  return Object.fromEntries(
+    fields.map(({ name, schema }) => {
+      const value = valueOf(values, name, schema, schema.optional !== true) ?? null
+      return [name, value === null ? null : fieldValue(schema, value, wraps)]
+    }),
+  )
+}
+
+function fieldValue(schema: Schema, value: unknown, wraps: boolean): unknown {
+  const { type, name } = schema
+  if ((value ?? null) === null) throw new DataError('Protobuf cannot have null in an array')
+  if (type === 'array') return itemsOf(value).map((item) => fieldValue(schema.items!, item, wraps))
+  if (type === 'map')
+    return entriesOf(value).map(([key, item]) => messageOf(entryFields(schema), { key, value: item }, wraps))
+  if (type === 'struct') return toMessage(schema, value, wraps)
+  if (name === LogicalType.decimal)
+    return { value: decimalToBytes(value as string, scaleOf(schema)), scale: scaleOf(schema) }
+  const time = TIMES.find((kind) => LogicalType[kind] === name)
+  if (time !== undefined) return timeMessage(time, new Date(msOf(LogicalType[time], value)))
+  return wraps && schema.optional === true ? { value } : value
+}

@@ -1,0 +1,78 @@
+/** Turns the type of a registry schema into a Connect schema, and decoded values into Connect's. */
+import { branchOf } from '@ottla/schema/avro'
+import type { DataType } from '@ottla/schema/type-mapping'
+import type { Schema } from '../../data/schema.ts'
+import { type Fields, mapOf } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+
+export const MAX_TYPES = 200_000
+
+export interface Typed {
+  readonly schema: Schema
+  readonly read: (decoded: unknown) => unknown
+}
+
+/** Applies what is specific to a format, such as the representation of times. It sees every type, innermost first. */
+type Refine = (typed: Typed, type: DataType) => Typed
+
+/** Connect has no schema for a recursive type, or for JSON without a single type. */
+export class UnsupportedTypeError extends DataError {}
+
+export function typedOf(type: DataType, refine: Refine): Typed {
+  const { default: fallback, ...annotations } = type.annotations ?? {}
+  const plain = structureOf(type, refine)
+  const { schema, read } = refine({ schema: { ...plain.schema, ...annotations }, read: plain.read }, type)
+  const readNullable = (value: unknown): unknown => (value === null || value === undefined ? null : read(value))
+  return {
+    schema: fallback === undefined ? schema : { ...schema, default: readNullable(fallback()) },
+    read: readNullable,
+  }
+}
+
+function structureOf(type: DataType, refine: Refine): Typed {
+  if (type.kind === 'any' || (type.kind === 'struct' && type.isPartial === true))
+    throw new UnsupportedTypeError('the schema contains itself, and Connect has no such schemas')
+  if (type.kind === 'struct' || type.kind === 'union') return structOf(type, refine)
+  if (type.kind === 'array') return arrayOf(typedOf(type.items, refine), type.isMap)
+  if (type.kind === 'null') return { schema: { type: 'string', optional: true }, read: () => null }
+  if (type.kind !== 'map') return { schema: { type: type.kind }, read: (value) => value }
+  const keys = typedOf(type.keys, refine)
+  const values = typedOf(type.values, refine)
+  const readEntry = ([key, value]: [string, unknown]) =>
+    [keys.read(parseKey(key, keys.schema)), values.read(value)] as const
+  return {
+    schema: { type: 'map', keys: keys.schema, values: values.schema },
+    read: (map) => mapOf(keys.schema, Object.entries(map as Fields).map(readEntry)),
+  }
+}
+
+/** A map is decoded as an object, so even Protobuf's numeric keys arrive as strings. */
+function parseKey(key: string, { type }: Schema): unknown {
+  if (type === 'string') return key
+  return type === 'boolean' ? key === 'true' : BigInt(key)
+}
+
+function arrayOf(items: Typed, isMap: boolean): Typed {
+  const read = (array: unknown): unknown[] => (array as unknown[]).map(items.read)
+  const [keys, values] = items.schema.fields?.map(({ schema }) => schema) ?? []
+  if (!isMap || keys === undefined || values === undefined)
+    return { schema: { type: 'array', items: items.schema }, read }
+  const entries = (array: unknown) => (read(array) as Fields[]).map(({ key, value }) => [key, value] as const)
+  return { schema: { type: 'map', keys, values }, read: (array) => mapOf(keys, entries(array)) }
+}
+
+function structOf(type: DataType & { readonly kind: 'struct' | 'union' }, refine: Refine): Typed {
+  const fields = type.fields.map((field) => ({ name: field.name, ...typedOf(field.type, refine) }))
+  const schema: Schema = { type: 'struct', fields: fields.map((field) => ({ name: field.name, schema: field.schema })) }
+  if (type.kind === 'struct')
+    return {
+      schema,
+      read: (value) => Object.fromEntries(fields.map(({ name, read }) => [name, read((value as Fields)[name])])),
+    }
+  const branches = type.source.branches.filter(({ kind }) => kind !== 'null')
+  const readUnion = (value: unknown): Fields => {
+    const [chosen, inner] = branchOf(type.source, value)
+    return Object.fromEntries(fields.map(({ name, read }, at) => [name, branches[at] === chosen ? read(inner) : null]))
+  }
+  return { schema, read: readUnion }
+}
