@@ -4,10 +4,9 @@ import type { Avro } from './avro/types.ts'
 
 export type { AvroSchema } from './avro/avro.ts'
 export { decodeAvro } from './avro/decode.ts'
-export { fromDefault } from './avro/defaults.ts'
 export { branchOf, encodeAvro, encodeAvroRecord } from './avro/encode.ts'
 export { haveSameUnit, unitName } from './avro/logical.ts'
-export type { Avro, RecordType, Union } from './avro/types.ts'
+export type { Avro } from './avro/types.ts'
 
 /** Throws SchemaError. */
 export function parseAvro(text: string): Avro {

@@ -58,3 +58,12 @@ export class SettingError extends ConfigError {
     return value instanceof ConfigError && 'code' in value && value.code === 'INVALID_SETTING'
   }
 }
+
+/** Turns a RangeError into a DataError. */
+export function withDataErrors<T>(work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    throw error instanceof RangeError ? new DataError(error.message) : error
+  }
+}

@@ -1,8 +1,9 @@
 import { hasTextKeys, UNION } from '@ottla/schema/connect-schema'
 import { toAvroSchema } from '@ottla/schema/type-mapping'
-import { checked, decimalToBytes, scaleOf } from '../data/decimal.ts'
+import { decimalToBytes, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
 import { entriesOf, type Fields, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
+import { withDataErrors } from '../errors.ts'
 
 /** True if the plain value of this branch of a union could be taken for that of another one. */
 function needsName({ fields }: Schema, at: number): boolean {
@@ -56,7 +57,9 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
 
 /** The Avro schema as JSON. Throws DataError. */
 export function avroSchemaOf(schema: Schema, hasMetadata = true): string {
-  return checked(() => toAvroSchema(schema, { hasMetadata, encodeDefault: (inner) => defaultOf(inner, inner.default) }))
+  return withDataErrors(() =>
+    toAvroSchema(schema, { hasMetadata, encodeDefault: (inner) => defaultOf(inner, inner.default) }),
+  )
 }
 
 /** In Avro, the bytes of a default are a string with one character for each byte, and a union names no branch. */

@@ -1,9 +1,10 @@
 /** Finds the converters for a topic: from its last records, its source connector, or its subject in the registry. */
+
 import { isUtf8 } from 'node:buffer'
 import { parseJson } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
-import { headerName, namedSchema, RegistryClient } from '@ottla/schema'
+import { decoded, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
 import type { Props } from '../config/read.ts'
 import { converterOf } from '../converters/types.ts'
 import type { Data } from '../data/schema.ts'
@@ -91,8 +92,15 @@ async function converterFor(
   if (last === undefined) return { [`${part}.converter`]: TEXT }
   const named = namedSchema(last[part]!, last.headers[headerName(part)])
   if (named !== null) {
-    const known = await new RegistryClient(registryUrl).schema(named.frame.schema).catch(() => null)
-    return known === null ? null : withRegistry(part, known.schemaType, registryUrl)
+    const decoder = new RecordDecoder(new RegistryClient(registryUrl), { monotonic: () => performance.now() })
+    const known = await decoder.lookup(named)
+    const { kind } = await decoder.decodeWith(known, named, {
+      topic: last.topic,
+      part,
+      keepsCiphertext: true,
+      read: decoded,
+    })
+    return known instanceof Error || kind === 'plain' ? null : withRegistry(part, known.schemaType, registryUrl)
   }
   if (!present.every((record) => isUtf8(record[part]!))) return null
   const objects = present.map((record) => objectIn(record[part]!.toString()))

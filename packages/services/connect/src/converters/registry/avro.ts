@@ -8,9 +8,10 @@ import { checkUnits } from '../../avro/units.ts'
 import { avroSchemaOf, toAvro } from '../../avro/value.ts'
 import { boolean } from '../../config/key.ts'
 import { type Config, readConfig } from '../../config/read.ts'
-import { checked, decimalToText, plainDecimal, scaleOf } from '../../data/decimal.ts'
+import { decimalToText, plainDecimal, scaleOf } from '../../data/decimal.ts'
 import { LogicalType } from '../../data/schema.ts'
 import { MS_PER_DAY } from '../../data/values.ts'
+import { withDataErrors } from '../../errors.ts'
 import type { ConverterType } from '../converter.ts'
 import { withFullNames } from './avro-options.ts'
 import { registryConfig } from './config.ts'
@@ -52,7 +53,7 @@ function avroFormat(config: Config<typeof avroConfig>): Format {
       return { indexes: null, encode: (value) => encodeAvroRecord(type, toAvro(schema, value, keepsNull)) }
     },
     reader: ({ known }) => {
-      const { schema, read } = checked(() => typedOf(fromAvro(typeOf(known), MAX_TYPES), withLogicalValues))
+      const { schema, read } = withDataErrors(() => typedOf(fromAvro(typeOf(known), MAX_TYPES), withLogicalValues))
       if (!config['enhanced.avro.schema.support']) return (value) => ({ schema, value: read(decoded(value)) })
       const enhanced = withFullNames(schema)
       return (value) => ({ schema: enhanced.schema, value: enhanced.read(read(decoded(value))) })

@@ -1,11 +1,12 @@
 /** Converts between Protobuf messages and Connect's values, like Confluent's converter. */
+
 import type { ParsedProto, ProtoMessage, TimeKind } from '@ottla/schema'
 import { entryFields } from '@ottla/schema/connect-schema'
 import { type DataType, fromProtobuf, timeMessage } from '@ottla/schema/type-mapping'
-import { checked, decimalToBytes, decimalToText, scaleOf } from '../../data/decimal.ts'
+import { decimalToBytes, decimalToText, scaleOf } from '../../data/decimal.ts'
 import { type Field, LogicalType, type Schema } from '../../data/schema.ts'
 import { entriesOf, type Fields, fieldsOf, itemsOf, msOf, valueOf } from '../../data/values.ts'
-import { DataError } from '../../errors.ts'
+import { DataError, withDataErrors } from '../../errors.ts'
 import { exactNumber } from '../simple.ts'
 import { MAX_TYPES, type Typed, typedOf } from './typed.ts'
 
@@ -17,7 +18,7 @@ const TIMES = ['date', 'time', 'timestamp'] as const
 
 /** With `unwraps`, fields such as google.protobuf.StringValue are primitives. A whole record of that type always is. */
 export function typedProto(parsed: ParsedProto, message: ProtoMessage, unwraps: boolean): Typed {
-  const root = checked(() => fromProtobuf(parsed, message, MAX_TYPES))
+  const root = withDataErrors(() => fromProtobuf(parsed, message, MAX_TYPES))
   return typedOf(root, (typed, type) => {
     const { name = '', fields } = typed.schema
     const isWrapper =

@@ -4,9 +4,8 @@ import { decoded, encodeProto, type KnownSchema, type ParsedProto, type Protobuf
 import { type Nulls, toProtobufSchema } from '@ottla/schema/type-mapping'
 import { boolean } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
-import { checked } from '../../data/decimal.ts'
 import type { Schema } from '../../data/schema.ts'
-import { DataError } from '../../errors.ts'
+import { DataError, withDataErrors } from '../../errors.ts'
 import type { ConverterType } from '../converter.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
@@ -38,7 +37,7 @@ export const protobufConverter: ConverterType = {
 const parsedOf = ({ schema }: KnownSchema): ParsedProto => (schema as ProtobufSchema).parsed
 
 function protoOf(schema: Schema, nulls: Nulls): { text: string; name: string } {
-  if (schema.type !== 'array' && schema.type !== 'map') return checked(() => toProtobufSchema(schema, { nulls }))
+  if (schema.type !== 'array' && schema.type !== 'map') return withDataErrors(() => toProtobufSchema(schema, { nulls }))
   throw new DataError(
     `Protobuf has no message for the type ${schema.type}. The transformation HoistField puts it into a struct`,
   )
