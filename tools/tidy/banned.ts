@@ -50,6 +50,14 @@ const systemTopicSuffix: Ban = {
   instead: 'topicPolicy of @ottla/base/system-topics',
 }
 
+/** Telltale code of concepts that have one implementation. `instead` is the path of its owner. */
+const owned: readonly Ban[] = [
+  { pattern: /Not a number of type|Value must be at least/g, instead: 'packages/core/base/src/config-def.ts' },
+  { pattern: /'longOffset'/g, instead: 'packages/core/base/src/dates/' },
+  { pattern: /'connect\.(?:type|index)'/g, instead: 'packages/clients/schema/src/type-mapping/' },
+  { pattern: /\bbytes\[0\]!? <= 1\b/g, instead: 'packages/clients/schema/src/serde/frame.ts' },
+]
+
 /** Files that may compile a pattern, with the reason. */
 const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/core/base/src/pattern.ts': 'it wraps RE2',
@@ -84,6 +92,7 @@ export function banned(files: readonly SourceFile[]): Finding[] {
       compilesPatterns[file.path] === undefined
     const bans = [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]
     if (name !== null && name !== 'base' && !isTest(file.path)) bans.push(systemTopicLiteral, systemTopicSuffix)
+    if (isChecked) bans.push(...owned.filter(({ instead }) => !file.path.startsWith(instead)))
     for (const ban of bans) {
       for (const match of code.matchAll(ban.pattern)) {
         findings.push({
