@@ -33,7 +33,14 @@ export {
   replaceWhole,
 } from './disk.ts'
 export { Heap } from './heap.ts'
-export { type IpAddress, type IpNetwork, isInNetwork, parseIpAddress, parseIpNetwork } from './ip-network.ts'
+export {
+  type IpAddress,
+  type IpNetwork,
+  isInNetwork,
+  parseIpAddress,
+  parseIpNetwork,
+  stripMapped,
+} from './ip-network.ts'
 export {
   checkJsonSize,
   countJsonValues,
@@ -48,6 +55,7 @@ export {
 export { LinkedList, type ListNode } from './linked-list.ts'
 export { LogLevels } from './log-levels.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
+export { LoginThrottle, THROTTLED } from './login-throttle.ts'
 export { LoopBudget } from './loop-budget.ts'
 export { LruCache } from './lru-cache.ts'
 export {

@@ -54,3 +54,8 @@ function ipv6(text: string): bigint | null {
   if (!groups.every((group) => /^[\da-f]{1,4}$/i.test(group))) return null
   return BigInt(`0x${groups.map((group) => group.padStart(4, '0')).join('')}`)
 }
+
+/** Removes `::ffff:` from an IPv4 address of a socket that accepts both IPv4 and IPv6. */
+export function stripMapped(host: string): string {
+  return host.startsWith('::ffff:') && host.includes('.') ? host.slice(7) : host
+}

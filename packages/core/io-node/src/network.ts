@@ -7,10 +7,11 @@ import {
   type Listener,
   type Network,
   NetworkError,
+  stripMapped,
   type Transport,
 } from '@ottla/base'
 import { type SecureListening, tlsHandshakes } from './secure-server.ts'
-import { NO_CERTIFICATE, NodeTransport, stripMapped } from './transport.ts'
+import { NO_CERTIFICATE, NodeTransport } from './transport.ts'
 
 export interface NodeNetworkOptions {
   /** The time limit for connecting. After it the error is ETIMEDOUT. The limit of the system is about two minutes. */

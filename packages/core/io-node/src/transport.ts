@@ -1,6 +1,6 @@
 import { Socket, type SocketConstructorOpts } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { type Address, assert, NetworkError, type Transport, type TransportOwner } from '@ottla/base'
+import { type Address, assert, NetworkError, stripMapped, type Transport, type TransportOwner } from '@ottla/base'
 import { reuseReadBuffer } from './decrypted-reads.ts'
 import { subjectOf } from './peer-subject.ts'
 import { clearTimeout, setImmediate, setTimeout } from './real-timers.ts'
@@ -236,11 +236,6 @@ interface TcpHandle {
 
 function handleOf(socket: Socket): TcpHandle | null {
   return (socket as unknown as { _handle: TcpHandle | null })._handle
-}
-
-/** Removes `::ffff:` from an IPv4 address of a socket that accepts both IPv4 and IPv6. */
-export function stripMapped(host: string): string {
-  return host.startsWith('::ffff:') && host.includes('.') ? host.slice(7) : host
 }
 
 /** A target for bytes that are ignored. */

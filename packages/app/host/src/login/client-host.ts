@@ -1,6 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { type IpNetwork, isInNetwork, parseIpAddress } from '@ottla/base'
-import { stripMapped } from '@ottla/io-node'
+import { type IpNetwork, isInNetwork, parseIpAddress, stripMapped } from '@ottla/base'
 
 /**
  * The address of the sender, as ACLs have it. Each proxy appends the address that it sees to `X-Forwarded-For`, and a

@@ -1,6 +1,7 @@
 /** What the services share that act with the credentials of each caller: the gateway and the SQL server. */
+
+import { LoginThrottle } from '@ottla/base'
 import { Kafka, type KafkaOptions, type RegistryOptions, type SaslOptions } from '@ottla/client'
-import { LoginThrottle } from '@ottla/dispatch'
 import type { GatewayOptions } from '@ottla/gateway'
 import type { CallersOptions, Credentials } from '@ottla/gateway/callers'
 import { NodeClock } from '@ottla/io-node'

@@ -5,6 +5,8 @@
  * - v1: the last response has the length of the session. The client must authenticate again before its end.
  * - ILLEGAL_SASL_STATE: no login has started.
  */
+
+import { THROTTLED } from '@ottla/base'
 import {
   createSaslAuthenticateResponse,
   ErrorCode,
@@ -14,7 +16,6 @@ import {
   SaslAuthenticateResponseType,
 } from '@ottla/protocol'
 import { type AnyHandler, type BaseCall, handler } from '../handler.ts'
-import { THROTTLED } from '../sasl/login-throttle.ts'
 
 export const saslAuthenticateHandler: AnyHandler = handler<SaslAuthenticateRequest, SaslAuthenticateResponse>({
   request: SaslAuthenticateRequestType,

@@ -1,6 +1,5 @@
-import type { Clock } from '@ottla/base'
+import { type Clock, type LoginThrottle, THROTTLED } from '@ottla/base'
 import { ApiKey } from '@ottla/protocol'
-import { type LoginThrottle, THROTTLED } from './login-throttle.ts'
 import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 
 /** The SASL settings of one listener. */

@@ -1,16 +1,14 @@
 /**
  * Messages of attackers for the mechanisms of SASL, without a network. docs/security-checks.md explains the numbers.
  */
-import type { Clock, Random } from '@ottla/base'
+import { type Clock, LoginThrottle, type Random, THROTTLED } from '@ottla/base'
 import {
-  LoginThrottle,
   oauthBearerMechanism,
   plainMechanism,
   type SaslExchange,
   SaslSession,
   scramKeys,
   scramMechanism,
-  THROTTLED,
 } from '@ottla/dispatch'
 import { nodeCryptography as cryptography, NodeRandom } from '@ottla/io-node'
 import { SimClock } from '@ottla/io-sim'

@@ -1,8 +1,7 @@
 /** The SASL settings in server.properties: how clients authenticate, and how this node authenticates to others. */
 
-import { type SaslOptions } from '@ottla/base'
+import { LoginThrottle, type SaslOptions } from '@ottla/base'
 import {
-  LoginThrottle,
   oauthBearerMechanism,
   plainMechanism,
   type SaslMechanism,

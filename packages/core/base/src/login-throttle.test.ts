@@ -1,6 +1,6 @@
-import { LoginThrottle, THROTTLED } from '@ottla/dispatch'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
+import { LoginThrottle, THROTTLED } from './login-throttle.ts'
 
 function setUp() {
   const clock = new SimClock()

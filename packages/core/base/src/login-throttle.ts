@@ -1,4 +1,7 @@
-import { backoffMs, type Clock, KeyedMutex, LruCache, sleep } from '@ottla/base'
+import { backoffMs } from './backoff.ts'
+import { type Clock, sleep } from './clock.ts'
+import { KeyedMutex } from './concurrency.ts'
+import { LruCache } from './lru-cache.ts'
 
 /** The result of an attempt whose password was not compared, because too many others wait. */
 export const THROTTLED: unique symbol = Symbol('throttled')
