@@ -1,24 +1,15 @@
 /** Clusters with real gateways in front of them. */
-import { Kafka, type KafkaOptions } from '@ottla/client'
+
 import { startGateway } from '@ottla/host/services'
-import { type RunningKafka, type StartKafkaOptions, startKafka } from '@ottla/testing'
+import { openForTest, type ServiceCluster, startCluster } from '@ottla/host/test-support'
+import type { StartKafkaOptions } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 
-export const SECURED: NonNullable<StartKafkaOptions['config']> = {
-  listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
-  'sasl.enabled.mechanisms': 'SCRAM-SHA-256,PLAIN',
-  'listener.name.sasl_plaintext.plain.sasl.jaas.config':
-    'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="secret" user_bob="secret";',
-  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-  'super.users': 'User:admin',
-}
+export { basic, SECURED } from '@ottla/host/test-support'
 
 type Served = Awaited<ReturnType<typeof startGateway>>
 
-export interface Setup {
-  readonly cluster: RunningKafka
-  /** It may do everything. */
-  readonly kafka: Kafka
+export interface Setup extends ServiceCluster {
   /** The first gateway. */
   readonly url: string
   /** Starts one more, with the same secret. */
@@ -26,29 +17,10 @@ export interface Setup {
 }
 
 export async function setUp(options: StartKafkaOptions = {}): Promise<Setup> {
-  const cluster = await startKafka(options)
-  const isSecured = options.config?.['listeners'] !== undefined
-  const client: KafkaOptions = {
-    brokers: cluster.brokers,
-    logger: 'error',
-    ...(isSecured && { sasl: { mechanism: 'plain', username: 'admin', password: 'secret' } }),
-  }
-  const registry = options.registry === true ? cluster.registryUrl : undefined
-  const kafka = new Kafka({ ...client, registry })
-  const gateways: Served[] = []
-  onTestFinished(async () => {
-    await Promise.all(gateways.map((gateway) => gateway.close()))
-    await kafka.close()
-    await cluster.stop()
-  })
-  const common = { host: '127.0.0.1', port: 0, cluster: client, registry, secret: 's'.repeat(32), checkMs: 200 }
-  const another: Setup['another'] = async (more) =>
-    gateways[gateways.push(await startGateway({ ...common, ...more })) - 1]!
-  return { cluster, kafka, url: (await another()).url, another }
-}
-
-export function basic(name: string, password = 'secret'): { authorization: string } {
-  return { authorization: `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}` }
+  const started = await startCluster(options)
+  const another: Setup['another'] = (more) =>
+    openForTest(startGateway({ ...started.serviceOptions, secret: 's'.repeat(32), checkMs: 200, ...more }))
+  return { ...started, url: (await another()).url, another }
 }
 
 export interface Answer {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import { text } from 'node:stream/consumers'
+import { bearer, SECURED_WITH_OAUTH } from '@ottla/host/test-support'
 import { expect, it } from 'vitest'
 import { ask, basic, listen, SECURED, setUp } from '../gateways.test-support.ts'
 
@@ -101,19 +102,9 @@ it('acts with the credentials of the caller, and never with its own', async () =
 })
 
 it('takes a bearer token for OAUTHBEARER', async () => {
-  const config = {
-    ...SECURED,
-    'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
-    'listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class':
-      'org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler',
-  }
-  const { url } = await setUp({ topics: ['a'], config })
-  const topicsOf = async (sub: string, exp = 4e9): Promise<unknown> => {
-    const parts = [{ alg: 'none' }, { sub, iat: 1, exp }].map((one) =>
-      Buffer.from(JSON.stringify(one)).toString('base64url'),
-    )
-    return (await ask(`GET ${url}/topics`, undefined, { authorization: `Bearer ${parts.join('.')}.` })).json
-  }
+  const { url } = await setUp({ topics: ['a'], config: SECURED_WITH_OAUTH })
+  const topicsOf = async (subject: string, expiresAtSeconds?: number): Promise<unknown> =>
+    (await ask(`GET ${url}/topics`, undefined, bearer(subject, expiresAtSeconds))).json
   expect([await topicsOf('admin'), await topicsOf('bob'), await topicsOf('admin', 2)]).toMatchObject([
     ['a'],
     [],
