@@ -40,11 +40,17 @@ const BROKER = [
 const CLIENT = [...CORE, 'packages/clients/client/', 'packages/clients/platform/']
 const CLUSTER = [...BROKER, ...CLIENT]
 const SECURITY = [...CLUSTER, ...APP]
-const SCHEMAS = [...CLIENT, ...APP, 'packages/services/registry/', 'packages/clients/schema/']
+const SCHEMAS = [
+  ...CLIENT,
+  ...APP,
+  'packages/services/registry/',
+  'packages/clients/schema/',
+  'packages/clients/service-kit/',
+]
 const CONNECT = [...SCHEMAS, 'packages/services/connect/']
 const GATEWAY = [...SCHEMAS, 'packages/services/gateway/']
 const STREAMS = [...CLIENT, 'packages/clients/streams/', 'packages/clients/streams-state/']
-const SQL = [...STREAMS, ...GATEWAY, 'packages/clients/sql/', 'packages/services/sql-server/']
+const SQL = [...STREAMS, ...SCHEMAS, 'packages/clients/sql/', 'packages/services/sql-server/']
 const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json', '.gitattributes', '.npmrc']
 
 const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'

@@ -49,7 +49,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     imports: below('base', 'object-store'),
     entryPoints: ['/avro', '/connect-schema', '/frame', '/serdes', '/stored-check', '/type-mapping'],
   },
-  http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/light'] },
+  http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/auth', '/light'] },
   'object-store': { level: 1, pure: false, imports: below('base'), entryPoints: ['/aws'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
@@ -81,11 +81,17 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net'), tests: below('io-node') },
   platform: { level: 4, pure: true, imports: below('base', 'protocol', 'client'), tests: below('testing') },
+  'service-kit': {
+    level: 4,
+    pure: false,
+    imports: below('base', 'http', 'protocol', 'client', 'schema'),
+    tests: below('host'),
+  },
   // The console needs only what a client can know, so it works with every Kafka cluster.
   console: {
     level: 5,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'schema', 'client', 'sql', 'platform'),
+    imports: below('base', 'http', 'protocol', 'schema', 'client', 'service-kit', 'sql', 'platform'),
     tests: below('testing', 'server', 'host'),
     entryPoints: ['/recorders', '/test-support'],
   },
@@ -109,7 +115,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   registry: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'client', 'schema'),
+    imports: below('base', 'http', 'client', 'schema', 'service-kit'),
     tests: below('testing', 'streams'),
     entryPoints: ['/compatibility', '/enforcement'],
   },
@@ -119,15 +125,15 @@ export const layers: Readonly<Record<string, Layer>> = {
   gateway: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'protocol', 'client', 'schema'),
+    imports: below('base', 'http', 'protocol', 'client', 'schema', 'service-kit'),
     tests: below('testing', 'host'),
-    entryPoints: ['/callers', '/graphql'],
+    entryPoints: ['/graphql'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: {
     level: 4,
     pure: false,
-    imports: below('base', 'http', 'io-node', 'object-store', 'client', 'schema'),
+    imports: below('base', 'http', 'io-node', 'object-store', 'client', 'schema', 'service-kit'),
     tests: below('testing', 'io-sim'),
     entryPoints: ['/authoring', '/http', '/mirror-maker'],
   },
@@ -142,7 +148,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'sql-server': {
     level: 6,
     pure: false,
-    imports: below('base', 'http', 'client', 'gateway', 'sql'),
+    imports: below('base', 'http', 'client', 'service-kit', 'sql'),
     tests: below('testing', 'host', 'schema'),
   },
   // Its tools call the API of the console, so they work with every Kafka cluster.
@@ -234,6 +240,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'metadata',
       'registry',
       'server',
+      'service-kit',
       'sql-server',
     ),
     entryPoints: ['/addresses', '/login', '/process', '/services', '/test-support'],
@@ -275,6 +282,9 @@ export const layers: Readonly<Record<string, Layer>> = {
     imports: below('cli', 'testing', 'server', 'client', 'connect', 'gateway', 'schema', 'streams', 'web'),
   },
 }
+
+/** Services share their plumbing through `http` and `service-kit`. Only these may import another service. */
+export const serviceFrontEnds: Readonly<Record<string, string>> = { mcp: 'console' }
 
 /** Packages that the tests of any package may import: the simulated world. */
 export const testOnlyImports: readonly string[] = ['io-sim']

@@ -35,6 +35,7 @@ const inProduction: readonly Ban[] = [
   { pattern: /\bRegExp\s*\(|['"]re2js['"]/g, instead: 'Pattern of @ottla/base/pattern' },
   { pattern: /(?<!\bthis)\.(?:match|matchAll|search)\(\s*`/g, instead: 'Pattern of @ottla/base/pattern' },
   { pattern: /\bresponse\.(?:text|json)\(\)/g, instead: 'responseText of base, which has a limit' },
+  { pattern: /\breq\.(?:json|text|arrayBuffer|raw\.body)\b/g, instead: 'readBody of @ottla/http, which has limits' },
 ]
 
 const systemTopicNames = Object.entries(systemTopics).flatMap(([key, value]) =>
@@ -52,6 +53,7 @@ const systemTopicSuffix: Ban = {
 
 /** Telltale code of concepts that have one implementation. `instead` is the path of its owner. */
 const owned: readonly Ban[] = [
+  { pattern: /from '(?:hono|@hono)\b|Basic realm=|'set-cookie'|\bopenapi: '/g, instead: 'packages/core/http/' },
   { pattern: /Not a number of type|Value must be at least/g, instead: 'packages/core/base/src/config-def.ts' },
   { pattern: /'longOffset'/g, instead: 'packages/core/base/src/dates/' },
   { pattern: /'connect\.(?:type|index)'/g, instead: 'packages/clients/schema/src/type-mapping/' },

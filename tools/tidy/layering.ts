@@ -2,7 +2,7 @@
  * Checks that imports between packages follow the layer table and use only package names, and that package.json
  * matches.
  */
-import { type Layer, layers, testOnlyImports } from '../layers.ts'
+import { type Layer, layers, serviceFrontEnds, testOnlyImports } from '../layers.ts'
 import { type Finding, isTest, lineOf, packageOf, type SourceFile } from './files.ts'
 
 export const IMPORT: RegExp =
@@ -33,18 +33,19 @@ export function layering(files: readonly SourceFile[], table: Readonly<Record<st
   return findings
 }
 
-/** The table must not allow an import from a higher group. */
+/** The table must not allow an import from a higher group, or between services. */
 function groupOrder(files: readonly SourceFile[], table: Readonly<Record<string, Layer>>): Finding[] {
   const ranks = new Map(files.map(({ path }) => [packageOf(path), GROUPS.indexOf(path.split('/')[1] ?? '')]))
-  return Object.entries(table).flatMap(([from, { imports }]) =>
-    imports
-      .filter((to) => (ranks.get(to) ?? -1) > (ranks.get(from) ?? Infinity))
-      .map((to) => ({
-        path: 'tools/layers.ts',
-        line: 0,
-        message: `${from} imports ${to}, which is in a higher group`,
-      })),
-  )
+  const isService = (name: string): boolean => ranks.get(name) === GROUPS.indexOf('services')
+  const problems = (from: string, to: string): string[] => {
+    if ((ranks.get(to) ?? -1) > (ranks.get(from) ?? Infinity))
+      return [`${from} imports ${to}, which is in a higher group`]
+    if (!isService(from) || !isService(to) || serviceFrontEnds[from] === to) return []
+    return [`${from} imports the service ${to}: move the shared code to http or service-kit`]
+  }
+  return Object.entries(table)
+    .flatMap(([from, { imports }]) => imports.flatMap((to) => problems(from, to)))
+    .map((message) => ({ path: 'tools/layers.ts', line: 0, message }))
 }
 
 function importProblem(

@@ -52,6 +52,11 @@ describe('layering', () => {
       layering([file('packages/cluster/log/src/a.ts', `import { x } from '../../raft/src/index.ts'\n`)]),
     ).toHaveLength(1)
   })
+  it('refuses a table in which one service imports another', () => {
+    const table = { a: { level: 1, pure: false, imports: ['b'] }, b: { level: 0, pure: false, imports: [] } }
+    const files = ['a', 'b'].map((name) => file(`packages/services/${name}/src/index.ts`, ''))
+    expect(messages(layering(files, table))).toEqual([expect.stringContaining('a imports the service b')])
+  })
   it('lets tests use the simulated world', () => {
     expect(layering([file('packages/cluster/log/src/a.test.ts', `import { SimDisk } from '@ottla/io-sim'\n`)])).toEqual(
       [],

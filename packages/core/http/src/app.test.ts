@@ -1,20 +1,13 @@
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, OutgoingMessage } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
+import { PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { SimClock } from '@ottla/io-sim'
 import * as v from 'valibot'
 import { beforeAll, expect, it } from 'vitest'
-import {
-  type Context,
-  checked,
-  createApi,
-  type HttpError,
-  jsonObject,
-  listenerOf,
-  readBody,
-  respond,
-  verbatim,
-} from './index.ts'
+import type { Exchange } from './forward.ts'
+import { checked, createApi, type HttpError, jsonObject, listenerOf, readBody, respond, verbatim } from './index.ts'
 
 const globals = [Request, Response]
 let port: number
@@ -22,7 +15,7 @@ let port: number
 beforeAll(async () => {
   const app = createApi({ onError: (error) => respond((error as HttpError).status, 'text/plain', error.message) })
   app.get('/names/:name', ({ req }) => respond(200, 'text/plain', req.param('name')))
-  app.post('/size', async (c) => respond(200, 'text/plain', String((await readBody(c, 10)).length)))
+  app.post('/size', async (c) => respond(200, 'text/plain', String((await readBody(c.env, { maxBytes: 10 })).length)))
   const server = createServer(listenerOf(app)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   port = (server.address() as AddressInfo).port
@@ -62,17 +55,28 @@ it('limits bodies with and without a length', async () => {
   expect((await call('/size', { method: 'POST', body: 'x'.repeat(11) }))[0]).toBe(413)
 })
 
+function exchangeOf(incoming: Readable): Exchange {
+  return { incoming, outgoing: new OutgoingMessage() } as Exchange
+}
+
 it('refuses a body with too many JSON values before anybody parses it', async () => {
-  const raw = new Request('http://localhost/', { method: 'POST', body: '['.repeat(250_001) })
-  const context = { req: { raw }, env: { incoming: { complete: true } } } as Context
-  await expect(readBody(context, 1 << 20)).rejects.toThrow('more than 250000 JSON values')
+  const exchange = exchangeOf(new PassThrough().end('['.repeat(250_001)))
+  await expect(readBody(exchange)).rejects.toThrow('more than 250000 JSON values')
 })
 
-it('refuses a body that was cut off before it is read', async () => {
-  // In Node 22, the stream of such a request ends without bytes and without an error.
-  const raw = new Request('http://localhost/', { method: 'DELETE', body: '' })
-  const context = { req: { raw }, env: { incoming: { complete: false } } } as Context
-  await expect(readBody(context, 10)).rejects.toThrow('the body of the request is incomplete')
+it('refuses a body that is cut off while it is read, or before', async () => {
+  const exchange = exchangeOf(new PassThrough())
+  const reading = readBody(exchange)
+  exchange.incoming.destroy()
+  await expect(reading).rejects.toThrow('the body of the request is incomplete')
+  await expect(readBody(exchange)).rejects.toThrow('the body of the request is incomplete')
+})
+
+it('closes the connection of a body that arrives too slowly', async () => {
+  const clock = new SimClock()
+  const exchange = exchangeOf(new PassThrough())
+  await expect(clock.drive(readBody(exchange, { timeout: { clock, ms: 1000 } }))).rejects.toMatchObject({ status: 408 })
+  expect(exchange.outgoing.getHeader('connection')).toBe('close')
 })
 
 it('leaves the global Request and Response alone', () => {

@@ -5,18 +5,24 @@ import { methodNotAllowed } from 'hono/method-not-allowed'
 import { HttpError } from './http-error.ts'
 
 /**
- * `B` is what the caller of `fetch` passes in besides Node's request and response, such as the permissions of the user.
+ * `B` is what the caller of `fetch` passes in besides Node's request and response, such as the user's permissions. `U`
+ * is the user that the `authenticate` middleware provides.
  */
-type Env<B> = { Bindings: HttpBindings & B }
-export type App<B = object> = Hono<Env<B>>
-export type Context<B = object> = HonoContext<Env<B>>
-export type Middleware<B = object> = MiddlewareHandler<Env<B>>
+type Env<B, U> = { Bindings: HttpBindings & AuditBindings & B; Variables: { user: U } }
+export type App<B = object, U = unknown> = Hono<Env<B, U>>
+export type Context<B = object, U = unknown> = HonoContext<Env<B, U>>
+export type Middleware<U> = MiddlewareHandler<Env<object, U>>
+
+interface AuditBindings {
+  /** Set by the `audit` middleware. A route calls it before it attempts a change. */
+  onChange?: (api: string, resourceType: string, resourceName: string | undefined) => void
+}
 
 /**
  * An app that ignores a trailing slash. Routes see the path still encoded, so a name can contain `/`, `%` or a newline.
  */
-export function createApp<B = object>(): App<B> {
-  return new Hono<Env<B>>({ getPath: ({ url }) => new URL(url).pathname.replace(/(?<=.)\/$/, '') })
+export function createApp<B = object, U = unknown>(): App<B, U> {
+  return new Hono<Env<B, U>>({ getPath: ({ url }) => new URL(url).pathname.replace(/(?<=.)\/$/, '') })
 }
 
 interface ApiOptions {
@@ -28,9 +34,9 @@ interface ApiOptions {
 }
 
 /** An app that refuses unknown paths with 404, unknown methods with 405, and paths that cannot be decoded with 400. */
-export function createApi<B = object>(options: ApiOptions): App<B> {
+export function createApi<B = object, U = unknown>(options: ApiOptions): App<B, U> {
   const { onError, notFound = 'HTTP 404 Not Found', notAllowed = 'HTTP 405 Method Not Allowed' } = options
-  const app = createApp<B>()
+  const app = createApp<B, U>()
   app.use(methodNotAllowed({ app, onMethodNotAllowed: (c) => onError(new HttpError(405, notAllowed), c.req.path) }))
   app.use(checkPath)
   app.notFound((c) => onError(new HttpError(404, notFound), c.req.path))

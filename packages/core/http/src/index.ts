@@ -1,5 +1,16 @@
 export { type App, type Context, checkPath, createApi, createApp, listenerOf, type Middleware } from './app.ts'
-export { readBody } from './body.ts'
+export { sessionEndpoint } from './auth/session-endpoint.ts'
+export {
+  bodyTooLarge,
+  limitJsonValues,
+  MAX_BODY_BYTES,
+  MAX_JSON_VALUES,
+  parseJsonBody,
+  readBody,
+  requireJsonType,
+} from './body.ts'
 export { anyObject, checked, jsonObject, verbatim } from './checked.ts'
 export { HttpError } from './http-error.ts'
-export { respond } from './respond.ts'
+export { type AuditSink, audit, authenticate, limitRequests } from './middleware.ts'
+export { openApiDocument, type RouteSpec } from './openapi.ts'
+export { jsonResponse, respond, SAFE_HEADERS, waitForDrain } from './respond.ts'

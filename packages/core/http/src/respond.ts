@@ -1,4 +1,11 @@
 import type { ServerResponse } from 'node:http'
+import type { HttpError } from './http-error.ts'
+
+/** Keeps browsers from caching a response or guessing its type. */
+export const SAFE_HEADERS: Readonly<Record<string, string>> = {
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+}
 
 /** A whole response. `headers` come first, so they cannot weaken those that protect browsers. */
 export function respond(
@@ -15,9 +22,29 @@ export function respond(
       'content-type': type,
       // The response to HEAD has no body from which the server could get the length.
       'content-length': String(body.length),
-      'cache-control': 'no-store',
-      'x-content-type-options': 'nosniff',
+      ...SAFE_HEADERS,
     },
+  })
+}
+
+export function jsonResponse(status: number, value: unknown, headers: Readonly<Record<string, string>> = {}): Response {
+  return respond(status, 'application/json', JSON.stringify(value), headers)
+}
+
+/** The console reads `error`. Clients of Schema Registry and Connect read `error_code` and `message`. */
+export function errorResponse({ status, code, message, headers }: HttpError): Response {
+  return jsonResponse(status, { error: { code, message }, error_code: status, message }, headers)
+}
+
+/** Resolves when the client has read the buffered part of the response, or has disconnected. */
+export function waitForDrain(outgoing: ServerResponse): Promise<void> {
+  if (outgoing.destroyed || !outgoing.writableNeedDrain) return Promise.resolve()
+  return new Promise((resolve) => {
+    const done = (): void => {
+      outgoing.off('drain', done).off('close', done)
+      resolve()
+    }
+    outgoing.on('drain', done).on('close', done)
   })
 }
 

@@ -2,6 +2,7 @@ import type { Clock, Logger } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
+import { ReadinessProbe } from '@ottla/service-kit'
 import { routes } from './api/routes.ts'
 import type { OwnBroker } from './brokers/facts.ts'
 import { AllBrokers } from './brokers/others.ts'
@@ -12,7 +13,8 @@ import { DeclaredTopics } from './flow/declared.ts'
 import { TaggedTopics } from './flow/tagged-topics.ts'
 import { ALL_RIGHTS, type ConsoleApp, consoleApp, type Rights, type Surroundings } from './http/app.ts'
 import { groupPart } from './http/group-path.ts'
-import type { Call, Route } from './http/route.ts'
+import type { OperationResult, Operations } from './http/operations.ts'
+import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
 import { Leaders } from './records/leaders.ts'
 import type { SearchLimit } from './records/search-limit.ts'
@@ -48,9 +50,9 @@ export interface ConsoleOptions {
 }
 
 /** The parts of a request to the API. */
-export interface ConsoleRequest {
+export interface ConsoleRequest<Id extends keyof Operations> {
   /** The values for the parts of the route in braces. */
-  readonly path?: Readonly<Record<string, string>>
+  readonly path: Operations[Id]['path']
   readonly query?: Readonly<Record<string, string>>
   readonly body?: unknown
   readonly signal: AbortSignal
@@ -60,6 +62,8 @@ export interface ConsoleRequest {
 export class Console {
   /** The API and the pages. */
   readonly app: ConsoleApp
+  /** Resolves to null if a broker responds, and otherwise to the reason. */
+  readonly notReady: () => Promise<string | null>
   readonly #options: ConsoleOptions
   readonly #tools: Pick<
     Call,
@@ -84,6 +88,7 @@ export class Console {
     const { connect, clock, logger, registry, worker, own } = options
     this.#options = options
     const kafka = connect('ottla-console')
+    this.notReady = new ReadinessProbe(kafka).notReady
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.pulse)
@@ -108,17 +113,14 @@ export class Console {
     this.app = consoleApp(routes, (rights) => this.#surroundings(rights))
   }
 
-  /**
-   * Calls the API without HTTP. `route` and the type of the result are those of /api/openapi.json, and a stream is an
-   * async iterable. Rejects with the message that the API would send.
-   */
-  async call<T>(method: Route['method'], route: string, request: ConsoleRequest): Promise<T> {
-    const { path = {}, query = {}, body, signal } = request
-    const found = routes.find((one) => one.method === method && one.path === route)
-    if (found === undefined) throw new Error(`the API has no ${method} ${route}`)
+  /** Calls the API without HTTP. Rejects with the error that the API would send. */
+  async call<Id extends keyof Operations>(operationId: Id, request: ConsoleRequest<Id>): Promise<OperationResult<Id>> {
+    const { query = {}, body, signal } = request
+    const path: Call['path'] = request.path
+    const route = routes.find((candidate) => candidate.operationId === operationId)!
     const named = 'group' in path ? { ...path, group: decodeURIComponent(groupPart(path['group'])) } : path
     const call = { ...this.#surroundings(ALL_RIGHTS), path: named, query: new URLSearchParams(query), body, signal }
-    return (await found.run(call)) as T
+    return (await route.run(call)) as OperationResult<Id>
   }
 
   #surroundings(rights: Rights): Surroundings {

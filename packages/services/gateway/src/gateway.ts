@@ -1,7 +1,6 @@
-import type { IncomingMessage } from 'node:http'
 import type { Metrics } from '@ottla/base'
 import type { App } from '@ottla/http'
-import { Callers, type CallersOptions } from './callers.ts'
+import type { ImpersonationOptions } from '@ottla/service-kit'
 import { gatewayApp } from './http/app.ts'
 import { eventRoutes } from './http/event-routes.ts'
 import { queueRoutes } from './http/queue-routes.ts'
@@ -18,7 +17,7 @@ import { produceRoutes } from './rest/produce-v2.ts'
 import { version3Routes } from './rest/produce-v3.ts'
 import { Tokens } from './tokens.ts'
 
-export interface GatewayOptions extends CallersOptions {
+export interface GatewayOptions extends ImpersonationOptions {
   /** Websites whose pages may use the gateway, such as `https://shop.example`. */
   readonly allowedOrigins: readonly string[]
   /** Gateways with the same secret accept each other's tokens. null: tokens are valid only in this process. */
@@ -26,22 +25,18 @@ export interface GatewayOptions extends CallersOptions {
   /** The URL that reaches this gateway and no other, without a slash at its end. null: the one that a caller uses. */
   readonly ownUrl: string | null
   readonly metrics: Metrics
-  /** Returns the address of the sender. */
-  readonly hostOf: (request: IncomingMessage) => string
 }
 
 export class Gateway {
-  readonly app: App
-  readonly callers: Callers
-  readonly #clock: GatewayOptions['clock']
+  readonly app: Pick<App, 'fetch'>
+  readonly #options: GatewayOptions
   readonly #meters: Meters
   readonly #mqtt: MqttServer[] = []
 
   constructor(options: GatewayOptions) {
-    this.#clock = options.clock
-    const callers = new Callers(options)
+    this.#options = options
     const tokens = new Tokens(options.secret)
-    const live = new Live(options.checkMs)
+    const live = new Live(options.clients.revalidationIntervalMs)
     this.#meters = new Meters(options.metrics)
     options.metrics.gauge(metricId('Listeners'), () => live.listeners)
     const routes = [
@@ -51,24 +46,25 @@ export class Gateway {
       ...inVersion2([...metadataRoutes, ...produceRoutes, ...consumerRoutes(new Instances(), options.ownUrl)]),
       ...version3Routes,
     ]
-    this.callers = callers
-    this.app = gatewayApp(routes, { ...options, callers, tokens, meters: this.#meters })
+    this.app = gatewayApp(routes, { ...options, tokens, meters: this.#meters })
   }
 
   /** Opens a port for MQTT, and resolves to its URL. Rejects for a wrong option, or if the port is in use. */
   async listenMqtt(options: MqttOptions): Promise<string> {
     const { MqttServer: Server } = await import('./mqtt/server.ts')
-    const server = await Server.start(
-      { callers: this.callers, clock: this.#clock, written: this.#meters.written },
-      options,
-    )
+    const { authenticator, clock } = this.#options
+    const server = await Server.start({ authenticator, clock, written: this.#meters.written }, options)
     this.#mqtt.push(server)
     return server.url
+  }
+
+  notReady(): Promise<string | null> {
+    return this.#options.notReady()
   }
 
   /** Streams, consumers and queues end with their callers. */
   async close(): Promise<void> {
     await Promise.all(this.#mqtt.map((server) => server.close()))
-    await this.callers.close()
+    await this.#options.close()
   }
 }

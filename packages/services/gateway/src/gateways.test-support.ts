@@ -19,7 +19,9 @@ export interface Setup extends ServiceCluster {
 export async function setUp(options: StartKafkaOptions = {}): Promise<Setup> {
   const started = await startCluster(options)
   const another: Setup['another'] = (more) =>
-    openForTest(startGateway({ ...started.serviceOptions, secret: 's'.repeat(32), checkMs: 200, ...more }))
+    openForTest(
+      startGateway({ ...started.serviceOptions, secret: 's'.repeat(32), revalidationIntervalMs: 200, ...more }),
+    )
   return { ...started, url: (await another()).url, another }
 }
 

@@ -3,7 +3,7 @@
 import { assertOptions, option } from '@ottla/base'
 import type { ConsumerRecord, Kafka, Topic } from '@ottla/client'
 import { deserialize } from '@ottla/client/internal'
-import { Caller } from './callers.ts'
+import { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from './errors.ts'
 import type { Listener, LiveEvent } from './live/listener.ts'
 import { Live } from './live/live.ts'

@@ -6,18 +6,28 @@ const SECRET = 'k'.repeat(32)
 const GRANT = { credentials: null, read: [], write: ['orders'], keys: null }
 const tokens = new Tokens(SECRET)
 
-it('accepts a token until the millisecond at which it expires', () => {
-  const token = tokens.seal({ ...GRANT, expiresAt: 1000 })
-  expect(tokens.open(token, 999)).toMatchObject(GRANT)
-  expect(() => tokens.open(token, 1000)).toThrow(expect.objectContaining({ code: 40_102 }))
+it('accepts a token until the millisecond at which it expires', async () => {
+  const token = await tokens.seal({ ...GRANT, expiresAt: 1000 })
+  expect(await tokens.open(token, 999)).toMatchObject(GRANT)
+  await expect(tokens.open(token, 1000)).rejects.toMatchObject({ code: 40_102 })
+})
+
+it('rejects a token that was altered, or sealed with another secret', async () => {
+  const token = await tokens.seal({ ...GRANT, expiresAt: 1000 })
+  await expect(new Tokens('x'.repeat(32)).open(token, 0)).rejects.toMatchObject({ code: 40_101 })
+  const parts = token.split('.')
+  for (const [index, part] of parts.entries()) {
+    const altered = parts.with(index, `${part.slice(0, -8)}AAAAAAAA`).join('.')
+    await expect(tokens.open(altered, 0)).rejects.toMatchObject({ code: 40_101 })
+  }
 })
 
 it('writes no record for an expired token', async () => {
   const { another } = await setUp({ topics: [{ name: 'orders', partitions: 1 }] })
   const { url } = await another({ secret: SECRET })
-  const produce = (value: string, expiresAt: number) => {
-    const authorization = `Bearer ${tokens.seal({ ...GRANT, expiresAt })}`
-    return ask(`POST ${url}/topics/orders/records`, { records: [{ value }] }, { authorization })
+  const produce = async (value: string, expiresAt: number) => {
+    const authorization = `Bearer ${await tokens.seal({ ...GRANT, expiresAt })}`
+    return await ask(`POST ${url}/topics/orders/records`, { records: [{ value }] }, { authorization })
   }
   expect(await produce('expired', Date.now() - 60_000)).toMatchObject({ status: 401, json: { error_code: 40_102 } })
   expect(await produce('valid', Date.now() + 3_600_000)).toMatchObject({ status: 200 })

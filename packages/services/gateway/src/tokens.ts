@@ -1,17 +1,18 @@
 /**
- * A token lets its holder act as the caller who has made it, but only for some topics and keys, and not for long. It
- * contains that caller's credentials, encrypted and authenticated with AES-256-GCM. So no gateway stores tokens, and
- * the broker still decides.
+ * A token lets its holder act as the caller who issued it, limited to some topics and keys and to a short time. It is a
+ * JWE (RFC 7516) that contains the caller's credentials, so gateways store nothing and the broker still authorizes.
  */
-import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto'
+
+import { hkdfSync, randomBytes } from 'node:crypto'
 import { LruCache, TokenBucket } from '@ottla/base'
-import type { Credentials } from './callers.ts'
+import { type Credentials, credentialsKey } from '@ottla/http/auth'
 import { GatewayError } from './errors.ts'
 
 export const TOKEN_PREFIX = 'ottla_'
 /** It must fit into a URL, beside a cursor. */
 const MAX_TOKEN_LENGTH = 4000
-const [NONCE_BYTES, TAG_BYTES] = [12, 16]
+const ALGORITHMS = { keyManagementAlgorithms: ['dir'], contentEncryptionAlgorithms: ['A256GCM'] }
+const MAX_CACHED_TOKENS = 1000
 
 /** With idempotency keys, a token may leave so many producers in partitions at once, and one more each second. */
 const PRODUCERS_AT_ONCE = 500
@@ -19,7 +20,7 @@ const PRODUCER_MS = 1000
 const MAX_COUNTED_TOKENS = 100_000
 
 export interface Grant {
-  /** Its own for each token. The text of a token is not, because base64 can be written in many ways. */
+  /** Identifies the token. Its text cannot, because the same bytes have several base64 encodings. */
   readonly id: string
   readonly credentials: Credentials | null
   /** The names of topics. */
@@ -33,39 +34,42 @@ export interface Grant {
 
 export class Tokens {
   readonly #key: Buffer
+  /** WebCrypto decrypts on the thread pool, which would slow down every request of a busy token. */
+  readonly #decrypted = new LruCache<string, Grant>({ maxSize: MAX_CACHED_TOKENS })
 
   constructor(secret: string | null) {
-    this.#key = secret === null ? randomBytes(32) : Buffer.from(hkdfSync('sha256', secret, '', 'ottla token 1', 32))
+    this.#key = secret === null ? randomBytes(32) : Buffer.from(hkdfSync('sha256', secret, '', 'ottla token 2', 32))
   }
 
   /** Throws GatewayError 400 if the token would be too long. */
-  seal(grant: Omit<Grant, 'id'>): string {
-    const nonce = randomBytes(NONCE_BYTES)
-    const cipher = createCipheriv('aes-256-gcm', this.#key, nonce)
-    const text = JSON.stringify(grant)
-    // The length must not show that of the password.
-    const padded = text.padEnd(Math.ceil(text.length / 128) * 128)
-    const sealed = Buffer.concat([nonce, cipher.update(padded), cipher.final(), cipher.getAuthTag()])
-    const token = TOKEN_PREFIX + sealed.toString('base64url')
+  async seal(grant: Omit<Grant, 'id'>): Promise<string> {
+    const { CompactEncrypt } = await import('jose/jwe/compact/encrypt')
+    const text = JSON.stringify({ ...grant, id: randomBytes(12).toString('base64url') })
+    // Padding hides the length of the password.
+    const padded = Buffer.from(text.padEnd(Math.ceil(text.length / 128) * 128))
+    const jwe = new CompactEncrypt(padded).setProtectedHeader({ alg: 'dir', enc: 'A256GCM' })
+    const token = TOKEN_PREFIX + (await jwe.encrypt(this.#key))
     if (token.length <= MAX_TOKEN_LENGTH) return token
     throw new GatewayError(400, `The token would have more than ${MAX_TOKEN_LENGTH} characters. Name fewer keys`)
   }
 
   /** Throws GatewayError 401. */
-  open(token: string, nowMs: number): Grant {
-    let grant: Grant
+  async open(token: string, nowMs: number): Promise<Grant> {
+    const cacheKey = credentialsKey({ bearer: token })
+    const grant = this.#decrypted.get(cacheKey) ?? (await this.#decrypt(token))
+    if (nowMs >= grant.expiresAt) throw expired()
+    this.#decrypted.set(cacheKey, grant)
+    return grant
+  }
+
+  async #decrypt(token: string): Promise<Grant> {
+    const { compactDecrypt } = await import('jose/jwe/compact/decrypt')
     try {
-      const sealed = Buffer.from(token.slice(TOKEN_PREFIX.length), 'base64url')
-      const nonce = sealed.subarray(0, NONCE_BYTES)
-      const decipher = createDecipheriv('aes-256-gcm', this.#key, nonce, { authTagLength: TAG_BYTES })
-      decipher.setAuthTag(sealed.subarray(-TAG_BYTES))
-      const plain = Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()])
-      grant = { ...(JSON.parse(plain.toString()) as Grant), id: nonce.toString('base64url') }
+      const { plaintext } = await compactDecrypt(token.slice(TOKEN_PREFIX.length), this.#key, ALGORITHMS)
+      return JSON.parse(Buffer.from(plaintext).toString()) as Grant
     } catch {
       throw new GatewayError(40_101, 'The token is not valid. All gateways need the same OTTLA_GATEWAY_SECRET')
     }
-    if (nowMs >= grant.expiresAt) throw expired()
-    return grant
   }
 }
 

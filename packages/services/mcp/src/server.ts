@@ -6,7 +6,7 @@ import { resultText } from './result.ts'
 import { clusterTools } from './tools/cluster.ts'
 import { recordTools } from './tools/records.ts'
 import { serviceTools } from './tools/services.ts'
-import type { Cluster, Tool } from './tools/tool.ts'
+import type { Cluster, Tool, ToolCall } from './tools/tool.ts'
 import { writeTools } from './tools/writes.ts'
 
 export interface McpOptions extends Cluster {
@@ -70,7 +70,7 @@ async function callTool(
   const late = new Error(`The call has not ended within ${timeoutMs} ms. Ask for less, or check cluster_health`)
   const givenUp = Promise.withResolvers<never>()
   const timers = [setTimeout(() => ended.abort(late), timeoutMs), setTimeout(givenUp.reject, timeoutMs + GRACE_MS)]
-  const get = <T>(route: string, path = {}): Promise<T> => console.call('GET', route, { path, signal })
+  const get: ToolCall['get'] = (operationId, path) => console.call(operationId, { path, signal })
   try {
     const result = await Promise.race([
       tool.run(input as never, { console, sql, hasTags, get, signal }),

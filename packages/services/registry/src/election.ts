@@ -2,8 +2,10 @@
  * Chooses one registry that makes all changes. The registries of a cluster are members of a consumer group, and the
  * messages are those of Confluent's registry, so both can be in the same group if the cluster has no authentication.
  */
+
 import type { Kafka } from '@ottla/client'
-import { PeerGroup, type Proofs, type RebalanceHandler } from '@ottla/client/internal'
+import type { RebalanceHandler } from '@ottla/client/internal'
+import { type PeerAuthenticator, PeerGroup } from '@ottla/service-kit'
 import * as v from 'valibot'
 import { RegistryError } from './errors.ts'
 
@@ -61,7 +63,12 @@ export class Election implements RebalanceHandler {
   readonly #changes = new Set<Promise<unknown>>()
   #isClosed = false
 
-  constructor(kafka: Kafka, groupId: string, self: Identity & { readonly scheme: string }, proofs: Proofs | null) {
+  constructor(
+    kafka: Kafka,
+    groupId: string,
+    self: Identity & { readonly scheme: string },
+    proofs: PeerAuthenticator | null,
+  ) {
     this.#kafka = kafka
     this.#self = { version: 1, host: self.host, port: self.port, master_eligibility: true, scheme: self.scheme }
     this.#group = new PeerGroup(kafka.engine, { ...MEMBER, groupId }, this, proofs)

@@ -23,3 +23,6 @@ export const noSchema = (what = ''): RegistryError => new RegistryError(40403, `
 export const invalidSchema = (reason: string): RegistryError => new RegistryError(42201, `Invalid schema: ${reason}`)
 
 export const notPermitted = (reason: string): RegistryError => new RegistryError(42205, reason)
+
+export const tooManyKeys = (subject: string, advice: string): RegistryError =>
+  new RegistryError(40972, `There is no room for another key of '${subject}'. ${advice}`)

@@ -35,7 +35,7 @@ const chosenNumber = v.pipe(
   v.transform((value) => (value > 0 ? value : null)),
 )
 
-const SchemaBody = jsonObject({
+export const SchemaBody: v.GenericSchema<unknown, SchemaRequest> = jsonObject({
   schema: v.string(),
   schemaType: v.nullish(v.string(), 'AVRO'),
   references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integer })), []),
@@ -81,7 +81,9 @@ export interface SettingsRequest {
 const WRONG_LEVEL =
   'Invalid compatibility level. Valid values are none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive'
 
-const SettingsBody = jsonObject({
+export const SettingsBody: v.GenericSchema = jsonObject({
+  // An invalid level has its own error code, so it is checked separately.
+  compatibility: v.optional(v.unknown()),
   normalize: v.nullish(v.boolean()),
   alias: v.nullish(v.string()),
   compatibilityGroup: v.nullish(v.string()),
@@ -105,7 +107,9 @@ export function changedSettings(old: Settings | null, { others, level }: Setting
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))
 }
 
+export const ModeBody: v.GenericSchema<unknown, { mode: Mode }> = jsonObject({ mode: oneOf(MODES) })
+
 export function modeRequest(body: unknown): Mode {
   const wrongMode = (): Error => new RegistryError(42204, `Invalid mode. Valid values are ${MODES.join(', ')}`)
-  return checked(jsonObject({ mode: oneOf(MODES) }), body, wrongMode).mode
+  return checked(ModeBody, body, wrongMode).mode
 }

@@ -1,6 +1,8 @@
 /** `_schemas` in a Kafka cluster: reads all records in order, and appends new ones. */
+
 import type { Kafka } from '@ottla/client'
-import { Proofs, TopicLog } from '@ottla/client/internal'
+import { TopicLog } from '@ottla/client/internal'
+import { PeerAuthenticator } from '@ottla/service-kit'
 import { TICKETS } from './enforcement.ts'
 import { proofIn, proofKey, type SchemaRecord } from './records.ts'
 import type { State } from './state.ts'
@@ -9,7 +11,7 @@ const MEMBERS = 'ottla.member.'
 
 export class SchemaLog {
   /** Brokers of Ottla ask for a higher permission to write a ticket. */
-  readonly proofs: { readonly members: Proofs; readonly tickets: Proofs }
+  readonly proofs: { readonly members: PeerAuthenticator; readonly tickets: PeerAuthenticator }
   readonly #log: TopicLog
   readonly #state: State
 
@@ -21,9 +23,8 @@ export class SchemaLog {
 
   /** Creates the topic if it is missing. Resolves when the state has all records. */
   static async open(kafka: Kafka, topic: string, state: State): Promise<SchemaLog> {
-    const { cryptography } = kafka.engine.world
-    const proofsOf = (kind: string): Proofs =>
-      new Proofs(cryptography, {
+    const proofsOf = (kind: string): PeerAuthenticator =>
+      new PeerAuthenticator({
         write: (hashes) => log.append(hashes.map((hash) => [proofKey(kind, hash), null])),
         catchUp: () => log.catchUp(),
       })

@@ -1,4 +1,4 @@
-import type { Caller } from '@ottla/gateway/callers'
+import type { Caller } from '@ottla/service-kit'
 import type { Environment } from '@ottla/sql'
 import type { SqlServer } from './server.ts'
 

@@ -1,4 +1,4 @@
-import { gatewayError } from '@ottla/gateway/callers'
+import { errorCodeOf, statusOfCode } from '@ottla/service-kit'
 import { SqlError } from '@ottla/sql'
 
 /** `code` is ksqlDB's `error_code`: the HTTP status, and two more digits. */
@@ -28,7 +28,8 @@ export const FORBIDDEN = 40_301
 
 /** Gives any error its code. In a statement, a missing topic or a refused schema is a mistake of that statement. */
 export function serverError(error: unknown, statementText?: string, entities: readonly unknown[] = []): ServerError {
-  const { status, message } = gatewayError(error)
+  const status = statusOfCode(errorCodeOf(error))
+  const message = error instanceof Error ? error.message : String(error)
   const isWrong = error instanceof SqlError || (statementText !== undefined && [400, 404, 409, 422].includes(status))
   const code = isWrong ? BAD_STATEMENT : status === 403 ? FORBIDDEN : status * 100
   const found = error instanceof ServerError ? error : new ServerError(code, message)

@@ -11,7 +11,7 @@ it('limits the queries of each user and of all, and frees the place of a client 
   await sql.execute(ORDERS)
   const running = [sql.query(PUSH), sql.query(PUSH), bob.query(PUSH)]
   for (const one of running) await one.next()
-  await expect(sql.query(PUSH).next()).rejects.toThrow('you have 2 running queries')
+  await expect(sql.query(PUSH).next()).rejects.toThrow('user has too many running queries (2)')
   await expect(bob.query(PUSH).next()).rejects.toMatchObject({ code: 42_900 })
   for (const one of running) await one.return(null)
   await vi.waitFor(() => rowsOf(sql, 'select * from orders'), SOON)

@@ -1,4 +1,4 @@
-import { ServerError } from './errors.ts'
+import { Quota } from '@ottla/http/light'
 
 export interface Limits {
   /** Persistent queries of all servers together. */
@@ -28,33 +28,6 @@ export const DEFAULT_LIMITS: Limits = {
   clientTimeoutMs: 30_000,
 }
 
-/** Counts what runs at the same time. */
-export class Slots {
-  readonly #what: string
-  readonly #limits: Limits
-  readonly #used = new Map<string, number>()
-  #total = 0
-
-  constructor(what: string, limits: Limits) {
-    this.#what = what
-    this.#limits = limits
-  }
-
-  /** `user` is empty without a login. Throws ServerError if there is no room. */
-  take(user: string): Disposable {
-    const { queries, queriesPerUser } = this.#limits
-    if (user !== '' && (this.#used.get(user) ?? 0) >= queriesPerUser)
-      throw new ServerError(42_900, `you have ${queriesPerUser} running ${this.#what} already. End one of them`)
-    if (this.#total >= queries)
-      throw new ServerError(42_900, `this server has ${queries} running ${this.#what} already. Try again later`)
-    this.#add(user, 1)
-    return { [Symbol.dispose]: () => this.#add(user, -1) }
-  }
-
-  #add(user: string, count: number): void {
-    const used = (this.#used.get(user) ?? 0) + count
-    this.#total += count
-    if (used === 0) this.#used.delete(user)
-    else this.#used.set(user, used)
-  }
+export function concurrencyQuota(resource: string, { queries, queriesPerUser }: Limits): Quota {
+  return new Quota({ resource, capacity: queries, perPrincipal: queriesPerUser, exhaustedStatus: 429 })
 }

@@ -1,9 +1,7 @@
-import type { IncomingMessage } from 'node:http'
 import type { Kafka } from '@ottla/client'
-import { Caller, Callers, type CallersOptions } from '@ottla/gateway/callers'
 import type { App } from '@ottla/http'
+import { Caller, type ImpersonationOptions } from '@ottla/service-kit'
 import { sqlApp } from './http/app.ts'
-import type { Bindings } from './http/requests.ts'
 import { DEFAULT_LIMITS, type Limits } from './limits.ts'
 import { Peers } from './queries/peers.ts'
 import { Runners } from './queries/runners.ts'
@@ -12,26 +10,23 @@ import { CommandLog } from './statements/command-log.ts'
 
 const SESSION_TIMEOUT_MS = 10_000
 
-/** `kafka` and the clients of `connect` must have the option `registry`. */
-export interface SqlServerOptions extends CallersOptions {
+/** `kafka` and `clients` must have the option `registry`. */
+export interface SqlServerOptions extends ImpersonationOptions {
   /** The account of the server. It stores the commands, and runs the persistent queries. `close` closes it. */
   readonly kafka: Kafka
   /** Where other servers reach this one, without a slash at its end. */
   readonly ownUrl: string
-  /** Returns the address of the sender. */
-  readonly hostOf: (request: IncomingMessage) => string
   /** If a server dies, the others take over its work after this time, in ms. Default 10 s. */
   readonly sessionTimeoutMs?: number | undefined
   readonly limits?: Partial<Limits> | undefined
 }
 
 export class SqlServer {
-  readonly app: App<Bindings>
+  readonly app: Pick<App, 'fetch'>
   readonly options: SqlServerOptions
   readonly clusterId: string
   readonly limits: Limits
   readonly log: CommandLog
-  readonly callers: Callers
   readonly peers: Peers
   readonly runners: Runners
   readonly selects: Selects
@@ -62,7 +57,6 @@ export class SqlServer {
     this.peers = new Peers(ownUrl, log, clock)
     this.runners = new Runners({ environment, log, peers: this.peers, sessionTimeoutMs })
     this.selects = new Selects(this.limits)
-    this.callers = new Callers(options)
     this.app = sqlApp(this)
     log.onChange = () => this.runners.follow()
   }
@@ -79,9 +73,13 @@ export class SqlServer {
     return this.#health
   }
 
+  notReady(): Promise<string | null> {
+    return this.options.notReady()
+  }
+
   /** The persistent queries commit, and the other servers take over. */
   async close(): Promise<void> {
-    await this.callers.close()
+    await this.options.close()
     await this.runners.close()
     await this.log.close()
     await this.options.kafka.close()

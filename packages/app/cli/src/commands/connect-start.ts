@@ -59,9 +59,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   })
   try {
     await service.open()
-    const { port } = service.address
-    const note = wanted === 0 || port === wanted ? '' : `   (port ${wanted} is in use)`
-    process.stdout.write(`connect: ${service.url}${note}\n`)
+    process.stdout.write(`connect: ${service.url}\n`)
     const stop = new ShutdownSignal()
     await stop.wanted
     stop.close()

@@ -3,7 +3,7 @@ import { MetricRegistry } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { Console, clusterPath, clustersApp, SearchLimit } from '@ottla/console'
 import { startHttp } from '@ottla/host'
-import { ConsoleLogin, hasCredentials } from '@ottla/host/login'
+import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { ottlaCommand, ShutdownSignal } from '@ottla/host/process'
 import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
 import type { Command } from 'commander'
@@ -21,7 +21,7 @@ const HOST = '127.0.0.1'
 export function webConsole(command: Command): void {
   withCluster(command)
     .description('shows one or several clusters in the browser: topics, consumers, brokers')
-    .option('--port <port>', 'port of the console; if it is in use, the next free one from 8090 on', port, 8080)
+    .option('--port <port>', 'port of the console', port, 8080)
     .option(
       '--registry <[name=]url>',
       'the schema registry (default for one cluster: $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
@@ -78,19 +78,22 @@ async function show(options: ConsoleOptions): Promise<void> {
     host: HOST,
     port: options.port,
     metrics: new MetricRegistry(),
-    notReady: () => null,
+    // With several clusters, the console is useful as long as it reaches one.
+    notReady: async () => {
+      const reasons = await Promise.all(all.map(({ shown }) => shown.notReady()))
+      return reasons.includes(null) ? null : reasons[0]!
+    },
     others: () => app,
   })
   const { port: actual } = http.address
-  const note = options.port === 0 || actual === options.port ? '' : `   (port ${options.port} is in use)`
-  const lines = all.map(({ title, path, login }) => {
-    return `console of ${title}: http://${HOST}:${actual}${path}${note}\n${login === null ? '' : `${login.advice}\n`}`
+  const lines = all.map(({ title, path, access }) => {
+    return `console of ${title}: http://${HOST}:${actual}${path}\n${access === null ? '' : `${access.advice}\n`}`
   })
   process.stdout.write(lines.join(''))
   const stop = new ShutdownSignal()
   await stop.wanted
   stop.close()
-  for (const { login } of all) login?.close()
+  for (const { access } of all) await access?.login.close()
   await Promise.all(all.map(({ shown }) => shown.close()))
   await http.close()
 }
@@ -101,8 +104,8 @@ interface Opened {
   /** '' for the only cluster. */
   readonly path: string
   readonly shown: Console
-  readonly login: ConsoleLogin | null
-  readonly app: ReturnType<ConsoleLogin['protect']> | Console['app']
+  readonly access: ReturnType<typeof ServiceLogin.forConsole> | null
+  readonly app: ReturnType<ServiceLogin['protectConsole']>
 }
 
 /** It connects with the first request, so a cluster that is down does not delay the others. */
@@ -115,7 +118,7 @@ function open(
   const [bootstrap] = client.brokers as readonly [string]
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
-  const login = hasCredentials(client) ? new ConsoleLogin(client, clock, path || '/') : null
+  const access = hasCredentials(client) ? ServiceLogin.forConsole(client, path || '/') : null
   const shown = new Console({
     connect: (clientId) => new Kafka({ ...client, clientId, ...(clientId.startsWith('demo-') ? FOR_DEMO : {}) }),
     clock,
@@ -126,14 +129,14 @@ function open(
     registry,
     worker,
     sql,
-    ...(login === null ? {} : { user: login.principal }),
+    ...(access === null ? {} : { user: access.principal }),
   })
   return {
     name,
     title: path === '' ? bootstrap : name,
     path,
     shown,
-    login,
-    app: login?.protect(shown.app) ?? shown.app,
+    access,
+    app: access?.login.protectConsole(shown.app) ?? shown.app,
   }
 }

@@ -66,6 +66,7 @@ export async function dev(options: DevOptions): Promise<void> {
           ),
         }),
     http: { host: HOST, port: options.httpPort },
+    mayUseOtherHttpPort: true,
     remedies: {
       port: (port) => `Stop that process, or start a second node: ${secondNode(options, otherPort(port))}`,
       directory: `Stop that process, or start a second node: ${secondNode(options, options.kafkaPort)}`,

@@ -23,7 +23,7 @@ interface GatewayOptions extends ClusterOptions, ServicePortOptions {
 export function gateway(command: Command): void {
   withCluster(command)
     .description('runs an HTTP gateway for a cluster: REST and server-sent events')
-    .option('--port <port>', 'port of the gateway; if it is in use, the next free one from 8090 on', port, GATEWAY_PORT)
+    .option('--port <port>', 'port of the gateway', port, GATEWAY_PORT)
     .option('--host <address>', 'the address of the gateway; other machines need a cluster with SASL', '127.0.0.1')
     .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then none)')
     .option('--allow-origin <origin>', 'a website whose pages may use the gateway; may be repeated', collect, [])
@@ -80,8 +80,7 @@ async function run(options: GatewayOptions): Promise<void> {
       })
     const devices = mqttPort === undefined ? '' : `devices: ${await listen(mqttPort)}\n`
     const [bootstrap] = cluster.brokers as readonly [string]
-    const note = options.port === 0 || server.address.port === options.port ? '' : `   (port ${options.port} is in use)`
-    process.stdout.write(`gateway of ${bootstrap}: ${server.url}${note}\n${devices}`)
+    process.stdout.write(`gateway of ${bootstrap}: ${server.url}\n${devices}`)
     await stop.wanted
   } finally {
     stop.close()

@@ -139,7 +139,13 @@ async function overHttp(
     return new Response('Send OTTLA_MCP_TOKEN in the header `Authorization: Bearer TOKEN`\n', { status: 401, headers })
   }
   const metrics = new MetricRegistry()
-  const http = await startHttp({ host: HOST, port: wanted, metrics, notReady: () => null, others: () => ({ fetch }) })
+  const http = await startHttp({
+    host: HOST,
+    port: wanted,
+    metrics,
+    notReady: options.console.notReady,
+    others: () => ({ fetch }),
+  })
   process.stdout.write(`MCP server: http://${HOST}:${http.address.port}/mcp\n`)
   await stop.wanted
   await handler.close()

@@ -22,12 +22,7 @@ interface RegistryOptions extends ClusterOptions, ServicePortOptions {
 export function registry(command: Command): void {
   withCluster(command)
     .description('runs a schema registry for a cluster')
-    .option(
-      '--port <port>',
-      'port of the registry; if it is in use, the next free one from 8090 on',
-      port,
-      REGISTRY_PORT,
-    )
+    .option('--port <port>', 'port of the registry', port, REGISTRY_PORT)
     .option('--topic <name>', 'the topic that has the schemas', SCHEMAS_TOPIC)
     .option('--group <id>', 'the group of all registries with this topic', 'schema-registry')
     .option('--host <address>', 'the address of the registry for its clients', '127.0.0.1')
@@ -67,9 +62,7 @@ async function run(options: RegistryOptions): Promise<void> {
   const stop = new ShutdownSignal()
   try {
     await server.open()
-    const { port: actual } = server.address
-    const note = options.port === 0 || actual === options.port ? '' : `   (port ${options.port} is in use)`
-    process.stdout.write(`schema registry of ${bootstrap}: ${server.url}${note}\n`)
+    process.stdout.write(`schema registry of ${bootstrap}: ${server.url}\n`)
     await stop.wanted
   } finally {
     stop.close()

@@ -50,8 +50,7 @@ export async function runSqlServer(options: SqlServerOptions): Promise<void> {
     await withKafka(options, async () => {})
     await server.open()
     const [bootstrap] = cluster.brokers as readonly [string]
-    const note = port === 0 || server.address.port === port ? '' : `   (port ${port} is in use)`
-    process.stdout.write(`SQL server of ${bootstrap}: ${server.url}${note}\n`)
+    process.stdout.write(`SQL server of ${bootstrap}: ${server.url}\n`)
     await stop.wanted
   } finally {
     stop.close()

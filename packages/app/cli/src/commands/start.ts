@@ -49,6 +49,8 @@ async function run(options: StartOptions, onReady: (nodeId: number) => void): Pr
     metrics: new MetricRegistry(),
     events: { requestNotServed: notServedLines((text) => logger.log('warn', text)) },
     http: httpAddress(config),
+    // `ottla dev --brokers` runs its brokers with this command.
+    mayUseOtherHttpPort: process.env['OTTLA_DEV_BROKER'] !== undefined,
     remedies: {
       port: () => `Stop that process, or change \`listeners\` in ${options.config}`,
       directory: `Stop that process, or change \`log.dirs\` in ${options.config}`,

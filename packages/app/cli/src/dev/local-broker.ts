@@ -51,7 +51,7 @@ export class LocalBroker {
       // Ctrl-C in the terminal reaches only this process, which then stops the brokers.
       detached: true,
       stdio: ['ignore', 'pipe', errors],
-      env: { ...process.env, OTTLA_STOP_WITH_PARENT: String(process.pid) },
+      env: { ...process.env, OTTLA_DEV_BROKER: 'true', OTTLA_STOP_WITH_PARENT: String(process.pid) },
     })
     closeSync(errors)
     this.#child = child

@@ -1,50 +1,34 @@
-/** Calls functions in the process at the other end of Node's IPC channel. Arguments and results are cloned. */
+import { type BirpcReturn, createBirpc } from 'birpc'
 import { CliError, errorText } from '../process/cli-error.ts'
 
-type Message =
-  | { readonly id: number; readonly name: string; readonly args: readonly unknown[] }
-  | { readonly id: number; readonly result: unknown }
-  | { readonly id: number; readonly error: string; readonly exitCode: number }
-
 /** A child process, or `process` in the child. */
-interface End {
+interface Endpoint {
   send?(message: object, handle: undefined, options: undefined, callback: (error: Error | null) => void): unknown
-  on(event: 'message', listener: (message: Message) => void): unknown
-  on(event: 'disconnect', listener: () => void): unknown
+  on(event: 'message' | 'disconnect', listener: (message: unknown) => void): unknown
 }
 
+export type Remote<Functions extends object> = BirpcReturn<Functions, object>
+
 /**
- * Serves `own` to the other process, and returns a function that calls one of the other process. Its errors arrive as
- * CliError. A call also rejects if the other process ends.
+ * Typed RPC over Node's IPC channel: serves `local`, and returns the functions of the other process. Their errors
+ * arrive as CliError, and pending calls reject when that process ends.
  */
-export function openChannel(end: End, own: object): (name: string, ...args: unknown[]) => Promise<unknown> {
-  const waiting = new Map<number, PromiseWithResolvers<unknown>>()
-  const gone = (): Error => new CliError('the process has ended')
-  let lastId = 0
-  const send = (message: Message, failed?: () => void): void => {
-    end.send!(message, undefined, undefined, (error) => error !== null && failed?.())
-  }
-  const respond = async (id: number, name: string, args: readonly unknown[]): Promise<void> => {
-    try {
-      const result = await (own as Record<string, (...given: unknown[]) => unknown>)[name]!(...args)
-      send({ id, result })
-    } catch (error) {
-      send({ id, error: errorText(error), exitCode: error instanceof CliError ? error.exitCode : 1 })
-    }
-  }
-  end.on('message', (message) => {
-    if ('name' in message) return void respond(message.id, message.name, message.args)
-    const call = waiting.get(message.id)
-    if ('error' in message) call?.reject(new CliError(message.error, { exitCode: message.exitCode }))
-    else call?.resolve(message.result)
+export function openChannel<Functions extends object>(endpoint: Endpoint, local: object): Remote<Functions> {
+  const close = (): void => remote.$close(new CliError('the process has ended'))
+  const remote: Remote<Functions> = createBirpc<Functions, object>(local, {
+    post: (message: object) => endpoint.send!(message, undefined, undefined, (error) => error !== null && close()),
+    on: (listener) => void endpoint.on('message', listener),
+    // birpc sends an error as `e`. Structured cloning would lose its class and its exit code.
+    serialize: ({ e, ...message }: { e?: Partial<CliError> }) => ({
+      ...message,
+      e: e && { message: errorText(e), exitCode: e.exitCode },
+    }),
+    deserialize: ({ e, ...message }: { e?: CliError }) => ({ ...message, e: e && new CliError(e.message, e) }),
+    // A result that cannot be cloned must fail the remote call, instead of ending this process.
+    onGeneralError: (_error, servedFunction) => servedFunction !== undefined,
+    // Heartbeats detect a child that hangs.
+    timeout: -1,
   })
-  end.on('disconnect', () => {
-    for (const call of waiting.values()) call.reject(gone())
-  })
-  return async (name, ...args) => {
-    const [id, call] = [++lastId, Promise.withResolvers<unknown>()]
-    waiting.set(id, call)
-    send({ id, name, args }, () => call.reject(gone()))
-    return await call.promise.finally(() => waiting.delete(id))
-  }
+  endpoint.on('disconnect', close)
+  return remote
 }

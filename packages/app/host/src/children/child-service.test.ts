@@ -32,7 +32,7 @@ it('kills a child that misses its heartbeats, and starts it again without a requ
   await child.open()
   for (let n = 0; n < 20; n++) tick()
   await vi.waitFor(() => expect(lines).toEqual([expect.stringContaining('console service hung')]), WAIT)
-  expect(child.notReady()).toContain('hung')
+  expect(await child.notReady()).toContain('hung')
   expect(() => process.kill(pids[0]!, 0)).toThrow('ESRCH')
   tick()
   await vi.waitFor(() => expect(pids).toHaveLength(2), WAIT)

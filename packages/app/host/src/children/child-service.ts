@@ -2,15 +2,17 @@
  * A service in a child process, so that no fault of it can stop or stall the broker. The process starts at its first
  * use, and again after a crash or a hang. `main.ts` is its code.
  */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { Agent } from 'node:http'
 import * as nodeModule from 'node:module'
 import { backoffMs, type Clock, type Logger, settledWithin, type Timer } from '@ottla/base'
 import { alreadySent, type Exchange, proxy } from '@ottla/http/light'
+import type { KnownUser } from '@ottla/server'
 import { CliError } from '../process/cli-error.ts'
-import { openChannel } from './channel.ts'
-import { HEARTBEAT_MS, SENDER_HEADER, type ServiceName, TOKEN_HEADER } from './messages.ts'
+import { openChannel, type Remote } from './channel.ts'
+import { type ChildFunctions, HEARTBEAT_MS, SENDER_HEADER, type ServiceName, TOKEN_HEADER } from './messages.ts'
 
 /** In the package, the build puts the code of the child beside this file. */
 const CODE = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './service.js', import.meta.url)
@@ -39,7 +41,7 @@ export interface ChildOptions {
 
 interface Child {
   readonly process: ChildProcess
-  readonly call: ReturnType<typeof openChannel>
+  readonly remote: Remote<ChildFunctions>
   readonly token: string
   /** Resolves when the child serves requests. */
   readonly port: Promise<number>
@@ -75,14 +77,13 @@ export class ChildService {
     return alreadySent()
   }
 
-  /** Calls a function of the service, if it runs. */
-  tell(name: string, ...args: unknown[]): void {
-    this.#child?.call('tell', name, args).catch(() => {})
+  releaseUser(user: KnownUser): void {
+    this.#child?.remote.releaseUser(user).catch(() => {})
   }
 
-  /** null if the service is ready, otherwise the reason why it is not. */
-  notReady(): string | null {
-    return this.#notReady
+  /** Resolves to null if the service is ready. If the child hangs, it resolves when the child is killed. */
+  async notReady(): Promise<string | null> {
+    return this.#notReady ?? (await this.#child?.remote.notReady().catch(() => 'the process has ended')) ?? null
   }
 
   async close(): Promise<void> {
@@ -93,7 +94,7 @@ export class ChildService {
     await settledWithin(
       this.#options.clock,
       STOP_MS,
-      child.call('close').catch(() => {}),
+      child.remote.close().catch(() => {}),
     )
     child.process.kill('SIGKILL')
     await child.ended
@@ -124,15 +125,14 @@ export class ChildService {
       child.once('exit', (status, signal) => resolve(signal ?? `exit code ${status}`))
       child.on('error', (error) => resolve(error.message))
     })
-    const heartbeat = (notReady: string | null): void => {
-      this.#missed = 0
-      this.#notReady = notReady
-    }
-    const call = openChannel(child, { ...functions, heartbeat })
+    const remote = openChannel<ChildFunctions>(child, { ...functions, heartbeat: () => (this.#missed = 0) })
     const token = randomUUID()
-    const port = call('open', token, given) as Promise<number>
+    const port = remote.open(token, given)
     port.then(
-      () => (this.#restarts ??= 0),
+      () => {
+        this.#restarts ??= 0
+        this.#notReady = null
+      },
       () => child.kill('SIGKILL'),
     )
     void this.#watch(child, ended)
@@ -142,7 +142,7 @@ export class ChildService {
       throw how === 'SIGKILL' ? error : new CliError(`the process of the ${name} service has ended (${how})`)
     })
     explained.catch(() => {})
-    return { process: child, call, token, port: explained, ended }
+    return { process: child, remote, token, port: explained, ended }
   }
 
   async #watch(child: ChildProcess, ended: Promise<string>): Promise<void> {

@@ -1,15 +1,18 @@
 /** The services of `ottla dev`, inside their child processes. */
+
 import { type Address, formatAddress } from '@ottla/base'
 import { Kafka } from '@ottla/client'
+import type { AuditSink } from '@ottla/http'
+import { protectedApp } from '../login/protected-app.ts'
 import { DEV_CONNECT_PROPS, openConnect } from '../services/connect-service.ts'
 import { openGateway } from '../services/gateway-service.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { openRegistry } from '../services/registry-service.ts'
 import { openSql } from '../services/sql-service.ts'
-import { withAudit } from '../services/with-audit.ts'
-import type { openChannel } from './channel.ts'
+import type { Remote } from './channel.ts'
+import type { AuditFunctions } from './messages.ts'
 
-type Parent = ReturnType<typeof openChannel>
+type Parent = Remote<AuditFunctions>
 
 export interface DevChildSettings {
   /** The port that the parent has for this service. */
@@ -24,7 +27,7 @@ export interface DevChildSettings {
 }
 
 export async function openDevRegistry({ address, brokers }: DevChildSettings, parent: Parent): Promise<Service> {
-  return reporting(await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address), parent)
+  return audited(await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address), parent)
 }
 
 export async function openDevGateway({ brokers, registry, allowedOrigins }: DevChildSettings): Promise<Service> {
@@ -41,21 +44,21 @@ export async function openDevConnect(
     kafka.engine.world.logger.levels?.set('kafka.connect', 'WARN')
     return kafka
   }
-  return reporting(
-    await openConnect({ connectors, runsConnectors, connect, props: DEV_CONNECT_PROPS }, address),
-    parent,
-  )
+  return audited(await openConnect({ connectors, runsConnectors, connect, props: DEV_CONNECT_PROPS }, address), parent)
 }
 
 export async function openDevSql({ address, brokers, registry }: DevChildSettings, parent: Parent): Promise<Service> {
   const ownUrl = `http://${formatAddress(address)}`
-  return reporting(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl }), parent)
+  return audited(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl }), parent)
 }
 
-/** The changes at the service go to the audit log of a broker. */
-function reporting(service: Service, parent: Parent): Service {
+/** Sends changes to a broker's audit log. These services have no users, and only this machine reaches them. */
+function audited(service: Service, parent: Parent): Service {
+  const sender = { principal: 'User:ANONYMOUS', host: '127.0.0.1' }
+  const record: AuditSink = (event) => void parent.record({ ...event, ...sender }).catch(() => {})
+  const app = protectedApp('*', () => ({ principal: '' }), record)
   return {
-    app: withAudit(service.app, (facts) => void parent('record', facts).catch(() => {})),
+    app: app.all('*', ({ req, env }) => service.app.fetch(req.raw, env)),
     notReady: () => service.notReady?.() ?? null,
     close: () => service.close(),
   }

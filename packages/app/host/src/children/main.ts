@@ -1,4 +1,5 @@
 /** The program of a child process. Its arguments are the name of its service and the process id of its parent. */
+
 import { timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -7,12 +8,13 @@ import { flushCompileCache } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { listenerOf } from '@ottla/http'
+import type { ConsoleParentFunctions } from '../console/user-consoles.ts'
 import { outliveOutput, watchOutput } from '../process/output.ts'
 import type { Service } from '../services/lazy-service.ts'
-import { openChannel } from './channel.ts'
-import { HEARTBEAT_MS, type ServiceName, TOKEN_HEADER } from './messages.ts'
+import { openChannel, type Remote } from './channel.ts'
+import { type ChildFunctions, HEARTBEAT_MS, type ServiceName, TOKEN_HEADER } from './messages.ts'
 
-type Open = (settings: never, parent: ReturnType<typeof openChannel>) => Promise<Service>
+type Open = (settings: never, parent: Remote<ConsoleParentFunctions>) => Promise<Service>
 
 const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
   console: async () => (await import('../console/user-consoles.ts')).openConsoles,
@@ -31,8 +33,8 @@ const ORPHAN_WATCH = `setInterval(() => {
 const [name, parentId] = process.argv.slice(2) as [ServiceName, string]
 let service: Service | null = null
 
-async function open(token: string, settings: never): Promise<number> {
-  service = await (await SERVICES[name]())(settings, parent)
+async function open(token: string, settings: object): Promise<number> {
+  service = await (await SERVICES[name]())(settings as never, parent)
   const listener = listenerOf(service.app)
   const expected = Buffer.from(token)
   const limits = { maxHeaderSize: MAX_HEADER_BYTES, keepAliveTimeout: 0, requestTimeout: 0 }
@@ -42,22 +44,18 @@ async function open(token: string, settings: never): Promise<number> {
     else response.writeHead(403, { connection: 'close' }).end()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  heartbeat()
   // This process is killed at its end, and then Node saves no compiled code.
   setTimeout(flushCompileCache, HEARTBEAT_MS)
   return (server.address() as AddressInfo).port
 }
 
-function heartbeat(): void {
-  parent('heartbeat', service === null ? 'starting' : (service.notReady?.() ?? null)).catch(() => {})
-}
-
-const parent = openChannel(process, {
+const parent = openChannel<ConsoleParentFunctions & { heartbeat(): void }>(process, {
   open,
-  close: () => service?.close(),
-  tell: (what: string, args: never[]) => service?.functions?.[what]?.(...args),
-})
-setInterval(heartbeat, HEARTBEAT_MS)
+  notReady: async () => (await service?.notReady?.()) ?? null,
+  releaseUser: async (user) => await service?.releaseUser?.(user),
+  close: async () => await service?.close(),
+} satisfies ChildFunctions)
+setInterval(() => void parent.heartbeat().catch(() => {}), HEARTBEAT_MS)
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
 new Worker(ORPHAN_WATCH, { eval: true, workerData: Number(parentId) }).unref()
 // A terminal or systemd sends its signal to all processes. The parent then stops them in the right order. Without a

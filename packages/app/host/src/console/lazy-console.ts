@@ -7,7 +7,7 @@ import type { ServerResponse } from 'node:http'
 import type { Clock, Logger, MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
-import { type AuditEventInit, senderOf } from '@ottla/dispatch'
+import { senderOf } from '@ottla/dispatch'
 import type { App } from '@ottla/http'
 import type { Exchange } from '@ottla/http/light'
 import {
@@ -15,7 +15,6 @@ import {
   isLoopback,
   type KafkaNode,
   type KnownUser,
-  NodeRandom,
   nodeSettingsOf,
   ownListener,
 } from '@ottla/server'
@@ -24,7 +23,7 @@ import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
 import { defaultConnect, defaultRegistry, defaultSql } from '../services/addresses.ts'
 import { ConnectedClients } from './connected-clients.ts'
-import type { ConsolesSettings, Sender, UserSettings } from './user-consoles.ts'
+import type { ConsoleParentFunctions, ConsolesSettings, Sender, UserSettings } from './user-consoles.ts'
 
 export interface LazyConsoleOptions {
   readonly clock: Clock
@@ -63,7 +62,7 @@ export class LazyConsole {
     const { node, clock, hasLogin, metrics } = options
     this.#clients = new ConnectedClients(clock)
     this.#history = new MetricHistory(clock, metrics, () => this.#clients.size)
-    this.login = hasLogin ? new NodeLogin(node, (user) => this.#leave(user), clock, new NodeRandom()) : null
+    this.login = hasLogin ? new NodeLogin(node, (user) => this.#leave(user), clock) : null
   }
 
   /** Begins to keep the values of the metrics for the charts. */
@@ -112,13 +111,16 @@ export class LazyConsole {
       import('./app.ts'),
       import('../children/child-service.ts'),
     ])
-    const functions = {
-      settingsOf: (user: KnownUser | null) => this.#settingsOf(user),
-      facts: () => ({ connections: this.#clients.list(), inFlight: node()!.broker.shares.partitions.deliveries() }),
-      history: (spanMs: number) => this.#history.last(spanMs),
-      audit: () => this.#audit.entries(),
-      record: (facts: AuditEventInit) => node()!.audit?.record(facts),
-      log: (...line: Parameters<Logger['log']>) => logger.log(...line),
+    const functions: ConsoleParentFunctions = {
+      settingsOf: (user) => this.#settingsOf(user),
+      facts: async () => ({
+        connections: this.#clients.list(),
+        inFlight: node()!.broker.shares.partitions.deliveries(),
+      }),
+      history: async (spanMs) => this.#history.last(spanMs),
+      audit: async () => this.#audit.entries(),
+      record: (event) => node()!.audit?.record(event),
+      log: (...line) => logger.log(...line),
     }
     const settings = (): ConsolesSettings => settingsOf(node()!)
     this.#child = new Child({ name: 'console', clock, logger, settings, functions, code: childCode })
@@ -140,7 +142,7 @@ export class LazyConsole {
     for (const response of this.#sessions.get(user) ?? []) response.destroy()
     if (!this.#sessions.delete(user)) return
     const key = JSON.stringify(user)
-    if (![...this.#sessions.keys()].some((other) => JSON.stringify(other) === key)) this.#child?.tell('leave', user)
+    if (![...this.#sessions.keys()].some((other) => JSON.stringify(other) === key)) this.#child?.releaseUser(user)
   }
 
   #settingsOf(user: KnownUser | null): UserSettings {

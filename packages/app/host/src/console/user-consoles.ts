@@ -1,13 +1,14 @@
 /** The consoles of a node, inside their child process. */
+
 import { formatAddress, type Logger, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { Console, type ConsoleOptions, type OwnBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
-import type { AuditEventInit } from '@ottla/dispatch'
 import { createApp } from '@ottla/http'
 import { NodeClock } from '@ottla/io-node'
 import type { KnownUser, OwnListener } from '@ottla/server'
-import { SENDER_HEADER } from '../children/messages.ts'
+import type { Remote } from '../children/channel.ts'
+import { type AuditFunctions, SENDER_HEADER } from '../children/messages.ts'
 import type { Service } from '../services/lazy-service.ts'
 
 /** What the consoles of all users have in common. */
@@ -35,7 +36,13 @@ export interface Sender {
   readonly host: string
 }
 
-type Parent = (name: string, ...args: unknown[]) => Promise<unknown>
+/** What the consoles may call in their node. */
+export interface ConsoleParentFunctions extends AuditFunctions, Pick<OwnBroker, 'facts' | 'history' | 'audit'> {
+  readonly settingsOf: (user: KnownUser | null) => UserSettings
+  readonly log: Logger['log']
+}
+
+type Parent = Remote<ConsoleParentFunctions>
 
 interface UsersConsole {
   readonly opened: Promise<Console>
@@ -57,11 +64,11 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
         errors: errorCode === null ? [] : [errorCode],
         details,
       }
-      parent('record', { event, ...who, ...what } satisfies AuditEventInit).catch(() => {})
+      parent.record({ event, ...who, ...what }).catch(() => {})
     }
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
   })
-  return { app, functions: { leave: (user: KnownUser) => consoles.leave(user) }, close: () => consoles.close() }
+  return { app, releaseUser: (user) => consoles.leave(user), close: () => consoles.close() }
 }
 
 class UserConsoles {
@@ -113,7 +120,7 @@ class UserConsoles {
 
   async #open(user: KnownUser | null): Promise<Console> {
     const { command, authorizer } = this.#settings
-    const { broker, registry, worker, sql = null } = (await this.#parent('settingsOf', user)) as UserSettings
+    const { broker, registry, worker, sql = null } = await this.#parent.settingsOf(user)
     const bootstrap = typeof broker === 'string' ? broker : formatAddress(broker.advertised)
     const login =
       user === null || typeof broker === 'string' ? {} : { sasl: user.sasl, world: await this.#worldOf(broker) }
@@ -147,9 +154,9 @@ class UserConsoles {
     const parent = this.#parent
     return {
       id: this.#settings.nodeId,
-      facts: () => parent('facts') as ReturnType<OwnBroker['facts']>,
-      history: (spanMs) => parent('history', spanMs) as ReturnType<OwnBroker['history']>,
-      audit: () => parent('audit') as ReturnType<OwnBroker['audit']>,
+      facts: () => parent.facts(),
+      history: (spanMs) => parent.history(spanMs),
+      audit: () => parent.audit(),
       auditTopic: this.#settings.auditTopic,
       allowPlaintextPasswords: this.#settings.allowPlaintextPasswords,
       authorization: user === null ? null : basicHeader(user),
@@ -160,11 +167,11 @@ class UserConsoles {
   #loggerOf(user: KnownUser | null): Logger {
     const log: Logger['log'] = (level, message, fields) => {
       const all = Object.entries({ ...fields, ...(user === null ? {} : { user: user.principal }) })
-      const plain = all.map(([name, value]: [string, unknown]) => [
+      const plain = all.map(([name, value]: [string, unknown]): [string, unknown] => [
         name,
         value instanceof Error ? value.message : value,
       ])
-      this.#parent('log', level, message, Object.fromEntries(plain)).catch(() => {})
+      this.#parent.log(level, message, Object.fromEntries(plain)).catch(() => {})
     }
     const logger: Logger = { enabled: () => true, log, child: () => logger }
     return logger

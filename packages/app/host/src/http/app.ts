@@ -1,6 +1,8 @@
 /** The paths that every port has, and the guard in front of all others. */
+
 import type { RequestListener } from 'node:http'
 import { createApp, listenerOf, respond } from '@ottla/http'
+import { errorResponse, HttpError } from '@ottla/http/light'
 import { isLoopback, PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
 import { metricsRefusal, refusal } from './guard.ts'
 import type { HttpOptions } from './server.ts'
@@ -12,7 +14,7 @@ export function serverListener(options: HttpOptions): RequestListener {
   const { host, metrics, notHealthy, notReady, checkReader, others } = options
   const isOnlyHere = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const app = createApp()
-  app.onError(() => text(500, 'the request has failed'))
+  app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request has failed')))
   app.get('/metrics', async ({ env: { incoming } }) => {
     const refused = isOnlyHere ? metricsRefusal(incoming) : null
     if (refused !== null) return text(403, refused)
@@ -22,8 +24,8 @@ export function serverListener(options: HttpOptions): RequestListener {
     const fault = notHealthy?.() ?? null
     return fault === null ? text(200, 'ok') : text(503, fault)
   })
-  app.get('/readyz', () => {
-    const missing = notReady()
+  app.get('/readyz', async () => {
+    const missing = await notReady()
     return missing === null ? text(200, 'ready') : text(503, missing)
   })
   if (others === undefined) {

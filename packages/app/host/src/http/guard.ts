@@ -2,7 +2,9 @@
  * Finds requests that another website has made. A page on the internet can send requests to this machine, and can give
  * its own name the address 127.0.0.1.
  */
+
 import type { IncomingMessage } from 'node:http'
+import { isCrossSite } from '@ottla/http/auth'
 
 const LOOPBACK = /^(?:127(?:\.\d{1,3}){3}|localhost|\[::1\])(?::\d+)?$/
 /**
@@ -22,7 +24,7 @@ export function refusal(
   if (isOnlyHere && !LOOPBACK.test(host)) {
     return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}. A broker with a login behind a proxy needs ottla.http.trusted.proxies`
   }
-  if (allowedOrigins?.includes(headers.origin ?? '') === true || !isFromOtherSite({ headers })) return null
+  if (allowedOrigins?.includes(headers.origin ?? '') === true || !isCrossSite({ headers })) return null
   const advice = allowedOrigins === undefined ? '' : '. If it is yours, start the gateway with --allow-origin ORIGIN'
   return `Another website has sent this request${advice}`
 }
@@ -34,12 +36,4 @@ export function refusal(
 export function metricsRefusal({ headers: { host = '' } }: IncomingMessage): string | null {
   if (PRIVATE_HOST.test(host)) return null
   return `The metrics are for this machine only. Ask for them at http://127.0.0.1 and not at http://${host.slice(0, 100)}`
-}
-
-/** Browsers say which page has sent a request. Other programs do not, and no website can use them. */
-export function isFromOtherSite({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
-  const { host = '', origin } = headers
-  if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) return true
-  const site = headers['sec-fetch-site']
-  return site === 'cross-site' && headers['sec-fetch-mode'] !== 'navigate'
 }

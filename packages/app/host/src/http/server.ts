@@ -23,18 +23,21 @@ const OTHER_PORTS = 100
 
 /** What the server needs of a Hono app. */
 export type Served = Pick<App, 'fetch'>
+/** null if the process is ready, otherwise the reason why it is not. */
+export type Readiness = string | null | Promise<string | null>
 
 export interface HttpOptions {
   readonly host: string
-  /** 0 takes any free port. If the port is in use, the server takes the next free one from 8090 on. */
+  /** 0 takes any free port. */
   readonly port: number
+  /** For `ottla dev`: if the port is in use, take the next free one from 8090 on. */
+  readonly mayUseOtherPort?: boolean | undefined
   /** Ports that the server must not use, because the node opens them later. */
   readonly avoid?: ReadonlySet<number>
   readonly metrics: MetricRegistry
   /** null if the process can work, otherwise the reason why it cannot. Default: it always can. */
   readonly notHealthy?: () => string | null
-  /** null if the node is ready, otherwise the reason why it is not. */
-  readonly notReady: () => string | null
+  readonly notReady: () => Readiness
   /** Resolves to the refusal, or to null if the sender may read the metrics. Default: everybody may. */
   readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
   /** True if a proxy passes requests on. Then a port with a login accepts every name in `Host`. */
@@ -112,9 +115,8 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   }
 }
 
-async function listenSomewhere(server: Server, { host, port, avoid }: HttpOptions): Promise<void> {
-  const others = Array.from({ length: OTHER_PORTS }, (_, n) => FIRST_OTHER_PORT + n)
-  let busy: unknown = new NetworkError(`cannot listen on ${host}:${port}`, 'EADDRINUSE')
+async function listenSomewhere(server: Server, { host, port, avoid, mayUseOtherPort }: HttpOptions): Promise<void> {
+  const others = Array.from({ length: mayUseOtherPort === true ? OTHER_PORTS : 0 }, (_, n) => FIRST_OTHER_PORT + n)
   for (const one of [port, ...others]) {
     if (one !== 0 && avoid?.has(one) === true) continue
     try {
@@ -122,10 +124,12 @@ async function listenSomewhere(server: Server, { host, port, avoid }: HttpOption
       return
     } catch (error) {
       if (!(error instanceof NetworkError) || error.code !== 'EADDRINUSE') throw error
-      busy = error
     }
   }
-  throw busy
+  throw new NetworkError(
+    `port ${port} on ${host} is in use. Stop the process that has it, or choose another port`,
+    'EADDRINUSE',
+  )
 }
 
 function listen(server: Server, host: string, port: number): Promise<void> {

@@ -1,3 +1,2 @@
-export { ConsoleLogin } from './console-login.ts'
 export { hasCredentials } from './listed-users.ts'
 export { ServiceLogin } from './service-login.ts'

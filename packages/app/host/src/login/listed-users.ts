@@ -6,18 +6,15 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { hasPlaceholder, parseProperties } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
+import type { Credentials, User, Verify } from '@ottla/http/auth'
 import { CliError } from '../process/cli-error.ts'
-import type { HttpUser } from './http-login.ts'
 
-export interface ServiceUser extends HttpUser {
+export interface ServiceUser extends User {
   readonly mayRead: boolean
   readonly mayChange: boolean
-  /** The login of this user at the cluster. Missing for a user of a file. */
-  readonly client?: KafkaOptions
+  /** Missing for a user whom the cluster does not know. */
+  readonly credentials?: Credentials
 }
-
-/** Resolves to null if the password is wrong. */
-export type FindUser = (name: string, password: string, clientHost: string) => Promise<ServiceUser | null>
 
 export interface ListedUser {
   readonly name: string
@@ -53,9 +50,11 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
   throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
 }
 
-export function findAmong(users: readonly ListedUser[]): FindUser {
+export function verifyAmong(users: readonly ListedUser[]): Verify<ServiceUser> {
   const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
-  return (name, password) => {
+  return (credentials) => {
+    if ('bearer' in credentials) return Promise.resolve(null)
+    const { name, password } = credentials
     const user = users.find((one) => one.name === name)
     const isRight = timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined
     return Promise.resolve(isRight ? { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange } : null)

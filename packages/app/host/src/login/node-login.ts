@@ -1,36 +1,41 @@
 /** Who may use the HTTP port of a node whose clients do not all have the same rights. */
 
 import type { IncomingMessage } from 'node:http'
-import type { Clock, Random } from '@ottla/base'
+import type { Clock } from '@ottla/base'
+import { Authenticator } from '@ottla/http/auth'
 import { respond } from '@ottla/http/light'
 import { type KafkaNode, type KnownUser, nodeSettingsOf } from '@ottla/server'
-import { HttpLogin } from './http-login.ts'
 
 export class NodeLogin {
-  readonly sessions: HttpLogin<KnownUser>
+  readonly authenticator: Authenticator<KnownUser>
   readonly #node: () => KafkaNode | null
 
-  /** `node` returns null while the node starts. `ended` is called when the session of a user ends. */
-  constructor(node: () => KafkaNode | null, ended: (user: KnownUser) => void, clock: Clock, random: Random) {
+  /** `node` returns null while the node starts. `onEnd` is called when the session of a user ends. */
+  constructor(node: () => KafkaNode | null, onEnd: (user: KnownUser) => void, clock: Clock) {
     this.#node = node
-    this.sessions = new HttpLogin({
-      find: async (name, password, host) => (await node()?.users?.find(name, password, host)) ?? null,
-      isDeleted: (user) => node()?.users?.isDeleted(user) === true,
+    this.authenticator = new Authenticator({
+      verify: async (credentials, address) => {
+        if ('bearer' in credentials) return null
+        return (await node()?.users?.find(credentials.name, credentials.password, address)) ?? null
+      },
       trustedProxies: () => {
         const config = node()?.config
         return config === undefined ? [] : nodeSettingsOf(config).trustedProxies
       },
-      ended,
-      audit: () => node()?.audit ?? null,
+      sessions: {
+        isDeleted: (user) => node()?.users?.isDeleted(user) === true,
+        onOpen: ({ principal }, address) => node()?.audit?.loggedIn('HTTP', principal, address),
+        onEnd,
+      },
       clock,
-      random,
     })
   }
 
-  /** Resolves to the refusal, or to null if the sender may read the metrics. */
+  /** Resolves to the refusal, or to null if the sender may read the metrics. Rejects like Authenticator. */
   readonly checkReader = async (request: IncomingMessage): Promise<Response | null> => {
-    const user = this.unavailable() ?? (await this.sessions.userOf(request))
-    if (user instanceof Response) return user
+    const unavailable = this.unavailable()
+    if (unavailable !== null) return unavailable
+    const user = await this.authenticator.identify(request)
     if (this.maySeeCluster(user, request)) return null
     const name = user.principal.replace(/^User:/, '')
     const command = `npx ottla acl add describe --user ${name} --cluster --config client.properties`
@@ -39,11 +44,11 @@ export class NodeLogin {
   }
 
   maySeeCluster(user: KnownUser, request: IncomingMessage): boolean {
-    return this.#node()?.users?.maySeeCluster(user, this.sessions.clientHostOf(request)) === true
+    return this.#node()?.users?.maySeeCluster(user, this.authenticator.addressOf(request)) === true
   }
 
   isAdministrator(user: KnownUser, request: IncomingMessage): boolean {
-    return this.#node()?.users?.isAdministrator(user, this.sessions.clientHostOf(request)) === true
+    return this.#node()?.users?.isAdministrator(user, this.authenticator.addressOf(request)) === true
   }
 
   /** Returns the response that says why nobody can log in, or null. */
@@ -54,7 +59,7 @@ export class NodeLogin {
   }
 
   close(): void {
-    this.sessions.close()
+    this.authenticator.close()
   }
 }
 

@@ -1,114 +1,140 @@
 /**
- * Logins for `ottla registry` and `ottla connect start`. Their users are those of the cluster: the service logs in to
- * the cluster with their name and password. Who may read the topic of the service may read from the service, and who
- * may write the topic may change things. A cluster that knows its clients by their certificates cannot check passwords.
- * Then the users are in a file.
+ * Authentication for a service that acts with its own Kafka account. The cluster verifies each user's password or
+ * bearer token, and the ACLs of the service's topic decide who may read and who may make changes. A cluster that
+ * identifies clients by certificate cannot verify either, so the users then come from a file.
  */
+import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { IpNetwork } from '@ottla/base'
-import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
+import type { KafkaOptions } from '@ottla/client'
 import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/client/internal'
-import { AuditLog } from '@ottla/dispatch'
-import { lineLogger, NodeClock, NodeRandom, networksOf } from '@ottla/server'
+import { HttpError, jsonResponse } from '@ottla/http'
+import { Authenticator, type Credentials, principalOf, type Verify } from '@ottla/http/auth'
+import { NodeClock, networksOf } from '@ottla/server'
+import { ClientPool, unlessRejected } from '@ottla/service-kit'
+import type { Served } from '../http/server.ts'
 import { CliError } from '../process/cli-error.ts'
-import type { Auditor } from '../services/with-audit.ts'
-import { HttpLogin } from './http-login.ts'
-import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'
+import { hasCredentials, type ListedUser, readUsers, type ServiceUser, verifyAmong } from './listed-users.ts'
+import { protectedApp, protectedConsole } from './protected-app.ts'
+import { ServiceAudit } from './service-audit.ts'
+
+/** The registry verifies the ticket of a forwarded request itself. */
+const PEER: ServiceUser = { principal: '', mayRead: false, mayChange: false }
+
+type UserSource = { readonly users: readonly ListedUser[] } | { readonly clients: ClientPool; readonly topic: string }
 
 export class ServiceLogin {
-  /** The ACLs of this topic decide. null if the users are in a file. */
-  readonly #topic: string | null
-  readonly #login: HttpLogin<ServiceUser>
-  readonly #audit: AuditLog
+  readonly #source: UserSource
+  readonly #authenticator: Authenticator<ServiceUser>
+  readonly #audit: ServiceAudit
 
-  /** A failed login names only users in `known`, because people sometimes type their password as the name. */
-  private constructor(find: FindUser, known: Set<string>, topic: string | null, proxies: readonly IpNetwork[]) {
-    this.#topic = topic
+  private constructor(source: UserSource, proxies: readonly IpNetwork[], cookiePath = '/') {
     const clock = new NodeClock()
-    const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line)).child('audit')
-    this.#audit = new AuditLog({ clock, logger })
-    this.#login = new HttpLogin({
-      find: async (name, password, host) => {
-        const user = await find(name, password, host)
-        if (user !== null) known.add(name)
-        else this.#audit.loginFailed('HTTP', known.has(name) ? name : null, host, 'the name or the password is wrong')
-        return user
-      },
+    const verify = 'users' in source ? verifyAmong(source.users) : verifyAtCluster(source.clients, source.topic)
+    this.#source = source
+    this.#audit = new ServiceAudit(clock, 'users' in source ? source.users : [])
+    this.#authenticator = new Authenticator({
+      verify: this.#audit.recordingFailures(verify),
       trustedProxies: () => proxies,
-      audit: () => this.#audit,
+      sessions: { onOpen: this.#audit.onLogin, cookiePath },
       clock,
-      random: new NodeRandom(),
     })
   }
 
   /**
-   * Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot check
-   * those of its users.
+   * Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot
+   * verify those of its users.
    */
   static async for(
-    options: KafkaOptions,
+    cluster: KafkaOptions,
     topic: string,
     usersFile?: string,
     trustedProxies?: string,
   ): Promise<ServiceLogin | null> {
     const proxies = networksOf('--trusted-proxies', trustedProxies)
-    if (usersFile !== undefined) {
-      const users = await readUsers(usersFile)
-      return new ServiceLogin(findAmong(users), new Set(users.map(({ name }) => name)), null, proxies)
+    if (usersFile !== undefined) return new ServiceLogin({ users: await readUsers(usersFile) }, proxies)
+    if (!hasCredentials(cluster)) return null
+    if (cluster.sasl !== undefined)
+      return new ServiceLogin({ clients: new ClientPool({ cluster, clock: new NodeClock() }), topic }, proxies)
+    throw new CliError(
+      'the cluster knows this service by its certificate, and everybody who reaches its port would have its permissions: write a line NAME=PASSWORD for each user into a file, and name it with --users',
+      { exitCode: 2 },
+    )
+  }
+
+  /**
+   * `ottla console` acts as the person who started it, so that person is its only user. `path` is where browsers see
+   * the console, and `advice` explains how to log in.
+   */
+  static forConsole({ sasl }: KafkaOptions, path: string): { login: ServiceLogin; principal: string; advice: string } {
+    const own = sasl !== undefined && 'password' in sasl ? sasl : null
+    const name = own?.username ?? 'console'
+    const password = own?.password ?? randomBytes(18).toString('base64url')
+    return {
+      login: new ServiceLogin({ users: [{ name, password, mayChange: true }] }, [], path),
+      principal: `User:${name}`,
+      advice: `log in as ${name} with the password ${own === null ? password : 'of this user'}`,
     }
-    if (!hasCredentials(options)) return null
-    const { sasl } = options
-    if (sasl === undefined || !('password' in sasl)) {
-      throw new CliError(
-        'the cluster knows this service by its certificate, and everybody who reaches its port would have its permissions: write a line NAME=PASSWORD for each user into a file, and name it with --users',
-        { exitCode: 2 },
-      )
-    }
-    const find: FindUser = (username, password) => userOf({ ...options, sasl: { ...sasl, username, password } }, topic)
-    return new ServiceLogin(find, new Set(), topic, proxies)
   }
 
-  /** Records the events of a request in the log of this process. */
-  auditor({ principal }: Pick<ServiceUser, 'principal'>, request: IncomingMessage): Auditor {
-    return { principal, host: this.#login.clientHostOf(request), record: (facts) => this.#audit.record(facts) }
+  protectConsole(webConsole: Served): Served {
+    const app = protectedConsole(this.#authenticator, this.#audit.sink(this.#authenticator))
+    return app.all('*', ({ req, env }) => webConsole.fetch(req.raw, env))
   }
 
-  /** Says why the user may not do something. */
-  refusal({ principal }: ServiceUser, operation: 'READ' | 'WRITE'): string {
-    if (this.#topic === null) return `${principal} may only read, because the file of the users says so`
-    return `${principal} needs the permission ${operation} for the topic ${this.#topic}`
+  /** The registry authorizes requests itself, because only it knows which subjects they concern. */
+  protectRegistry(registry: Served, ticketHeader: string): Served {
+    const source = this.#source
+    const identify = (request: IncomingMessage) =>
+      ticketHeader in request.headers ? PEER : this.#authenticator.identify(request)
+    return protectedApp('*', identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
+      const { mayRead, mayChange, credentials } = c.get('user')
+      const ofTopics =
+        'users' in source || credentials === undefined ? undefined : rightsLookup(source.clients, credentials)
+      return registry.fetch(c.req.raw, { ...c.env, rights: { mayRead, mayChange, ofTopics } })
+    })
   }
 
-  /** Resolves to the user who has sent the request, or to the response that refuses it. */
-  async userOf(request: IncomingMessage): Promise<ServiceUser | Response> {
-    return await this.#login.userOf(request)
+  protectConnect(connect: Served): Served {
+    return protectedApp('*', this.#authenticator.identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
+      const { principal, mayRead, mayChange } = c.get('user')
+      const isRead = c.req.method === 'GET'
+      if (isRead ? mayRead : mayChange) return connect.fetch(c.req.raw, c.env)
+      const reason =
+        'users' in this.#source
+          ? 'may only read, according to the users file'
+          : `needs the permission ${isRead ? 'READ' : 'WRITE'} for the topic ${this.#source.topic}`
+      return jsonResponse(403, { error_code: 403, message: `${principal} ${reason}` })
+    })
   }
 
-  close(): void {
-    this.#login.close()
+  async close(): Promise<void> {
+    this.#authenticator.close()
     this.#audit.flush()
+    if ('clients' in this.#source) await this.#source.clients.close()
   }
 }
 
-/** Asks the cluster what a user may do with these topics. Rejects with a KafkaError. */
-export async function rightsOf(client: KafkaOptions, topics: readonly string[]): Promise<TopicRights[]> {
-  await using kafka = new Kafka(client)
-  return await rightsOfTopics(kafka.engine, topics)
+function verifyAtCluster(clients: ClientPool, topic: string): Verify<ServiceUser> {
+  return async (credentials) => {
+    // A pooled connection would stay authenticated after a password change.
+    await using kafka = clients.connect(credentials)
+    const rights = await unlessRejected(topicRights(kafka.engine, topic))
+    return (
+      rights && {
+        principal: principalOf(credentials),
+        mayRead: rights.mayRead,
+        mayChange: rights.mayWrite,
+        credentials,
+      }
+    )
+  }
 }
 
-type PasswordOptions = Extract<NonNullable<KafkaOptions['sasl']>, { readonly password: string }>
-
-/** Resolves to null if the cluster does not accept the password. */
-async function userOf(options: KafkaOptions, topic: string): Promise<ServiceUser | null> {
-  const kafka = new Kafka(options)
-  try {
-    const { mayRead, mayWrite } = await topicRights(kafka.engine, topic)
-    const { username } = options.sasl as PasswordOptions
-    return { principal: `User:${username}`, mayRead, mayChange: mayWrite, client: options }
-  } catch (error) {
-    if (error instanceof KafkaError && error.code === 'SASL_AUTHENTICATION_FAILED') return null
-    throw error
-  } finally {
-    await kafka.close()
+function rightsLookup(clients: ClientPool, credentials: Credentials) {
+  return async (topics: readonly string[]): Promise<TopicRights[]> => {
+    using caller = await clients.acquire(credentials, '')
+    if (caller === null) throw new HttpError(401, 'The cluster no longer accepts these credentials')
+    return await rightsOfTopics(caller.kafka.engine, topics)
   }
 }

@@ -54,6 +54,8 @@ export interface RunOptions {
   readonly events?: BrokerEvents
   /** null: no HTTP server. */
   readonly http: Address | null
+  /** See `HttpOptions.mayUseOtherPort`. */
+  readonly mayUseOtherHttpPort?: boolean
   /** Advice for the case that another process uses a port or a directory of this node. It follows the error message. */
   readonly remedies: { readonly port: (port: number) => string; readonly directory: string }
   /** See `ChildOptions.code`. */
@@ -245,10 +247,6 @@ function withRemedy(error: unknown, { remedies }: RunOptions): unknown {
   return remedy === null ? error : new CliError(`${errorText(error)}. ${remedy}`, { cause: error })
 }
 
-/**
- * If the HTTP port is in use, the HTTP server uses another one. This must not stop the broker: Kafka clients do not
- * need the HTTP port, and users see the new address on the screen.
- */
 async function openHttp(
   options: RunOptions,
   startedNode: () => KafkaNode | null,
@@ -283,6 +281,7 @@ async function openHttp(
       notHealthy: () => startedNode()?.notHealthy() ?? null,
       notReady,
       avoid,
+      mayUseOtherPort: options.mayUseOtherHttpPort,
       onKafkaClient,
       isBehindProxy: nodeSettingsOf(config).trustedProxies.length > 0,
       ...(login === null
@@ -292,6 +291,7 @@ async function openHttp(
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
+    if (error.code === 'EADDRINUSE') throw new CliError(`${HTTP_ADDRESS}: ${error.message}`)
     throw new CliError(`HTTP: cannot listen on ${formatAddress(http)}: ${error.code}`)
   }
 }

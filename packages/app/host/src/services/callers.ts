@@ -1,19 +1,14 @@
 /** What the services share that act with the credentials of each caller: the gateway and the SQL server. */
 
-import { LoginThrottle } from '@ottla/base'
-import { Kafka, type KafkaOptions, type RegistryOptions, type SaslOptions } from '@ottla/client'
-import type { GatewayOptions } from '@ottla/gateway'
-import type { CallersOptions, Credentials } from '@ottla/gateway/callers'
+import type { KafkaOptions } from '@ottla/client'
+import { Authenticator } from '@ottla/http/auth'
 import { NodeClock } from '@ottla/io-node'
 import { isLoopback, networksOf } from '@ottla/server'
-import { clientHostOf } from '../login/client-host.ts'
+import type { ImpersonationOptions } from '@ottla/service-kit'
 import { hasCredentials } from '../login/listed-users.ts'
+import { ServiceAudit } from '../login/service-audit.ts'
 import { CliError } from '../process/cli-error.ts'
 import type { LazyServiceOptions } from './lazy-service.ts'
-
-const CHECK_MS = 30_000
-/** The default of `connection.failed.authentication.delay.ms`. */
-const FIRST_DELAY_MS = 100
 
 export interface CallerSettings {
   /** With `sasl`, callers must log in, and their credentials take the place of these. */
@@ -23,7 +18,7 @@ export interface CallerSettings {
   /** Networks, separated by commas. */
   readonly trustedProxies?: string | undefined
   /** Credentials and rights that are in use are checked again after this time, in ms. Default 30 s. */
-  readonly checkMs?: number | undefined
+  readonly revalidationIntervalMs?: number | undefined
 }
 
 /** Throws CliError if strangers could use the service. */
@@ -50,41 +45,31 @@ export function proxyOptions({
   return isBehindProxy ? { isBehindProxy, checkReader: () => Promise.resolve(null) } : {}
 }
 
-export function callerOptions(
-  settings: CallerSettings,
-  clientId: string,
-): CallersOptions & Pick<GatewayOptions, 'hostOf'> {
-  const { cluster, registry, checkMs = CHECK_MS } = settings
+export async function impersonationOptions(settings: CallerSettings, clientId: string): Promise<ImpersonationOptions> {
+  const { ClientPool, ReadinessProbe } = await import('@ottla/service-kit')
+  const cluster = { ...settings.cluster, clientId }
   const proxies = networksOf('--trusted-proxies', settings.trustedProxies)
   const clock = cluster.world?.clock ?? new NodeClock()
-  const connect = (credentials: Credentials | null): Kafka =>
-    new Kafka({
-      ...cluster,
-      clientId,
-      callTimeoutMs: 15_000,
-      missingTopicTimeoutMs: 0,
-      ...(credentials !== null && { sasl: saslOf(cluster.sasl!, credentials) }),
-      registry: registry === undefined ? undefined : registryOf(registry, credentials),
-    })
-  return {
-    connect,
-    login: cluster.sasl === undefined ? null : new LoginThrottle(clock, FIRST_DELAY_MS),
-    hostOf: (request) => clientHostOf(request, proxies),
+  const audit = new ServiceAudit(clock)
+  const clients = new ClientPool({ ...settings, cluster, clock, onOpen: audit.onLogin })
+  const authenticator = new Authenticator({
+    verify: audit.recordingFailures((credentials, address) => clients.acquire(credentials, address)),
+    trustedProxies: () => proxies,
     clock,
-    checkMs,
+    ...(cluster.sasl === undefined && { anonymous: () => clients.acquireAnonymous() }),
+  })
+  const probeClient = clients.connect(null)
+  return {
+    clients,
+    authenticator,
+    clock,
+    audit: authenticator.isEnabled ? audit.sink(authenticator) : null,
+    notReady: new ReadinessProbe(probeClient).notReady,
+    close: async () => {
+      await Promise.all([clients.close(), probeClient.close()])
+      audit.flush()
+    },
   }
-}
-
-function saslOf(own: SaslOptions, credentials: Credentials): SaslOptions {
-  if ('bearer' in credentials) return { mechanism: 'oauthbearer', token: () => ({ value: credentials.bearer }) }
-  const mechanism = 'password' in own ? own.mechanism : 'plain'
-  return { mechanism, username: credentials.name, password: credentials.password }
-}
-
-export function registryOf(url: string, credentials: Credentials | null): RegistryOptions {
-  if (credentials === null || new URL(url).username !== '') return { url }
-  if ('bearer' in credentials) return { url, authentication: { token: credentials.bearer } }
-  return { url, authentication: { username: credentials.name, password: credentials.password } }
 }
 
 export function wrong(message: string): CliError {

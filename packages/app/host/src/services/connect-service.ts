@@ -51,7 +51,7 @@ export async function openConnect(
   const { connect, connectors, runsConnectors = true, props, login = null } = options
   const { Plugins, Worker } = await import('@ottla/connect')
   const { connectApp } = await import('@ottla/connect/http')
-  const { connectWithLogin } = await import('./with-login.ts')
+  const { ReadinessProbe } = await import('@ottla/service-kit')
   const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
   const kafka = await connect()
   try {
@@ -68,12 +68,13 @@ export async function openConnect(
       hasAuthentication: login !== null,
     })
     const close = async (): Promise<void> => {
-      login?.close()
+      await login?.close()
       await worker.close()
       await kafka.close()
     }
     const app = connectApp(worker)
-    return { app: login === null ? app : connectWithLogin(app, login), notReady: () => worker.notReady(), close }
+    const probe = new ReadinessProbe(kafka)
+    return { app: login?.protectConnect(app) ?? app, notReady: () => worker.notReady() ?? probe.notReady(), close }
   } catch (error) {
     await kafka.close()
     throw error

@@ -2,9 +2,11 @@
  * The services that `ottla dev` runs beside its brokers: the schema registry, the gateway, Kafka Connect and SQL.
  * This process has their ports, and passes the requests to a child process for each of them.
  */
+
 import type { Clock, Logger } from '@ottla/base'
-import type { AuditEventInit, AuditLog } from '@ottla/dispatch'
+import type { AuditLog } from '@ottla/dispatch'
 import type { DevChildSettings } from '../children/dev-children.ts'
+import type { AuditFunctions } from '../children/messages.ts'
 import { errorText } from '../process/cli-error.ts'
 import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT, SQL_PORT_OPTIONS } from './addresses.ts'
 import { gatewayPort as portOfGateway } from './gateway-port.ts'
@@ -52,27 +54,30 @@ export async function startDevServices(
   brokers: () => readonly string[],
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
-  const functions = { record: (facts: AuditEventInit) => services.audit?.record(facts) }
+  const functions: AuditFunctions = { record: (event) => services.audit?.record(event) }
   const ofGateway = portOfGateway(allowOrigin)
   const start = (name: keyof typeof ERROR_CODES, port: number, more = {}): Promise<LazyService> =>
-    LazyService.start({ ...more, host: HOST, port, errorCode: ERROR_CODES[name] }, async (address) => {
-      const { ChildService } = await import('../children/child-service.ts')
-      const settings = (): DevChildSettings => ({
-        address,
-        brokers: brokers(),
-        connectors: connector,
-        runsConnectors: connectors,
-        registry: registry.url,
-        allowedOrigins: allowOrigin,
-      })
-      const child = new ChildService({ name, settings, functions, ...world })
-      await child.open()
-      return {
-        app: { fetch: (_, env) => child.serve(env as Parameters<typeof child.serve>[0]) },
-        notReady: () => child.notReady(),
-        close: () => child.close(),
-      }
-    })
+    LazyService.start(
+      { ...more, host: HOST, port, mayUseOtherPort: true, errorCode: ERROR_CODES[name] },
+      async (address) => {
+        const { ChildService } = await import('../children/child-service.ts')
+        const settings = (): DevChildSettings => ({
+          address,
+          brokers: brokers(),
+          connectors: connector,
+          runsConnectors: connectors,
+          registry: registry.url,
+          allowedOrigins: allowOrigin,
+        })
+        const child = new ChildService({ name, settings, functions, ...world })
+        await child.open()
+        return {
+          app: { fetch: (_, env) => child.serve(env as Parameters<typeof child.serve>[0]) },
+          notReady: () => child.notReady(),
+          close: () => child.close(),
+        }
+      },
+    )
   // With --http-port 0, the other services take any free port, too.
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
   const registry: LazyService = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))

@@ -1,7 +1,7 @@
 /** A gateway on its own HTTP port. */
 import { MetricRegistry } from '@ottla/base'
 import type { Gateway } from '@ottla/gateway'
-import { type CallerSettings, callerOptions, checkCallers, checkUrls, proxyOptions, wrong } from './callers.ts'
+import { type CallerSettings, checkCallers, checkUrls, impersonationOptions, proxyOptions, wrong } from './callers.ts'
 import { gatewayPort } from './gateway-port.ts'
 import { LazyService, type LazyServiceOptions } from './lazy-service.ts'
 
@@ -39,5 +39,11 @@ export async function openGateway(
   const { allowedOrigins = [], secret = null } = settings
   const { Gateway: Opened } = await import('@ottla/gateway')
   const ownUrl = settings.ownUrl?.replace(/\/$/, '') ?? null
-  return new Opened({ ...callerOptions(settings, 'ottla-gateway'), allowedOrigins, secret, ownUrl, metrics })
+  return new Opened({
+    ...(await impersonationOptions(settings, 'ottla-gateway')),
+    allowedOrigins,
+    secret,
+    ownUrl,
+    metrics,
+  })
 }

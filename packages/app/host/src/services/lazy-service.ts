@@ -6,14 +6,15 @@
 import { hostname } from 'node:os'
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
 import { HttpError, respond } from '@ottla/http/light'
-import { type HttpOptions, type HttpServer, type Served, startHttp } from '../http/server.ts'
+import type { KnownUser } from '@ottla/server'
+import { type HttpOptions, type HttpServer, type Readiness, type Served, startHttp } from '../http/server.ts'
 
 export interface Service {
   readonly app: Served
-  /** null if the service is ready, otherwise the reason why it is not. Default: it is. */
-  notReady?(): string | null
-  /** In a child process: what the parent may call. */
-  readonly functions?: Readonly<Record<string, (...args: never[]) => unknown>>
+  /** Default: always ready. */
+  notReady?(): Readiness
+  /** For the console: the last session of this user has ended. */
+  releaseUser?(user: KnownUser): Promise<void>
   close(): Promise<void>
 }
 
@@ -24,10 +25,11 @@ type PortOptions =
   | 'hasHttp2'
   | 'isBehindProxy'
   | 'checkReader'
+  | 'mayUseOtherPort'
 
 export interface LazyServiceOptions extends Pick<HttpOptions, PortOptions> {
   readonly host: string
-  /** If it is in use, the service takes another one. 0 takes any free port. */
+  /** 0 takes any free port. */
   readonly port: number
   /** The `error_code` of the response if the service cannot be opened. */
   readonly errorCode: number
@@ -101,7 +103,7 @@ export class LazyService<S extends Service = Service> {
   }
 
   /** A service that nobody has used yet is ready, because its first request starts it. */
-  #notReady(): string | null {
+  #notReady(): Readiness {
     if (this.#opened === null) return this.#service === null ? null : 'starting'
     return this.#opened.notReady?.() ?? null
   }

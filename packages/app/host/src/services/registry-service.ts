@@ -42,7 +42,7 @@ export async function openRegistry(
 ): Promise<Service> {
   const { tls, connect, topic, groupId, login = null } = options
   const { SchemaRegistry: Opened, TICKET } = await import('@ottla/registry')
-  const { registryWithLogin } = await import('./with-login.ts')
+  const { ReadinessProbe } = await import('@ottla/service-kit')
   const kafka = await connect()
   try {
     const registry = await Opened.open(kafka, {
@@ -52,12 +52,12 @@ export async function openRegistry(
       ...(topic === undefined ? {} : { topic }),
       ...(groupId === undefined ? {} : { groupId }),
     })
-    if (login === null) return registry
     const close = async (): Promise<void> => {
-      login.close()
+      await login?.close()
       await registry.close()
     }
-    return { app: registryWithLogin(registry.app, login, STORE_ERROR, TICKET), close }
+    const app = login?.protectRegistry(registry.app, TICKET) ?? registry.app
+    return { app, notReady: new ReadinessProbe(kafka).notReady, close }
   } catch (error) {
     await kafka.close()
     throw error

@@ -3,7 +3,7 @@ import { formatAddress } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { SqlServer, SqlServerOptions } from '@ottla/sql-server'
 import { defaultRegistry, SQL_PORT_OPTIONS } from './addresses.ts'
-import { type CallerSettings, callerOptions, checkCallers, checkUrls, proxyOptions, registryOf } from './callers.ts'
+import { type CallerSettings, checkCallers, checkUrls, impersonationOptions, proxyOptions } from './callers.ts'
 import { advertised, LazyService, type LazyServiceOptions } from './lazy-service.ts'
 
 export interface SqlSettings extends CallerSettings, Pick<SqlServerOptions, 'limits' | 'sessionTimeoutMs'> {
@@ -29,11 +29,12 @@ export async function startSql(options: SqlServiceOptions): Promise<LazyService<
 
 export async function openSql(settings: SqlSettings & { readonly ownUrl: string }): Promise<SqlServer> {
   const { SqlServer: Opened } = await import('@ottla/sql-server')
+  const { registryOptions } = await import('@ottla/service-kit')
   const { cluster, limits, sessionTimeoutMs, ownUrl, registry = defaultRegistry() } = settings
   const own: KafkaOptions = { ...cluster, clientId: 'ottla-sql', callTimeoutMs: 60_000, missingTopicTimeoutMs: 5000 }
   return await Opened.start({
-    ...callerOptions({ ...settings, registry }, 'ottla-sql'),
-    kafka: new Kafka({ ...own, registry: registryOf(registry, ownLogin(cluster)) }),
+    ...(await impersonationOptions({ ...settings, registry }, 'ottla-sql')),
+    kafka: new Kafka({ ...own, registry: registryOptions(registry, ownLogin(cluster)) }),
     ownUrl: ownUrl.replace(/\/$/, ''),
     limits,
     sessionTimeoutMs,

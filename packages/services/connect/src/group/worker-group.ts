@@ -1,6 +1,8 @@
 /** Makes a worker a member of its group, so that each connector and task runs on one worker only. */
+
 import type { Kafka } from '@ottla/client'
-import { PeerGroup, type Proofs, type RebalanceHandler } from '@ottla/client/internal'
+import type { RebalanceHandler } from '@ottla/client/internal'
+import { type PeerAuthenticator, PeerGroup } from '@ottla/service-kit'
 import { divide } from './divide.ts'
 import {
   decodeAssignment,
@@ -22,7 +24,7 @@ export interface WorkerGroupOptions {
     readonly rebalanceTimeoutMs: number
   }
   /** null: every member of the group is a peer. */
-  readonly proofs: Proofs | null
+  readonly proofs: PeerAuthenticator | null
   /** The HTTP interface of this worker. */
   readonly url: string
   /** All connectors and tasks, from the newest configurations. */

@@ -23,6 +23,7 @@ export const loggerRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/admin/loggers/:logger',
+    body: NewLevel,
     run: async ({ worker, path, query, body }) => {
       const level = checked(NewLevel, body ?? {}).level?.toUpperCase()
       if (level === undefined) throw new HttpError(400, NO_LEVEL)

@@ -1,5 +1,5 @@
 import { jsonNumber } from '@ottla/base'
-import { checked, HttpError, respond } from '@ottla/http'
+import { checked, HttpError, type RouteSpec, respond } from '@ottla/http'
 import { findPlugin } from '../config/plugin.ts'
 import { converters } from '../converters/types.ts'
 import { transformations } from '../transforms/index.ts'
@@ -7,7 +7,7 @@ import { predicates } from '../transforms/predicates.ts'
 import type { Worker } from '../worker/worker.ts'
 import type { Connectors } from './connectors.ts'
 import { loggerRoutes } from './loggers.ts'
-import { Config, NewConnector } from './requests.ts'
+import { Config, NewConnector, Offsets, TaskConfigs } from './requests.ts'
 import { definitionOf, describedKeys } from './validate.ts'
 
 /** The version of Apache Kafka whose interface this is. Some tools compare it. */
@@ -30,9 +30,7 @@ export function json(status: number, body: unknown, headers: Readonly<Record<str
 
 const empty = (status: number): Response => new Response(null, { status })
 
-export interface Route {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  readonly path: string
+export interface Route extends RouteSpec {
   /** Returns a `Response`, or the JSON of one with the status 200. */
   readonly run: (call: Call) => unknown
 }
@@ -57,6 +55,7 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/connectors',
+    body: NewConnector,
     run: async (call) => {
       const { name: connector, config, initial_state: state = null } = checked(NewConnector, call.body)
       return created(call, connector, await call.connectors.put(connector, config, state, false))
@@ -68,12 +67,14 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/connectors/:connector/config',
+    body: Config,
     run: async (call) =>
       created(call, name(call), await call.connectors.put(name(call), checked(Config, call.body), null, true)),
   },
   {
     method: 'PATCH',
     path: '/connectors/:connector/config',
+    body: Config,
     run: async (call) => {
       await call.connectors.patch(name(call), call.body)
       return call.connectors.info(name(call))
@@ -98,6 +99,7 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/connectors/:connector/tasks',
+    body: TaskConfigs,
     run: done(204, (call) => call.connectors.putTasks(name(call), call.body)),
   },
   {
@@ -118,6 +120,7 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'PATCH',
     path: '/connectors/:connector/offsets',
+    body: Offsets,
     run: async (call) => {
       await call.connectors.alterOffsets(name(call), call.body)
       return { message: 'The offsets for this connector have been altered successfully' }
@@ -196,6 +199,7 @@ const pluginRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/connector-plugins/:plugin/config/validate',
+    body: Config,
     run: async ({ worker, connectors, path, body }) => {
       const props = checked(Config, body ?? {})
       const wanted = worker.plugins.connector(path['plugin']!)

@@ -1,6 +1,7 @@
 /** The configurations of all connectors, from a compacted topic that all workers share. */
-import type { Kafka } from '@ottla/client'
-import { Proofs, TopicLog } from '@ottla/client/internal'
+
+import { TopicLog } from '@ottla/client/internal'
+import { PeerAuthenticator } from '@ottla/service-kit'
 import type { Props } from '../config/read.ts'
 import { type ConfigRecord, readConfig, type TargetState, writeConfig } from './config-records.ts'
 import { topicConfigsOf } from './settings.ts'
@@ -21,7 +22,7 @@ export interface StoredConnector {
 export type Request = Extract<ConfigRecord, { type: 'restart' | 'restart-task' | 'log-level' }>
 
 export class ConfigStore {
-  readonly proofs: Proofs
+  readonly proofs: PeerAuthenticator
   readonly #connectors = new Map<string, StoredConnector>()
   /** Task configurations that wait for their commit. */
   readonly #waiting = new Map<string, Map<number, Props>>()
@@ -31,8 +32,8 @@ export class ConfigStore {
   /** The offset after the last record. Workers of a group compare it. */
   offset = 0
 
-  private constructor(kafka: Kafka, onChange: (request: Request | null) => void) {
-    this.proofs = new Proofs(kafka.engine.world.cryptography, {
+  private constructor(onChange: (request: Request | null) => void) {
+    this.proofs = new PeerAuthenticator({
       write: (hashes) => this.write(...hashes.map((hash) => ({ type: 'proof' as const, hash }))),
       catchUp: () => this.catchUp(),
     })
@@ -48,7 +49,7 @@ export class ConfigStore {
     onChange: (request: Request | null) => void,
   ): Promise<ConfigStore> {
     let isLoaded = false
-    const store = new ConfigStore(kafka, (request) => {
+    const store = new ConfigStore((request) => {
       if (isLoaded) onChange(request)
     })
     const topic = config['config.storage.topic']

@@ -28,6 +28,7 @@ export const accessRoutes: readonly Route[] = [
     path: '/api/acls',
     summary: 'Adds rules. `acls` is a list like the one of the response to GET',
     answer: 'Done',
+    body: NewAcls,
     run: async (call) => {
       const { acls } = checked(NewAcls, call.body)
       // Brokers store an ACL with a host name, but it matches no client. So it would deny nothing.
@@ -45,6 +46,7 @@ export const accessRoutes: readonly Route[] = [
     path: '/api/acls',
     summary: 'Deletes one rule. The body is an entry of the list',
     answer: 'Done',
+    body: AclBody,
     run: async (call) => {
       const acl = checked(AclBody, call.body)
       await call.kafka.admin().acls.delete(acl)
@@ -92,6 +94,7 @@ export const accessRoutes: readonly Route[] = [
     path: '/api/users',
     summary: 'Adds the user `name` with `password`, or changes the password',
     answer: 'Done',
+    body: NewUser,
     run: async (call) => {
       const { name, password } = checked(NewUser, call.body)
       const { users } = call.kafka.admin()

@@ -14,6 +14,7 @@ export const catalogRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/catalog',
+    operationId: 'getCatalog',
     summary: 'The owners, descriptions and tags of the topics that the user may describe',
     answer: 'Catalog',
     run: async (call): Promise<Catalog> => {
@@ -33,6 +34,7 @@ export const catalogRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/catalog',
     summary: 'Replaces the `owner`, the `description` and the `tags` of a topic',
     answer: 'TopicEntry',
+    body: EntryBody,
     run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
       const [topic, entry] = [path['topic']!, entryOf(body)]
       if ((await topicRights(kafka.engine, topic)).isMissing)

@@ -29,6 +29,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors',
+    operationId: 'listConnectors',
     summary: 'All connectors, with their states and their lag',
     answer: 'ConnectorList',
     run: list,
@@ -38,6 +39,7 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connectors',
     summary: 'Creates the connector `name` with `settings`',
     answer: 'Done',
+    body: NewConnector,
     run: async (call) => {
       const { name, settings: config } = checked(NewConnector, call.body)
       await workerOf(call).ask('/connectors', { body: { name, config }, signal: call.signal })
@@ -47,6 +49,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors/{connector}',
+    operationId: 'getConnector',
     summary: 'One connector with its tasks and its position',
     answer: 'ConnectorPage',
     run: page,
@@ -54,8 +57,10 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/connectors/{connector}',
+    operationId: 'controlConnector',
     summary: 'Changes the state of a connector. `do` is pause, resume or restart',
     answer: 'Done',
+    body: Action,
     run: async (call) => {
       const wish = checked(Action, call.body).do
       const [method, path] = ACTIONS[wish]!
@@ -86,6 +91,7 @@ export const connectorRoutes: readonly Route[] = [
     summary:
       'Changes settings of a connector: `set` has new values, `reset` names settings that get their default. It starts again',
     answer: 'Settings',
+    body: SettingsChange,
     run: async (call) => {
       const { set, reset } = checked(SettingsChange, call.body)
       const old = Object.entries(await configOf(call)).filter(([name]) => !reset.includes(name))
@@ -116,6 +122,7 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connector-kinds/{kind}/check',
     summary: 'The settings of a kind of connector, and what is wrong with the given `settings`. Nothing changes',
     answer: 'ConnectorForm',
+    body: SettingsToCheck,
     run: async (call): Promise<ConnectorForm> => {
       const fields = await check(call, call.path['kind']!, checked(SettingsToCheck, call.body).settings)
       return { fields: fields.filter(({ value }) => value.visible).map(formField) }

@@ -31,6 +31,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups',
+    operationId: 'listGroups',
     summary: 'All groups with their lag',
     answer: 'GroupList',
     run: async ({ watcher }): Promise<GroupList> => {
@@ -41,6 +42,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups/{group}',
+    operationId: 'getGroup',
     summary: 'One group with its members, its positions and the last ten minutes',
     answer: 'GroupPage',
     run: async (call) => {
@@ -81,6 +83,7 @@ export const groupRoutes: readonly Route[] = [
     summary:
       'Shows what a reset would change. `topics` names the topics, and one of `to` (start or end), `time` (ms), `offset`, `shift` and `group` (another one) the new position',
     answer: 'ResetPlan',
+    body: Reset,
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
       const fields = checked(Reset, body)
       const { groups } = kafka.admin()
@@ -103,6 +106,7 @@ export const groupRoutes: readonly Route[] = [
     path: '/api/groups/{group}/offsets',
     summary: 'Moves the positions of a group without members. `offsets` is the list of a plan',
     answer: 'Done',
+    body: NewOffsets,
     run: async (call) => {
       const group = groupOfPart(call.path['group']!)
       const { offsets } = checked(NewOffsets, call.body)

@@ -64,6 +64,7 @@ export const moveRoutes: readonly Route[] = [
     summary:
       'Starts to move partitions. `moves` is the list of a plan. `megabytesPerSecond` is the replication throttle of each broker',
     answer: 'Done',
+    body: NewMoves,
     run: start,
   },
   {

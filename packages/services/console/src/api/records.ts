@@ -35,6 +35,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/records',
+    operationId: 'searchRecords',
     summary: 'Searches records. Each line has the new ones and the progress',
     query: SEARCH,
     answer: 'FoundRecords',
@@ -59,6 +60,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/records/{partition}/{offset}',
+    operationId: 'getRecord',
     summary: 'One record, and which groups are past it',
     query: { whole: '1 returns all bytes of large values', ...UNMASK },
     answer: 'WholeRecord',

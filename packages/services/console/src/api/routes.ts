@@ -31,6 +31,7 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/overview',
+    operationId: 'getOverview',
     summary: 'How the cluster is, and what needs attention',
     answer: 'Overview',
     run: async ({ watcher, failedConnectors, isAdministrator, bootstrap, command, user, demo }): Promise<Overview> => {
@@ -50,7 +51,7 @@ export const routes: readonly Route[] = [
     path: '/api/openapi.json',
     summary: 'This description',
     answer: 'Description',
-    run: async () => openApi(routes),
+    run: () => openApi(routes),
   },
   ...flowRoutes,
   ...mirrorRoutes,

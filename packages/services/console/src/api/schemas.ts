@@ -26,6 +26,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas',
+    operationId: 'listSubjects',
     summary: 'All subjects of the schema registry, each with its newest version',
     answer: 'SubjectList',
     run: needing('READ', async (subjects, _, mayChange): Promise<SubjectList> => {
@@ -36,6 +37,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}',
+    operationId: 'getSubject',
     summary: 'One subject with its versions and its compatibility level',
     answer: 'SubjectPage',
     run: needing('READ', async (subjects, { path }, mayChange): Promise<SubjectPage> => {
@@ -45,6 +47,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/subjects',
+    operationId: 'getTopicSubjects',
     summary: 'The newest schemas for the keys and the values of a topic',
     answer: 'TopicSubjects',
     run: needing('READ', async (subjects, { path }, mayChange): Promise<TopicSubjects> => {
@@ -58,6 +61,7 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas/{subject}',
     summary: 'Sets the compatibility `level` of a subject. With null, it gets the level of the registry',
     answer: 'Done',
+    body: NewLevel,
     run: needing('WRITE', async (subjects, call) => {
       const [subject, level] = [call.path['subject']!, checked(NewLevel, call.body).level]
       await subjects.setLevel(subject, level)
@@ -79,6 +83,7 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas/{subject}/check',
     summary: `Says whether the registry would accept ${NEW_SCHEMA}. Nothing changes`,
     answer: 'SchemaVerdict',
+    body: SchemaBody,
     run: needing('READ', (subjects, { path, body }) => subjects.check(path['subject']!, newSchema(body))),
   },
   {
@@ -86,6 +91,7 @@ export const schemaRoutes: readonly Route[] = [
     path: '/api/schemas/{subject}/versions',
     summary: `Registers ${NEW_SCHEMA}`,
     answer: 'Done',
+    body: SchemaBody,
     run: needing('WRITE', async (subjects, call) => {
       await subjects.register(call.path['subject']!, newSchema(call.body))
       return await done(call, 'schema registered', { subject: call.path['subject']! })
@@ -94,6 +100,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}/versions/{version}',
+    operationId: 'getSchemaVersion',
     summary: 'One version of a subject. `version` is a number or `latest`',
     answer: 'SchemaVersion',
     run: needing('READ', (subjects, { path }) => subjects.version(path['subject']!, path['version']!)),
@@ -137,10 +144,10 @@ export async function checkSchemaRight(call: Call, permission: Permission): Prom
   throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${SCHEMAS_TOPIC}`)
 }
 
-function needing(
+function needing<T>(
   permission: Permission,
-  run: (subjects: Subjects, call: Call, mayChange: boolean) => Promise<object>,
-): Route['run'] {
+  run: (subjects: Subjects, call: Call, mayChange: boolean) => Promise<T>,
+): (call: Call) => Promise<T> {
   return async (call) => {
     const mayWrite = await checkSchemaRight(call, permission)
     if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY)

@@ -20,6 +20,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
     {
       method: 'GET',
       path: `/api/${type}s/{${type}}/settings`,
+      ...(type === 'topic' ? { operationId: 'getTopicSettings' as const } : {}),
       summary: `All settings of a ${type}, with their origin and an explanation`,
       answer: 'Settings',
       run: async (call) => await settingsOf(call, resourceOf(call)),
@@ -29,6 +30,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
       path: `/api/${type}s/{${type}}/settings`,
       summary: `Changes settings of a ${type}: \`set\` has new values, \`reset\` names settings that get their default`,
       answer: 'Settings',
+      body: SettingsChange,
       run: async (call) => {
         const { set, reset } = checked(SettingsChange, call.body)
         await call.kafka.admin().configs.change(resourceOf(call), { set, reset })

@@ -48,6 +48,7 @@ export const sharedFilterRoutes: readonly Route[] = [
     path: PATH,
     summary: 'Saves `filter` with a `name` for everybody. Returns all filters of the topic',
     answer: 'SharedFilters',
+    body: FilterBody,
     run: async (call): Promise<SharedFilters> => {
       const added = checked(FilterBody, call.body)
       const { name } = added
@@ -70,6 +71,7 @@ export const sharedFilterRoutes: readonly Route[] = [
     path: PATH,
     summary: 'Deletes the shared filter with this `name`. Returns the other filters of the topic',
     answer: 'SharedFilters',
+    body: FilterName,
     run: async (call): Promise<SharedFilters> => {
       const { name } = checked(FilterName, call.body)
       const store = await storeOf(call)

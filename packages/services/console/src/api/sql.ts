@@ -26,6 +26,7 @@ export const sqlRoutes: readonly Route[] = [
       'Runs `statements`, of which only the last can be a select. `unmask` shows tagged fields. `drop ... delete topic` needs `mayDelete`',
     answer: 'SqlProgress',
     isStream: true,
+    body: Script,
     run: async function* (call) {
       try {
         yield* run(call)

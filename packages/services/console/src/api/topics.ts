@@ -28,6 +28,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics',
+    operationId: 'listTopics',
     summary: 'All topics with their size, throughput and consumers',
     answer: 'TopicList',
     run: async ({ watcher }): Promise<TopicList> => {
@@ -38,8 +39,10 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/topics',
+    operationId: 'createTopic',
     summary: 'Creates a topic: `name`, and if you want `partitions`, `replicas` and `settings`',
     answer: 'Done',
+    body: NewTopic,
     run: async (call) => {
       const { name, partitions, replicas, settings } = checked(NewTopic, call.body)
       await call.kafka.admin().topics.create({
@@ -54,6 +57,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}',
+    operationId: 'getTopic',
     summary: 'One topic with its partitions, its load in the last ten minutes, and the groups that read it',
     answer: 'TopicPage',
     run: topicPage,
@@ -63,6 +67,7 @@ export const topicRoutes: readonly Route[] = [
     path: '/api/topics/{topic}',
     summary: 'Adds partitions until the topic has `partitions`',
     answer: 'Done',
+    body: MorePartitions,
     run: async (call) => {
       const topic = call.path['topic']!
       const { partitions } = checked(MorePartitions, call.body)
@@ -86,6 +91,7 @@ export const topicRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/records',
     summary: 'Deletes all records of a topic, or with `partition` and `before` those before an offset. The topic stays',
     answer: 'Done',
+    body: RecordsToDelete,
     run: async (call) => {
       const topic = call.path['topic']!
       const given = checked(RecordsToDelete, call.body)

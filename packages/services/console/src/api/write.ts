@@ -37,6 +37,7 @@ export const writeRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/topics/{topic}/records',
+    operationId: 'writeRecords',
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
@@ -44,6 +45,7 @@ export const writeRoutes: readonly Route[] = [
       'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
       '`failed` has the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
     answer: 'WrittenRecords',
+    body: WriteBody,
     run: write,
   },
   {

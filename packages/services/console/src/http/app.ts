@@ -1,13 +1,23 @@
 /** Serves the API below `/api/`, and the pages. */
+
 import type { UnderlyingSource } from 'node:stream/web'
 import { KafkaError } from '@ottla/client'
-import { type App, type Context, checkPath, createApp, HttpError, readBody, respond } from '@ottla/http'
+import {
+  type App,
+  type Context,
+  checkPath,
+  createApp,
+  HttpError,
+  jsonResponse,
+  parseJsonBody,
+  readBody,
+  requireJsonType,
+  respond,
+} from '@ottla/http'
 import type { ApiFailure } from '../api-types.ts'
 import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
 import { ApiError, type Call, type Route } from './route.ts'
-
-const MAX_BODY_BYTES = 8 * 1024 * 1024
 
 export type Surroundings = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
 
@@ -67,21 +77,13 @@ function untilClosed({ env: { outgoing } }: Context<Bindings>): AbortSignal {
   return closed.signal
 }
 
-/** Only pages of this origin can send JSON, so another website cannot change anything. */
 async function bodyOf(c: Context<Bindings>): Promise<unknown> {
-  if (!/^application\/json\b/.test(c.req.header('content-type') ?? '')) {
-    throw new ApiError(415, 'WRONG_CONTENT_TYPE', 'send JSON with the header `content-type: application/json`')
-  }
-  const body = await readBody(c, MAX_BODY_BYTES)
-  try {
-    return JSON.parse(body.toString() || '{}') as unknown
-  } catch {
-    throw new ApiError(400, 'INVALID_JSON', 'the body of the request is not JSON')
-  }
+  requireJsonType(c.env)
+  return parseJsonBody(await readBody(c.env))
 }
 
 function json(status: number, value: object): Response {
-  return respond(status, 'application/json', JSON.stringify(value), SECURITY_HEADERS)
+  return jsonResponse(status, value, SECURITY_HEADERS)
 }
 
 /**
@@ -111,8 +113,7 @@ async function streamOf(lines: AsyncIterator<object | string>): Promise<Response
 
 function failureOf(error: unknown): [number, ApiFailure] {
   const message = error instanceof Error ? error.message : String(error)
-  if (error instanceof HttpError) return [error.status, { error: { code: 'INVALID_REQUEST', message } }]
-  if (error instanceof ApiError) return [error.status, { error: { code: error.code, message } }]
+  if (error instanceof HttpError) return [error.status, { error: { code: error.code, message } }]
   if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
   // An error that stays the same after a new attempt is in the request.
   return [error.retriable ? 502 : 400, { error: { code: error.code, message } }]

@@ -1,5 +1,5 @@
 /** Passes each request to the console of the cluster that its path names. These consoles share nothing. */
-import { type App, createApp, respond } from '@ottla/http'
+import { type App, createApp, jsonResponse, respond } from '@ottla/http'
 import { CLUSTERS_PATH, clusterPath, splitPath } from './cluster-path.ts'
 import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
@@ -7,8 +7,7 @@ import { sendPage } from './pages.ts'
 /** The keys are names that pass `isClusterName`. A page without a cluster leads to the first one. */
 export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>): App {
   const clusters = [...consoles.keys()]
-  const json = (status: number, value: object): Response =>
-    respond(status, 'application/json', JSON.stringify(value), SECURITY_HEADERS)
+  const json = (status: number, value: object): Response => jsonResponse(status, value, SECURITY_HEADERS)
   const app = createApp()
   app.get(CLUSTERS_PATH, () => json(200, { clusters }))
   app.get('/assets/*', ({ req }) => sendPage(req.path))
@@ -18,8 +17,9 @@ export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>): 
     const shown = cluster === null ? undefined : consoles.get(cluster)
     if (shown !== undefined) {
       url.pathname = rest
-      const { method, headers, body } = req.raw
-      return await shown.fetch(new Request(url, { method, headers, body, duplex: 'half' }), env)
+      // The body is read from Node's request in `env`.
+      const { method, headers } = req.raw
+      return await shown.fetch(new Request(url, { method, headers }), env)
     }
     // A call of the API never goes to a cluster that it has not named.
     if (cluster === null && !rest.startsWith('/api/')) {

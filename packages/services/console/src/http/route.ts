@@ -1,6 +1,9 @@
 /** How an API is declared. The same table answers requests and describes the API. */
+
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
+import type { RouteSpec } from '@ottla/http'
+import { HttpError } from '@ottla/http/light'
 import type { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
 import type { AllBrokers } from '../brokers/others.ts'
@@ -16,6 +19,7 @@ import type { Volumes } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
 import type { AlertLog } from '../watch/alert-log.ts'
 import type { Watcher } from '../watch/watcher.ts'
+import type { Operations } from './operations.ts'
 
 export interface Call {
   readonly kafka: Kafka
@@ -62,13 +66,14 @@ export interface Call {
   readonly signal: AbortSignal
 }
 
-export interface Route {
-  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE'
-  /** `/api/topics/{topic}` */
-  readonly path: string
+export type Route = RouteDefinition & ({ readonly operationId?: never } | TypedOperation)
+
+type TypedOperation = {
+  [Id in keyof Operations]: { readonly operationId: Id; readonly run: (call: Call) => Operations[Id]['result'] }
+}[keyof Operations]
+
+interface RouteDefinition extends RouteSpec {
   readonly summary: string
-  /** The parameters after the question mark, each with its meaning. */
-  readonly query?: Readonly<Record<string, string>>
   /** The name of the type that it returns, from api-types.ts or another file whose name ends with -types.ts. */
   readonly answer: string
   /** True if `run` returns an async iterable. */
@@ -77,15 +82,9 @@ export interface Route {
   readonly run: (call: Call) => Promise<object> | AsyncIterable<object | string>
 }
 
-/** An error that the reader can mend. The API responds with its status and message. */
-export class ApiError extends Error {
-  override name = 'ApiError'
-  readonly status: number
-  readonly code: string
-
+/** An error that the user can correct. */
+export class ApiError extends HttpError {
   constructor(status: number, code: string, message: string) {
-    super(message)
-    this.status = status
-    this.code = code
+    super(status, message, code)
   }
 }

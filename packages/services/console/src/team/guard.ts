@@ -12,5 +12,5 @@ export function withoutTeamTopic(route: Route): Route {
     const message = `The console shows the records of ${topic} only to users with the permission ALTER for the cluster.`
     throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', message)
   }
-  return { ...route, run }
+  return { ...route, run } as Route
 }

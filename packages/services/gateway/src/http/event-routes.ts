@@ -2,13 +2,15 @@
 import type { ServerResponse } from 'node:http'
 import { type Clock, type Meter, stringifyJson, type Timer } from '@ottla/base'
 import { rightsOfTopics } from '@ottla/client/internal'
+import { SAFE_HEADERS, waitForDrain } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Listener, LiveEvent } from '../live/listener.ts'
 import type { ListenOptions, Live } from '../live/live.ts'
 import { checkGrant, expired, grantedKeys, type Tokens } from '../tokens.ts'
-import { drained, type Exchange, SAFE_HEADERS, topicName } from './exchange.ts'
+import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
+import { topicName } from './parameters.ts'
 import { fields, list, type Reply, type Route, reply, topicField, whole } from './route.ts'
 
 /** Proxies close connections that are silent for long. */
@@ -53,6 +55,7 @@ export function eventRoutes(live: Live, tokens: Tokens): Route[] {
       path: '/tokens',
       summary: 'Makes a token with a part of your rights: some topics and keys, for a short time',
       body: NewToken,
+      isAudited: true,
       example: { token: 'ottla_…', expiresAt: 1_700_000_300_000 },
       handle: (exchange) => newToken(exchange, tokens),
     },
@@ -73,7 +76,7 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   }
   const expiresAt = clock.now() + 1000 * ttlSeconds
   const grant = { credentials: caller.credentials, read, write, keys: keys?.map(stringifyJson) ?? null, expiresAt }
-  return reply({ token: tokens.seal(grant), expiresAt })
+  return reply({ token: await tokens.seal(grant), expiresAt })
 }
 
 async function stream(exchange: Exchange, live: Live): Promise<null> {
@@ -125,7 +128,7 @@ async function send(
     if (outgoing.writableEnded) return
     if (events[0]!.type === 'record') streamed.mark(events.length)
     if (outgoing.write(events.map(eventText).join(''))) continue
-    await drained(outgoing)
+    await waitForDrain(outgoing)
     stalled = 0
   }
 }

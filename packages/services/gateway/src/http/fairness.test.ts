@@ -3,7 +3,6 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { expect, it, onTestFinished } from 'vitest'
 import { ask, basic, listen, SECURED, setUp } from '../gateways.test-support.ts'
-import { Pool } from '../pool.ts'
 import { TokenProducers, Tokens } from '../tokens.ts'
 
 const WAIT = { timeout: 60_000 }
@@ -19,29 +18,14 @@ function send(url: string, text: string): Socket {
 
 const head = (request: string, more = ''): string => `${request} HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`
 
-it('a user gets half of what is free, and a token its limit', () => {
-  const pool = new Pool('seats', 16, 3)
-  const fill = (user: string, token?: string): number => {
-    for (let count = 0; ; count++) {
-      try {
-        pool.take({ user, token })
-      } catch {
-        return count
-      }
-    }
-  }
-  expect([fill('a', 't'), fill('a'), fill('b'), fill('c'), fill('')]).toEqual([3, 5, 4, 2, 2])
-  pool.give({ user: 'a' }, 5)
-  expect([fill('a', 't'), fill('a')]).toEqual([0, 1])
-})
-
 it('a token has 100 streams, however it is written', async () => {
   const { url } = await setUp({ topics: ['a'] })
   const eventsUrl = async (): Promise<string> =>
     `${url}/topics/a/events?token=${(await ask(`POST ${url}/tokens`, { read: ['a'] })).json.token}`
   const greedy = await eventsUrl()
   const streams = await Promise.all(Array.from({ length: 100 }, () => listen(greedy)))
-  for (const end of ['', '=', '*']) await expect(listen(greedy + end)).rejects.toThrow('own token')
+  await expect(listen(greedy)).rejects.toThrow('own token')
+  for (const end of ['=', '==', '*', '%20']) await expect(listen(greedy + end)).rejects.toThrow(/own token|not valid/)
   await listen(await eventsUrl())
   streams[0]!.close()
   await expect.poll(() => listen(greedy), WAIT).toBeDefined()
@@ -135,9 +119,12 @@ it('a token cannot fill the brokers with producers', async () => {
   expect((await ask(`POST ${url}/topics/a/records?token=${token}`, ONE)).status).toBe(200)
 })
 
-it('a token gets one more producer each second', () => {
+it('a token gets one more producer each second', async () => {
   const [tokens, producers] = [new Tokens(null), new TokenProducers()]
-  const grant = tokens.open(tokens.seal({ credentials: null, read: [], write: [], keys: null, expiresAt: 1 }), 0)
+  const grant = await tokens.open(
+    await tokens.seal({ credentials: null, read: [], write: [], keys: null, expiresAt: 1 }),
+    0,
+  )
   producers.take(grant, 500, 0)
   producers.take({ ...grant, id: 'other' }, 500, 0)
   expect(() => producers.take(grant, 2, 1999)).toThrow('too many')

@@ -1,4 +1,5 @@
 /** Write records, and read them by offset. Each gateway can answer each of these calls. */
+
 import { sleep, stringifyJson } from '@ottla/base'
 import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
@@ -10,6 +11,8 @@ import type { Outgoing } from '../records/write.ts'
 import { checkGrant, expired, grantedKeys } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, formatsOf, keysOf, RECORD_EXAMPLE } from './formats.ts'
+import { integerParameter } from './parameters.ts'
+import { produceRecords } from './produce.ts'
 import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route, whole } from './route.ts'
 
 const FETCH_BYTES = 1024 * 1024
@@ -91,9 +94,9 @@ async function produce(exchange: Exchange): Promise<Reply> {
       ...(partition !== undefined && { partition }),
       ...(timestamp !== undefined && { timestamp }),
     })
-    exchange.holdRecord(outgoing[at]!)
+    exchange.memory.reserveRecord(outgoing[at]!)
   }
-  const results = await exchange.write(outgoing, exchange.fingerprint())
+  const results = await produceRecords(exchange, outgoing)
   const failed = results.filter((one) => one instanceof GatewayError)
   if (failed.length === results.length) throw failed[0]!
   const json = results.map((one) => (one instanceof GatewayError ? one.json : JSON.stringify(one)))
@@ -110,8 +113,8 @@ async function read(exchange: Exchange): Promise<Reply> {
   const { caller, grant, topic, partition, query, clock } = exchange
   checkGrant(grant, 'read', topic)
   const keys = grantedKeys(grant, keysOf(exchange))
-  const limit = exchange.integer('limit', 100, [1, MAX_RECORDS])
-  const untilMs = clock.monotonic() + exchange.integer('waitMs', 0, [0, 30_000])
+  const limit = integerParameter(query, 'limit', 100, [1, MAX_RECORDS])
+  const untilMs = clock.monotonic() + integerParameter(query, 'waitMs', 0, [0, 30_000])
   const place = { topic, partition }
   await topicWith(caller.kafka, topic, partition)
   const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic) }
@@ -123,7 +126,7 @@ async function read(exchange: Exchange): Promise<Reply> {
             .admin()
             .offsets.list(place, from === 'latest' ? 'end' : 'start', { isolation: 'committed' })
         )[0]!.offset
-      : exchange.integer('offset', 0, [0, Number.MAX_SAFE_INTEGER])
+      : integerParameter(query, 'offset', 0, [0, Number.MAX_SAFE_INTEGER])
   const shown: string[] = []
   for (let length = 0; ; ) {
     const offset = next

@@ -1,6 +1,9 @@
 /** A route has its code and its description in one place, so the OpenAPI document cannot miss one. */
+
+import type { RouteSpec } from '@ottla/http'
 import * as v from 'valibot'
-import { type Exchange, TOPIC_NAME } from './exchange.ts'
+import type { Exchange } from './exchange.ts'
+import { TOPIC_NAME } from './parameters.ts'
 
 /** JSON text. The default of `status` is 200. */
 export interface Reply {
@@ -8,17 +11,11 @@ export interface Reply {
   readonly status?: number
 }
 
-export interface Route {
-  readonly method: 'GET' | 'POST' | 'DELETE'
-  /** With parameters such as `:topic`. */
-  readonly path: string
+/** Query parameters that a route does not describe are rejected. */
+export interface Route extends RouteSpec {
   readonly summary: string
-  /** The parameters of the query, with their descriptions. Others are refused. */
-  readonly query?: Readonly<Record<string, string>>
-  readonly headers?: Readonly<Record<string, string>>
-  readonly body?: v.GenericSchema
-  /** The media types of the body. Default: `application/json`. */
-  readonly accepts?: readonly string[]
+  /** True for a change that the brokers' audit log cannot see. */
+  readonly isAudited?: boolean
   /** A response as an example. Missing: 204. */
   readonly example?: unknown
   /** The media type of the response. Default: `application/json`. */

@@ -1,6 +1,6 @@
 /** The reads of listeners that are behind the shared records. Each reads with its own client. */
 import type { TopicPartition } from '@ottla/client'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { readAt } from '../records/read.ts'
 import { Entry } from './entry.ts'
 

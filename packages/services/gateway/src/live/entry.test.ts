@@ -1,5 +1,5 @@
+import type { Caller } from '@ottla/service-kit'
 import { expect, it } from 'vitest'
-import type { Caller } from '../callers.ts'
 import { FORMATS } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
 

@@ -1,5 +1,5 @@
 import type { ConsumerRecord } from '@ottla/client'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { sizeOf } from '../records/read.ts'
 import { partJson, recordJson, type Shown, type View } from '../records/to-json.ts'
 

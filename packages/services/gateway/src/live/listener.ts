@@ -1,5 +1,5 @@
 import { sleep } from '@ottla/base'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { View } from '../records/to-json.ts'
 import type { Backlog, Piece } from './backlog.ts'
@@ -82,8 +82,9 @@ export class Listener implements Subscriber {
     this.#wake = null
   }
 
-  readonly end = (reason: GatewayError = CLOSED): void => {
+  readonly end = (cause: Error = CLOSED): void => {
     if (this.#reason !== null) return
+    const reason = gatewayError(cause)
     this.#reason = reason
     this.caller.onEnd.delete(this.end)
     for (const { feed } of this.#topics) feed.leave(this)

@@ -1,8 +1,8 @@
 /** Live records for many listeners. It knows nothing of HTTP. */
 import type { Kafka, OffsetPosition, TopicInfo } from '@ottla/client'
-import type { Caller } from '../callers.ts'
+import { Quota } from '@ottla/http/light'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
-import { Pool } from '../pool.ts'
 import { topicNow } from '../records/read.ts'
 import { Backlog } from './backlog.ts'
 import { type Cursor, parseCursor, shortId } from './cursor.ts'
@@ -32,7 +32,7 @@ interface Start extends Omit<Followed, 'feed'> {
 export class Live {
   /** By name and id of the topic. */
   readonly #feeds = new Map<string, Feed>()
-  readonly #places = new Pool('topics with listeners', MAX_FEEDS)
+  readonly #feedQuota = new Quota({ resource: 'topics with listeners', capacity: MAX_FEEDS })
   readonly #backlog = new Backlog()
   readonly #checkMs: number
 
@@ -59,8 +59,8 @@ export class Live {
     if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
       throw new GatewayError(400, `One stream has at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
     }
-    this.#places.check({ user: caller.id }, starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length)
-    if (caller.reason !== null) throw caller.reason
+    this.#feedQuota.check(caller, starts.filter(({ info }) => !this.#feeds.has(keyOf(info))).length)
+    if (caller.endReason !== null) throw caller.endReason
     const topics = starts.map(({ info, ends, name, id, offsets, stateEnds, starts: first }) => {
       return { name, id, offsets, stateEnds, starts: first, feed: this.#feedOf(caller, info, ends) }
     })
@@ -70,16 +70,16 @@ export class Live {
   }
 
   /** A feed counts for the user who has begun it. */
-  #feedOf({ id: user }: Caller, topic: TopicInfo, ends: readonly number[]): Feed {
+  #feedOf({ principal }: Caller, topic: TopicInfo, ends: readonly number[]): Feed {
     const key = keyOf(topic)
     const known = this.#feeds.get(key)
     if (known !== undefined) return known
     const feed = new Feed(topic, ends, this.#checkMs, () => {
       this.#feeds.delete(key)
-      this.#places.give({ user })
+      this.#feedQuota.release({ principal })
     })
     this.#feeds.set(key, feed)
-    this.#places.force({ user }, 1)
+    this.#feedQuota.charge({ principal }, 1)
     return feed
   }
 }

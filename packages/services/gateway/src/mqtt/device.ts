@@ -1,10 +1,12 @@
 /** The connection of one device, from CONNECT to its end. */
+
 import { randomUUID } from 'node:crypto'
-import type { Clock, Meter } from '@ottla/base'
+import { type Clock, drained, type Meter, Mutex } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
+import type { Authenticator } from '@ottla/http/auth'
+import type { Caller } from '@ottla/service-kit'
 import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
-import type { Caller, Callers } from '../callers.ts'
-import { type GatewayError, gatewayError } from '../errors.ts'
+import { gatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
 import { type Message, recordOf } from './record.ts'
 import { Reason, Refusal, refusalOf } from './refusal.ts'
@@ -35,7 +37,7 @@ export interface Budgets {
 }
 
 export interface DeviceHost {
-  readonly callers: Callers
+  readonly authenticator: Authenticator<Caller>
   readonly clock: Clock
   readonly written: Meter
   readonly routes: Routes
@@ -59,8 +61,8 @@ export class Device {
   #wantsReasons = true
   #isAccepted = false
   #isEnded = false
-  /** Resolves when all messages so far have their response. MQTT wants responses in the order of the messages. */
-  #responses: Promise<void> = Promise.resolve()
+  /** MQTT requires acknowledgements in the order of their messages. */
+  readonly #responses = new Mutex()
 
   constructor(wire: Wire, host: DeviceHost) {
     this.#wire = wire
@@ -81,9 +83,9 @@ export class Device {
     } catch (error) {
       if (!(error instanceof Gone)) refusal = refusalOf(error)
     }
-    await this.#responses
+    await drained(this.#responses)
     this.end(refusal)
-    await this.#responses
+    await drained(this.#responses)
     this.#caller?.onEnd.delete(this.#onCallerEnd)
     this.#caller?.release()
   }
@@ -96,10 +98,10 @@ export class Device {
     this.#wire.close()
     if (this.#will === null || refusal?.reason === Reason.stopping) return
     const written = this.#write(this.#will).then((failure) => this.#log('the will of a device is lost', failure))
-    this.#responses = this.#responses.then(() => written)
+    void this.#responses.runExclusive(() => written)
   }
 
-  readonly #onCallerEnd = (reason: GatewayError): void => this.end(refusalOf(reason))
+  readonly #onCallerEnd = (reason: Error): void => this.end(refusalOf(reason))
 
   async #readConnect(): Promise<IConnectPacket> {
     const size = await this.#wire.nextSize()
@@ -122,7 +124,7 @@ export class Device {
     }
     this.#clientId = clientId === '' ? randomUUID() : clientId
     const credentials = name === undefined ? null : { name, password: password.toString() }
-    const caller = await this.#host.callers.acquire(credentials, address).catch((error: unknown) => {
+    const caller = await this.#host.authenticator.logIn(credentials, address).catch((error: unknown) => {
       const { status, message } = gatewayError(error)
       throw new Refusal(status === 401 ? Reason.badLogin : Reason.busy, message)
     })
@@ -160,7 +162,7 @@ export class Device {
       await this.#publish(packet)
       return true
     } finally {
-      void this.#responses.then(() => unacknowledged.release(size + OVERHEAD_BYTES))
+      void this.#responses.runExclusive(() => unacknowledged.release(size + OVERHEAD_BYTES))
     }
   }
 
@@ -194,7 +196,7 @@ export class Device {
     if (this.#isEnded) return
     if (outgoing instanceof Refusal && !isTold(outgoing)) throw outgoing
     const written = outgoing instanceof Refusal ? outgoing : this.#write(outgoing)
-    this.#responses = this.#responses.then(async () => {
+    void this.#responses.runExclusive(async () => {
       const failure = await written
       if (failure !== null && !isTold(failure)) this.end(failure)
       else if (qos === 1) {

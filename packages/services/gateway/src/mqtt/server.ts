@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import { ByAddress, formatAddress } from '@ottla/base'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
 import { type Budgets, Device, type DeviceHost } from './device.ts'
@@ -34,7 +34,7 @@ export interface MqttOptions {
   readonly maxConnections?: number | undefined
 }
 
-type OfGateway = Pick<DeviceHost, 'callers' | 'clock' | 'written'>
+type OfGateway = Pick<DeviceHost, 'authenticator' | 'clock' | 'written'>
 
 interface User extends Budgets {
   /** By client id. Each user has its own ids, so nobody can end the connection of another. */
@@ -56,7 +56,7 @@ export class MqttServer {
   readonly #devices = new Set<Device>()
 
   private constructor(gateway: OfGateway, options: MqttOptions) {
-    if (!gateway.callers.needsLogin && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
+    if (!gateway.authenticator.isEnabled && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
       throw new GatewayError(400, `without authentication, MQTT listens only on loopback, not on ${options.host}`)
     }
     const { tls, routes = [], maxPacketBytes = 256 * 1024, maxConnections = 10_000 } = options
@@ -103,7 +103,7 @@ export class MqttServer {
     let leave = (): void => {}
     const enter = (entering: Device, caller: Caller, clientId: string): Budgets => {
       const own = this.#users.get(caller.id)?.devices
-      // As in `Pool`: a user gets more only while it has less than is free.
+      // The fair share of `Quota`, except that connections without a login count as free, because they can be evicted.
       const free = this.#maxConnections - this.#sockets.size + this.#strangers.size
       if (caller.id !== '' && own !== undefined && !own.has(clientId) && own.size >= free)
         throw new Refusal(Reason.busy, 'This user has too many connections here. Use more gateways, or more users')

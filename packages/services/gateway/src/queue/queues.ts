@@ -6,10 +6,10 @@
 import { randomUuid, sleep, type Timer, type Uuid } from '@ottla/base'
 import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
 import { Acknowledge, acquiredIn, broker, brokerError, ShareMember } from '@ottla/client/internal'
+import { Quota } from '@ottla/http/light'
 import { ErrorCode, ShareAcknowledgeRequestType, ShareFetchRequestType, type ShareFetchResponse } from '@ottla/protocol'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { Pool } from '../pool.ts'
 import { topicNow } from '../records/read.ts'
 import { addOffset, endSession, type Receipt } from './receipt.ts'
 
@@ -51,8 +51,8 @@ interface Membership {
 
 export class Queues {
   readonly #memberships = new Map<Caller, Map<string, Membership>>()
-  readonly #members = new Pool('queues', MAX_MEMBERS)
-  readonly #sessions = new Pool('open receives', MAX_SESSIONS)
+  readonly #members = new Quota({ resource: 'queues', capacity: MAX_MEMBERS })
+  readonly #sessions = new Quota({ resource: 'open receives', capacity: MAX_SESSIONS })
   /** By member: ends the wait for its acknowledgement. */
   readonly #watched = new Map<string, () => void>()
   #turn = 0
@@ -60,12 +60,11 @@ export class Queues {
   /** Resolves to null if there is no record within `waitMs`. Rejects with GatewayError or a KafkaError. */
   async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
     const { engine } = caller.kafka
-    const holder = { user: caller.id }
-    this.#sessions.take(holder)
+    this.#sessions.acquire(caller)
     const memberId = randomUuid(engine.world.random)
     const end = (): void => {
       engine.closeLane(memberId)
-      this.#sessions.give(holder)
+      this.#sessions.release(caller)
       caller.release()
     }
     caller.hold()
@@ -121,16 +120,15 @@ export class Queues {
     const key = `${topic} ${group}`
     let membership = all.get(key)
     if (membership === undefined) {
-      if (caller.reason !== null) throw caller.reason
-      const holder = { user: caller.id }
-      this.#members.check(holder, 1)
+      if (caller.endReason !== null) throw caller.endReason
+      this.#members.check(caller)
       const member = new ShareMember(engine, group, [topic], () => {})
       const leave = (): void => {
         if (!caller.onEnd.delete(leave)) return
         joined.idle?.cancel()
         all.delete(key)
         if (all.size === 0) this.#memberships.delete(caller)
-        this.#members.give(holder)
+        this.#members.release(caller)
         void member.leave()
       }
       const joined: Membership = { error: null, idle: null, leave }
@@ -139,7 +137,7 @@ export class Queues {
         leave()
       })
       caller.onEnd.add(leave)
-      this.#members.take(holder)
+      this.#members.acquire(caller)
       this.#memberships.set(caller, all.set(key, joined))
       membership = joined
     }

@@ -15,7 +15,7 @@ import {
   withBudget,
   writerVersion,
 } from '@ottla/schema'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { remembered } from './remembered.ts'
 import { type Format, type Part, reasonOf } from './to-json.ts'

@@ -1,6 +1,6 @@
 import { LruCache } from '@ottla/base'
 import type { RegistryClient } from '@ottla/schema'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 
 const TTL_MS = 5000
 const MAX_ENTRIES = 1000

@@ -15,7 +15,7 @@ import {
   SchemaError,
   withBudget,
 } from '@ottla/schema'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 
 /** What the names in a schema may add to one record, in characters. */
 const MAX_NAMES_LENGTH = 16 * 1024 * 1024

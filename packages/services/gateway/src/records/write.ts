@@ -4,7 +4,7 @@ import { sleep } from '@ottla/base'
 import { partitionOfKey, type TopicInfo } from '@ottla/client'
 import { leaderOf } from '@ottla/client/internal'
 import { BatchBuilder, ErrorCode, ProduceRequestType, type ProduceResponse } from '@ottla/protocol'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { topicNow, topicWith } from './read.ts'
 

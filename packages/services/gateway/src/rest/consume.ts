@@ -1,11 +1,13 @@
 /** The records of a consumer instance. */
+
 import { isUtf8 } from 'node:buffer'
 import { finished } from 'node:stream/promises'
 import type { ConsumerRecord } from '@ottla/client'
 import { SchemaError, toAvroJson, withBudget } from '@ottla/schema'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
+import { integerParameter } from '../http/parameters.ts'
 import { registryOf } from '../records/from-json.ts'
 import { decodedJson, mayDecrypt, type Part, reasonOf, validJson, withSchema } from '../records/to-json.ts'
 import type { Instance } from './instance.ts'
@@ -22,7 +24,8 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
   checkAccept(exchange, format)
   if (format in SCHEMA_TYPES) registryOf(caller)
   const all: readonly [number, number] = [-1, Number.MAX_SAFE_INTEGER]
-  const [timeout, maxBytes] = [exchange.integer('timeout', -1, all), exchange.integer('max_bytes', -1, all)]
+  const timeout = integerParameter(exchange.query, 'timeout', -1, all)
+  const maxBytes = integerParameter(exchange.query, 'max_bytes', -1, all)
   const waitMs = timeout < 0 ? timeoutMs : Math.min(timeout, MAX_TIMEOUT_MS)
   const records = await instance.take(waitMs, maxBytes < 0 ? Infinity : maxBytes, () => exchange.isGone)
   let count = 0

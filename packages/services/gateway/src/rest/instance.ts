@@ -2,7 +2,7 @@
 import { type Clock, Mutex, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
-import type { Caller } from '../callers.ts'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { sizeOf, topicWith } from '../records/read.ts'
 import type { Embedded } from './media-types.ts'

@@ -1,12 +1,11 @@
 /** The consumer instances of a gateway. Each belongs to the user who has created it. */
+
 import type { Timer } from '@ottla/base'
-import type { Caller } from '../callers.ts'
+import { Quota } from '@ottla/http/light'
+import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { Instance, type InstanceSettings } from './instance.ts'
 
-const MAX_INSTANCES = 500
-/** With a login, one user cannot take all of them. */
-const MAX_OF_USER = 100
 const IDLE_MS = 5 * 60_000
 const MAX_WAITING_CALLS = 16
 
@@ -19,20 +18,19 @@ interface Kept {
 
 export class Instances {
   readonly #kept = new Map<string, Kept>()
+  readonly #quota = new Quota({ resource: 'consumers', capacity: 500, perPrincipal: 100, exhaustedStatus: 429 })
 
   /** Throws GatewayError. */
   create(caller: Caller, group: string, name: string, settings: InstanceSettings): void {
     const key = keyOf(caller, group, name)
-    if (caller.reason !== null) throw caller.reason
+    if (caller.endReason !== null) throw caller.endReason
     if (this.#kept.has(key)) throw new GatewayError(40_902, 'This group has a consumer with this name already')
-    const own = caller.id === '' ? [] : [...this.#kept.values()].filter((one) => one.instance.caller.id === caller.id)
-    if (this.#kept.size >= MAX_INSTANCES || own.length >= MAX_OF_USER) {
-      throw new GatewayError(429, 'There are too many consumers. Delete those that you do not need')
-    }
+    this.#quota.check(caller)
     const instance = new Instance(caller.hold(), group, settings)
     const drop = (): void => {
       if (!caller.onEnd.delete(drop)) return
       this.#kept.delete(key)
+      this.#quota.release(caller)
       kept.idle?.cancel()
       void instance
         .runExclusive(() => instance.stop(false))
@@ -42,6 +40,7 @@ export class Instances {
     const kept: Kept = { instance, drop, idle: caller.kafka.engine.world.clock.schedule(IDLE_MS, drop), calls: 0 }
     caller.onEnd.add(drop)
     this.#kept.set(key, kept)
+    this.#quota.charge(caller, 1)
   }
 
   /** Waits for the earlier calls of the instance. Rejects with GatewayError 40403. */

@@ -1,5 +1,5 @@
+import { bodyTooLarge, MAX_BODY_BYTES } from '@ottla/http'
 import { GatewayError } from '../errors.ts'
-import { MAX_BODY_BYTES, tooLarge } from '../http/exchange.ts'
 
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = [0x22, 0x5c, 0x7b, 0x7d]
 const SPACES = [0x20, 0x09, 0x0a, 0x0d]
@@ -35,7 +35,7 @@ export class JsonObjects {
     if (start === chunk.length) return
     this.#parts.push(chunk.subarray(start))
     this.#size += chunk.length - start
-    if (this.#size > MAX_BODY_BYTES) throw tooLarge()
+    if (this.#size > MAX_BODY_BYTES) throw bodyTooLarge(MAX_BODY_BYTES)
   }
 
   #isEnd(byte: number): boolean {

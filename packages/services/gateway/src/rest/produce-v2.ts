@@ -1,7 +1,9 @@
 /** Produce, as in version 2 of the REST Proxy. */
+
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
+import { produceRecords } from '../http/produce.ts'
 import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route } from '../http/route.ts'
 import { base64Bytes, encodeWith, jsonBytes, plainBytes, type Writer, writerOf } from '../records/from-json.ts'
 import type { Part } from '../records/to-json.ts'
@@ -73,9 +75,9 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     const partition = inPath ?? record.partition ?? null
     const [key, value] = [await bytesOf(record.key, 'key', at), await bytesOf(record.value, 'value', at)]
     records.push(partition === null ? { key, value } : { key, value, partition })
-    exchange.holdRecord(records[at]!)
+    exchange.memory.reserveRecord(records[at]!)
   }
-  const results = await exchange.write(records, exchange.fingerprint())
+  const results = await produceRecords(exchange, records)
   const offsets = results.map((one) =>
     one instanceof GatewayError
       ? { partition: null, offset: null, error_code: one.status === 503 ? 2 : 1, error: one.message }

@@ -1,9 +1,12 @@
 /** Produce, as in version 3 of the REST Proxy. One request can stream any number of records. */
-import { checked } from '@ottla/http'
+
+import { drained, Mutex } from '@ottla/base'
+import { checked, limitJsonValues, parseJsonBody, SAFE_HEADERS, waitForDrain } from '@ottla/http'
 import { messageAt, type ProtobufSchema, recordNameOf } from '@ottla/schema'
 import * as v from 'valibot'
 import { GatewayError, gatewayError } from '../errors.ts'
-import { drained, type Exchange, jsonOf, SAFE_HEADERS } from '../http/exchange.ts'
+import type { Exchange } from '../http/exchange.ts'
+import { idempotencyFingerprint, produceRecords } from '../http/produce.ts'
 import { fields, IDEMPOTENCY, int32, list, type Route, reply } from '../http/route.ts'
 import {
   base64Bytes,
@@ -77,18 +80,21 @@ async function stream(exchange: Exchange): Promise<null> {
   outgoing.writeHead(200, { ...SAFE_HEADERS, 'content-type': 'application/json' }).flushHeaders()
   const line = (json: string): void => void outgoing.write(`${json}\r\n`)
   const objects = new JsonObjects()
-  let [count, waiting, waitingBytes] = [0, 0, 0]
-  let answered = Promise.resolve()
+  let count = 0
+  let waiting = 0
+  let waitingBytes = 0
+  // Results are sent in the order of their records.
+  const responses = new Mutex()
   let idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
   try {
     for await (const chunk of incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       const before = objects.size
-      exchange.hold(chunk.length)
+      exchange.memory.reserve(chunk.length)
       let inRecords = 0
       for (const bytes of objects.add(chunk)) {
         idle.cancel()
         idle = clock.schedule(IDLE_MS, () => outgoing.destroy())
-        const fingerprint = exchange.fingerprint(bytes, count++)
+        const fingerprint = idempotencyFingerprint(exchange, bytes, count++)
         const { result, size } = await send(exchange, bytes, fingerprint).catch((error: unknown) => ({
           result: gatewayError(error).json,
           size: bytes.length,
@@ -96,23 +102,24 @@ async function stream(exchange: Exchange): Promise<null> {
         inRecords += bytes.length
         waiting++
         waitingBytes += size
-        answered = answered.then(async () => {
+        void responses.runExclusive(async () => {
           line(await result)
           waiting--
           waitingBytes -= size
-          exchange.hold(-size)
+          exchange.memory.reserve(-size)
         })
         // With a key, each record is a producer of its own. Only waiting keeps their order.
-        if (fingerprint !== null || waiting >= MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES) await answered
-        await drained(outgoing)
+        if (fingerprint !== null || waiting >= MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES)
+          await drained(responses)
+        await waitForDrain(outgoing)
       }
       // The spaces between the objects.
-      exchange.hold(inRecords + objects.size - before - chunk.length)
+      exchange.memory.reserve(inRecords + objects.size - before - chunk.length)
     }
     if (objects.size > 0 || count === 0) throw new GatewayError(400, 'The body ends before a record does')
-    await answered
+    await drained(responses)
   } catch (error) {
-    await answered
+    await drained(responses)
     line(gatewayError(error).json)
   }
   idle.cancel()
@@ -128,7 +135,7 @@ async function send(
   fingerprint: Buffer | null,
 ): Promise<{ readonly result: Promise<string>; readonly size: number }> {
   const { caller, topic, params, clock } = exchange
-  const body = checked(Produce, jsonOf(bytes))
+  const body = checked(Produce, parseJsonBody(limitJsonValues(bytes), 'exact'))
   const [key, value] = [await encode(exchange, body.key, 'key'), await encode(exchange, body.value, 'value')]
   const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
   if (!(timestamp >= 0)) throw new GatewayError(400, '`timestamp` must be a time from 1970 on')
@@ -141,8 +148,8 @@ async function send(
   if (body.partition_id != null) await topicWith(caller.kafka, topic, body.partition_id)
   const record = { key: key.bytes, value: value.bytes, headers, timestamp, ...place }
   const size = Math.max(bytes.length, (key.bytes?.length ?? 0) + (value.bytes?.length ?? 0))
-  exchange.hold(size - bytes.length)
-  const result = exchange.write([record], fingerprint).then(([written]) => {
+  exchange.memory.reserve(size - bytes.length)
+  const result = produceRecords(exchange, [record], fingerprint).then(([written]) => {
     if (written instanceof GatewayError) return written.json
     const names = { error_code: 200, cluster_id: params['cluster'], topic_name: topic }
     const where = { partition_id: written!.partition, offset: written!.offset, timestamp: new Date(timestamp) }

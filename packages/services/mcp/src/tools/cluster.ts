@@ -1,16 +1,5 @@
 /** The tools about brokers, topics and groups. */
-import type {
-  Catalog,
-  ClusterPage,
-  GroupList,
-  GroupPage,
-  Overview,
-  Problem,
-  Settings,
-  TopicList,
-  TopicPage,
-  TopicSubjects,
-} from '@ottla/console'
+import type { Problem, Settings } from '@ottla/console'
 import * as v from 'valibot'
 import { CONTAINS, orReason, TOPIC, type Tool, text, tool, withoutCharts } from './tool.ts'
 
@@ -22,8 +11,8 @@ export const clusterTools: readonly Tool[] = [
     'Start here. The problems of the cluster (offline or under-replicated partitions, consumers that lag or have stopped, full disks, failed connectors), its brokers, and its controller quorum',
     {},
     async (_, { get }) => {
-      const { clusterId, topics, partitions, groups, problems, outage } = await get<Overview>('/api/overview')
-      const { brokers, quorum } = await get<ClusterPage>('/api/cluster')
+      const { clusterId, topics, partitions, groups, problems, outage } = await get('getOverview', {})
+      const { brokers, quorum } = await get('getCluster', {})
       const isHealthy = outage === null && problems.length === 0
       return {
         clusterId,
@@ -43,7 +32,7 @@ export const clusterTools: readonly Tool[] = [
     'The topics with their partitions, replication factor, number of records, size, and time of the last write',
     { contains: CONTAINS, internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))) },
     async ({ contains = '', internal = false }, { get }) => ({
-      topics: (await get<TopicList>('/api/topics')).topics
+      topics: (await get('listTopics', {})).topics
         .filter(({ name, isInternal }) => name.includes(contains) && (internal || !isInternal))
         .map(({ name, partitions, replicas, records, bytes, lastWrite, health }) => ({
           name,
@@ -61,16 +50,16 @@ export const clusterTools: readonly Tool[] = [
     'One topic: its owner and description, the schemas of its keys and values, its configs that are not defaults, the groups that read it, and the offsets and replicas of its partitions',
     { topic: TOPIC },
     async (path, { get }) => {
-      const { topic, parts, readers } = await get<TopicPage>('/api/topics/{topic}', path)
+      const { topic, parts, readers } = await get('getTopic', path)
       const [catalog, schemas, configs] = await Promise.all([
         orReason(
-          get<Catalog>('/api/catalog').then(
+          get('getCatalog', {}).then(
             ({ entries, problem }) =>
               entries.find((one) => one.topic === path.topic) ?? (problem === null ? null : { unavailable: problem }),
           ),
         ),
-        orReason(get<TopicSubjects>('/api/topics/{topic}/subjects', path).then(({ key, value }) => ({ key, value }))),
-        orReason(get<Settings>('/api/topics/{topic}/settings', path).then(changedConfigs)),
+        orReason(get('getTopicSubjects', path).then(({ key, value }) => ({ key, value }))),
+        orReason(get('getTopicSettings', path).then(changedConfigs)),
       ])
       return {
         topic: withoutCharts(topic),
@@ -87,7 +76,7 @@ export const clusterTools: readonly Tool[] = [
     `The consumer groups with their status and lag, the largest lag first. ${LAG}`,
     { contains: CONTAINS },
     async ({ contains = '' }, { get }) => ({
-      groups: (await get<GroupList>('/api/groups')).groups
+      groups: (await get('listGroups', {})).groups
         .filter(({ id }) => id.includes(contains))
         .toSorted((one, other) => Number(other.unread) - Number(one.unread))
         .map(withoutCharts),
@@ -98,7 +87,7 @@ export const clusterTools: readonly Tool[] = [
     `One consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
     { group: text('The id of a group') },
     async (path, { get }) => {
-      const { group, state, members, parts, deadLetters } = await get<GroupPage>('/api/groups/{group}', path)
+      const { group, state, members, parts, deadLetters } = await get('getGroup', path)
       return { group: withoutCharts(group), state, deadLetterTopic: deadLetters, members, partitions: parts }
     },
   ),

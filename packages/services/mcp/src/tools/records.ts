@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import { topicPolicy } from '@ottla/base/system-topics'
-import type { FoundRecords, Payload, RecordRow, WholeRecord } from '@ottla/console'
+import type { FoundRecords, Payload, RecordRow } from '@ottla/console'
 import * as v from 'valibot'
 import { integer, PARTITION, TOPIC, type Tool, type ToolCall, text, tool } from './tool.ts'
 
@@ -42,7 +42,7 @@ export const recordTools: readonly Tool[] = [
     async ({ topic, partition, offset }, { get }) => {
       checkTopic(topic)
       const path = { topic, partition: String(partition), offset: String(offset) }
-      const record = await get<WholeRecord>('/api/topics/{topic}/records/{partition}/{offset}', path)
+      const record = await get('getRecord', path)
       const headers = record.headers.map(({ name, value }) => ({ name, value: readable(value) }))
       return { ...record, key: readable(record.key), value: readable(record.value), headers }
     },
@@ -74,8 +74,7 @@ async function search(
   const records: RecordRow[] = []
   let last: FoundRecords | undefined
   try {
-    for await (last of await console.call<AsyncIterable<FoundRecords>>('GET', '/api/topics/{topic}/records', request))
-      records.push(...last.records)
+    for await (last of await console.call('searchRecords', request)) records.push(...last.records)
   } catch (error) {
     if (!signal.aborted) throw error
   }

@@ -1,5 +1,4 @@
 /** The tools about the schema registry and Kafka Connect. */
-import type { ConnectorList, ConnectorPage, SchemaVersion, SubjectList, SubjectPage } from '@ottla/console'
 import * as v from 'valibot'
 import { CONTAINS, integer, type Tool, text, tool } from './tool.ts'
 
@@ -14,7 +13,7 @@ export const serviceTools: readonly Tool[] = [
     'The subjects of the schema registry, each with the number of its newest version',
     { contains: CONTAINS },
     async ({ contains = '' }, { get }) => ({
-      subjects: (await get<SubjectList>('/api/schemas')).subjects.filter(({ name }) => name.includes(contains)),
+      subjects: (await get('listSubjects', {})).subjects.filter(({ name }) => name.includes(contains)),
     }),
   ),
   tool(
@@ -22,9 +21,9 @@ export const serviceTools: readonly Tool[] = [
     'The Avro, Protobuf or JSON schema of a subject, its versions and its compatibility level',
     { subject: text('For example orders-value'), version: v.optional(integer('Default: the newest', 1, 2 ** 31 - 1)) },
     async ({ subject, version }, { get }) => {
-      const { versions, ownLevel, defaultLevel } = await get<SubjectPage>('/api/schemas/{subject}', { subject })
+      const { versions, ownLevel, defaultLevel } = await get('getSubject', { subject })
       const path = { subject, version: String(version ?? 'latest') }
-      const schema = await get<SchemaVersion>('/api/schemas/{subject}/versions/{version}', path)
+      const schema = await get('getSchemaVersion', path)
       return { ...schema, versions, compatibility: ownLevel ?? defaultLevel }
     },
   ),
@@ -33,7 +32,7 @@ export const serviceTools: readonly Tool[] = [
     'The connectors of Kafka Connect with their status and lag',
     {},
     async (_, { get, hasTags }) => {
-      const { connectors } = await get<ConnectorList>('/api/connectors')
+      const { connectors } = await get('listConnectors', {})
       const shown = connectors.map(async (one) =>
         one.reason !== null && (await hasTags(one.topics)) ? { ...one, reason: HIDDEN } : one,
       )
@@ -45,7 +44,7 @@ export const serviceTools: readonly Tool[] = [
     'One connector with its tasks, the error of each failed task, and its position. Its config is left out, because it can hold passwords',
     { connector: CONNECTOR },
     async (path, { get, hasTags }) => {
-      const { connector, parts, positions } = await get<ConnectorPage>('/api/connectors/{connector}', path)
+      const { connector, parts, positions } = await get('getConnector', path)
       if (!(await hasTags(connector.topics))) return { connector, tasks: parts, positions }
       return {
         connector: { ...connector, reason: connector.reason && HIDDEN },

@@ -1,5 +1,5 @@
 /** How a tool is declared. */
-import type { Console } from '@ottla/console'
+import type { Console, OperationResult, Operations } from '@ottla/console'
 import * as v from 'valibot'
 
 export interface SqlRows {
@@ -11,7 +11,7 @@ export interface SqlRows {
 }
 
 export interface Cluster {
-  readonly console: Pick<Console, 'call'>
+  readonly console: Pick<Console, 'call' | 'notReady'>
   /**
    * Runs a query over the records that exist now. Rejects a statement that changes something, and calls `checkTopic`
    * for each topic before it reads one.
@@ -28,7 +28,10 @@ export interface ToolCall extends Cluster {
   /** Aborted at the deadline, or when the agent cancels the call. */
   readonly signal: AbortSignal
   /** The result of a GET call of the console's API. */
-  readonly get: <T>(route: string, path?: Readonly<Record<string, string>>) => Promise<T>
+  readonly get: <Id extends keyof Operations>(
+    operationId: Id,
+    path: Operations[Id]['path'],
+  ) => Promise<OperationResult<Id>>
 }
 
 export interface Tool {

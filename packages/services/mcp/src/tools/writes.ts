@@ -1,5 +1,4 @@
 /** The tools that change something. They exist only if the user allows them, and none of them deletes data. */
-import type { TopicSubjects, WrittenRecords } from '@ottla/console'
 import * as v from 'valibot'
 import { checkTopic } from './records.ts'
 import { CONNECTOR } from './services.ts'
@@ -16,7 +15,8 @@ export const writeTools: readonly Tool[] = [
     },
     async ({ topic, partitions, replicationFactor }, { console, signal }) => {
       checkTopic(topic)
-      await console.call('POST', '/api/topics', {
+      await console.call('createTopic', {
+        path: {},
         body: { name: topic, partitions, replicas: replicationFactor },
         signal,
       })
@@ -36,7 +36,7 @@ export const writeTools: readonly Tool[] = [
     async ({ topic, key, value, headers = {}, withoutSchema = false }, { console, get, signal }) => {
       checkTopic(topic)
       // While the registry is down, a plain value would skip the contract and the encryption of the topic.
-      const subjects = await get<TopicSubjects>('/api/topics/{topic}/subjects', { topic }).catch((error: unknown) => {
+      const subjects = await get('getTopicSubjects', { topic }).catch((error: unknown) => {
         if (withoutSchema) return null
         throw new Error(`${(error as Error).message}. If the cluster has no registry, set withoutSchema`, {
           cause: error,
@@ -52,7 +52,7 @@ export const writeTools: readonly Tool[] = [
         headers: Object.entries(headers).map(([name, one]) => ({ name, value: one })),
       }
       const request = { path: { topic }, body, signal }
-      const { partition, offset } = await console.call<WrittenRecords>('POST', '/api/topics/{topic}/records', request)
+      const { partition, offset } = await console.call('writeRecords', request)
       return { topic, partition, offset, schemaId }
     },
   ),
@@ -61,7 +61,7 @@ export const writeTools: readonly Tool[] = [
     'Pauses, resumes or restarts a connector',
     { connector: CONNECTOR, action: v.picklist(['pause', 'resume', 'restart']) },
     async ({ connector, action }, { console, signal }) => {
-      await console.call('POST', '/api/connectors/{connector}', { path: { connector }, body: { do: action }, signal })
+      await console.call('controlConnector', { path: { connector }, body: { do: action }, signal })
       return { connector, accepted: action }
     },
   ),

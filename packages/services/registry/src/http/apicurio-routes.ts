@@ -15,11 +15,34 @@ const LATEST = 'branch=latest'
 
 const VERSION = `${APICURIO}/groups/:group/artifacts/:artifact/versions/:version`
 
+const ArtifactBody = jsonObject({
+  artifactId: v.string(),
+  artifactType: v.nullish(v.string()),
+  firstVersion: jsonObject({
+    version: v.nullish(v.never(verbatim('this registry counts the versions itself, so do not name one'))),
+    content: jsonObject({
+      content: v.string(),
+      references: v.nullish(
+        v.array(
+          jsonObject({
+            name: v.string(),
+            groupId: v.nullish(v.string()),
+            artifactId: v.string(),
+            version: v.union([v.string(), v.number()]),
+          }),
+        ),
+        [],
+      ),
+    }),
+  }),
+})
+
 export const apicurioRoutes: readonly Route[] = [
   {
     method: 'POST',
     changes: true,
     path: `${APICURIO}/groups/:group/artifacts`,
+    body: ArtifactBody,
     run: register,
     hasSubjectInBody: true,
     subjects: ({ path, body }) => [subjectOf(path['group'], (body as { artifactId?: unknown } | null)?.artifactId)],
@@ -103,28 +126,6 @@ function shown({ id, version, schemaType }: Version, groupId: unknown, artifactI
   const ids = { globalId: id, contentId: id }
   return { groupId, artifactId, version: String(version), ...ids, artifactType: schemaType, state: 'ENABLED' }
 }
-
-const ArtifactBody = jsonObject({
-  artifactId: v.string(),
-  artifactType: v.nullish(v.string()),
-  firstVersion: jsonObject({
-    version: v.nullish(v.never(verbatim('this registry counts the versions itself, so do not name one'))),
-    content: jsonObject({
-      content: v.string(),
-      references: v.nullish(
-        v.array(
-          jsonObject({
-            name: v.string(),
-            groupId: v.nullish(v.string()),
-            artifactId: v.string(),
-            version: v.union([v.string(), v.number()]),
-          }),
-        ),
-        [],
-      ),
-    }),
-  }),
-})
 
 async function register({ registry, path, query, body, enforcing }: Call): Promise<object> {
   if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {

@@ -1,6 +1,17 @@
 /** Answers HTTP requests of clients of the registry. */
+
 import { KafkaError } from '@ottla/client'
-import { type App, type Context, createApi, HttpError, readBody, respond } from '@ottla/http'
+import {
+  type App,
+  type Context,
+  createApi,
+  HttpError,
+  jsonResponse,
+  openApiDocument,
+  parseJsonBody,
+  readBody,
+  respond,
+} from '@ottla/http'
 import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
 import type { Enforcing } from '../rules.ts'
@@ -14,7 +25,6 @@ import { schemaRoutes } from './schema-routes.ts'
 import { settingRoutes } from './setting-routes.ts'
 import { subjectRoutes } from './subject-routes.ts'
 
-const MAX_BODY_BYTES = 8 * 1024 * 1024
 const ERROR_TYPE = 'application/vnd.schemaregistry.v1+json'
 
 const routes: readonly Route[] = [
@@ -29,8 +39,6 @@ const routes: readonly Route[] = [
 type Bindings = {
   /** Without it, a request may do everything. */
   readonly rights?: Rights
-  /** Called for a request that wants to change something, with its route and its subject. */
-  readonly onChange?: (route: string, type: 'SUBJECT', name: string | undefined) => void
 }
 export type RegistryApp = App<Bindings>
 
@@ -49,7 +57,11 @@ export function registryApp(
     path: '/v1/metadata/id',
     run: async () => ({ scope: { path: [], clusters: { 'kafka-cluster': await clusterId() } } }),
   }
-  for (const route of [...routes, ...keyRoutes, about]) {
+  const all = [...routes, ...keyRoutes, about]
+  app.get('/openapi.json', async () =>
+    jsonResponse(200, await openApiDocument(all, { title: 'Ottla Schema Registry' })),
+  )
+  for (const route of all) {
     // Paths may begin with a context: `/contexts/.shop/subjects`.
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
@@ -68,7 +80,7 @@ export function registryApp(
       }
       let enforcing = await ticketOf(peers, c.req.raw)
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
-      const bytes = await readBody(c, MAX_BODY_BYTES)
+      const bytes = route.method === 'GET' ? Buffer.alloc(0) : await readBody(c.env)
       enforcing ??= await check(bytes)
       const here = async (): Promise<Response> => {
         const result = await route.run({ ...callOf(c, registry, route, bytes), enforcing })
@@ -110,13 +122,7 @@ function callOf({ req }: Context<Bindings>, registry: Registry, { isText }: Rout
 }
 
 function jsonOf(bytes: Buffer, contentType: string | undefined): unknown {
-  if (bytes.length === 0) return undefined
-  const text = bodyText(bytes, contentType)
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    throw new RegistryError(400, 'the body of the request is not JSON')
-  }
+  return bytes.length === 0 ? undefined : parseJsonBody(bodyText(bytes, contentType))
 }
 
 function failureOf(error: unknown): { status: number; code: number; message: string } {

@@ -1,3 +1,4 @@
+import type { RouteSpec } from '@ottla/http'
 import type { Registry } from '../registry.ts'
 import type { Enforcing } from '../rules.ts'
 
@@ -12,9 +13,7 @@ export interface Call {
   readonly enforcing: Enforcing
 }
 
-export interface Route {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
-  readonly path: string
+export interface Route extends RouteSpec {
   /** True if only the primary registry may answer. */
   readonly changes?: boolean
   /** Permissions for one of these subjects are enough. Missing: the user needs those for all subjects. */

@@ -2,10 +2,10 @@
  * Sends changes on to the primary registry. The password of the user never goes along. The first registry checks the
  * user, and proves to the primary that it has done so.
  */
-import { randomUUID } from 'node:crypto'
+
 import { responseText } from '@ottla/base'
-import type { Proofs } from '@ottla/client/internal'
 import { forward } from '@ottla/http/light'
+import type { PeerAuthenticator } from '@ottla/service-kit'
 import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
 import type { Enforcing } from '../rules.ts'
@@ -23,7 +23,7 @@ const PASSED: readonly string[] = ['accept', 'content-type']
 export interface Peers {
   readonly election: Election
   /** null if the registries have no authentication. */
-  readonly tickets: Proofs | null
+  readonly tickets: PeerAuthenticator | null
   /** Set if this registry has HTTPS. `ca` has signed the certificates of its peers. */
   readonly tls: { readonly ca?: string | Buffer | undefined } | undefined
 }
@@ -48,10 +48,7 @@ export async function forwardToPrimary(
     )
   }
   const own: Record<string, string> = { [FORWARDED]: 'true' }
-  if (tickets !== null) {
-    own[TICKET] = `${enforcing}.${randomUUID()}`
-    await tickets.write([statementOf(primary.memberId, request, own[TICKET])])
-  }
+  if (tickets !== null) own[TICKET] = await tickets.issueTicket(scopeOf(primary.memberId, request), enforcing)
   const upstream = { url: target.origin, ca: tls?.ca, headers: own, idleTimeoutMs: TIMEOUT_MS }
   const passed = Object.fromEntries([...headers].filter(([name]) => PASSED.includes(name)))
   try {
@@ -69,7 +66,8 @@ export async function forwardToPrimary(
 export async function ticketOf({ election, tickets }: Peers, request: Request): Promise<Enforcing | null> {
   const ticket = request.headers.get(TICKET)
   if (ticket === null || tickets === null) return null
-  if (await tickets.consume(statementOf(election.memberId, request, ticket))) return ticket.split('.')[0] as Enforcing
+  const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket, 'once')
+  if (claim !== null) return claim as Enforcing
   throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
 }
 
@@ -78,6 +76,6 @@ function pathOf({ url }: Request): string {
   return pathname + search
 }
 
-function statementOf(memberId: string, request: Request, ticket: string): string {
-  return JSON.stringify(['request', memberId, request.method, pathOf(request), ticket])
+function scopeOf(memberId: string, request: Request): string[] {
+  return ['request', memberId, request.method, pathOf(request)]
 }

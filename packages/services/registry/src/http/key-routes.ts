@@ -77,7 +77,7 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
           keys.keks(flag(call, 'deleted')).map(({ name }) => name),
         ),
     },
-    { method: 'POST', path: KEKS, run: ({ body }) => keys.create(checked(KekBody, body, invalid)) },
+    { method: 'POST', path: KEKS, body: KekBody, run: ({ body }) => keys.create(checked(KekBody, body, invalid)) },
     { method: 'GET', path: `${KEKS}/:kek`, isForAllUsers: true, run: (call) => kekOf(call) },
     {
       method: 'GET',
@@ -91,6 +91,7 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
       method: 'POST',
       path: DEKS,
       subjects,
+      body: DekBody,
       run: ({ path, body }) =>
         keys.create({ ...checked(DekBody, body, invalid), kekName: path['kek']!, subject: path['subject']! }),
     },
@@ -134,6 +135,7 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
       method: 'POST',
       path: `${ofSubject}/persons/:person`,
       subjects,
+      body: PersonKeyBody,
       run: async (call) =>
         shown(await keys.create(nameOf(call), checked(PersonKeyBody, call.body, invalid).encryptedKeyMaterial)),
     },

@@ -1,5 +1,5 @@
 import { RegistryError } from '../errors.ts'
-import { modeRequest, settingsRequest } from '../requests.ts'
+import { ModeBody, modeRequest, SettingsBody, settingsRequest } from '../requests.ts'
 import { type Call, flag, type Route } from './call.ts'
 import { echoedSettings } from './show.ts'
 
@@ -9,11 +9,18 @@ const subjectOf = ({ path }: Call): string | null => path['subject'] ?? null
 const subjects = ({ path }: Call): string[] => [path['subject']!]
 
 /** Each setting has the same routes for one subject and for the whole registry. */
-const both = (path: string, method: Route['method'], run: Route['run']): Route[] => [
-  { method, path, run, changes: method !== 'GET' },
+const both = (path: string, method: Route['method'], run: Route['run']): Route[] => {
+  const isMode = path === '/mode'
+  const route = {
+    method,
+    path,
+    run,
+    changes: method !== 'GET',
+    ...(method === 'PUT' && { body: isMode ? ModeBody : SettingsBody }),
+  }
   // The mode IMPORT lets a user choose ids, and all subjects share those.
-  { method, path: `${path}/:subject`, run, changes: method !== 'GET', ...(path === '/mode' ? {} : { subjects }) },
-]
+  return [route, { ...route, path: `${path}/:subject`, ...(!isMode && { subjects }) }]
+}
 
 export const settingRoutes: readonly Route[] = [
   ...both('/config', 'GET', (call) => {

@@ -1,6 +1,6 @@
 import { describeIncompatibility } from '../compatibility.ts'
 import { noSubject } from '../errors.ts'
-import { schemaRequest } from '../requests.ts'
+import { SchemaBody, schemaRequest } from '../requests.ts'
 import { type Call, deletedOf, flag, PlainText, page, type Route } from './call.ts'
 import { shownVersion } from './show.ts'
 
@@ -19,6 +19,7 @@ const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/subjects/:subject',
+    body: SchemaBody,
     run: (call) => {
       const options = { normalize: flag(call, 'normalize'), deleted: flag(call, 'deleted') }
       return shownVersion(call, call.registry.lookUp(subjectOf(call), schemaRequest(call.body), options))
@@ -56,6 +57,7 @@ const routes: readonly Route[] = [
     method: 'POST',
     changes: true,
     path: '/subjects/:subject/versions',
+    body: SchemaBody,
     run: async (call) => {
       const request = schemaRequest(call.body)
       const found = await call.registry.register(
@@ -99,9 +101,15 @@ const routes: readonly Route[] = [
   {
     method: 'POST',
     path: '/compatibility/subjects/:subject/versions/:version',
+    body: SchemaBody,
     run: (call) => checked(call, call.path['version']!),
   },
-  { method: 'POST', path: '/compatibility/subjects/:subject/versions', run: (call) => checked(call, null) },
+  {
+    method: 'POST',
+    path: '/compatibility/subjects/:subject/versions',
+    body: SchemaBody,
+    run: (call) => checked(call, null),
+  },
 ]
 
 /** Reads follow an alias, and changes do not. */

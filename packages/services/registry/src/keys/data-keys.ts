@@ -1,8 +1,8 @@
 /** KEKs, and the wrapped data keys (DEKs) of subjects, with the records of Confluent's `_dek_registry_keys`. */
 import type { Kafka } from '@ottla/client'
-import { RegistryError } from '../errors.ts'
+import { Quota } from '@ottla/http/light'
+import { RegistryError, tooManyKeys } from '../errors.ts'
 import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
-import { Room } from './room.ts'
 
 export interface Kek {
   readonly name: string
@@ -40,14 +40,15 @@ export const noKey = (what: string): RegistryError => new RegistryError(40470, `
 
 export class DataKeys {
   readonly topic: KeyTopic
-  readonly #room: Room
+  /** Every producer can add keys, so each subject gets a fair share. */
+  readonly #quota: Quota
   readonly #now: () => number
   readonly #all = new Map<string, Stored<Kek | Dek>>()
   /** Compaction compares the text of keys, and another registry may have written its properties in another order. */
   readonly #writtenKeys = new Map<string, string>()
 
   constructor(kafka: Kafka, topic: string, maxKeys: number = MAX_KEYS) {
-    this.#room = new Room(maxKeys, 'Delete old keys permanently')
+    this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
     this.#now = () => kafka.engine.world.clock.now()
     this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
   }
@@ -79,7 +80,8 @@ export class DataKeys {
       if (!('name' in given)) this.kek(given.kekName, false)
       if (this.#all.has(keyOf(key)))
         throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
-      this.#room.check('name' in given ? KEKS : given.subject)
+      const owner = 'name' in given ? KEKS : given.subject
+      if (this.#quota.violation({ principal: owner }) !== null) throw tooManyKeys(owner, 'Delete old keys permanently')
       const stored = { ...key, ts: this.#now(), deleted: false }
       await append([this.#record(stored, stored)])
       return stored
@@ -124,6 +126,6 @@ export class DataKeys {
         Kek | Dek
       >)
     }
-    this.#room.count(type === 'KEK' ? KEKS : name.subject, this.#all.size - before)
+    this.#quota.charge({ principal: type === 'KEK' ? KEKS : name.subject }, this.#all.size - before)
   }
 }

@@ -5,9 +5,10 @@
 import { randomBytes } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
 import type { Kafka } from '@ottla/client'
+import { Quota } from '@ottla/http/light'
+import { tooManyKeys } from '../errors.ts'
 import type { DataKeys } from './data-keys.ts'
 import { FORGETS_SOON, KeyTopic } from './key-topic.ts'
-import { Room } from './room.ts'
 
 export interface PersonKeyName {
   /** The hash of the person's id: `personOf` of `@ottla/schema`. */
@@ -33,7 +34,8 @@ export class PersonKeys {
   readonly #byPerson = new Map<string, readonly PersonKey[]>()
   readonly #byId = new Map<string, PersonKey>()
   readonly #dataKeys: DataKeys
-  readonly #room: Room
+  /** Every producer can add keys, so each subject gets a fair share. */
+  readonly #quota: Quota
 
   constructor(
     kafka: Kafka,
@@ -42,7 +44,7 @@ export class PersonKeys {
     maxKeys: number = Math.floor(getHeapStatistics().heap_size_limit / KEY_BYTES),
   ) {
     this.#dataKeys = dataKeys
-    this.#room = new Room(maxKeys, 'Give the registries more memory with NODE_OPTIONS=--max-old-space-size=MB')
+    this.#quota = new Quota({ resource: 'keys', capacity: maxKeys })
     this.topic = new KeyTopic(kafka, { topic, configs: FORGETS_SOON, apply: (key, value) => this.#apply(key, value) })
   }
 
@@ -62,7 +64,9 @@ export class PersonKeys {
     return await this.topic.change(async (append) => {
       const value = { keyId: randomBytes(16).toString('hex'), encryptedKeyMaterial }
       if (this.find(name) === undefined) {
-        this.#room.check(name.subject)
+        const owner = name.subject
+        if (this.#quota.violation({ principal: owner }) !== null)
+          throw tooManyKeys(owner, 'Give the registries more memory with NODE_OPTIONS=--max-old-space-size=MB')
         await append([[keyOf(name), JSON.stringify(value)]])
       }
       return this.find(name)!
@@ -87,7 +91,7 @@ export class PersonKeys {
     const name = JSON.parse(key) as PersonKeyName
     const added = value === null ? [] : [{ ...name, ...JSON.parse(value) } as PersonKey]
     const old = this.find(name)
-    this.#room.count(name.subject, added.length - (old === undefined ? 0 : 1))
+    this.#quota.charge({ principal: name.subject }, added.length - (old === undefined ? 0 : 1))
     if (old !== undefined) this.#byId.delete(old.keyId)
     for (const one of added) this.#byId.set(one.keyId, one)
     const all = [...(this.#byPerson.get(name.person) ?? []).filter((one) => one !== old), ...added]

@@ -1,19 +1,32 @@
 /** ksqlDB's REST API. */
+
 import { sleep } from '@ottla/base'
-import { type App, type Context, createApi, jsonObject, respond } from '@ottla/http'
-import { alreadySent } from '@ottla/http/light'
+import {
+  type App,
+  audit,
+  authenticate,
+  createApi,
+  jsonObject,
+  jsonResponse,
+  limitRequests,
+  openApiDocument,
+  type RouteSpec,
+} from '@ottla/http'
+import { alreadySent, type Quota } from '@ottla/http/light'
+import type { Caller } from '@ottla/service-kit'
+import { CLUSTER_HEADER } from '@ottla/sql/client'
 import * as v from 'valibot'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
-import { Slots } from '../limits.ts'
-import { SIGNATURE_HEADER } from '../queries/peers.ts'
+import { concurrencyQuota } from '../limits.ts'
+import { TICKET_HEADER } from '../queries/peers.ts'
 import type { SqlServer } from '../server.ts'
 import { execute, statementsOf } from '../statements/execute.ts'
 import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
-import { insertStream } from './inserts.ts'
+import { insertStream, Target } from './inserts.ts'
 import { outputFor, typeFor } from './outputs.ts'
-import { type Bindings, bodyOf, Properties, prepared, Variables, withCall } from './requests.ts'
+import { bodyOf, Properties, prepared, type SqlContext, Variables, withCall } from './requests.ts'
 
 /** The version of ksqlDB whose API this is. Clients choose their requests by it. */
 const API_VERSION = '0.29.0'
@@ -25,68 +38,62 @@ const Statements = jsonObject({ ksql: v.string(), streamsProperties: Properties,
 const Select = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: Variables })
 const Close = jsonObject({ queryId: v.string() })
 
-const json = (value: unknown, status = 200): Response => respond(status, 'application/json', JSON.stringify(value))
+interface Route extends RouteSpec {
+  /** Resolves to a Response, or to the JSON of one. */
+  readonly run: (call: Call, c: SqlContext) => Promise<unknown>
+}
 
-export function sqlApp(server: SqlServer): App<Bindings> {
-  const app = createApi<Bindings>({ onError: (error) => json(serverError(error).body, serverError(error).status) })
-  const { log, limits, clusterId } = server
-  const slots = new Slots('requests', limits)
-  const route = (method: string, path: string, work: (call: Call, c: Context<Bindings>) => Promise<unknown>): void => {
-    app.on(method, path, (c) =>
-      withCall(c, server, async (call) => {
-        using _slot = slots.take(call.caller.id)
-        return json(await work(call, c))
-      }),
-    )
+const routes: readonly Route[] = [
+  { method: 'POST', path: '/ksql', body: Statements, run: runStatements },
+  { method: 'POST', path: '/inserts-stream', body: Target, run: (call, c) => insertStream(c, call).then(alreadySent) },
+  { method: 'POST', path: '/close-query', body: Close, run: closeQuery },
+  { method: 'GET', path: '/status/:type/:entity/:action', run: commandStatus },
+  { method: 'GET', path: '/sources', run: visibleSources },
+  { method: 'POST', path: '/caught-up', run: async (call) => ({ isCaughtUp: await caughtUp(call) }) },
+]
+/** Running queries have their own quota, so these count as requests only while their body is read. */
+const queryRoutes = [
+  { method: 'POST', path: '/query', body: Statements },
+  { method: 'POST', path: '/query-stream', body: Select },
+] as const
+
+export function sqlApp(server: SqlServer): App<object, Caller> {
+  const onError = (error: Error): Response => jsonResponse(serverError(error).status, serverError(error).body)
+  const app = createApi<object, Caller>({ onError })
+  const { limits, clusterId, options } = server
+  const requests = concurrencyQuota('running requests', limits)
+  const authenticated = authenticate((request) => {
+    const wanted = String(request.headers[CLUSTER_HEADER] ?? clusterId)
+    if (wanted === clusterId) return options.authenticator.identify(request)
+    throw new ServerError(40_900, `this SQL server belongs to the cluster ${clusterId}, not to ${wanted.slice(0, 100)}`)
+  })
+  const audited = audit<Caller>(options.audit)
+  for (const { method, path, run } of routes) {
+    app.on(method, path, authenticated, audited, limitRequests<Caller>(requests), async (c) => {
+      const result = await withCall(c, server, (call) => run(call, c))
+      return result instanceof Response ? result : jsonResponse(200, result)
+    })
   }
+  for (const { path } of queryRoutes) {
+    app.post(path, authenticated, audited, (c) => withCall(c, server, (call) => select(path, c, call, requests)))
+  }
+  app.get('/openapi.json', async () =>
+    jsonResponse(200, await openApiDocument([...routes, ...queryRoutes], { title: 'Ottla SQL server' })),
+  )
   // These need no login: a client must learn the cluster before it sends a password.
   const info = { version: API_VERSION, kafkaClusterId: clusterId, ksqlServiceId: SERVICE_ID, serverStatus: 'RUNNING' }
-  app.get('/info', () => json({ KsqlServerInfo: info }))
+  app.get('/info', () => jsonResponse(200, { KsqlServerInfo: info }))
   app.get('/healthcheck', async () => {
     const isHealthy = await server.isHealthy()
     const details = { metastore: { isHealthy }, kafka: { isHealthy }, commandRunner: { isHealthy } }
-    return json({ isHealthy, details }, isHealthy ? 200 : 503)
+    return jsonResponse(isHealthy ? 200 : 503, { isHealthy, details })
   })
-  route('POST', '/ksql', async (call, c) => {
-    const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
-    return await execute(ksql, sessionVariables, await prepared(call, streamsProperties))
-  })
-  for (const path of ['/query', '/query-stream'] as const)
-    app.post(path, (c) => withCall(c, server, (call) => select(path, c, call, slots)))
-  app.post('/inserts-stream', (c) =>
-    withCall(c, server, async (call) => {
-      using _slot = slots.take(call.caller.id)
-      await insertStream(c, call)
-      return alreadySent()
-    }),
-  )
-  route('POST', '/close-query', async (call, c) => {
-    server.selects.close((await bodyOf(c, call, Close)).queryId, call.caller.id)
-    return {}
-  })
-  route('GET', '/status/:type/:entity/:action', async (_call, c) => {
-    const { type, entity, action } = c.req.param()
-    await log.catchUp()
-    const status = [entity, `\`${entity}\``].flatMap((name) => log.statuses.get(`${type}/${name}/${action}`) ?? [])
-    if (status.length === 0) throw new ServerError(40_400, 'there is no such command')
-    return status[0]
-  })
-  route('GET', '/sources', async ({ caller }) => {
-    await log.catchUp()
-    const sources = [...log.catalog.sources.values()]
-    const rights = await Rights.of(
-      caller.kafka,
-      sources.map(({ topic }) => topic),
-    )
-    return sources.filter(({ topic }) => rights.maySee(topic))
-  })
-  route('POST', '/caught-up', async (call) => ({ isCaughtUp: await caughtUp(call) }))
-  app.get('/peers/:query/*', (c) => {
+  app.get('/peers/:query/*', async (c) => {
     const { incoming, outgoing } = c.env
-    server.peers.check(c.req.header(SIGNATURE_HEADER), incoming.url!)
+    await server.peers.check(c.req.header(TICKET_HEADER), c.req.param('query'))
     const { running } = server.runners.stateOf(c.req.param('query'))
     if (running === null) throw new ServerError(42_100, 'this server does not run the query')
-    return new Promise<Response>((resolve) => {
+    return await new Promise<Response>((resolve) => {
       outgoing.once('close', () => resolve(alreadySent()))
       running.streams.queryHandler()({ url: incoming.url!.replace(/^\/peers\/[^/]+/, '') }, outgoing)
     })
@@ -94,15 +101,36 @@ export function sqlApp(server: SqlServer): App<Bindings> {
   return app
 }
 
-async function select(
-  path: '/query' | '/query-stream',
-  c: Context<Bindings>,
-  call: Call,
-  slots: Slots,
-): Promise<Response> {
+async function runStatements(call: Call, c: SqlContext): Promise<unknown> {
+  const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
+  return await execute(ksql, sessionVariables, await prepared(call, streamsProperties))
+}
+
+async function closeQuery(call: Call, c: SqlContext): Promise<object> {
+  call.server.selects.close((await bodyOf(c, call, Close)).queryId, call.caller.id)
+  return {}
+}
+
+async function commandStatus({ server: { log } }: Call, c: SqlContext): Promise<object> {
+  const { type, entity, action } = c.req.param()
+  await log.catchUp()
+  const [status] = [entity, `\`${entity}\``].flatMap((name) => log.statuses.get(`${type}/${name}/${action}`) ?? [])
+  if (status === undefined) throw new ServerError(40_400, 'there is no such command')
+  return status
+}
+
+async function visibleSources({ server: { log }, caller }: Call): Promise<object> {
+  await log.catchUp()
+  const sources = [...log.catalog.sources.values()]
+  const topics = sources.map(({ topic }) => topic)
+  const rights = await Rights.of(caller.kafka, topics)
+  return sources.filter(({ topic }) => rights.maySee(topic))
+}
+
+async function select(path: '/query' | '/query-stream', c: SqlContext, call: Call, requests: Quota): Promise<Response> {
   const { selects, options, limits } = call.server
   const read = async (): Promise<v.InferOutput<typeof Select>> => {
-    using _slot = slots.take(call.caller.id)
+    using _permit = requests.acquire(call.caller)
     if (path === '/query-stream') return await bodyOf(c, call, Select)
     const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
     return { sql: ksql, properties: streamsProperties, sessionVariables }

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import type { Clock } from '@ottla/base'
+import { SAFE_HEADERS, waitForDrain } from '@ottla/http'
 
 /** An idle connection is probed after this time in ms, so the query of a vanished client ends. */
 const PROBE_MS = 30_000
@@ -30,22 +31,12 @@ export class BodyWriter {
     if (!outgoing.headersSent) {
       // A stream of HTTP/2 has no socket of its own.
       if (outgoing.socket instanceof Socket) outgoing.socket.setKeepAlive(true, PROBE_MS)
-      const headers = { 'content-type': this.#type, 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
-      outgoing.writeHead(200, headers).flushHeaders()
+      outgoing.writeHead(200, { 'content-type': this.#type, ...SAFE_HEADERS }).flushHeaders()
     }
     if (outgoing.write(text)) return
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        timer.cancel()
-        outgoing.off('drain', done).off('close', done)
-        resolve()
-      }
-      const timer = this.#clock.schedule(this.#timeoutMs, () => {
-        outgoing.destroy()
-        done()
-      })
-      outgoing.on('drain', done).on('close', done)
-    })
+    const timer = this.#clock.schedule(this.#timeoutMs, () => outgoing.destroy())
+    await waitForDrain(outgoing)
+    timer.cancel()
   }
 
   async end(text: string): Promise<void> {

@@ -1,17 +1,18 @@
 /** `POST /inserts-stream`: a line with the target, and then a line of JSON for each row. Each row gets an ack. */
 import { parseJson } from '@ottla/base'
-import { anyObject, type Context, checked, jsonObject } from '@ottla/http'
+import { anyObject, checked, jsonObject } from '@ottla/http'
 import { type JsonObject, rowEncoder } from '@ottla/sql'
 import * as v from 'valibot'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
 import { BodyWriter } from './body-writer.ts'
 import { DELIMITED_TYPE } from './outputs.ts'
-import { type Bindings, MAX_BODY_BYTES, Properties, prepared } from './requests.ts'
+import { MAX_BODY_BYTES, Properties, prepared, type SqlContext } from './requests.ts'
 
-const Target = jsonObject({ target: v.string(), properties: Properties })
+export const Target: v.GenericSchema<unknown, { target: string; properties: Readonly<Record<string, unknown>> }> =
+  jsonObject({ target: v.string(), properties: Properties })
 
-export async function insertStream(c: Context<Bindings>, call: Call): Promise<void> {
+export async function insertStream(c: SqlContext, call: Call): Promise<void> {
   const { incoming, outgoing } = c.env
   const { log, options, limits } = call.server
   const isArray = c.req.header('accept')?.includes('application/json') === true

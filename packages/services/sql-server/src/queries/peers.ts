@@ -1,16 +1,17 @@
 /**
- * Servers read each other's state stores. A server signs its requests, and has its public key in the topic of the
- * commands. Whoever may write that topic controls the servers anyway, so there is no secret to distribute.
+ * Servers read each other's state stores. A request carries a ticket that is valid for one query at one server. Tickets
+ * are reused until they expire, because otherwise every pull query would write to the command topic.
  */
-import { createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto'
-import { type Clock, responseText } from '@ottla/base'
+import { type Clock, LruCache, responseText } from '@ottla/base'
 import { FORBIDDEN, ServerError } from '../errors.ts'
 import type { CommandLog } from '../statements/command-log.ts'
 
-export const SIGNATURE_HEADER = 'ottla-peer'
+export const TICKET_HEADER = 'ottla-peer'
 const TIMEOUT_MS = 5000
-/** The clocks of two servers may differ by this time in ms. */
-const VALID_MS = 60_000
+const TICKET_REUSE_MS = 30_000
+/** Allows for 60 s of clock skew after the last reuse. */
+const TICKET_LIFETIME_MS = TICKET_REUSE_MS + 60_000
+const MAX_TICKETS = 10_000
 
 export class Peers {
   /** `host:port` of this server. */
@@ -18,8 +19,7 @@ export class Peers {
   readonly #url: string
   readonly #log: CommandLog
   readonly #clock: Clock
-  readonly #keys = generateKeyPairSync('ed25519')
-  readonly #publicKey = this.#keys.publicKey.export({ type: 'spki', format: 'pem' }) as string
+  readonly #tickets: LruCache<string, Promise<string>>
 
   constructor(url: string, log: CommandLog, clock: Clock) {
     const { hostname, port, protocol } = new URL(url)
@@ -27,11 +27,12 @@ export class Peers {
     this.#url = url
     this.#log = log
     this.#clock = clock
+    this.#tickets = new LruCache({ maxSize: MAX_TICKETS, ttl: { ms: TICKET_REUSE_MS, clock } })
   }
 
   async announce(): Promise<void> {
-    if (this.#log.peers.get(this.address)?.publicKey === this.#publicKey) return
-    await this.#log.notePeer(this.address, { url: this.#url, publicKey: this.#publicKey })
+    if (this.#log.peers.get(this.address)?.url === this.#url) return
+    await this.#log.notePeer(this.address, { url: this.#url })
   }
 
   /** Resolves to null if the server does not respond. A member of the group that is no peer is never asked. */
@@ -39,11 +40,9 @@ export class Peers {
     const peer = this.#log.peers.get(address)
     if (peer === undefined) return null
     const target = `/peers/${encodeURIComponent(queryId)}${path}`
-    const time = this.#clock.now()
-    const signature = sign(null, Buffer.from(`${address} ${time} ${target}`), this.#keys.privateKey)
     try {
       const response = await fetch(peer.url + target, {
-        headers: { [SIGNATURE_HEADER]: `${this.address} ${time} ${signature.toString('base64')}` },
+        headers: { [TICKET_HEADER]: await this.#ticketFor(address, queryId) },
         redirect: 'error',
         signal: AbortSignal.timeout(TIMEOUT_MS),
       })
@@ -53,15 +52,18 @@ export class Peers {
     }
   }
 
-  /** Throws ServerError unless a peer has signed the request. */
-  check(header: string | undefined, target: string): void {
-    const [address = '', time = '', signature = ''] = header?.split(' ') ?? []
-    const peer = this.#log.peers.get(address)
-    const signed = Buffer.from(`${this.address} ${time} ${target}`)
-    const isValid =
-      peer !== undefined &&
-      Math.abs(this.#clock.now() - Number(time)) <= VALID_MS &&
-      verify(null, signed, createPublicKey(peer.publicKey), Buffer.from(signature, 'base64'))
-    if (!isValid) throw new ServerError(FORBIDDEN, 'only another SQL server may ask this')
+  /** Rejects with ServerError unless a peer has recently issued the ticket, for this query at this server. */
+  async check(ticket: string | undefined, queryId: string): Promise<void> {
+    const issuedAt = await this.#log.authenticator.redeemTicket([this.address, queryId], ticket ?? '', 'repeatedly')
+    if (issuedAt !== null && Math.abs(this.#clock.now() - Number(issuedAt)) <= TICKET_LIFETIME_MS) return
+    throw new ServerError(FORBIDDEN, 'only another SQL server may ask this')
+  }
+
+  #ticketFor(address: string, queryId: string): Promise<string> {
+    return this.#tickets.getOrCompute(`${address} ${queryId}`, (key) => {
+      const ticket = this.#log.authenticator.issueTicket([address, queryId], this.#clock.now().toFixed())
+      ticket.catch(() => this.#tickets.delete(key))
+      return ticket
+    })
   }
 }

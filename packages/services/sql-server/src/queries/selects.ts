@@ -1,10 +1,12 @@
 /** The running `select`s of a server. They have the rights of their callers. */
+
 import { randomUuid, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
+import type { Quota } from '@ottla/http/light'
 import { type Column, type JsonObject, type Progress, pull, Query, SqlError, type Statement } from '@ottla/sql'
 import type { Call } from '../call.ts'
 import { ServerError } from '../errors.ts'
-import { type Limits, Slots } from '../limits.ts'
+import { concurrencyQuota, type Limits } from '../limits.ts'
 import { Rights } from '../statements/rights.ts'
 
 type Select = Extract<Statement, { type: 'select' }>
@@ -32,13 +34,13 @@ interface Running {
 
 export class Selects {
   readonly #limits: Limits
-  readonly #slots: Slots
+  readonly #quota: Quota
   readonly #running = new Map<string, Running>()
   #bytes = 0
 
   constructor(limits: Limits) {
     this.#limits = limits
-    this.#slots = new Slots('queries', limits)
+    this.#quota = concurrencyQuota('running queries', limits)
   }
 
   /** Throws ServerError unless the user has such a query on this server. */
@@ -49,7 +51,7 @@ export class Selects {
   }
 
   async run(statement: Select, given: Call, output: Output): Promise<void> {
-    using _slot = this.#slots.take(given.caller.id)
+    using _permit = this.#quota.acquire(given.caller)
     const queryId = `transient_${randomUuid(given.caller.kafka.engine.world.random)}`
     const running: Running = { user: given.caller.id, stop: new AbortController(), bytes: 0 }
     const signal = AbortSignal.any([given.signal, running.stop.signal])

@@ -4,11 +4,13 @@ import { randomUuid, type Timer } from '@ottla/base'
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { TopicLog, topicRights } from '@ottla/client/internal'
+import { PeerAuthenticator } from '@ottla/service-kit'
 import { Catalog, type Command } from '@ottla/sql'
-import { type CommandStatus } from '@ottla/sql/client'
+import type { CommandStatus } from '@ottla/sql/client'
 
 /** While the topic is missing, a server looks for it after each such time in ms. */
 const POLL_INTERVAL_MS = 2000
+const PROOF_PREFIX = 'proof '
 
 export interface Entry {
   readonly command: Command
@@ -22,7 +24,6 @@ export interface Entry {
 
 export interface Peer {
   readonly url: string
-  readonly publicKey: string
 }
 
 export class CommandLog {
@@ -35,6 +36,10 @@ export class CommandLog {
   readonly leftovers: Set<string> = new Set()
   /** The servers that have run queries, by `host:port`. */
   readonly peers: Map<string, Peer> = new Map()
+  readonly authenticator: PeerAuthenticator = new PeerAuthenticator({
+    write: async (hashes) => await (await this.#open()).append(hashes.map((hash) => [PROOF_PREFIX + hash, null])),
+    catchUp: () => this.catchUp(),
+  })
   /** Called after changes of the catalog, but not for those of the past. */
   onChange: () => void = () => {}
   readonly #kafka: Kafka
@@ -93,7 +98,8 @@ export class CommandLog {
   #open(): Promise<TopicLog> {
     if (this.#isClosed) return Promise.reject(new Error('this server stops'))
     const apply = (key: string, value: string | null, { offset }: { offset: number }): void => {
-      if (value !== null) this.#apply(key, JSON.parse(value), offset)
+      if (key.startsWith(PROOF_PREFIX)) this.authenticator.add(key.slice(PROOF_PREFIX.length))
+      else if (value !== null) this.#apply(key, JSON.parse(value), offset)
     }
     this.#log ??= TopicLog.open(this.#kafka, { topic: SQL_COMMANDS_TOPIC, apply }).then(
       (log) => {

@@ -1,10 +1,13 @@
 import type { Timer } from '@ottla/base'
+import {
+  ClassicRebalancer,
+  type Engine,
+  groupCoordinator,
+  type MembershipOptions,
+  type RebalanceHandler,
+} from '@ottla/client/internal'
 import { LeaveGroupRequestType } from '@ottla/protocol'
-import { groupCoordinator } from '../../engine/destination.ts'
-import type { Engine } from '../../engine/engine.ts'
-import { ClassicRebalancer, type RebalanceHandler } from './classic-rebalancer.ts'
-import type { MembershipOptions } from './membership.ts'
-import type { Proofs } from './proofs.ts'
+import type { PeerAuthenticator } from './peer-authenticator.ts'
 
 const RETRY_MS = 1000
 
@@ -15,30 +18,30 @@ type Joined = Parameters<RebalanceHandler['assign']>[0]
  * The membership of a service, such as a registry or a worker of Kafka Connect, in the group of its peers. After an
  * error it joins again.
  *
- * Everybody with READ for the group can join it, and can even use the member id of another member. So with `proofs`,
- * the leader counts only members that have proved their metadata, and a member accepts only a proved assignment.
+ * Everybody with READ for the group can join it, and can even use the member id of another member. So with `peers`,
+ * the leader counts only members that have attested their metadata, and a member accepts only an attested assignment.
  */
 export class PeerGroup implements RebalanceHandler {
   readonly protocolType: string
   readonly #engine: Engine
   readonly #options: MembershipOptions
-  readonly #work: RebalanceHandler
-  readonly #proofs: Proofs | null
+  readonly #handler: RebalanceHandler
+  readonly #peers: PeerAuthenticator | null
   #rebalancer: ClassicRebalancer
-  /** The protocols of this round. They must not change between their proof and JoinGroup. */
+  /** The protocols of this rebalance. They must not change between their attestation and JoinGroup. */
   #protocols: Protocols = []
   #retry: Timer | null = null
   #hasLeft = false
   /** Why this member has no assignment. null if it has one. */
   problem: string | null
 
-  /** Without `proofs`, every member of the group is a peer. */
-  constructor(engine: Engine, options: MembershipOptions, work: RebalanceHandler, proofs: Proofs | null) {
-    this.protocolType = work.protocolType
+  /** Without `peers`, every member of the group is a peer. */
+  constructor(engine: Engine, options: MembershipOptions, handler: RebalanceHandler, peers: PeerAuthenticator | null) {
+    this.protocolType = handler.protocolType
     this.#engine = engine
     this.#options = options
-    this.#work = work
-    this.#proofs = proofs
+    this.#handler = handler
+    this.#peers = peers
     this.#rebalancer = new ClassicRebalancer(engine, options, this)
     this.problem = `it has not joined the group ${options.groupId} yet`
   }
@@ -51,7 +54,7 @@ export class PeerGroup implements RebalanceHandler {
     this.#rebalancer.start()
   }
 
-  /** Begins another round soon. */
+  /** Begins another rebalance soon. */
   rejoin(): void {
     this.#rebalancer.rejoin()
   }
@@ -63,12 +66,12 @@ export class PeerGroup implements RebalanceHandler {
   }
 
   async prepare(): Promise<void> {
-    await this.#work.prepare()
-    this.#protocols = this.#work.protocols()
+    await this.#handler.prepare()
+    this.#protocols = this.#handler.protocols()
     const { memberId } = this
     // The first JoinGroup only gets a member id.
     if (memberId === '') return
-    await this.#proofs?.write(this.#protocols.map(({ metadata }) => statement('member', memberId, metadata)))
+    await this.#peers?.attest(this.#protocols.map(({ metadata }) => statement('member', memberId, metadata)))
   }
 
   protocols(): Protocols {
@@ -76,13 +79,13 @@ export class PeerGroup implements RebalanceHandler {
   }
 
   async assign(joined: Joined): ReturnType<RebalanceHandler['assign']> {
-    if (this.#proofs === null) return await this.#work.assign(joined)
+    if (this.#peers === null) return await this.#handler.assign(joined)
     const { members: all, generationId } = joined
-    const isPeer = await this.#proofs.check(all.map((one) => statement('member', one.memberId, one.metadata)))
+    const isPeer = await this.#peers.verify(all.map((one) => statement('member', one.memberId, one.metadata)))
     const stranger = all.find((_, at) => !isPeer[at])
     if (stranger !== undefined) this.#warn('a member of the group is not a peer, and gets no work', stranger.memberId)
-    const assignments = await this.#work.assign({ ...joined, members: all.filter((_, at) => isPeer[at]) })
-    await this.#proofs.write(
+    const assignments = await this.#handler.assign({ ...joined, members: all.filter((_, at) => isPeer[at]) })
+    await this.#peers.attest(
       assignments.map(({ memberId, assignment }) => statement(`assignment ${generationId}`, memberId, assignment)),
     )
     return assignments
@@ -90,32 +93,32 @@ export class PeerGroup implements RebalanceHandler {
 
   async take(assignment: Buffer): Promise<boolean> {
     const { memberId, generationId, leaderId = '' } = this.#rebalancer.identity
-    const proved = await this.#proofs?.check([statement(`assignment ${generationId}`, memberId, assignment)])
-    if (proved?.[0] === false) {
+    const attested = await this.#peers?.verify([statement(`assignment ${generationId}`, memberId, assignment)])
+    if (attested?.[0] === false) {
       await this.lost()
       this.#warn('the assignment is not from a peer, so the leader of the group is removed', leaderId)
       if (leaderId !== memberId) await this.#remove(leaderId)
       return true
     }
-    const isIncomplete = await this.#work.take(assignment)
+    const isIncomplete = await this.#handler.take(assignment)
     this.problem = null
     return isIncomplete
   }
 
   async release(): Promise<void> {
     this.problem = `it has left the group ${this.#options.groupId}`
-    await this.#work.release()
+    await this.#handler.release()
   }
 
   async lost(): Promise<void> {
     this.problem = `it has lost its assignment in the group ${this.#options.groupId}`
-    await this.#work.lost()
+    await this.#handler.lost()
   }
 
   failed(error: Error): void {
     if (this.#hasLeft) return
     this.problem = `it cannot join the group ${this.#options.groupId}: ${error.message}`
-    this.#work.failed(error)
+    this.#handler.failed(error)
     this.#retry = this.#engine.world.clock.schedule(RETRY_MS, () => {
       this.#rebalancer = new ClassicRebalancer(this.#engine, this.#options, this)
       this.#rebalancer.start()
@@ -128,7 +131,7 @@ export class PeerGroup implements RebalanceHandler {
     const members = [{ memberId, groupInstanceId: null, reason: 'it is not a peer', unknownTags: null }]
     const body = (version: number) =>
       LeaveGroupRequestType.create(version < 3 ? { groupId, memberId } : { groupId, members })
-    // After an error, the next round tries again.
+    // After an error, the next rebalance tries again.
     await this.#engine.attempt(LeaveGroupRequestType, body, groupCoordinator(groupId)).catch(() => {})
   }
 

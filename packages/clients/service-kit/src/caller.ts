@@ -1,0 +1,64 @@
+import type { Kafka, Producer } from '@ottla/client'
+import { type Credentials, principalOf } from '@ottla/http/auth'
+import type { HttpError } from '@ottla/http/light'
+import { RegistryClient } from '@ottla/schema'
+
+const REGISTRY_TTL_MS = 60_000
+
+/** The Kafka client, producer and registry client that all requests with the same credentials share. */
+export class Caller {
+  /** null without authentication. */
+  readonly credentials: Credentials | null
+  /** Empty without authentication. */
+  readonly principal: string
+  /** The principal as it is stored in SQL commands and hashed into idempotency keys. This format must not change. */
+  readonly id: string
+  readonly kafka: Kafka
+  /** Called once, when the cluster rejects the credentials or the service stops. */
+  readonly onEnd: Set<(reason: HttpError) => void> = new Set()
+  /** The number of `hold` calls without a `release`. */
+  references = 0
+  lastUsedAtMs = 0
+  /** null while the caller is usable. */
+  endReason: HttpError | null = null
+  #producer: Producer | null = null
+  #registry: { readonly client: RegistryClient; readonly untilMs: number } | null = null
+
+  constructor(credentials: Credentials | null, kafka: Kafka) {
+    this.credentials = credentials
+    this.principal = credentials === null ? '' : principalOf(credentials)
+    this.id = this.principal.replace(/^(\w+):/, (_, type: string) => `${type.toLowerCase()} `)
+    this.kafka = kafka
+  }
+
+  /** null if no registry is configured. A client caches the rules of subjects, so it is replaced every minute. */
+  get registry(): RegistryClient | null {
+    const { options, world } = this.kafka.engine
+    if (options.registry === undefined) return null
+    const nowMs = world.clock.monotonic()
+    if (this.#registry === null || nowMs > this.#registry.untilMs) {
+      this.#registry = { client: new RegistryClient(options.registry), untilMs: nowMs + REGISTRY_TTL_MS }
+    }
+    return this.#registry.client
+  }
+
+  get producer(): Producer {
+    this.#producer ??= this.kafka.producer({ deliveryTimeoutMs: 30_000, bufferBytes: 16 * 1024 * 1024 })
+    return this.#producer
+  }
+
+  /** The pool keeps the client open until `release`. */
+  hold(): this {
+    this.references++
+    return this
+  }
+
+  release(): void {
+    this.references--
+    this.lastUsedAtMs = this.kafka.engine.world.clock.monotonic()
+  }
+
+  [Symbol.dispose](): void {
+    this.release()
+  }
+}

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest'
+import { PeerAuthenticator } from './peer-authenticator.ts'
+
+/** A peer that sees the records of the topic only when it catches up. */
+function peerOf(topic: string[]): PeerAuthenticator {
+  let position = 0
+  const peer: PeerAuthenticator = new PeerAuthenticator({
+    write: async (hashes) => void topic.push(...hashes),
+    catchUp: async () => {
+      while (position < topic.length) peer.add(topic[position++]!)
+    },
+  })
+  return peer
+}
+
+it('S54: verifies only statements that a writer of the topic has attested', async () => {
+  const topic: string[] = []
+  await peerOf(topic).attest(['genuine'])
+  expect(await peerOf(topic).verify(['genuine', 'forged', topic[0]!])).toEqual([true, false, false])
+})
+
+it('S54: binds a single-use ticket to its scope and claim, and lets only one of two requests redeem it', async () => {
+  const topic: string[] = []
+  const ticket = await peerOf(topic).issueTicket(['PUT'], 'none')
+  expect(await peerOf(topic).redeemTicket(['DELETE'], ticket, 'once')).toBeNull()
+  expect(await peerOf(topic).redeemTicket(['PUT'], ticket.replace('none', 'any'), 'once')).toBeNull()
+  const receiver = peerOf(topic)
+  const claims = await Promise.all([1, 2].map(() => receiver.redeemTicket(['PUT'], ticket, 'once')))
+  expect(new Set(claims)).toEqual(new Set(['none', null]))
+})

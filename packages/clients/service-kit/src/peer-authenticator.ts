@@ -1,0 +1,64 @@
+import { createHash, randomUUID } from 'node:crypto'
+import { LruCache } from '@ottla/base'
+
+/** A proof is needed only shortly after it was written. */
+const MAX_PROOFS = 10_000
+
+/** The topic of a service. */
+interface ProofLog {
+  /** Writes a tombstone for each hash, so that compaction removes it later. Resolves when `add` has received them. */
+  write(hashes: readonly string[]): Promise<void>
+  /** Resolves when `add` has received all hashes that the topic contains now. */
+  catchUp(): Promise<void>
+}
+
+/**
+ * Authenticates the instances of a service to each other. A peer is whoever may write the service's topic, because such
+ * a client controls the service anyway. It proves a statement by writing the statement's hash there, so there is no
+ * secret to distribute, and readers of the topic learn nothing that they could use.
+ */
+export class PeerAuthenticator {
+  readonly #log: ProofLog
+  readonly #proofs = new LruCache<string, true>({ maxSize: MAX_PROOFS })
+
+  constructor(log: ProofLog) {
+    this.#log = log
+  }
+
+  /** Must be called for each hash in the topic. */
+  add(hash: string): void {
+    this.#proofs.set(hash, true)
+  }
+
+  async attest(statements: readonly string[]): Promise<void> {
+    await this.#log.write(statements.map(sha256))
+  }
+
+  /** Resolves to whether a peer has attested each statement. */
+  async verify(statements: readonly string[]): Promise<boolean[]> {
+    const hashes = statements.map(sha256)
+    if (!hashes.every((hash) => this.#proofs.has(hash))) await this.#log.catchUp()
+    return hashes.map((hash) => this.#proofs.has(hash))
+  }
+
+  /** Creates a secret for an HTTP header. It is valid only for `scope`, and carries a `claim` without dots. */
+  async issueTicket(scope: readonly string[], claim: string): Promise<string> {
+    const ticket = `${claim}.${randomUUID()}`
+    await this.attest([JSON.stringify([...scope, ticket])])
+    return ticket
+  }
+
+  /** Resolves to the ticket's claim, or to null unless a peer has issued the ticket for this scope. */
+  async redeemTicket(scope: readonly string[], ticket: string, use: 'once' | 'repeatedly'): Promise<string | null> {
+    const hash = sha256(JSON.stringify([...scope, ticket]))
+    if (!this.#proofs.has(hash)) await this.#log.catchUp()
+    // There is no await between the test and the deletion, so concurrent requests cannot both redeem a ticket.
+    if (!this.#proofs.has(hash)) return null
+    if (use === 'once') this.#proofs.delete(hash)
+    return ticket.split('.')[0]!
+  }
+}
+
+function sha256(statement: string): string {
+  return createHash('sha256').update(statement).digest('hex')
+}

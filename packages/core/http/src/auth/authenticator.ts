@@ -1,0 +1,157 @@
+import { randomBytes } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import { type Clock, type IpNetwork, LoginThrottle, THROTTLED } from '@ottla/base'
+import { HttpError } from '../http-error.ts'
+import {
+  type Credentials,
+  credentialsKey,
+  parseAuthorization,
+  principalOf,
+  type User,
+  type Verify,
+} from './credentials.ts'
+import { clientAddress, isCrossSite } from './sender.ts'
+import { MAX_SESSION_MS, type SessionOptions, SessionStore } from './session-store.ts'
+
+/** The default of `connection.failed.authentication.delay.ms`. */
+const FAILURE_DELAY_MS = 100
+
+interface AuthenticatorOptions<U> {
+  readonly verify: Verify<U>
+  readonly clock: Clock
+  /** The proxies whose `X-Forwarded-For` is trusted. Default: none. */
+  readonly trustedProxies?: () => readonly IpNetwork[]
+  /** Caches the results of `verify`, and enables cookies. Without it, `verify` runs for every request. */
+  readonly sessions?: SessionOptions<U>
+  /** Disables authentication: every request gets this user. */
+  readonly anonymous?: () => U
+}
+
+/**
+ * Identifies the sender of a request by Basic credentials, a Bearer token or a session cookie. Its methods reject with
+ * HttpError: 401 for missing or wrong credentials, 429 after too many wrong ones, and 403 for cross-site use of a
+ * session.
+ */
+export class Authenticator<U extends User> {
+  readonly #options: AuthenticatorOptions<U>
+  readonly #throttle: LoginThrottle
+  readonly #sessions: SessionStore<U> | null
+
+  constructor(options: AuthenticatorOptions<U>) {
+    const { clock, verify, sessions } = options
+    this.#options = options
+    this.#throttle = new LoginThrottle(clock, FAILURE_DELAY_MS)
+    this.#sessions = sessions === undefined ? null : new SessionStore(clock, verify, sessions)
+  }
+
+  get isEnabled(): boolean {
+    return this.#options.anonymous === undefined
+  }
+
+  addressOf(request: IncomingMessage): string {
+    return clientAddress(request, this.#options.trustedProxies?.() ?? [])
+  }
+
+  readonly identify = async (request: IncomingMessage): Promise<U> => {
+    try {
+      const credentials = parseAuthorization(request.headers.authorization)
+      if (this.#sessions === null) return await this.logIn(credentials, this.addressOf(request))
+      return await this.#resumeSession(this.#sessions, request, credentials)
+    } catch (error) {
+      // A challenge opens the browser's password dialog, which must not appear for the requests of a page's script.
+      const { origin, 'sec-fetch-mode': mode = 'navigate' } = request.headers
+      if (error instanceof HttpError && error.status === 401 && origin === undefined && mode === 'navigate') {
+        error.headers['www-authenticate'] = 'Basic realm="Ottla"'
+      }
+      throw error
+    }
+  }
+
+  /** Verifies credentials that did not arrive in a header, such as those of MQTT. Opens no session. */
+  async logIn(credentials: Credentials | null, address: string): Promise<U> {
+    const { anonymous, verify } = this.#options
+    if (anonymous !== undefined) return anonymous()
+    if (credentials === null) throw unauthorized(null)
+    return await this.#throttled(credentials, address, () => verify(credentials, address))
+  }
+
+  /** Requires the option `sessions`. `cookie` is the value for `Set-Cookie`. */
+  async openSession(request: IncomingMessage, credentials: Credentials): Promise<{ user: U; cookie: string }> {
+    rejectCrossSite(request)
+    const token = randomBytes(32).toString('base64url')
+    const user = await this.#open(`cookie ${token}`, credentials, this.addressOf(request))
+    return { user, cookie: this.#cookie(request, token, MAX_SESSION_MS / 1000) }
+  }
+
+  /** Returns the value for `Set-Cookie` that deletes the cookie. */
+  closeSession(request: IncomingMessage): string {
+    this.#sessions?.end(cookieKey(request))
+    return this.#cookie(request, '', 0)
+  }
+
+  close(): void {
+    this.#sessions?.close()
+  }
+
+  async #resumeSession(
+    sessions: SessionStore<U>,
+    request: IncomingMessage,
+    credentials: Credentials | null,
+  ): Promise<U> {
+    rejectCrossSite(request)
+    const arrivedAtMs = this.#options.clock.monotonic()
+    const address = this.addressOf(request)
+    // The result of `verify` may depend on the address. The prefixes keep a forged cookie from matching such a key.
+    const key = credentials === null ? cookieKey(request) : `header ${address} ${credentialsKey(credentials)}`
+    if (credentials !== null) await this.#open(key, credentials, address)
+    const user = await sessions.resume(key, request.method === 'GET', arrivedAtMs)
+    if (user === null) throw unauthorized(credentials)
+    return user
+  }
+
+  #open(key: string, credentials: Credentials, address: string): Promise<U> {
+    return this.#throttled(credentials, address, () => this.#sessions!.open(key, credentials, address))
+  }
+
+  /** A cache hit also confirms a guessed password, so cache lookups belong inside `lookup`. */
+  async #throttled(credentials: Credentials, address: string, lookup: () => Promise<U | null>): Promise<U> {
+    const user = await this.#throttle.attempt(principalOf(credentials), address, lookup, (found) => found === null)
+    if (user === null) throw unauthorized(credentials)
+    if (user !== THROTTLED) return user
+    const error = new HttpError(
+      429,
+      'Too many logins from this address have failed. Try again in a minute',
+      'TOO_MANY_LOGINS',
+    )
+    error.headers['retry-after'] = '60'
+    throw error
+  }
+
+  #cookie(request: IncomingMessage, value: string, maxAgeSeconds: number): string {
+    const path = this.#options.sessions?.cookiePath ?? '/'
+    const secure = request.headers.origin?.startsWith('https:') === true ? '; Secure' : ''
+    return `${cookieName(request)}=${value}; Path=${path}; Max-Age=${maxAgeSeconds}; HttpOnly; SameSite=Strict${secure}`
+  }
+}
+
+/** Browsers send a cookie to all ports of a host, so each port uses its own name. */
+function cookieName({ socket }: IncomingMessage): string {
+  return `ottla-${socket.localPort}`
+}
+
+function cookieKey(request: IncomingMessage): string {
+  const prefix = `${cookieName(request)}=`
+  const cookie = request.headers.cookie?.split('; ').find((pair) => pair.startsWith(prefix))
+  return `cookie ${cookie?.slice(prefix.length) ?? ''}`
+}
+
+function rejectCrossSite(request: IncomingMessage): void {
+  if (isCrossSite(request)) throw new HttpError(403, 'Another website has sent this request', 'OTHER_SITE')
+}
+
+function unauthorized(credentials: Credentials | null): HttpError {
+  if (credentials === null)
+    return new HttpError(401, 'Log in with the name and password of a Kafka client', 'LOGIN_REQUIRED')
+  if ('bearer' in credentials) return new HttpError(401, 'The bearer token is not accepted', 'LOGIN_REQUIRED')
+  return new HttpError(401, 'The name or the password is wrong', 'WRONG_PASSWORD')
+}

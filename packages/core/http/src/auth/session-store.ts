@@ -1,0 +1,139 @@
+import { isDeepStrictEqual } from 'node:util'
+import { type Clock, settledWithin, type Timer } from '@ottla/base'
+import type { Credentials, User, Verify } from './credentials.ts'
+
+export const MAX_SESSION_MS: number = 12 * 3_600_000
+const IDLE_TIMEOUT_MS = 30 * 60_000
+const REVALIDATION_INTERVAL_MS = 5 * 60_000
+const DELETION_POLL_INTERVAL_MS = 1000
+/** A read accepts a verification of this age. A write always needs a new one. */
+const READ_MAX_AGE_MS = 1000
+/** A read waits only this long for its verification, so that reads continue while the cluster is down. */
+const READ_WAIT_MS = 1000
+const MAX_SESSIONS = 1000
+
+export interface SessionOptions<U> {
+  /** A cheap test that replaces the verification before each request. */
+  readonly isDeleted?: (user: U) => boolean
+  readonly onOpen?: (user: U, address: string) => void
+  /** Also called when the user's permissions change. The session then continues with a new user object. */
+  readonly onEnd?: (user: U) => void
+  /** Default: `/`. */
+  readonly cookiePath?: string
+}
+
+interface Session<U> {
+  readonly credentials: Credentials
+  readonly address: string
+  readonly expiresAtMs: number
+  user: U
+  /** The start of the last verification that completed. */
+  verifiedAtMs: number
+  revalidation: Promise<void> | null
+  revalidationTimer?: Timer
+  idleTimer?: Timer
+}
+
+/** Caches verified credentials, and ends a session when they are no longer valid. */
+export class SessionStore<U extends User> {
+  readonly #clock: Clock
+  readonly #verify: Verify<U>
+  readonly #options: SessionOptions<U>
+  readonly #sessions = new Map<string, Session<U>>()
+
+  constructor(clock: Clock, verify: Verify<U>, options: SessionOptions<U>) {
+    this.#clock = clock
+    this.#verify = verify
+    this.#options = options
+  }
+
+  /** Opens the session unless it exists. Resolves to null if the credentials are wrong. */
+  async open(key: string, credentials: Credentials, address: string): Promise<U | null> {
+    const cached = this.#touch(key)
+    if (cached !== null) return cached
+    const user = await this.#verify(credentials, address)
+    if (user === null) return null
+    const verifiedAtMs = this.#clock.monotonic()
+    const expiresAtMs = verifiedAtMs + MAX_SESSION_MS
+    const session = { credentials, address, user, expiresAtMs, verifiedAtMs, revalidation: null }
+    this.#sessions.set(key, session)
+    this.#options.onOpen?.(user, address)
+    this.#scheduleRevalidation(key, session)
+    if (this.#sessions.size > MAX_SESSIONS) this.#evict()
+    return this.#touch(key)
+  }
+
+  /** Resolves to the session's user after a sufficiently recent verification. Rejects if a required one fails. */
+  async resume(key: string, isRead: boolean, arrivedAtMs: number): Promise<U | null> {
+    const session = this.#sessions.get(key)
+    if (session === undefined) return null
+    const ageMs = arrivedAtMs - session.verifiedAtMs
+    const isFresh = ageMs <= 0 || (isRead && ageMs < READ_MAX_AGE_MS)
+    if (!isFresh && this.#options.isDeleted === undefined) {
+      const revalidation = this.#revalidate(key, session)
+      await (isRead && ageMs <= IDLE_TIMEOUT_MS ? settledWithin(this.#clock, READ_WAIT_MS, revalidation) : revalidation)
+    }
+    return this.#touch(key)
+  }
+
+  end(key: string): void {
+    const session = this.#sessions.get(key)
+    if (session === undefined) return
+    this.#sessions.delete(key)
+    session.idleTimer?.cancel()
+    session.revalidationTimer?.cancel()
+    this.#options.onEnd?.(session.user)
+  }
+
+  close(): void {
+    for (const key of this.#sessions.keys()) this.end(key)
+  }
+
+  /** Ends the oldest session of the principal that has the most. With LRU, one user could log out all others. */
+  #evict(): void {
+    const byPrincipal = Map.groupBy(this.#sessions, ([, { user }]) => user.principal)
+    const largest = [...byPrincipal.values()].reduce((a, b) => (b.length > a.length ? b : a))
+    this.end(largest[0]![0])
+  }
+
+  /** Restarts the idle timeout of a live session, and returns its user. */
+  #touch(key: string): U | null {
+    const session = this.#sessions.get(key)
+    if (session === undefined) return null
+    if (this.#clock.monotonic() >= session.expiresAtMs || this.#options.isDeleted?.(session.user) === true) {
+      this.end(key)
+      return null
+    }
+    session.idleTimer?.cancel()
+    session.idleTimer = this.#clock.schedule(IDLE_TIMEOUT_MS, () => this.end(key))
+    return session.user
+  }
+
+  /** A streamed response can outlive its credentials, so revalidation does not wait for the next request. */
+  #scheduleRevalidation(key: string, session: Session<U>): void {
+    const { isDeleted } = this.#options
+    const delayMs = isDeleted === undefined ? REVALIDATION_INTERVAL_MS : DELETION_POLL_INTERVAL_MS
+    session.revalidationTimer = this.#clock.schedule(delayMs, () => {
+      this.#scheduleRevalidation(key, session)
+      if (isDeleted?.(session.user) === true) this.end(key)
+      else if (isDeleted === undefined || this.#clock.monotonic() >= session.verifiedAtMs + REVALIDATION_INTERVAL_MS) {
+        this.#revalidate(key, session).catch(() => {})
+      }
+    })
+  }
+
+  #revalidate(key: string, session: Session<U>): Promise<void> {
+    const verifyAgain = async (): Promise<void> => {
+      const startedAtMs = this.#clock.monotonic()
+      const user = await this.#verify(session.credentials, session.address)
+      session.verifiedAtMs = startedAtMs
+      // An unchanged user keeps its identity, because `onEnd` closes what belongs to the old object.
+      if (this.#sessions.get(key) !== session || isDeepStrictEqual(user, session.user)) return
+      if (user === null) return this.end(key)
+      this.#options.onEnd?.(session.user)
+      session.user = user
+    }
+    session.revalidation ??= verifyAgain().finally(() => (session.revalidation = null))
+    return session.revalidation
+  }
+}

@@ -1,0 +1,33 @@
+import { once } from 'node:events'
+import { createServer, get, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, it, onTestFinished } from 'vitest'
+import { authenticate, createApp, limitRequests, listenerOf } from './index.ts'
+import { Quota } from './quota.ts'
+
+it('holds the user and its quota until the handler returns, even if the client disconnects', async () => {
+  let disposals = 0
+  const user = { principal: 'User:alice', [Symbol.dispose]: () => void disposals++ }
+  const quota = new Quota({ resource: 'requests', capacity: 1 })
+  const started = Promise.withResolvers<ServerResponse>()
+  const result = Promise.withResolvers<Response>()
+  const app = createApp().get(
+    '/',
+    authenticate(() => user),
+    limitRequests(quota),
+    ({ env }) => {
+      started.resolve(env.outgoing)
+      return result.promise
+    },
+  )
+  const server = createServer(listenerOf(app))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  const request = get(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).on('error', () => {})
+  const outgoing = await started.promise
+  request.destroy()
+  await once(outgoing, 'close')
+  expect([quota.violation(user)?.status, disposals]).toEqual([429, 0])
+  result.resolve(new Response())
+  await expect.poll(() => [quota.violation(user), disposals]).toEqual([null, 1])
+})

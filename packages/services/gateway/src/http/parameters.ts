@@ -1,0 +1,44 @@
+/** Validates the parameters in the path and the query. Invalid ones cause a GatewayError. */
+import type { IncomingMessage } from 'node:http'
+import { GatewayError } from '../errors.ts'
+
+export const TOPIC_NAME: RegExp = /^[\w.-]{1,249}$/
+/** Kafka's strings have a length of 16 bits. */
+const MAX_PARAMETER_LENGTH = 2500
+
+export function queryOf({ url = '' }: IncomingMessage): URLSearchParams {
+  return new URLSearchParams(url.includes('?') ? url.slice(url.indexOf('?')) : '')
+}
+
+export function checkParameters(path: Readonly<Record<string, string>>, query: URLSearchParams, known: object): void {
+  if (Object.values(path).some((text) => text.length > MAX_PARAMETER_LENGTH)) {
+    throw new GatewayError(414, 'A name in the path is too long')
+  }
+  for (const name of query.keys()) {
+    if (name === 'token' || Object.hasOwn(known, name)) continue
+    const names = Object.keys(known).join(', ') || 'none'
+    throw new GatewayError(400, `The parameter "${name.slice(0, 100)}" is unknown. This call has: ${names}`)
+  }
+}
+
+export function integerParameter(
+  query: URLSearchParams,
+  name: string,
+  fallback: number,
+  [min, max]: readonly [number, number],
+): number {
+  const text = query.get(name)
+  if (text === null) return fallback
+  if (/^-?\d{1,16}$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
+  throw new GatewayError(400, `\`${name}\` must be an integer from ${min} to ${max}`)
+}
+
+export function partitionIndex(text: string): number {
+  if (/^\d{1,9}$/.test(text)) return Number(text)
+  throw new GatewayError(404, 'The partition must be a number')
+}
+
+export function topicName(text: string): string {
+  if (TOPIC_NAME.test(text)) return text
+  throw new GatewayError(40_401, 'The name of a topic has 1 to 249 letters, digits, dots, hyphens and underscores')
+}
