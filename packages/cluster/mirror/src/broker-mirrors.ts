@@ -1,4 +1,4 @@
-/** All mirrors of one broker. It starts and ends their work as the metadata says. */
+/** Starts and stops the mirrors of one broker according to the cluster metadata. */
 import type { MetricSample } from '@ottla/base'
 import { Loop } from './loop.ts'
 import { RunningLink } from './running-link.ts'

@@ -1,4 +1,4 @@
-/** The work of one broker for one mirror: its partitions, their reports, and perhaps the synchronization. */
+/** One broker's part of a mirror: copying its partitions, reporting their status and, on one broker, metadata sync. */
 import type { Partition } from '@ottla/broker'
 import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/client/internal'
 import type { MirrorLink, MirrorMark } from '@ottla/protocol'
@@ -10,7 +10,7 @@ import type { StatusTopic } from './status-topic.ts'
 import { LinkSync } from './sync/link-sync.ts'
 import type { MirrorWorld } from './world.ts'
 
-/** Pauses in ms: between two reports, and between two looks for a changed state, which is reported at once. */
+/** The interval between periodic reports. State changes are polled more often and reported immediately. */
 const REPORT_MS = 2000
 const POLL_INTERVAL_MS = 250
 const SWITCH_POLL_INTERVAL_MS = 50
@@ -39,7 +39,7 @@ export class RunningLink {
     this.#reporting = new Loop(clock, () => this.#report())
   }
 
-  /** False if the link needs another connection, or is another one with the same name. */
+  /** False if the link's connection settings changed, or the mirror was recreated under the same name. */
   serves({ id, from, configFile }: MirrorLink): boolean {
     return id === this.#link.id && from === this.#link.from && configFile === this.#link.configFile
   }

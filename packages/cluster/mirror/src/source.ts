@@ -24,7 +24,7 @@ export class Source {
     this.#link = link
   }
 
-  /** Rejects if the config file is not right, and after `close`. */
+  /** Rejects if the config file is invalid, and after `close`. */
   async client(): Promise<Kafka> {
     if (this.#isClosed) throw new Error('the mirror has stopped')
     const { clock } = this.#world.broker

@@ -1,4 +1,4 @@
-/** The topic `_ottla_mirrors`, for one broker: it writes its own reports, and reads those of all. */
+/** Writes this broker's reports to `_ottla_mirrors`, and reads those of all brokers. */
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import type { Producer } from '@ottla/client'
 import { MirrorReports, prepareCompacted } from '@ottla/client/internal'
@@ -23,7 +23,7 @@ export class StatusTopic {
     this.#producer = world.local.producer({ compression: 'gzip', lingerMs: 0, deliveryTimeoutMs: TIMEOUT_MS })
   }
 
-  /** True if this broker leads the topic. It then does the work that one broker does for all. */
+  /** The leader of this topic also runs the cluster-wide sync of each mirror. */
   get isLeader(): boolean {
     const { metadata, id } = this.#world.broker
     return metadata.image.topics.topic(MIRROR_STATUS_TOPIC)?.partitions.get(0)?.leader === id

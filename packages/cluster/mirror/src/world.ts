@@ -11,19 +11,19 @@ export interface MirrorBroker extends Pick<Broker, 'betweenImages' | 'clock' | '
   readonly replicas: Pick<ReplicaManager, 'get' | 'truncateAsLeader'>
 }
 
-/** What the mirrors of a broker get from their node. */
+/** The dependencies that a node provides to its mirrors. */
 export interface MirrorWorld {
   readonly broker: MirrorBroker
   readonly logger: Logger
-  /** A client for the broker's own cluster, with the identity that brokers have among each other. */
+  /** A client for the local cluster, authenticated as the inter-broker principal. */
   readonly local: Kafka
-  /** Resolves to a new client for the source. Rejects if the `configFile` of the link is not right. */
+  /** Creates a client for the source. Rejects if the link's `configFile` is invalid. */
   readonly connect: (link: MirrorLink) => Promise<Kafka>
 }
 
 const parsed = new WeakMap<object, MirrorConfigs>()
 
-/** The links and marks in the metadata that the partitions of the broker have applied. */
+/** The mirror configuration in the metadata image that the broker's partitions have applied. */
 export function configsOf({ broker }: MirrorWorld): MirrorConfigs {
   const defaults = broker.metadata.image.configs.of(ConfigResourceType.BROKER, '')
   if (!parsed.has(defaults)) parsed.set(defaults, mirrorConfigsOf(defaults))

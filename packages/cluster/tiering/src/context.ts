@@ -6,11 +6,10 @@ import type { TieringMetrics } from './metrics.ts'
 import type { SegmentStore } from './store/segment-store.ts'
 
 export interface TieringSettings {
-  /** The beginning of each key in the store. */
   readonly keyPrefix: string
   /** `rsm.config.chunk.size`, for the manifests. It decides how Aiven's plug-in reads. */
   readonly chunkBytes: number
-  /** The memory for what was downloaded. */
+  /** The size of the download cache. */
   readonly cacheBytes: number
   /** `rsm.config.upload.rate.limit.bytes.per.second`, or Infinity. */
   readonly uploadBytesPerSecond: number
@@ -39,7 +38,6 @@ export interface TieringBroker extends ConfigSource {
   readonly shares: { readonly wake: (partition: Partition) => void }
 }
 
-/** What all parts of this package share. */
 export interface TieringContext {
   readonly broker: TieringBroker
   readonly logger: Logger

@@ -1,4 +1,4 @@
-/** Kafka's metrics of tiered storage. Each exists for each topic, and for all together. */
+/** Kafka's tiered storage metrics, per topic and in total. */
 import type { MetricId, MetricSample, Metrics } from '@ottla/base'
 
 const METERS = [

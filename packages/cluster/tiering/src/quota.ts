@@ -18,7 +18,7 @@ export interface QuotaBroker extends ConfigSource {
   readonly clock: Clock
 }
 
-/** The limit of a broker for the bytes to or from the object store (KIP-956). */
+/** A broker's bandwidth quota for uploads or downloads (KIP-956). */
 export class StoreQuota {
   readonly #broker: QuotaBroker
   readonly #limit: string

@@ -1,4 +1,6 @@
-/** The tiered storage of one broker. Each `remote.log.manager.task.interval.ms` it begins the work that is due. */
+/**
+ * A broker's tiered storage, like Kafka's RemoteLogManager. Its tasks run every `remote.log.manager.task.interval.ms`.
+ */
 
 import type { Logger, ObjectStore, Timer } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
@@ -18,14 +20,13 @@ import { Jobs } from './write/jobs.ts'
 import { retainedStart } from './write/retention.ts'
 import { notUploaded, Uploads } from './write/uploads.ts'
 
-/** How many logs apply their retention at once. */
 const CONCURRENT_RETENTION = 4
 
 export interface TieringOptions {
   readonly broker: TieringBroker & MetadataTopicBroker & CacheBroker
   readonly logger: Logger
   readonly settings: TieringSettings
-  /** Both are closed with the tiering. */
+  /** `Tiering.close` closes the store and the peers. */
   readonly store: ObjectStore
   readonly peers: BrokerPeers
 }

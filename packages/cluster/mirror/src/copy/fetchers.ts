@@ -20,7 +20,7 @@ import type { Source } from '../source.ts'
 import type { MirroredPartition } from './mirrored-partition.ts'
 import { PartitionCopy } from './partition-copy.ts'
 
-/** Large, because a link with a long round trip carries one response for each round trip. */
+/** Large, because a high-latency link carries only one response per round trip. */
 const MAX_BYTES = 32 << 20
 const PARTITION_MAX_BYTES = 16 << 20
 const MAX_WAIT_MS = 500
@@ -38,12 +38,12 @@ interface Asked {
 }
 
 export class Fetchers {
-  /** The share of this broker in the limit of the mirror. */
+  /** This broker's share of the mirror's bandwidth limit. */
   bytesPerSecond: number = Infinity
   readonly #clock: Clock
   readonly #source: Source
   readonly #copies = new Map<MirroredPartition, PartitionCopy>()
-  /** The brokers of the source from which a loop fetches. */
+  /** The source brokers that have a running fetch loop. */
   readonly #running = new Set<number>()
   readonly #dispatch: Loop
   #refreshAfterMs = 0
@@ -65,7 +65,7 @@ export class Fetchers {
     this.#dispatch.wake()
   }
 
-  /** Responses that still come are dropped. */
+  /** Drops the responses that are still in flight. */
   close(): void {
     this.#copies.clear()
     this.#dispatch.close()
@@ -92,7 +92,7 @@ export class Fetchers {
     return DISPATCH_MS
   }
 
-  /** Asks for metadata if a partition has an obstacle, or the client is new. */
+  /** Refreshes the source's metadata if a partition has an error or the client is new. */
   async #refresh(engine: Engine, ready: readonly PartitionCopy[]): Promise<void> {
     const isUnknown = ({ mirrored }: PartitionCopy): boolean => engine.metadata.topic(mirrored.partition.topic) === null
     const hasObstacle = [...this.#copies.values()].some(
@@ -138,7 +138,7 @@ export class Fetchers {
     return { asked: [...asked.slice(first), ...asked.slice(0, first)], isComplete }
   }
 
-  /** The disk writes the previous response while this one is on its way. `stored` keeps it at one. */
+  /** The previous response is written while this one is in flight. Awaiting `stored` limits the overlap to one. */
   async #fetch(
     source: Kafka,
     id: number,

@@ -1,11 +1,11 @@
-/** One partition of a mirror topic, for one leader epoch of this broker: where it is, and what it reports. */
+/** The progress and reported status of one mirrored partition, during one leader epoch of this broker. */
 import type { Partition } from '@ottla/broker'
 import type { PartitionReport, ReportedState } from '@ottla/client/internal'
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode, errorInfo, type MirrorMark, type MirrorOrder } from '@ottla/protocol'
 import type { MirrorBroker, MirrorWorld } from '../world.ts'
 
-/** An error that does not go away by itself. The next leader of the partition takes it over from the report. */
+/** A permanent error. The partition's next leader inherits it through the status report. */
 export class Divergence extends Error {
   override name = 'Divergence'
 }
@@ -30,7 +30,7 @@ export class MirroredPartition {
   #sourceEnd: number | null
   #lastContactMs: number | null
   #caughtUpMs: number | null
-  /** An end of the source that the mirror has not reached yet, and the time at which the source had it. */
+  /** A source end offset that the mirror has yet to reach, and when it was observed. */
   #goal: { readonly end: number; readonly atMs: number } | null = null
   #isTruncating = false
 
@@ -88,7 +88,7 @@ export class MirroredPartition {
     this.#checkGoal()
   }
 
-  /** A Divergence stops the partition for good. Any other error is shown until the next response. */
+  /** A DivergenceError stops the partition permanently. Other errors are reported until the next response. */
   failed(error: Error): void {
     if (!(error instanceof Divergence)) {
       this.obstacle = error.message
@@ -113,7 +113,7 @@ export class MirroredPartition {
     })
   }
 
-  /** Does the steps of a switch that are due. Each of them can be repeated. */
+  /** Performs the pending steps of a switchover, all of which are idempotent. */
   advance(): void {
     if (!this.isLeader) return
     if (this.mark.stoppedAt !== undefined) this.#abortOpenTransactions()
@@ -157,7 +157,7 @@ export class MirroredPartition {
   #state(): [state: ReportedState, reason: string | null] {
     const { truncateTo, stoppedAt } = this.mark
     if (this.order === 'stopping' || stoppedAt !== undefined) {
-      // After a truncation, a follower with the old records would take new ones of the same epoch for them.
+      // A follower that has not truncated yet would mistake its old records for new ones of the same epoch.
       const reason = (truncateTo === undefined ? null : this.#longerReplicas()) ?? this.#uncommitted()
       if (reason !== null) return ['stopping', reason]
       return [stoppedAt !== undefined && this.#openTransactions().length === 0 ? 'aborted' : 'stopped', null]

@@ -1,4 +1,4 @@
-/** Decides from which offset a partition fetches, and appends what the source responds. */
+/** Chooses the fetch offset of one partition, and appends the batches that the source returns. */
 import { backoffMs, type Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { agrees, brokerError, wholeBatches } from '@ottla/client/internal'
@@ -13,7 +13,7 @@ import {
 } from '@ottla/protocol'
 import { Divergence, type MirroredPartition } from './mirrored-partition.ts'
 
-/** With more appends that are not committed, the partition waits for its followers. */
+/** With this many uncommitted appends, the partition waits for its followers. */
 const MAX_UNCOMMITTED = 3
 const FIRST_BACKOFF_MS = 50
 const MAX_BACKOFF_MS = 2000
@@ -21,14 +21,14 @@ const ACKS_LEADER = 1
 
 export class PartitionCopy {
   readonly mirrored: MirroredPartition
-  /** True while a request has this partition. */
+  /** True while a fetch for this partition is in flight. */
   isFetching = false
   /** Resolves when the last append is on the disk, or has failed. */
   stored: Promise<unknown> = Promise.resolve()
   readonly #clock: Clock
-  /** The leader epoch of the source in which its log was found to continue this one. */
+  /** The source's leader epoch in which its log was last verified to continue the local one. */
   #comparedInEpoch: number | null = null
-  /** The source has deleted the next records, and begins here. */
+  /** The source's log start offset, if it has deleted the records that the mirror needs next. */
   #sourceStart: number | null = null
   #uncommitted = 0
   #failures = 0
@@ -50,7 +50,7 @@ export class PartitionCopy {
     return this.#comparedInEpoch === sourceEpoch || endOffset === logStartOffset ? endOffset : endOffset - 1
   }
 
-  /** Takes the response to a fetch from `offset`. Throws a Divergence, or an error that may go away. */
+  /** Handles the response to a fetch from `offset`. Throws a DivergenceError or a retriable error. */
   async take(data: FetchResponsePartitionData, offset: number, sourceEpoch: number, source: Kafka): Promise<void> {
     const { mirrored } = this
     const { topic, index: partition } = mirrored.partition

@@ -13,7 +13,7 @@ async function withOrders(options: Parameters<typeof TwoClusters.start>[0] = {})
 }
 
 describe('a mirror', () => {
-  it('has the batches of its source, with transactions and codecs, under its own leader epoch', async () => {
+  it('copies the batches of its source, with transactions and codecs, under its own leader epoch', async () => {
     const two = await withOrders()
     await two.source.stop(1)
     await two.run(two.source.start(1))
@@ -78,7 +78,7 @@ describe('a mirror', () => {
     await expect(two.run(nonsense)).rejects.toMatchObject({ code: 'INVALID_REQUEST' })
   })
 
-  it('goes on after leaders of both clusters have died', async () => {
+  it('continues after leaders of both clusters have died', async () => {
     const two = await withOrders({ sourceNodes: 3, targetNodes: 3 })
     await two.mirror({ from: [1, 2, 3].map(addressOf).join() })
     for (const cluster of [two.source, two.target]) {
@@ -108,7 +108,7 @@ describe('a mirror', () => {
     expect(two.target.isInSync('orders')).toBe(true)
   })
 
-  it('keeps to its throttle', async () => {
+  it('honours its throttle', async () => {
     const two = await withOrders()
     await two.write(two.a, 'orders', ...Array.from({ length: 20 }, () => 'x'.repeat(10_000)))
     const startMs = two.source.clock.monotonic()

@@ -31,7 +31,7 @@ describe('a promotion', () => {
     expect(await two.run(two.b.admin().groups.committed('billing'))).toMatchObject([{ offset: 6 }])
   })
 
-  it('does not take back a group that has moved already, unless the source commits again', async () => {
+  it('does not rewind a group that has already moved, unless the source commits again', async () => {
     const two = await mirrored()
     const commit = async (kafka: typeof two.a, group: string, offset: number): Promise<void> => {
       await two.run(kafka.admin().groups.commit(group, { ...ORDERS, offset }))
@@ -94,7 +94,7 @@ describe('a failover', () => {
   })
 })
 
-describe('the way back', () => {
+describe('a failback', () => {
   it('removes what only the old source has, on all its replicas, and allows the next switch', async () => {
     const two = await mirrored({ sourceNodes: 3 })
     const [a, b] = [two.a.admin(), two.b.admin()]

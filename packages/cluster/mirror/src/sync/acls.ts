@@ -1,4 +1,4 @@
-/** Copies the ACLs that apply to the mirrored topics and groups. ACLs that were made in this cluster stay. */
+/** Copies the ACLs that apply to the mirrored topics and groups. Locally created ACLs are preserved. */
 import type { Acl, Admin } from '@ottla/client'
 import type { Round } from './round.ts'
 

@@ -1,9 +1,8 @@
 /**
- * Copies the committed offsets of groups. They are committed without a leader epoch, because the epochs of the source
- * mean nothing here.
+ * Copies committed group offsets, without the source's leader epochs, which are meaningless here.
  *
- * A group may have moved to this cluster, and have no member for a moment. Its old offsets in the source must not take
- * it back. So an offset moves back only if it has changed in the source. The status topic remembers the copied ones.
+ * A group that has moved to this cluster may briefly have no members, and must not be rewound to its stale source
+ * offsets. An offset therefore moves back only if it changed in the source since it was last copied.
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
@@ -21,7 +20,7 @@ const HAS_MEMBERS: ReadonlySet<string> = new Set([
   'NON_EMPTY_GROUP',
 ])
 
-/** The first and the next offset of each partition that is mirrored without trouble. */
+/** The start and end offset of each healthy mirrored partition. */
 type Ranges = ReadonlyMap<string, { readonly start: number; readonly end: number }>
 
 export class GroupSync {

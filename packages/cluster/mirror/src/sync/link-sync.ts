@@ -1,6 +1,6 @@
 /**
- * The work that one broker does for a whole mirror, in rounds: topics, groups, ACLs and the steps of a switch.
- * An object serves one order. A new order ends its round, so no group is overwritten after a failover.
+ * Periodically syncs a mirror's topics, groups and ACLs, and drives its switchover. An instance serves one desired
+ * state. A change of that state aborts the current pass, so no group is overwritten after a failover.
  */
 import type { Kafka } from '@ottla/client'
 import { type LinkReport, linkReportKey } from '@ottla/client/internal'
@@ -16,7 +16,7 @@ import { ALL_BROKERS, Round } from './round.ts'
 import { advanceMarks, type Reports, reportsOf } from './switch.ts'
 import { forgetDeleted, syncTopics } from './topics.ts'
 
-/** The pause between two rounds in ms, by the order. */
+/** The pause between two passes, by desired state. */
 const PAUSE_MS = { mirroring: 2000, paused: 2000, promoting: 500, stopping: 50 } as const
 const STOPPED_PAUSE_MS = 5000
 const MAX_MESSAGES = 50
@@ -68,7 +68,7 @@ export class LinkSync {
     return PAUSE_MS[order]
   }
 
-  /** Resolves to what a switch waits for. */
+  /** Resolves to the reason why a switchover is blocked, or null. */
   async #run(round: Round, reports: Reports): Promise<string | null> {
     const { order, from } = round.link
     if (order === 'paused') return null
@@ -83,7 +83,7 @@ export class LinkSync {
       if (order === 'promoting') waitingFor ??= await obstacle()
       await this.#syncGroupsAndAcls(round, source, reports)
       if (order !== 'promoting' || waitingFor !== null || round.problems.length > 0) return
-      // The groups were copied while nothing was missing. The source must still be the same.
+      // The groups were copied at zero lag. Verify that the source has not advanced since.
       waitingFor = await obstacle()
       if (waitingFor === null) await this.#stop(round)
     })

@@ -1,12 +1,9 @@
-/**
- * Decides when a promotion loses nothing. A mirror may only read its source, so it cannot stop the producers. It waits
- * until they have stopped.
- */
+/** Decides when a promotion is lossless. A mirror only reads its source, so it must wait for the producers to stop. */
 import type { Admin } from '@ottla/client'
 import { nameOf, type Round } from './round.ts'
 import { type Reports, reportsOf } from './switch.ts'
 
-/** The source must have had no write for this time in ms. */
+/** How long the source must have received no writes. */
 const QUIET_MS = 3000
 
 export class Promotion {

@@ -1,4 +1,4 @@
-/** What the steps of one round of the synchronization share. */
+/** The context of one pass of a mirror's metadata sync. */
 import type { Admin, TopicPartition } from '@ottla/client'
 import type { TopicImage } from '@ottla/metadata'
 import { MIRROR_TOPIC_PREFIX, type MirrorLink, type MirrorMark } from '@ottla/protocol'
@@ -18,7 +18,7 @@ export class Round {
   readonly name: string
   readonly link: MirrorLink
   readonly local: Admin
-  /** Pass it to each call that changes something. A round that was ended must not go on after a switch. */
+  /** Pass this to every mutating call, because an aborted pass must not continue after a switchover. */
   readonly call: { readonly signal: AbortSignal }
   /** See `LinkReport`. A promotion waits while there are problems. */
   readonly problems: string[] = []
@@ -54,7 +54,7 @@ export class Round {
     )
   }
 
-  /** Stores marks by topic name. null removes one. Resolves when this broker shows the change. */
+  /** Stores mirror topic states by topic name. null deletes one. Resolves when this broker has applied the change. */
   async mark(changes: readonly (readonly [topic: string, mark: MirrorMark | null])[]): Promise<void> {
     for (const some of chunksOf(changes, MARKS_AT_ONCE)) {
       const keyed = some.map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark] as const)
@@ -67,7 +67,7 @@ export class Round {
     }
   }
 
-  /** Runs a step, and notes its error as a problem. So one topic or group does not hold up the others. */
+  /** Runs a step and records its error, so that one topic or group does not block the others. */
   async attempt(what: string, step: () => Promise<unknown>): Promise<void> {
     try {
       await step()

@@ -1,13 +1,13 @@
 /**
- * Moves the mark of each topic to its next step, when the leaders of all its partitions have reported theirs:
+ * Advances the switchover of each topic once the leaders of all its partitions have reported their step:
  *
- * | the mark has | the partitions | and report | then the mark gets |
+ * | topic state | the partitions | and report | next topic state |
  * | --- | --- | --- | --- |
- * | `truncateTo` | remove records on all replicas | `truncated` | no `truncateTo` |
- * | nothing, and the order is `stopping` | stop copying | `stopped` | `stoppedAt` |
+ * | `truncateTo` | truncate all replicas | `truncated` | no `truncateTo` |
+ * | mirroring, with the link `stopping` | stop copying | `stopped` | `stoppedAt` |
  * | `stoppedAt` | abort open transactions | `aborted` | `writableTopicId` |
  *
- * All of it is in the metadata log, so any broker can go on after a crash.
+ * The state is in the metadata log, so any broker can resume after a crash.
  */
 import { type PartitionReport, reportedName } from '@ottla/client/internal'
 import type { MirrorMark } from '@ottla/protocol'
@@ -15,7 +15,7 @@ import type { MirrorTopic, Round } from './round.ts'
 
 export type Reports = ReadonlyMap<string, PartitionReport>
 
-/** Resolves to what the first topic waits for, or to null if no topic waits. */
+/** Resolves to the reason why the first blocked topic cannot advance, or null. */
 export async function advanceMarks(round: Round, reports: Reports): Promise<string | null> {
   const changes: [string, MirrorMark][] = []
   let waitingFor: string | null = null

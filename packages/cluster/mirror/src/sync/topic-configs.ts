@@ -3,9 +3,9 @@ import { type Admin, type ConfigEntry, partial } from '@ottla/client'
 import { ConfigError, topicConfigs, validateTopicConfigs } from '@ottla/metadata'
 import type { Round } from './round.ts'
 
-/** These are about the brokers of a cluster, and not about the records. */
+/** These configs depend on the local cluster rather than on the records. */
 const OWN = /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.|(leader|follower)\.replication\.)/
-/** These are copied also if they are defaults. With other defaults, the target would delete what the source keeps. */
+/** Copied even if they are defaults. With other defaults, the target would delete records that the source keeps. */
 const ALWAYS: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
 /** If the configs cannot be read, the mirror deletes only what the source has deleted. */
 export const KEEP_ALL: ReadonlyMap<string, string> = new Map([

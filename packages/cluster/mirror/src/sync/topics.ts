@@ -78,7 +78,7 @@ function selectTopics(
   return selected
 }
 
-/** Removes the marks of topics that were deleted here. If the source still has such a topic, it is copied anew. */
+/** Removes the mirror state of locally deleted topics. If the source still has such a topic, it is copied again. */
 export async function forgetDeleted(round: Round): Promise<void> {
   const { topics } = round.world.broker.metadata.image
   const isGone = ([name, { linkId, writableTopicId }]: [string, MirrorMark]): boolean =>
@@ -88,7 +88,7 @@ export async function forgetDeleted(round: Round): Promise<void> {
   await round.mark([...configsOf(round.world).marks].filter(isGone).map(([name]) => [name, null]))
 }
 
-/** The mark comes first, so that the topic is read-only from its first moment on. */
+/** The mirror state is written first, so that the topic is read-only from its creation. */
 async function create(
   round: Round,
   sourceClusterId: string,
@@ -123,7 +123,7 @@ async function create(
   if (missing.length > 0) await metadata.caughtUp()
 }
 
-/** A local topic can become a mirror if it never had a record. A client may have created it by asking for it. */
+/** A local topic that never held a record can become a mirror, because a client may have auto-created it. */
 async function checkFree(round: Round, { name, partitions }: TopicInfo): Promise<void> {
   const mark = configsOf(round.world).marks.get(name)
   if (mark !== undefined && mark.writableTopicId === undefined)
@@ -158,7 +158,7 @@ async function changeConfigs(
   wanted: ReadonlyMap<string, string> | undefined,
 ): Promise<void> {
   const current = round.world.broker.metadata.image.configs.of(ConfigResourceType.TOPIC, name)
-  // Without the configs of the source, those that the topic has are the best guess.
+  // If the source's configs are unreadable, keep the topic's current ones.
   const set = [...(wanted ?? KEEP_ALL)].filter(([key, value]) =>
     wanted ? current.get(key) !== value : !current.has(key),
   )

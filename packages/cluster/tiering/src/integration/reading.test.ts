@@ -146,7 +146,7 @@ it.for([
   expect(await t.read(6)).toEqual(written.slice(6))
 })
 
-it('keeps to the quotas for uploads and downloads', async () => {
+it('honours the upload and download quotas', async () => {
   const properties = {
     'remote.log.manager.copy.max.bytes.per.second': '20000',
     'remote.log.manager.fetch.max.bytes.per.second': '10000',

@@ -78,7 +78,7 @@ it('after an unclean election, readers get only the history of the new leader', 
   expect(await t.read()).toEqual(written)
 })
 
-it('goes on in another log directory', async () => {
+it('continues in another log directory', async () => {
   const t = await TieredCluster.start()
   const written = await t.write(3)
   await t.allRemote()

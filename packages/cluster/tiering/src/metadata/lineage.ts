@@ -1,18 +1,18 @@
 /**
- * Which remote segments have the records of a replica. After an unclean election the store has other records with the
- * same offsets. Two records are the same if their offsets and their leader epochs are.
+ * Selects the remote segments in a replica's leader epoch lineage. After an unclean election, the store holds divergent
+ * records at the same offsets. Two records are identical if both offset and leader epoch match.
  */
 import type { PartitionLog } from '@ottla/log'
 import type { PartitionSegments, RemoteSegment } from './remote-segments.ts'
 
-/** The offsets from `from` to before `to` can be read from this segment. */
+/** The offsets [from, to) can be read from this segment. */
 export interface Span {
   readonly segment: RemoteSegment
   readonly from: number
   readonly to: number
 }
 
-/** The span that begins at `offset`, or else the next one. Of several it is the longest. null if there is none. */
+/** The longest span that begins at `offset`, or else the next one. null if there is none. */
 export function spanFrom(log: PartitionLog, segments: PartitionSegments, offset: number): Span | null {
   let best: Span | null = null
   for (const segment of segments.finishedAfter(offset)) {
@@ -24,7 +24,7 @@ export function spanFrom(log: PartitionLog, segments: PartitionSegments, offset:
   return best
 }
 
-/** The spans from `offset` to the local start. If segments are missing, a span begins later than the last has ended. */
+/** The spans from `offset` to the local log start. Missing segments leave gaps between them. */
 export function* remoteSpans(log: PartitionLog, segments: PartitionSegments, offset: number): Generator<Span> {
   for (let span = spanFrom(log, segments, offset); span !== null; span = spanFrom(log, segments, span.to)) {
     const { localStartOffset } = log

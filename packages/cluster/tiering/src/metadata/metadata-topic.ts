@@ -17,7 +17,7 @@ import type { TieringSettings } from '../context.ts'
 import { metadataPartitionOf, recordOf } from './records.ts'
 import { type PartitionId, type RemoteSegment, RemoteSegments, SegmentState } from './remote-segments.ts'
 
-/** How long in ms a write may take until this broker has read it. */
+/** Covers both writing a record and reading it back. */
 const WRITE_TIMEOUT_MS = 60_000
 const MAX_WAIT_MS = 1000
 
@@ -34,7 +34,7 @@ export class MetadataTopic {
   #topicId: Uuid | null = null
   #isClosed = false
 
-  /** `peers` must be its own, because its fetches wait. */
+  /** `peers` must not be shared, because long-polling fetches block its connections. */
   constructor(
     broker: MetadataTopicBroker,
     peers: BrokerPeers,
@@ -100,7 +100,7 @@ export class MetadataTopic {
     return this.#reader?.isLoaded(this.#partitionOf(partition)) === true
   }
 
-  /** True if this broker leads the partition of this topic that has the records of `partition`. */
+  /** True if this broker leads the metadata partition that describes `partition`. */
   isLeaderFor(partition: PartitionId): boolean {
     const { metadata, id } = this.#broker
     return metadata.image.topics.topic(METADATA_TOPIC)?.partitions.get(this.#partitionOf(partition))?.leader === id
@@ -122,7 +122,7 @@ export class MetadataTopic {
     await this.until(() => segments.every((segment) => (known.get(segment.id)?.state ?? unknown) >= state))
   }
 
-  /** Resolves when the records that this broker has read make `test` true. Rejects after a minute. */
+  /** Resolves when the replayed state satisfies `test`. Rejects after a minute. */
   async until(test: () => boolean): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const check = (): void => {

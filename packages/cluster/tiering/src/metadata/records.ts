@@ -1,4 +1,4 @@
-/** The records of `__remote_log_metadata`, and their partitions, as Apache Kafka has them. */
+/** Encodes and partitions the records of `__remote_log_metadata` as Apache Kafka does. */
 import { uuidToBytes } from '@ottla/base'
 import { partitionOfKey } from '@ottla/client'
 import {
@@ -18,7 +18,7 @@ export function metadataPartitionOf({ topicId, index }: PartitionId, partitionCo
   return partitionOfKey(key, partitionCount)
 }
 
-/** The record that gives the segment this state. */
+/** Encodes the segment's transition to `state`. */
 export function recordOf(segment: RemoteSegment, state: number, brokerId: number, nowMs: number): Buffer {
   const { topic: name, topicId: id, index: partition } = segment.partition
   const common = {

@@ -3,7 +3,7 @@ import type { Uuid } from '@ottla/base'
 import type { EpochEntry } from '@ottla/log'
 import type { RemoteLogRecord } from '@ottla/protocol'
 
-/** Kafka's numbers. The state of a segment only grows. */
+/** Kafka's RemoteLogSegmentState. A segment only moves to higher values. */
 export const SegmentState = { COPY_STARTED: 0, COPY_FINISHED: 1, DELETE_STARTED: 2, DELETE_FINISHED: 3 } as const
 
 export interface PartitionId {
@@ -17,7 +17,7 @@ export interface RemoteSegment {
   /** Segments of different leaders may overlap, so only this id names one. */
   readonly id: Uuid
   readonly startOffset: number
-  /** The offset after the segment. Kafka's records have the one before. */
+  /** Exclusive, whereas Kafka's records store the inclusive end offset. */
   readonly nextOffset: number
   readonly size: number
   readonly maxTimestamp: number
@@ -33,12 +33,12 @@ export interface RemoteSegment {
 /** The segments of one partition that are not deleted yet. */
 export class PartitionSegments {
   readonly partition: PartitionId
-  /** The largest end of a segment that was complete and is not any more. */
+  /** The highest end offset of a finished segment whose deletion has started. */
   deletedUpTo = 0
   /** By start offset. */
   readonly #sorted: RemoteSegment[] = []
   readonly #byId = new Map<Uuid, RemoteSegment>()
-  /** The most offsets that a segment has had. */
+  /** The largest offset range of any segment so far, which bounds searches. */
   #longest = 0
 
   constructor(partition: PartitionId) {
@@ -61,7 +61,7 @@ export class PartitionSegments {
     }
   }
 
-  /** A record may be there twice, if its writer has lost the response. */
+  /** Ignores duplicates, which a writer produces when it retries after a lost response. */
   add(segment: RemoteSegment): void {
     if (this.#byId.has(segment.id)) return
     this.#byId.set(segment.id, segment)
@@ -111,7 +111,7 @@ export class RemoteSegments {
     this.#partitions.delete(`${topicId}/${index}`)
   }
 
-  /** Throws an error for a record that cannot be right. Kafka writes no other types than these two. */
+  /** Throws for an invalid record. Kafka writes only these two types. */
   replay({ type, record }: RemoteLogRecord): void {
     if (type !== 'RemoteLogSegmentMetadataRecord' && type !== 'RemoteLogSegmentMetadataUpdateRecord') {
       throw new Error(`a ${type} is not expected in this topic`)

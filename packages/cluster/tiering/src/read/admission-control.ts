@@ -1,28 +1,28 @@
 /**
- * A client that reads more partitions than the cache can serve reads them in turns. Otherwise the downloads for one
- * partition would push out those for another before they are used.
+ * Time-slices the partitions of a client that reads more of them than fit in the cache. Otherwise the downloads of one
+ * partition would evict those of another before they are used.
  */
 import type { Clock } from '@ottla/base'
 import { CHUNK_BYTES } from './segment-reader.ts'
 
-/** What a turn takes of the cache, unless its batches are larger: two chunks in use, and room to read ahead. */
+/** The minimum cache reservation of an admitted partition: two chunks in use and one for read-ahead. */
 const MIN_RESERVED_BYTES = 3 * CHUNK_BYTES
-/** If others wait, a turn ends with the first records after this time in ms. */
+/** If other partitions are queued, a time slice ends with the first records served after this time. */
 const TIME_SLICE_MS = 1000
-/** A partition loses its place if the client has asked only for others for this time in ms. */
+/** A partition leaves the queue if the client has fetched only others for this long. */
 const IDLE_MS = 1000
-/** A pause of the client counts as at most this time in ms, so a slow client does not lose its places. */
+/** A gap between a client's fetches counts as at most this long, so a slow client keeps its queue entries. */
 const PAUSE_MS = 500
 const FORGET_MS = 10_000
 
 interface QueueEntry {
-  /** In the time of the line. */
+  /** On the queue's own clock, `timeMs`. */
   askedMs: number
   admittedAtMs: number | null
   bytes: number
 }
 
-/** The partitions of one client. The first ones have their turn. */
+/** The partitions of one client. Those at the front are admitted. */
 interface ClientQueue {
   readonly places: Map<object, QueueEntry>
   askedMs: number
@@ -32,9 +32,9 @@ interface ClientQueue {
 export interface Admission {
   /** True if other partitions of the client wait. */
   readonly isContended: boolean
-  /** The read has needed so many bytes of the cache until now. */
+  /** Reports how many bytes of the cache the read has needed so far. */
   readonly needs: (bytes: number) => void
-  /** The read has a result. `isLast`: the reader needs no more downloads now. */
+  /** Reports that the read has a result. `isLast` means that the reader needs no further downloads. */
   served(isLast: boolean): void
 }
 
@@ -44,7 +44,7 @@ export const UNRESTRICTED: Admission = { isContended: false, needs: () => {}, se
 export class AdmissionControl {
   readonly #clock: Clock
   readonly #limitBytes: number
-  /** The client that has asked last is last. */
+  /** Ordered by the time of each client's latest fetch. */
   readonly #queues = new Map<string, ClientQueue>()
 
   constructor(clock: Clock, limitBytes: number) {
@@ -52,7 +52,7 @@ export class AdmissionControl {
     this.#limitBytes = limitBytes
   }
 
-  /** null if the partition must wait. Each client has a turn for at least one. */
+  /** Returns null if the partition must wait. At least one partition per client is always admitted. */
   take(client: string, partition: object): Admission | null {
     const nowMs = this.#clock.monotonic()
     const { places, timeMs } = this.#queueOf(client, nowMs)

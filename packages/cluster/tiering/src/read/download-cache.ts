@@ -1,8 +1,6 @@
 /**
- * What a broker has downloaded, for all its partitions. The least recently used entries go first.
- *
- * A read is a generator that yields what it needs. So the same code serves a fetch, which must not wait (`attempt`),
- * and other callers, which may (`complete`).
+ * A broker-wide LRU cache of downloads. A read is a generator that yields the downloads it needs, so the same code
+ * serves fetches, which must not block (`attempt`), and callers that can wait (`complete`).
  */
 import type { Metrics } from '@ottla/base'
 import { dynamicNumber } from '../context.ts'
@@ -23,11 +21,11 @@ export function* need<T>(download: Download<T>): Steps<T> {
 
 /** A failed download is not repeated for this time in ms. */
 const RETRY_MS = 500
-/** What an entry costs besides its bytes. */
+/** The memory overhead of an entry. */
 const ENTRY_BYTES = 1024
-/** Each client may have this part of the downloads that run or wait. */
+/** One client's maximum fraction of the running and queued downloads. */
 const CLIENT_SHARE = 1 / 4
-/** The entries that are downloaded in advance, and were not read yet, may have this part of the cache. */
+/** The maximum fraction of the cache for prefetched entries that are still unread. */
 const AHEAD_SHARE = 1 / 4
 
 interface Entry {
@@ -53,7 +51,7 @@ export class DownloadCache {
   readonly #pending = new Map<string, Pending>()
   readonly #queue: Pending[] = []
   readonly #ahead = new Map<string, number>()
-  /** Readers that have found no room for their download. */
+  /** Readers whose download did not fit in the queue. */
   readonly #refused = new Set<() => void>()
   #bytes = 0
   #isThrottled = false
@@ -67,9 +65,8 @@ export class DownloadCache {
   }
 
   /**
-   * Runs the steps if all they need is here. Otherwise returns null, and calls `wake` when it is worth trying again.
-   * Throws the error of the last download, until another one has succeeded. `needs` gets the bytes that must be here
-   * at the same time.
+   * Runs the steps if all their downloads are cached. Otherwise returns null, and calls `wake` when a retry may
+   * succeed. Rethrows a download's error until a retry succeeds. `needs` receives the size of the working set.
    */
   attempt<R>(steps: Steps<R>, client: string, wake: () => void, needs: (bytes: number) => void): R | null {
     const keys = new Set<string>()
@@ -78,7 +75,7 @@ export class DownloadCache {
       if (step.done === true) return step.value
       if (!keys.has(step.value.key)) needs((bytes += step.value.bytes + ENTRY_BYTES))
       keys.add(step.value.key)
-      // The last download would push out the first, again and again.
+      // The last download would keep evicting the first.
       if (bytes > this.limitBytes) {
         throw new BadObjectError(
           `one read needs more than ${this.limitBytes} bytes. Set ottla.remote.cache.bytes to at least four times the largest batch`,
@@ -94,7 +91,7 @@ export class DownloadCache {
     for (let step = steps.next(); ; ) {
       if (step.done === true) return step.value
       const { promise, resolve } = Promise.withResolvers<void>()
-      // An old error says nothing about now.
+      // Discard a stale error.
       if (this.#isRetryDue(step.value.key)) this.#remove(step.value.key)
       const found = this.#use(step.value, 'broker', resolve)
       if (found === null) await promise
@@ -102,7 +99,9 @@ export class DownloadCache {
     }
   }
 
-  /** Begins the first download that the steps miss, unless that would delay others, or push out what they need. */
+  /**
+   * Prefetches the first download that the steps lack, unless that would delay other readers or evict their entries.
+   */
   readAhead(steps: Steps<unknown>, client: string): void {
     for (let step = steps.next(); step.done !== true; ) {
       const { key, bytes } = step.value
@@ -180,7 +179,7 @@ export class DownloadCache {
       if (this.#bytes + entry.bytes <= this.limitBytes) break
       this.#remove(oldest)
     }
-    // Nobody has asked for a failed download in advance, so nobody gets its error.
+    // No reader requested a failed prefetch, so its error is not cached.
     if (wasAhead === undefined || 'value' in entry.result) {
       this.#entries.set(key, entry)
       this.#bytes += entry.bytes

@@ -22,7 +22,7 @@ import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, type ReaderContext, SegmentReader, type Wanted } from './segment-reader.ts'
 
 const CHUNKS_AHEAD = 4
-/** The log gets at most one line for each partition in this time in ms. */
+/** The minimum interval between log messages for one partition. */
 const LOG_INTERVAL_MS = 60_000
 
 interface RemotePartContext extends ReaderContext {
@@ -54,7 +54,7 @@ export class RemotePart implements RemoteLog {
     this.#segments = context.topic.segments.of(partition)
   }
 
-  /** Before that, a segment may seem complete although a later record has deleted it. */
+  /** With partially loaded metadata, a segment may seem complete although a later record deleted it. */
   get #isLoaded(): boolean {
     return this.#context.topic.isLoaded(this.#partition)
   }
@@ -121,7 +121,7 @@ export class RemotePart implements RemoteLog {
     return { records, aborted: needsAborts ? yield* this.#aborted(records, wanted.offset) : [] }
   }
 
-  /** Reads ahead for a `client`. */
+  /** Prefetches on behalf of `client`, unless it is null. */
   *#records(wanted: Wanted, client: string | null): Steps<ReadResult> {
     let { offset } = wanted
     for (const span of this.#spans(offset)) {

@@ -1,4 +1,4 @@
-/** The steps that read one remote segment. Nothing in the store is trusted, so they throw BadObjectError. */
+/** Reads one remote segment. The store's contents are untrusted, and invalid objects cause a BadObjectError. */
 import {
   type AbortedTransaction,
   decodeAborted,
@@ -30,7 +30,7 @@ import { type Download, need, type Steps } from './download-cache.ts'
 
 /** The bytes of one request to the store, and the most that one read returns, unless a batch is larger. */
 export const CHUNK_BYTES: number = 2 * 1024 * 1024
-/** A read begins at an entry of the index, so it needs about so many bytes more than it returns. */
+/** A read starts at an index entry, so it needs about this many bytes more than it returns. */
 const INDEX_SLACK_BYTES = 8192
 
 export interface Wanted {

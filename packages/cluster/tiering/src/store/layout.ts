@@ -1,6 +1,6 @@
 /**
- * The objects of a segment, as Aiven's plug-in for Kafka has them: `.log` is the segment, `.indexes` has its five other
- * files in a row, and `.rsm-manifest` says where they are.
+ * The object layout of Aiven's tiered storage plug-in: `.log` is the segment, `.indexes` concatenates its five other
+ * files, and `.rsm-manifest` holds their positions.
  */
 import { type ByteRange, readUnsignedVarint } from '@ottla/base'
 import { segmentFileName } from '@ottla/log'
@@ -15,7 +15,7 @@ export type Manifest = Readonly<Record<IndexName, ByteRange | null>>
 const MAX_INDEX_BYTES = 128 * 1024 * 1024
 const TAG = { PREFIX: 1, KEY: 2 }
 
-/** An object is not what its name says, or is of a kind that Ottla cannot read. */
+/** An object is corrupt, or has a format that Ottla cannot read. */
 export class BadObjectError extends Error {
   override name = 'BadObjectError'
 }

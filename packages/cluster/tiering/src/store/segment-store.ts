@@ -14,7 +14,7 @@ export class SegmentStore {
     this.#settings = settings
   }
 
-  /** With the prefix of the keys. */
+  /** Includes the key prefix. */
   get url(): string {
     return `${this.#store.url}/${this.#settings.keyPrefix}`
   }

@@ -1,6 +1,6 @@
 /**
- * Finds the remote segments of deleted topics. The last leader of a partition deletes them at once. If it cannot, the
- * leader of their metadata does, so that they also go after a crash.
+ * Finds the remote segments of deleted topics. A partition's last leader deletes them immediately. If it has crashed,
+ * the leader of their metadata partition takes over.
  */
 import type { TieringContext } from '../context.ts'
 import type { PartitionSegments } from '../metadata/remote-segments.ts'

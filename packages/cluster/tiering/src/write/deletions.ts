@@ -1,4 +1,4 @@
-/** Which remote segments nobody needs any more, and their deletion. */
+/** Selects and deletes obsolete remote segments. */
 
 import type { MetadataView, Partition } from '@ottla/broker'
 import { ConfigResourceType, isFlagSet } from '@ottla/metadata'
@@ -6,7 +6,7 @@ import type { TieringContext } from '../context.ts'
 import { uploadedEnd } from '../metadata/lineage.ts'
 import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 
-/** The number of segments whose records are written together. */
+/** The number of segments whose state changes are written in one batch. */
 const GROUP = 100
 
 /** The segments that the leader of the partition should delete. */
@@ -18,7 +18,7 @@ export function obsoleteSegments({ broker, topic }: TieringContext, partition: P
   return segments.all.filter(({ state, startOffset, nextOffset }) => {
     if (isSwitchedOff || state === SegmentState.DELETE_STARTED || nextOffset <= log.logStartOffset) return true
     if (state !== SegmentState.COPY_STARTED) return false
-    // An old leader may still finish it, and a replica may then remove its local copy. So others must have its records.
+    // A former leader may still finish this upload, letting replicas drop their local copy, so it must be redundant.
     return uploadedEnd(log, segments, Math.max(startOffset, log.logStartOffset)) >= nextOffset
   })
 }
@@ -29,8 +29,8 @@ interface DeletionContext extends Pick<TieringContext, 'metrics' | 'store'> {
 }
 
 /**
- * Deletes the segments that `choose` returns, which are of one partition. It asks again when this broker's metadata is
- * known to be current: with old configs or an old role, it could delete records that the cluster still has.
+ * Deletes the segments of one partition that `choose` returns. `choose` runs again once this broker's metadata is known
+ * to be current, because stale configs or leadership could select records that the cluster still needs.
  */
 export async function deleteSegments(
   { broker, topic, store, metrics }: DeletionContext,

@@ -1,9 +1,9 @@
 import type { Clock, Logger } from '@ottla/base'
 
-/** The log gets at most one line for each kind of job in this time in ms. */
+/** The minimum interval between log messages for one kind of job. */
 const LOG_INTERVAL_MS = 60_000
 
-/** Runs jobs of one kind in the order of their arrival: a limited number at once, and one for each key. */
+/** A FIFO job queue with limited concurrency and at most one job per key. */
 export class Jobs {
   readonly #clock: Clock
   readonly #logger: Logger

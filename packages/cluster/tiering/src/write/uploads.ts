@@ -6,7 +6,7 @@ import type { TieringContext } from '../context.ts'
 import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 import type { StoreQuota } from '../quota.ts'
 
-/** An upload over the quota looks again after at most this time in ms. */
+/** A throttled upload checks its quota at least this often. */
 const QUOTA_CHECK_MS = 1000
 
 /** The segments that a leader has closed, and that are not in the store yet. */
@@ -57,7 +57,7 @@ export class Uploads {
     return isOn && isLeader && leaderEpoch === this.leaderEpoch
   }
 
-  /** A segment with an open transaction waits. A lag is what KIP-1241 calls the delay that the topic asks for. */
+  /** A segment waits for its open transactions, and for the topic's configured copy lag (KIP-1241). */
   async #isDue(local: LocalSegment): Promise<boolean> {
     const { metadata, clock } = this.#context.broker
     const log = this.#partition.log!
@@ -101,7 +101,7 @@ export class Uploads {
     }
     await store.put(segment, { ...files, log: { size: local.size, read } })
     if (known.get(segment.id)?.state !== SegmentState.COPY_STARTED) {
-      // Its deletion may have come before these objects.
+      // The segment may have been deleted before these objects were written.
       if (known.get(segment.id)?.state !== SegmentState.COPY_FINISHED) await store.delete(segment)
       return
     }
