@@ -1,15 +1,32 @@
 import { silentLogger, ZERO_UUID } from '@ottla/base'
 import { BROKER, lead, openLog, type TestDisk } from '@ottla/broker/test-support'
+import type { LogConfig, PartitionLog } from '@ottla/log'
 import type { MirrorMark } from '@ottla/protocol'
+import { vi } from 'vitest'
 import { MirroredPartition } from './mirrored-partition.ts'
 
 /** An empty mirror partition. Its follower never fetches, so the test sets the high watermark. */
-export async function mirroredPartition(disk: TestDisk, mark: Partial<MirrorMark>): Promise<MirroredPartition> {
-  const { partition } = lead(await openLog(disk), { replicas: [BROKER, 2], isr: [BROKER, 2] })
-  const truncate = (): never => {
-    throw new Error('unexpected truncation')
+export async function mirroredPartition(
+  disk: TestDisk,
+  mark: Partial<MirrorMark>,
+  config: Partial<LogConfig> = {},
+  before?: ReturnType<MirroredPartition['report']>,
+): Promise<MirroredPartition> {
+  const log = await openLog(disk, config)
+  const { partition } = lead(log, { replicas: [BROKER, 2], isr: [BROKER, 2] })
+  vi.spyOn(partition, 'isReadOnly', 'get').mockReturnValue(true)
+  const broker = {
+    id: BROKER,
+    clock: disk.clock,
+    betweenImages: (work: () => Promise<void>) => void work(),
+    replicas: { truncateAsLeader: (_: unknown, truncate: (log: PartitionLog) => Promise<void>) => truncate(log) },
   }
-  const broker = { id: BROKER, clock: disk.clock, betweenImages: truncate, replicas: { truncateAsLeader: truncate } }
   const defaults = { mirror: 'east', linkId: '1', from: 'east:9092', sourceClusterId: 'east', sourceTopicId: ZERO_UUID }
-  return new MirroredPartition({ broker, logger: silentLogger }, partition, { ...defaults, ...mark }, 'mirroring')
+  return new MirroredPartition(
+    { broker, logger: silentLogger },
+    partition,
+    { ...defaults, ...mark },
+    'mirroring',
+    before,
+  )
 }

@@ -26,5 +26,5 @@ export function agrees(own: Buffer, theirs: Buffer): boolean {
 }
 
 function isRewritten(batch: Buffer): boolean {
-  return batchRecordCount(batch, 0) <= batchLastOffsetDelta(batch, 0) || batchDeleteHorizonMs(batch, 0) !== null
+  return batchRecordCount(batch, 0) <= batchLastOffsetDelta(batch, 0) || batchDeleteHorizonMs(batch, 0) >= 0
 }

@@ -1,0 +1,85 @@
+import type { Acl, Admin } from '@ottla/client'
+import { reportedName } from '@ottla/client/internal'
+import { describe, expect, it, vi } from 'vitest'
+import { syncAcls } from './acls.ts'
+import { Promotion } from './promotion.ts'
+import type { Round } from './round.ts'
+import { advanceMarks, type Reports } from './switch.ts'
+
+const TOPIC = {
+  name: 'orders',
+  id: 'id',
+  partitions: new Map([
+    [0, {}],
+    [1, {}],
+  ]),
+}
+
+function reports(...states: string[]): Reports {
+  return new Map(
+    states.map((state, index) => [reportedName('id', index), { state, end: 10 + index, openTransactions: 1 }]),
+  ) as unknown as Reports
+}
+
+function roundWith(fields: object, mark: object = {}): Round {
+  return {
+    topics: () => [{ mark, topic: TOPIC }],
+    partitions: () => [{ topic: 'orders', partition: 0 }],
+    ...fields,
+  } as unknown as Round
+}
+
+describe('a switchover', () => {
+  it.each([
+    ['mirroring', { truncateTo: [1, 1] }, 'truncated', {}],
+    ['stopping', {}, 'stopped', { stoppedAt: [10, 11], abortedTransactions: 2 }],
+    ['mirroring', { stoppedAt: [1, 1] }, 'aborted', { stoppedAt: [1, 1], writableTopicId: 'id' }],
+  ])('while %s with %o advances only when every partition reports %s', async (order, state, reported, next) => {
+    const store = vi.fn()
+    const round = roundWith({ link: { order }, mark: store }, state)
+    expect(await advanceMarks(round, reports(reported))).toContain('orders-1')
+    expect(await advanceMarks(round, reports(reported, reported))).toBeNull()
+    expect(store.mock.calls).toEqual([[[]], [[['orders', next]]]])
+  })
+
+  it('does not begin unless it is requested', async () => {
+    expect(await advanceMarks(roundWith({ link: { order: 'mirroring' }, mark: vi.fn() }), reports())).toBeNull()
+  })
+})
+
+it.each([
+  [{}, null],
+  [{ state: 'waiting' }, 'orders-1'],
+  [{ nowMs: 2999 }, 'without a write'],
+  [{ end: 6, stable: 6, local: 6 }, 'Stop its producers'],
+  [{ stable: 4 }, 'open transaction'],
+  [{ local: 4 }, 'the last records'],
+])('a promotion with %o waits for: %s', async (change, reason) => {
+  const now = { nowMs: 0, state: 'mirroring', end: 5, stable: 5, local: 5 }
+  const offsets = async (offset: number) => [{ topic: 'orders', partition: 0, offset }]
+  const list = (_partitions: unknown, _at: unknown, options?: { isolation?: string }) =>
+    offsets(options?.isolation === 'committed' ? now.stable : now.end)
+  const round = roundWith({
+    local: { offsets: { list: () => offsets(now.local) } },
+    world: { broker: { clock: { monotonic: () => now.nowMs } } },
+  })
+  const promotion = new Promotion()
+  const check = () =>
+    promotion.obstacle(round, { offsets: { list } } as unknown as Admin, reports('mirroring', now.state))
+  await check()
+  Object.assign(now, { nowMs: 3000 }, change)
+  expect(await check()).toEqual(reason === null ? null : expect.stringContaining(reason))
+})
+
+it('copies only the ACLs of mirrored resources, and revokes only those that it copied', async () => {
+  const acl = (name: string, pattern = 'literal') => ({ resource: 'topic', name, pattern }) as Acl
+  const applicable = [acl('orders'), acl('*'), acl('ord', 'prefixed')]
+  const shared = acl('o', 'prefixed')
+  const acls = { list: async () => [shared], create: vi.fn(), delete: vi.fn() }
+  const sync = (source: Acl[], copied: string[]) =>
+    syncAcls(roundWith({ local: { acls } }), { acls: { list: async () => source } } as unknown as Admin, [], copied)
+  const copied = await sync([...applicable, shared, acl('ord'), acl('pay', 'prefixed')], [])
+  expect(acls.create).toHaveBeenCalledExactlyOnceWith(applicable, undefined)
+  await sync(applicable.slice(1), copied)
+  expect(acls.delete).toHaveBeenCalledExactlyOnceWith(acl('orders'), undefined)
+})
