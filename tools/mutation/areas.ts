@@ -12,7 +12,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     modules: [
       'packages/cluster/tiering/src/write/{deleted-topics,deletions,retention,uploads}.ts',
       'packages/cluster/tiering/src/metadata/lineage.ts',
-      'packages/cluster/tiering/src/read/remote-part.ts',
+      'packages/cluster/tiering/src/read/remote-replica-log.ts',
     ],
     tests: ['packages/cluster/tiering/src/**/*.test.ts'],
     minScore: 0,
@@ -20,7 +20,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   mirror: {
     modules: [
       'packages/cluster/mirror/src/copy/{mirrored-partition,partition-copy}.ts',
-      'packages/cluster/mirror/src/sync/{acls,promotion,switch}.ts',
+      'packages/cluster/mirror/src/sync/{acls,promotion,switchover}.ts',
     ],
     tests: ['packages/cluster/mirror/src/**/*.test.ts'],
     minScore: 0,

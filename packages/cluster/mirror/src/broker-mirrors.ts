@@ -5,7 +5,7 @@ import { RunningLink } from './running-link.ts'
 import { StatusTopic } from './status-topic.ts'
 import { configsOf, type MirrorWorld } from './world.ts'
 
-const READ_MS = 2000
+const STATUS_POLL_INTERVAL_MS = 2000
 const RETRY_MS = 250
 
 export class BrokerMirrors {
@@ -57,7 +57,7 @@ export class BrokerMirrors {
       this.#failures = 0
       this.update()
       if (this.#status.isLeader) await this.#deleteOldReports()
-      return READ_MS
+      return STATUS_POLL_INTERVAL_MS
     } catch (error) {
       const level = ++this.#failures % 20 === 0 && !this.#isClosed ? 'warn' : 'debug'
       this.#world.logger.log(level, 'the status of the mirrors cannot be read; trying again', { error })

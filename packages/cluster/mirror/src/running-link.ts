@@ -1,7 +1,7 @@
 /** One broker's part of a mirror: copying its partitions, reporting their status and, on one broker, metadata sync. */
 import type { Partition } from '@ottla/broker'
 import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/client/internal'
-import type { MirrorLink, MirrorMark } from '@ottla/protocol'
+import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import { Fetchers } from './copy/fetchers.ts'
 import { MirroredPartition } from './copy/mirrored-partition.ts'
 import { Loop } from './loop.ts'
@@ -11,7 +11,7 @@ import { LinkSync } from './sync/link-sync.ts'
 import type { MirrorWorld } from './world.ts'
 
 /** The interval between periodic reports. State changes are polled more often and reported immediately. */
-const REPORT_MS = 2000
+const REPORT_INTERVAL_MS = 2000
 const POLL_INTERVAL_MS = 250
 const SWITCH_POLL_INTERVAL_MS = 50
 
@@ -49,10 +49,12 @@ export class RunningLink {
   }
 
   /** Call it after each metadata image. `link` and `marks` are from the image that the partitions have applied. */
-  update(link: MirrorLink, marks: ReadonlyMap<string, MirrorMark>): void {
+  update(link: MirrorLink, marks: ReadonlyMap<string, MirrorTopicState>): void {
     const isNewOrder = link.order !== this.#link.order
     this.#link = link
-    const active = [...marks].filter(([, mark]) => mark.linkId === link.id && mark.writableTopicId === undefined)
+    const active = [...marks].filter(
+      ([, topicState]) => topicState.linkId === link.id && topicState.writableTopicId === undefined,
+    )
     const total = this.#updatePartitions(active)
     this.#fetchers.bytesPerSecond =
       ((link.bytesPerSecond ?? Infinity) * Math.max(1, this.#partitions.size)) / Math.max(1, total)
@@ -77,13 +79,13 @@ export class RunningLink {
   }
 
   /** Returns the number of partitions on all brokers. */
-  #updatePartitions(marks: readonly (readonly [string, MirrorMark])[]): number {
+  #updatePartitions(marks: readonly (readonly [string, MirrorTopicState])[]): number {
     const { id, metadata, replicas } = this.#world.broker
     const { order } = this.#link
     const next = new Map<Partition, MirroredPartition>()
     let reported: Map<string, PartitionReport> | undefined
     let total = 0
-    for (const [name, mark] of marks) {
+    for (const [name, topicState] of marks) {
       const topic = metadata.image.topics.topic(name)
       total += topic?.partitions.size ?? 0
       for (const [index, { leader, leaderEpoch }] of topic?.partitions ?? []) {
@@ -94,9 +96,9 @@ export class RunningLink {
         if (one?.leaderEpoch !== leaderEpoch) {
           reported ??= this.#status.reports.ofPartitions(this.#link.id)
           const before = one?.report() ?? reported.get(reportedName(topic!.id, index))
-          one = new MirroredPartition(this.#world, partition, mark, order, before)
+          one = new MirroredPartition(this.#world, partition, topicState, order, before)
         }
-        next.set(partition, Object.assign(one, { mark, order }))
+        next.set(partition, Object.assign(one, { topicState, order }))
       }
     }
     for (const [partition, one] of this.#partitions) if (next.get(partition) !== one) one.order = 'paused'
@@ -111,7 +113,8 @@ export class RunningLink {
     const summary = partitions
       .map(({ topicId, partition, leaderEpoch, state }) => `${topicId}${partition}/${leaderEpoch}${state}`)
       .join()
-    const isDue = summary !== this.#reported.summary || broker.clock.monotonic() >= this.#reported.atMs + REPORT_MS
+    const isDue =
+      summary !== this.#reported.summary || broker.clock.monotonic() >= this.#reported.atMs + REPORT_INTERVAL_MS
     // The last report stays when the topics are writable. It has the last known lag.
     if (isDue && partitions.length > 0) {
       try {
@@ -122,7 +125,7 @@ export class RunningLink {
         logger.log('debug', 'the status of a mirror was not written; trying again', { mirror: this.name, error })
       }
     }
-    if (partitions.length === 0) return REPORT_MS
+    if (partitions.length === 0) return REPORT_INTERVAL_MS
     return this.#link.order === 'stopping' ? SWITCH_POLL_INTERVAL_MS : POLL_INTERVAL_MS
   }
 

@@ -12,11 +12,11 @@ import { type PartitionGauges, TieringMetrics } from './metrics.ts'
 import { StoreQuota } from './quota.ts'
 import { AdmissionControl } from './read/admission-control.ts'
 import { type CacheBroker, DownloadCache } from './read/download-cache.ts'
-import { RemotePart } from './read/remote-part.ts'
+import { RemoteReplicaLog } from './read/remote-replica-log.ts'
 import { SegmentStore } from './store/segment-store.ts'
 import { DeletedTopics } from './write/deleted-topics.ts'
 import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
-import { Jobs } from './write/jobs.ts'
+import { JobQueue } from './write/job-queue.ts'
 import { retainedStart } from './write/retention.ts'
 import { notUploaded, Uploads } from './write/uploads.ts'
 
@@ -39,7 +39,7 @@ export class Tiering {
   readonly #deletedTopics: DeletedTopics
   readonly #uploads = new WeakMap<Partition, Uploads>()
   /** Each kind has its own jobs, so a store that hangs does not stop the retention. */
-  readonly #jobs: Readonly<Record<'retention' | 'upload' | 'deletion', Jobs>>
+  readonly #jobs: Readonly<Record<'retention' | 'upload' | 'deletion', JobQueue>>
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []
   #timer: Timer
@@ -57,7 +57,8 @@ export class Tiering {
     this.#admissionControl = new AdmissionControl(broker.clock, settings.cacheBytes)
     this.#quota = new StoreQuota(broker, 'copy', settings.uploadBytesPerSecond)
     this.#deletedTopics = new DeletedTopics(this.#context)
-    const jobs = (failure: string, most: () => number): Jobs => new Jobs(broker.clock, logger, failure, most)
+    const jobs = (failure: string, concurrency: () => number): JobQueue =>
+      new JobQueue(broker.clock, logger, failure, concurrency)
     this.#jobs = {
       retention: jobs('the retention of a tiered log has failed', () => CONCURRENT_RETENTION),
       upload: jobs('segments cannot be uploaded to the object store. They stay on the disk until they are', () =>
@@ -77,7 +78,7 @@ export class Tiering {
     this.#partitions = [...broker.replicas.all()].filter((partition) => {
       const { log } = partition
       if (log?.isTiered === true)
-        log.remote ??= new RemotePart(this.#context, this.#cache, this.#admissionControl, partition)
+        log.remote ??= new RemoteReplicaLog(this.#context, this.#cache, this.#admissionControl, partition)
       if (log?.remote == null) return false
       this.#deletedTopics.setLeader(topic.segments.of(partition), partition.isLeader)
       return true
@@ -93,7 +94,7 @@ export class Tiering {
     await topic.until(() => this.#partitions.every((partition) => topic.isLoaded(partition)))
     // A segment is rolled, then uploaded, and then removed from the disk.
     for (let step = 0; step < 3; step++) {
-      this.#round()
+      this.#runTasks()
       await idle()
       for (const { log } of this.#partitions) await log!.rollIfDue()
     }
@@ -110,11 +111,11 @@ export class Tiering {
     const { clock, config } = this.#context.broker
     return clock.schedule(config.number('remote.log.manager.task.interval.ms'), () => {
       this.#timer = this.#schedule()
-      this.#round()
+      this.#runTasks()
     })
   }
 
-  #round(): void {
+  #runTasks(): void {
     const context = this.#context
     const { broker, topic } = context
     const { retention, upload, deletion } = this.#jobs
@@ -133,7 +134,7 @@ export class Tiering {
       const partition = broker.replicas.get(topicId, index)
       // Tiering was switched off before this broker started, and the segments are still there.
       if (partition?.log != null && segments.all.length > 0)
-        partition.log.remote ??= new RemotePart(context, this.#cache, this.#admissionControl, partition)
+        partition.log.remote ??= new RemoteReplicaLog(context, this.#cache, this.#admissionControl, partition)
       if (!this.#deletedTopics.isDue(segments)) continue
       const choose = (): typeof segments.all => (this.#deletedTopics.isDue(segments) ? segments.all : [])
       deletion.add(`${name}-${topicId}-${index}`, () => deleteSegments(context, choose))

@@ -6,7 +6,7 @@
 export const MIRROR_CONFIG_PREFIX = 'ottla.mirror.'
 /** Followed by the name of a mirror. The value is a `MirrorLink`. */
 export const MIRROR_LINK_PREFIX = 'ottla.mirror.link.'
-/** Followed by the name of a topic. The value is a `MirrorMark`. */
+/** Followed by the name of a topic. The value is a `MirrorTopicState`. */
 export const MIRROR_TOPIC_PREFIX = 'ottla.mirror.topic.'
 /** New producer ids are at least this number, so that they differ from those in mirrored batches. */
 export const PRODUCER_ID_FLOOR = 'ottla.mirror.producer.id.floor'
@@ -17,13 +17,13 @@ export const MAX_PRODUCER_ID_FLOOR: number = 2 ** 52
  * - `promoting`: mirrors on, and goes to `stopping` when nothing is missing.
  * - `stopping`: makes the topics writable. It is the last state, and stays when they are.
  */
-export type MirrorOrder = 'mirroring' | 'paused' | 'promoting' | 'stopping'
+export type DesiredMirrorState = 'mirroring' | 'paused' | 'promoting' | 'stopping'
 
 /** What an operator has ordered for a mirror. */
 export interface MirrorLink {
   /** Random. It tells this mirror from an earlier one with the same name. */
   readonly id: string
-  readonly order: MirrorOrder
+  readonly order: DesiredMirrorState
   /** The bootstrap servers of the source, separated by commas. */
   readonly from: string
   /** A file on each broker, with the properties of a client for the source. */
@@ -39,7 +39,7 @@ export interface MirrorLink {
 }
 
 /** Makes a topic a mirror topic. It is written before the topic is created. Lists have an entry for each partition. */
-export interface MirrorMark {
+export interface MirrorTopicState {
   /** The name and id of the mirror, and the address of its source. */
   readonly mirror: string
   readonly linkId: string
@@ -89,7 +89,7 @@ const LINK: Readonly<Record<keyof MirrorLink, Check>> = {
   bytesPerSecond: optional((value) => isCount(value) && value !== 0),
 }
 
-const MARK: Readonly<Record<keyof MirrorMark, Check>> = {
+const MARK: Readonly<Record<keyof MirrorTopicState, Check>> = {
   mirror: isString,
   linkId: isString,
   from: isString,
@@ -108,8 +108,8 @@ export function parseMirrorLink(value: string): MirrorLink | null {
 }
 
 /** Returns null if the value is not valid, or has a field that this version does not know. */
-export function parseMirrorMark(value: string): MirrorMark | null {
-  return parse<MirrorMark>(value, MARK)
+export function parseMirrorMark(value: string): MirrorTopicState | null {
+  return parse<MirrorTopicState>(value, MARK)
 }
 
 /** Returns 0 if there is no valid floor. */
@@ -128,13 +128,13 @@ export function isMirrorConfig(key: string, value: string): boolean {
 /** The mirrors of a cluster by name, and the marks by topic. */
 export interface MirrorConfigs {
   readonly links: ReadonlyMap<string, MirrorLink>
-  readonly marks: ReadonlyMap<string, MirrorMark>
+  readonly marks: ReadonlyMap<string, MirrorTopicState>
 }
 
 /** Finds the valid links and marks among the default configs of brokers. */
 export function mirrorConfigsOf(configs: Iterable<readonly [string, string]>): MirrorConfigs {
   const links = new Map<string, MirrorLink>()
-  const marks = new Map<string, MirrorMark>()
+  const marks = new Map<string, MirrorTopicState>()
   for (const [key, value] of configs) {
     const link = key.startsWith(MIRROR_LINK_PREFIX) ? parseMirrorLink(value) : null
     const mark = key.startsWith(MIRROR_TOPIC_PREFIX) ? parseMirrorMark(value) : null

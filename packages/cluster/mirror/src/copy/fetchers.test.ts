@@ -31,6 +31,6 @@ it('copies nothing from a different cluster at the address of the source', async
   expect(mirrored.log.endOffset).toBe(0)
   expect(mirrored.report().state).toBe('waiting')
 
-  mirrored.mark = { ...mirrored.mark, sourceClusterId: cluster.clusterId }
+  mirrored.topicState = { ...mirrored.topicState, sourceClusterId: cluster.clusterId }
   await expect.poll(() => mirrored.log.endOffset, SOON).toBe(1)
 })

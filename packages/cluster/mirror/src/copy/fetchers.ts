@@ -26,12 +26,12 @@ const PARTITION_MAX_BYTES = 16 << 20
 const MAX_WAIT_MS = 500
 /** While a partition waits for its followers, a request must not wait long for the others. */
 const SHORT_WAIT_MS = 20
-const DISPATCH_MS = 100
-const METADATA_PAUSE_MS = 250
+const DISPATCH_INTERVAL_MS = 100
+const METADATA_BACKOFF_MS = 250
 /** The last version of Fetch that has topic names. */
-const BY_NAME = 12
+const LAST_VERSION_WITH_TOPIC_NAMES = 12
 
-interface Asked {
+interface FetchTarget {
   readonly copy: PartitionCopy
   readonly offset: number
   readonly leaderEpoch: number
@@ -49,7 +49,7 @@ export class Fetchers {
   #refreshAfterMs = 0
   readonly #bandwidth = new TokenBucket({ perSecond: Infinity, burst: 0 })
   #throttledUntilMs = 0
-  #turn = 0
+  #rotation = 0
 
   constructor(clock: Clock, source: Source) {
     this.#clock = clock
@@ -77,7 +77,7 @@ export class Fetchers {
 
   async #startLoops(): Promise<number> {
     const ready = this.#ready()
-    if (ready.length === 0) return DISPATCH_MS
+    if (ready.length === 0) return DISPATCH_INTERVAL_MS
     try {
       const source = await this.#source.client()
       await this.#refresh(source.engine, ready)
@@ -89,18 +89,18 @@ export class Fetchers {
     } catch (error) {
       for (const copy of ready) if (!copy.isFetching) copy.failed(error as Error)
     }
-    return DISPATCH_MS
+    return DISPATCH_INTERVAL_MS
   }
 
   /** Refreshes the source's metadata if a partition has an error or the client is new. */
   async #refresh(engine: Engine, ready: readonly PartitionCopy[]): Promise<void> {
     const isUnknown = ({ mirrored }: PartitionCopy): boolean => engine.metadata.topic(mirrored.partition.topic) === null
     const hasObstacle = [...this.#copies.values()].some(
-      ({ mirrored }) => mirrored.isCopying && mirrored.obstacle !== null,
+      ({ mirrored }) => mirrored.isCopying && mirrored.blockedReason !== null,
     )
     if (!ready.some(isUnknown) && (!hasObstacle || this.#clock.monotonic() < this.#refreshAfterMs)) return
     await engine.refresh([...new Set(Array.from(this.#copies.keys(), ({ partition }) => partition.topic))])
-    this.#refreshAfterMs = this.#clock.monotonic() + METADATA_PAUSE_MS
+    this.#refreshAfterMs = this.#clock.monotonic() + METADATA_BACKOFF_MS
     this.#source.responded()
   }
 
@@ -110,61 +110,65 @@ export class Fetchers {
     for (let stored: Promise<unknown> = Promise.resolve(); !source.engine.closed; ) {
       const waitMs = this.#throttledUntilMs - this.#clock.monotonic()
       if (waitMs > 0) await sleep(this.#clock, Math.min(waitMs, MAX_WAIT_MS))
-      const { asked, isComplete } = this.#wanted(source.engine, brokerId)
-      if (asked.length === 0 && isComplete) break
-      if (asked.length === 0) await sleep(this.#clock, SHORT_WAIT_MS)
-      if (asked.length === 0 || waitMs > MAX_WAIT_MS) continue
-      for (const { copy } of asked) copy.isFetching = true
-      await this.#fetch(source, brokerId, asked, isComplete ? MAX_WAIT_MS : SHORT_WAIT_MS, stored)
-      for (const { copy } of asked) copy.isFetching = false
-      stored = Promise.all(asked.map(({ copy }) => copy.stored))
+      const { targets, isComplete } = this.#nextTargets(source.engine, brokerId)
+      if (targets.length === 0 && isComplete) break
+      if (targets.length === 0) await sleep(this.#clock, SHORT_WAIT_MS)
+      if (targets.length === 0 || waitMs > MAX_WAIT_MS) continue
+      for (const { copy } of targets) copy.isFetching = true
+      await this.#fetch(source, brokerId, targets, isComplete ? MAX_WAIT_MS : SHORT_WAIT_MS, stored)
+      for (const { copy } of targets) copy.isFetching = false
+      stored = Promise.all(targets.map(({ copy }) => copy.stored))
     }
     this.#running.delete(brokerId)
   }
 
   /** `isComplete` is false if a partition of this broker will be ready in a moment. */
-  #wanted(engine: Engine, brokerId: number): { asked: Asked[]; isComplete: boolean } {
-    const asked: Asked[] = []
+  #nextTargets(engine: Engine, brokerId: number): { targets: FetchTarget[]; isComplete: boolean } {
+    const targets: FetchTarget[] = []
     let isComplete = true
     for (const copy of this.#copies.values()) {
       const found = copy.mirrored.isCopying ? leaderOf(engine, copy.mirrored) : null
       if (found === null || found instanceof Error || found.leader !== brokerId) continue
       if (copy.isReady)
-        asked.push({ copy, offset: copy.fetchOffset(found.leaderEpoch), leaderEpoch: found.leaderEpoch })
-      else if (copy.mirrored.obstacle === null) isComplete = false
+        targets.push({ copy, offset: copy.fetchOffset(found.leaderEpoch), leaderEpoch: found.leaderEpoch })
+      else if (copy.mirrored.blockedReason === null) isComplete = false
     }
     // The source fills a response in the order of the request.
-    const first = this.#turn++ % Math.max(1, asked.length)
-    return { asked: [...asked.slice(first), ...asked.slice(0, first)], isComplete }
+    const first = this.#rotation++ % Math.max(1, targets.length)
+    return { targets: [...targets.slice(first), ...targets.slice(0, first)], isComplete }
   }
 
   /** The previous response is written while this one is in flight. Awaiting `stored` limits the overlap to one. */
   async #fetch(
     source: Kafka,
     id: number,
-    asked: readonly Asked[],
+    targets: readonly FetchTarget[],
     maxWaitMs: number,
     stored: Promise<unknown>,
   ): Promise<void> {
-    const hasIds = asked.every(({ copy }) => copy.mirrored.mark.sourceTopicId !== ZERO_UUID)
-    const options = { lane: 'mirror', ...(hasIds ? {} : { maxVersion: BY_NAME }) }
-    const request = requestFor(asked, maxWaitMs, Math.ceil(Math.min(MAX_BYTES, this.bytesPerSecond / 2)))
+    const hasIds = targets.every(({ copy }) => copy.mirrored.topicState.sourceTopicId !== ZERO_UUID)
+    const options = { lane: 'mirror', ...(hasIds ? {} : { maxVersion: LAST_VERSION_WITH_TOPIC_NAMES }) }
+    const request = requestFor(targets, maxWaitMs, Math.ceil(Math.min(MAX_BYTES, this.bytesPerSecond / 2)))
     try {
       const response = await source.engine.attempt(FetchRequestType, request, broker(id), options)
       this.#source.responded()
       await stored
-      await this.#take(source, asked, response)
+      await this.#handleResponse(source, targets, response)
     } catch (error) {
-      for (const { copy } of asked) copy.failed(error as Error)
+      for (const { copy } of targets) copy.failed(error as Error)
     }
   }
 
-  async #take(source: Kafka, asked: readonly Asked[], { responses, throttleTimeMs }: FetchResponse): Promise<void> {
-    const byName = new Map<string, Asked>()
+  async #handleResponse(
+    source: Kafka,
+    targets: readonly FetchTarget[],
+    { responses, throttleTimeMs }: FetchResponse,
+  ): Promise<void> {
+    const byName = new Map<string, FetchTarget>()
     const isById = responses[0]?.topic === ''
-    for (const one of asked) {
-      const { partition, mark } = one.copy.mirrored
-      byName.set(`${isById ? mark.sourceTopicId : partition.topic}/${partition.index}`, one)
+    for (const one of targets) {
+      const { partition, topicState } = one.copy.mirrored
+      byName.set(`${isById ? topicState.sourceTopicId : partition.topic}/${partition.index}`, one)
     }
     let bytes = 0
     const taken = responses.flatMap(({ topic, topicId, partitions }) =>
@@ -175,7 +179,9 @@ export class Fetchers {
         const { copy, offset, leaderEpoch } = one!
         const records = inOnePiece(data.records ?? [])
         bytes += records.length
-        await copy.take({ ...data, records }, offset, leaderEpoch, source).catch((error: Error) => copy.failed(error))
+        await copy
+          .handleResponse({ ...data, records }, offset, leaderEpoch, source)
+          .catch((error: Error) => copy.failed(error))
       }),
     )
     await Promise.all(taken)
@@ -193,10 +199,10 @@ export class Fetchers {
 }
 
 /** The leader of a partition in the source, or the reason why the partition must not be fetched. */
-function leaderOf({ metadata }: Engine, { partition, mark }: MirroredPartition): PartitionInfo | Error {
+function leaderOf({ metadata }: Engine, { partition, topicState }: MirroredPartition): PartitionInfo | Error {
   const { topic, index } = partition
-  if (metadata.clusterId !== mark.sourceClusterId) {
-    return new Error(`the source is now the cluster ${metadata.clusterId}, and was ${mark.sourceClusterId}`)
+  if (metadata.clusterId !== topicState.sourceClusterId) {
+    return new Error(`the source is now the cluster ${metadata.clusterId}, and was ${topicState.sourceClusterId}`)
   }
   const info = metadata.topic(topic)
   if (info === null)
@@ -204,21 +210,21 @@ function leaderOf({ metadata }: Engine, { partition, mark }: MirroredPartition):
       request: 'Metadata of the source',
       topic,
     })
-  if (mark.sourceTopicId !== ZERO_UUID && info.id !== mark.sourceTopicId) {
+  if (topicState.sourceTopicId !== ZERO_UUID && info.id !== topicState.sourceTopicId) {
     const remedy = `To copy the new one, run: ottla topic delete ${topic}`
     return new Error(`the topic of the source was deleted and created again. The mirror keeps its records. ${remedy}`)
   }
   return metadata.leader(topic, index) ?? new Error('the partition has no leader in the source')
 }
 
-function requestFor(asked: readonly Asked[], maxWaitMs: number, maxBytes: number): FetchRequest {
+function requestFor(targets: readonly FetchTarget[], maxWaitMs: number, maxBytes: number): FetchRequest {
   const partitionMaxBytes = Math.min(maxBytes, PARTITION_MAX_BYTES)
   const topics = Array.from(
-    Map.groupBy(asked, ({ copy }) => copy.mirrored.partition.topic),
+    Map.groupBy(targets, ({ copy }) => copy.mirrored.partition.topic),
     ([topic, list]) =>
       createFetchRequestFetchTopic({
         topic,
-        topicId: list[0]!.copy.mirrored.mark.sourceTopicId,
+        topicId: list[0]!.copy.mirrored.topicState.sourceTopicId,
         partitions: list.map(({ copy, offset: fetchOffset, leaderEpoch: currentLeaderEpoch }) => {
           const partition = copy.mirrored.partition.index
           return createFetchRequestFetchPartition({ partition, fetchOffset, currentLeaderEpoch, partitionMaxBytes })

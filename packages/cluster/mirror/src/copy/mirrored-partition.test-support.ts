@@ -1,14 +1,14 @@
 import { silentLogger, ZERO_UUID } from '@ottla/base'
 import { BROKER, lead, openLog, type TestDisk } from '@ottla/broker/test-support'
 import type { LogConfig, PartitionLog } from '@ottla/log'
-import type { MirrorMark } from '@ottla/protocol'
+import type { MirrorTopicState } from '@ottla/protocol'
 import { vi } from 'vitest'
 import { MirroredPartition } from './mirrored-partition.ts'
 
 /** An empty mirror partition. Its follower never fetches, so the test sets the high watermark. */
 export async function mirroredPartition(
   disk: TestDisk,
-  mark: Partial<MirrorMark>,
+  topicState: Partial<MirrorTopicState>,
   config: Partial<LogConfig> = {},
   before?: ReturnType<MirroredPartition['report']>,
 ): Promise<MirroredPartition> {
@@ -25,7 +25,7 @@ export async function mirroredPartition(
   return new MirroredPartition(
     { broker, logger: silentLogger },
     partition,
-    { ...defaults, ...mark },
+    { ...defaults, ...topicState },
     'mirroring',
     before,
   )

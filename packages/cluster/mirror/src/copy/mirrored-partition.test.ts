@@ -1,16 +1,16 @@
 import { batch, EPOCH, makeDisk, registration } from '@ottla/broker/test-support'
 import type { LogConfig } from '@ottla/log'
-import type { MirrorMark } from '@ottla/protocol'
+import type { MirrorTopicState } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { mirroredPartition } from './mirrored-partition.test-support.ts'
-import { Divergence, type MirroredPartition } from './mirrored-partition.ts'
+import { DivergenceError, type MirroredPartition } from './mirrored-partition.ts'
 
 it.each([
-  { state: 'stopped', mark: {} },
-  { state: 'aborted', mark: { stoppedAt: [2] } },
-])('reports $state during a switch only after its last record is committed', async ({ state, mark }) => {
+  { state: 'stopped', topicState: {} },
+  { state: 'aborted', topicState: { stoppedAt: [2] } },
+])('reports $state during a switch only after its last record is committed', async ({ state, topicState }) => {
   const disk = makeDisk()
-  const mirrored = await mirroredPartition(disk, mark)
+  const mirrored = await mirroredPartition(disk, topicState)
   const { log, partition } = mirrored
   for (const baseOffset of [0, 1]) partition.leaderRole!.appendMirrored(batch(['order'], { baseOffset }))
   await disk.clock.drive(log.flush())
@@ -23,9 +23,9 @@ it.each([
 })
 
 /** Offsets 0 to 2 are committed. Offset 2 belongs to an open transaction, and offset 1 to an idempotent producer. */
-async function withRecords(mark: Partial<MirrorMark> = {}, config: Partial<LogConfig> = {}) {
+async function withRecords(topicState: Partial<MirrorTopicState> = {}, config: Partial<LogConfig> = {}) {
   const disk = makeDisk()
-  const mirrored = await mirroredPartition(disk, mark, config)
+  const mirrored = await mirroredPartition(disk, topicState, config)
   const producer = { producerEpoch: 0, baseSequence: 0 }
   for (const [baseOffset, options] of [
     {},
@@ -47,7 +47,7 @@ async function withRecords(mark: Partial<MirrorMark> = {}, config: Partial<LogCo
 const INTERRUPTIONS: [string, (mirrored: MirroredPartition) => unknown][] = [
   ['a pause', (mirrored) => (mirrored.order = 'paused')],
   ['a stop', (mirrored) => (mirrored.order = 'stopping')],
-  ['a divergence', (mirrored) => mirrored.failed(new Divergence('other records'))],
+  ['a divergence', (mirrored) => mirrored.failed(new DivergenceError('other records'))],
   ['a new leader epoch', ({ partition }) => partition.becomeLeader(registration({ leaderEpoch: EPOCH + 1 }))],
 ]
 
@@ -62,8 +62,8 @@ it.each(INTERRUPTIONS)('neither copies nor truncates after %s', async (_, interr
   expect(truncate).not.toHaveBeenCalled()
 })
 
-it.each([{ truncateTo: [1] }, { stoppedAt: [3] }])('does not copy with %o', async (mark) => {
-  expect((await withRecords(mark)).mirrored.isCopying).toBe(false)
+it.each([{ truncateTo: [1] }, { stoppedAt: [3] }])('does not copy with %o', async (topicState) => {
+  expect((await withRecords(topicState)).mirrored.isCopying).toBe(false)
 })
 
 it('does not truncate a topic that has become writable', async () => {
@@ -101,7 +101,7 @@ it.each([
 it('aborts open transactions only once the stop offsets are stored', async () => {
   const { mirrored, log, advance } = await withRecords({}, { remoteStorage: true })
   expect([await advance(), log.endOffset]).toEqual(['waiting', 3])
-  mirrored.mark = { ...mirrored.mark, stoppedAt: [3] }
+  mirrored.topicState = { ...mirrored.topicState, stoppedAt: [3] }
   expect(mirrored.report()).toMatchObject({ state: 'stopped', openTransactions: 1 })
   await advance()
   log.updateHighWatermark(4)
@@ -116,7 +116,7 @@ it('leaves open transactions to the next leader epoch', async () => {
 })
 
 it.each([
-  [new Divergence('other records'), 'failed'],
+  [new DivergenceError('other records'), 'failed'],
   [new Error('timeout'), 'waiting'],
 ])('after %s, the next leader reports %s', async (error, state) => {
   const { mirrored } = await withRecords()
@@ -126,7 +126,7 @@ it.each([
 
 it('counts as caught up only when it has committed the end offset of the source', async () => {
   const { mirrored } = await withRecords()
-  mirrored.sawSourceEnd(4)
+  mirrored.recordSourceEnd(4)
   expect(mirrored.report()).toMatchObject({ state: 'mirroring', caughtUpMs: null })
 })
 
@@ -137,8 +137,8 @@ it.each([
   { cleanupCompact: true, pauseMs: 200, end: 3, hasGap: false },
 ])('reports tombstones that it may have missed: %o', async ({ cleanupCompact, pauseMs, end, hasGap }) => {
   const { clock, mirrored } = await withRecords({}, { cleanupCompact, deleteRetentionMs: 100 })
-  mirrored.sawSourceEnd(3)
+  mirrored.recordSourceEnd(3)
   await clock.runFor(pauseMs)
-  mirrored.sawSourceEnd(end)
+  mirrored.recordSourceEnd(end)
   expect(mirrored.gap !== null).toBe(hasGap)
 })

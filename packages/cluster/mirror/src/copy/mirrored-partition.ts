@@ -2,12 +2,12 @@
 import type { Partition } from '@ottla/broker'
 import type { PartitionReport, ReportedState } from '@ottla/client/internal'
 import type { PartitionLog } from '@ottla/log'
-import { ErrorCode, errorInfo, type MirrorMark, type MirrorOrder } from '@ottla/protocol'
+import { type DesiredMirrorState, ErrorCode, errorInfo, type MirrorTopicState } from '@ottla/protocol'
 import type { MirrorBroker, MirrorWorld } from '../world.ts'
 
 /** A permanent error. The partition's next leader inherits it through the status report. */
-export class Divergence extends Error {
-  override name = 'Divergence'
+export class DivergenceError extends Error {
+  override name = 'DivergenceError'
 }
 
 interface PartitionWorld extends Pick<MirrorWorld, 'logger'> {
@@ -20,10 +20,10 @@ export class MirroredPartition {
   readonly partition: Partition
   readonly log: PartitionLog
   readonly leaderEpoch: number
-  mark: MirrorMark
-  order: MirrorOrder
+  topicState: MirrorTopicState
+  order: DesiredMirrorState
   /** Why nothing is copied at the moment. */
-  obstacle: string | null = 'the source has not responded yet'
+  blockedReason: string | null = 'the source has not responded yet'
   gap: string | null
   readonly #world: PartitionWorld
   #failure: string | null
@@ -31,22 +31,22 @@ export class MirroredPartition {
   #lastContactMs: number | null
   #caughtUpMs: number | null
   /** A source end offset that the mirror has yet to reach, and when it was observed. */
-  #goal: { readonly end: number; readonly atMs: number } | null = null
+  #catchUpTarget: { readonly end: number; readonly atMs: number } | null = null
   #isTruncating = false
 
   /** `before` is the last report of an earlier leader. */
   constructor(
     world: PartitionWorld,
     partition: Partition,
-    mark: MirrorMark,
-    order: MirrorOrder,
+    topicState: MirrorTopicState,
+    order: DesiredMirrorState,
     before?: PartitionReport,
   ) {
     this.#world = world
     this.partition = partition
     this.log = partition.log!
     this.leaderEpoch = partition.leaderEpoch
-    this.mark = mark
+    this.topicState = topicState
     this.order = order
     this.gap = before?.gap ?? null
     this.#failure = before?.state === 'failed' ? before.reason : null
@@ -65,33 +65,33 @@ export class MirroredPartition {
 
   /** True if batches of the source may be appended now. */
   get isCopying(): boolean {
-    const { truncateTo, stoppedAt } = this.mark
-    return this.#isOrderedToCopy && this.isLeader && truncateTo === undefined && stoppedAt === undefined
+    const { truncateTo, stoppedAt } = this.topicState
+    return this.#shouldCopy && this.isLeader && truncateTo === undefined && stoppedAt === undefined
   }
 
-  get #isOrderedToCopy(): boolean {
+  get #shouldCopy(): boolean {
     return (this.order === 'mirroring' || this.order === 'promoting') && this.#failure === null
   }
 
   /** Call it with each response of the source, after its records were appended. */
-  sawSourceEnd(end: number): void {
+  recordSourceEnd(end: number): void {
     const atMs = this.#world.broker.clock.now()
     const { cleanupCompact, deleteRetentionMs } = this.log.config
     if (cleanupCompact && atMs - (this.#caughtUpMs ?? atMs) > deleteRetentionMs && end > (this.#sourceEnd ?? end)) {
       this.gap ??= 'the mirror was behind for longer than delete.retention.ms, so it may lack tombstones and markers'
     }
-    this.obstacle = null
+    this.blockedReason = null
     this.#sourceEnd = end
     this.#lastContactMs = atMs
-    this.#checkGoal()
-    this.#goal ??= { end, atMs }
-    this.#checkGoal()
+    this.#updateCaughtUpTime()
+    this.#catchUpTarget ??= { end, atMs }
+    this.#updateCaughtUpTime()
   }
 
   /** A DivergenceError stops the partition permanently. Other errors are reported until the next response. */
   failed(error: Error): void {
-    if (!(error instanceof Divergence)) {
-      this.obstacle = error.message
+    if (!(error instanceof DivergenceError)) {
+      this.blockedReason = error.message
       return
     }
     const remedy = `To copy the topic anew, run: ottla topic delete ${this.partition.topic}`
@@ -104,7 +104,7 @@ export class MirroredPartition {
     const { broker } = this.#world
     return new Promise((resolve, reject) => {
       broker.betweenImages(async () => {
-        const isAllowed = this.isLeader && this.#isOrderedToCopy && this.partition.isReadOnly
+        const isAllowed = this.isLeader && this.#shouldCopy && this.partition.isReadOnly
         await (isAllowed ? broker.replicas.truncateAsLeader(this.partition, truncate) : Promise.resolve()).then(
           resolve,
           reject,
@@ -116,16 +116,18 @@ export class MirroredPartition {
   /** Performs the pending steps of a switchover, all of which are idempotent. */
   advance(): void {
     if (!this.isLeader) return
-    if (this.mark.stoppedAt !== undefined) this.#abortOpenTransactions()
-    const offset = this.mark.truncateTo?.[this.partition.index]
-    if (offset === undefined || offset >= this.log.endOffset || !this.#isOrderedToCopy || this.#isTruncating) return
+    if (this.topicState.stoppedAt !== undefined) this.#abortOpenTransactions()
+    const offset = this.topicState.truncateTo?.[this.partition.index]
+    if (offset === undefined || offset >= this.log.endOffset || !this.#shouldCopy || this.#isTruncating) return
     if (offset < this.log.logStartOffset) {
-      this.failed(new Divergence(`all records of this partition are from after the switch at offset ${offset}`))
+      this.failed(new DivergenceError(`all records of this partition are from after the switch at offset ${offset}`))
       return
     }
     // The truncation begins no new leader epoch. So nothing could tell old remote segments from new ones.
     if (this.log.isTiered) {
-      this.failed(new Divergence(`a topic with tiered storage cannot be truncated to the switch at offset ${offset}`))
+      this.failed(
+        new DivergenceError(`a topic with tiered storage cannot be truncated to the switch at offset ${offset}`),
+      )
       return
     }
     this.#isTruncating = true
@@ -136,7 +138,7 @@ export class MirroredPartition {
 
   report(): PartitionReport {
     const { topic, topicId, index: partition } = this.partition
-    this.#checkGoal()
+    this.#updateCaughtUpTime()
     const [state, reason] = this.#state()
     return {
       topic,
@@ -155,10 +157,10 @@ export class MirroredPartition {
   }
 
   #state(): [state: ReportedState, reason: string | null] {
-    const { truncateTo, stoppedAt } = this.mark
+    const { truncateTo, stoppedAt } = this.topicState
     if (this.order === 'stopping' || stoppedAt !== undefined) {
       // A follower that has not truncated yet would mistake its old records for new ones of the same epoch.
-      const reason = (truncateTo === undefined ? null : this.#longerReplicas()) ?? this.#uncommitted()
+      const reason = (truncateTo === undefined ? null : this.#untruncatedReplicas()) ?? this.#uncommitted()
       if (reason !== null) return ['stopping', reason]
       return [stoppedAt !== undefined && this.#openTransactions().length === 0 ? 'aborted' : 'stopped', null]
     }
@@ -166,23 +168,25 @@ export class MirroredPartition {
     if (this.order === 'paused') return ['paused', null]
     if (truncateTo !== undefined) {
       if (this.log.endOffset > (truncateTo[this.partition.index] ?? Infinity)) return ['truncating', null]
-      const reason = this.#longerReplicas()
+      const reason = this.#untruncatedReplicas()
       return [reason === null ? 'truncated' : 'truncating', reason]
     }
-    return [this.obstacle === null ? 'mirroring' : 'waiting', this.obstacle]
+    return [this.blockedReason === null ? 'mirroring' : 'waiting', this.blockedReason]
   }
 
   #uncommitted(): string | null {
     return this.log.highWatermark < this.log.endOffset ? 'too few replicas have the last records' : null
   }
 
-  #longerReplicas(): string | null {
+  #untruncatedReplicas(): string | null {
     const { registration, leaderRole } = this.partition
-    const unsure = registration.replicas.filter((id) => {
+    const untruncated = registration.replicas.filter((id) => {
       const end = leaderRole?.isr.endOffsetOf(id) ?? -1
       return id !== this.#world.broker.id && (end < 0 || end > this.log.endOffset)
     })
-    return unsure.length === 0 ? null : `the replicas on the brokers ${unsure.join(', ')} are not truncated yet`
+    return untruncated.length === 0
+      ? null
+      : `the replicas on the brokers ${untruncated.join(', ')} are not truncated yet`
   }
 
   #openTransactions(): ReturnType<PartitionLog['activeProducers']> {
@@ -195,13 +199,13 @@ export class MirroredPartition {
       const marker = { producerId, producerEpoch, coordinatorEpoch: Math.max(0, coordinatorEpoch), committed: false }
       const result = this.partition.leaderRole!.appendMarker(marker)
       const errorCode = typeof result === 'number' ? result : result.errorCode
-      if (errorCode !== ErrorCode.NONE) this.obstacle = errorInfo(errorCode).text
+      if (errorCode !== ErrorCode.NONE) this.blockedReason = errorInfo(errorCode).text
     }
   }
 
-  #checkGoal(): void {
-    if (this.#goal === null || this.log.highWatermark < this.#goal.end) return
-    this.#caughtUpMs = this.#goal.atMs
-    this.#goal = null
+  #updateCaughtUpTime(): void {
+    if (this.#catchUpTarget === null || this.log.highWatermark < this.#catchUpTarget.end) return
+    this.#caughtUpMs = this.#catchUpTarget.atMs
+    this.#catchUpTarget = null
   }
 }

@@ -3,7 +3,7 @@ import type { Kafka } from '@ottla/client'
 import { createFetchResponsePartitionData, ErrorCode, type FetchResponsePartitionData } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { mirroredPartition } from './mirrored-partition.test-support.ts'
-import { Divergence } from './mirrored-partition.ts'
+import { DivergenceError } from './mirrored-partition.ts'
 import { PartitionCopy } from './partition-copy.ts'
 
 const OUT_OF_RANGE = { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
@@ -16,7 +16,9 @@ async function setUp(sourceStart = 0) {
   const copy = new PartitionCopy(mirrored, disk.clock)
   const source = { admin: () => ({ offsets: { list: async () => [{ offset: sourceStart }] } }) } as unknown as Kafka
   const respond = (data: Partial<FetchResponsePartitionData>, epoch = 1) =>
-    disk.clock.drive(copy.take(createFetchResponsePartitionData(data), copy.fetchOffset(epoch), epoch, source))
+    disk.clock.drive(
+      copy.handleResponse(createFetchResponsePartitionData(data), copy.fetchOffset(epoch), epoch, source),
+    )
   await respond({ records: at(0, 'a') })
   return { clock: disk.clock, mirrored, log: mirrored.log, copy, respond }
 }
@@ -35,7 +37,7 @@ it.each([
   ['a truncated log', OUT_OF_RANGE, 1],
 ])('stops permanently if the source has %s', async (_, data, epoch) => {
   const { log, respond } = await setUp()
-  await expect(respond(data, epoch)).rejects.toThrow(Divergence)
+  await expect(respond(data, epoch)).rejects.toThrow(DivergenceError)
   expect(log.endOffset).toBe(1)
 })
 

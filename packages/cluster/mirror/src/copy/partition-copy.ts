@@ -11,7 +11,7 @@ import {
   inOnePiece,
   nextBatch,
 } from '@ottla/protocol'
-import { Divergence, type MirroredPartition } from './mirrored-partition.ts'
+import { DivergenceError, type MirroredPartition } from './mirrored-partition.ts'
 
 /** With this many uncommitted appends, the partition waits for its followers. */
 const MAX_UNCOMMITTED = 3
@@ -51,7 +51,12 @@ export class PartitionCopy {
   }
 
   /** Handles the response to a fetch from `offset`. Throws a DivergenceError or a retriable error. */
-  async take(data: FetchResponsePartitionData, offset: number, sourceEpoch: number, source: Kafka): Promise<void> {
+  async handleResponse(
+    data: FetchResponsePartitionData,
+    offset: number,
+    sourceEpoch: number,
+    source: Kafka,
+  ): Promise<void> {
     const { mirrored } = this
     const { topic, index: partition } = mirrored.partition
     if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#findStart(offset, source)
@@ -66,7 +71,7 @@ export class PartitionCopy {
     this.#comparedInEpoch = sourceEpoch
     this.#sourceStart = null
     this.#failures = 0
-    mirrored.sawSourceEnd(data.highWatermark)
+    mirrored.recordSourceEnd(data.highWatermark)
     const start = Math.min(data.logStartOffset, mirrored.log.highWatermark)
     if (start > mirrored.log.logStartOffset) await mirrored.partition.deleteRecordsTo(start)
   }
@@ -84,7 +89,9 @@ export class PartitionCopy {
     const [found] = await source.admin().offsets.list({ topic: partition.topic, partition: partition.index }, 'start')
     if (found!.offset > offset) this.#sourceStart = found!.offset
     else
-      throw new Divergence(`the source has lost records: it ends before offset ${log.endOffset}, where the mirror ends`)
+      throw new DivergenceError(
+        `the source has lost records: it ends before offset ${log.endOffset}, where the mirror ends`,
+      )
   }
 
   /** The source has deleted all records that the mirror has. So the mirror does the same. */
@@ -106,7 +113,7 @@ export class PartitionCopy {
     if (errorCode !== ErrorCode.NONE) throw new Error(`the last batch cannot be read: ${errorInfo(errorCode).text}`)
     if (chunks.length === 0 || agrees(chunks[0]!, records)) return
     const causes = 'It had an unclean leader election, or its topic was created again'
-    throw new Divergence(`the source has other records at offset ${end - 1} than the mirror. ${causes}`)
+    throw new DivergenceError(`the source has other records at offset ${end - 1} than the mirror. ${causes}`)
   }
 
   #append(records: Buffer): void {
@@ -115,7 +122,7 @@ export class PartitionCopy {
     while (at < records.length && batchNextOffset(records, at) <= log.endOffset) at += nextBatch(records, at)
     if (at === records.length) return
     if (batchBaseOffset(records, at) < log.endOffset) {
-      throw new Divergence(`the mirror ends at offset ${log.endOffset}, in the middle of a batch of the source`)
+      throw new DivergenceError(`the mirror ends at offset ${log.endOffset}, in the middle of a batch of the source`)
     }
     const result = partition.leaderRole!.appendMirrored(records.subarray(at))
     if (typeof result === 'number') throw new Error(`the mirror cannot append: ${errorInfo(result).text}`)

@@ -73,10 +73,10 @@ export class TwoClusters {
   }
 
   async until(test: (status: MirrorStatus) => boolean, kafka: Kafka = this.b): Promise<MirrorStatus> {
-    for (let round = 0; ; round++) {
+    for (let pass = 0; ; pass++) {
       const status = await this.run(kafka.admin().mirrors.describe('dr'))
       if (test(status)) return status
-      if (round > 120) throw new Error(`not after 60 s: ${JSON.stringify(status)}`)
+      if (pass > 120) throw new Error(`not after 60 s: ${JSON.stringify(status)}`)
       await this.source.clock.runFor(500)
     }
   }

@@ -1,28 +1,28 @@
 /** Copies the ACLs that apply to the mirrored topics and groups. Locally created ACLs are preserved. */
 import type { Acl, Admin } from '@ottla/client'
-import type { Round } from './round.ts'
+import type { SyncPass } from './sync-pass.ts'
 
 /** `copied` are the ACLs that earlier rounds have created. Resolves to their new list. */
 export async function syncAcls(
-  round: Round,
+  pass: SyncPass,
   source: Admin,
   groups: readonly string[],
   copied: readonly string[],
 ): Promise<string[]> {
   const names: Partial<Record<Acl['resource'], readonly string[]>> = {
-    topic: round.topics().map(({ topic }) => topic.name),
+    topic: pass.topics().map(({ topic }) => topic.name),
     group: groups,
   }
   const applies = ({ resource, pattern, name }: Acl): boolean =>
     (names[resource] ?? []).some((one) =>
       pattern === 'prefixed' ? one.startsWith(name) : name === one || name === '*',
     )
-  const all = await source.acls.list({}, round.call)
-  const existing = new Set((await round.local.acls.list({}, round.call)).map(keyOf))
+  const all = await source.acls.list({}, pass.call)
+  const existing = new Set((await pass.local.acls.list({}, pass.call)).map(keyOf))
   const missing = all.filter((acl) => applies(acl) && !existing.has(keyOf(acl)))
   const kept = new Set(all.map(keyOf))
-  for (const key of copied) if (!kept.has(key)) await round.local.acls.delete(JSON.parse(key) as Acl, round.call)
-  if (missing.length > 0) await round.local.acls.create(missing, round.call)
+  for (const key of copied) if (!kept.has(key)) await pass.local.acls.delete(JSON.parse(key) as Acl, pass.call)
+  if (missing.length > 0) await pass.local.acls.create(missing, pass.call)
   return [...new Set([...copied.filter((key) => kept.has(key)), ...missing.map(keyOf)])]
 }
 

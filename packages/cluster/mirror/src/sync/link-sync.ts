@@ -12,8 +12,8 @@ import { configsOf, type MirrorWorld } from '../world.ts'
 import { syncAcls } from './acls.ts'
 import { GroupSync } from './groups.ts'
 import { Promotion } from './promotion.ts'
-import { ALL_BROKERS, Round } from './round.ts'
-import { advanceMarks, type Reports, reportsOf } from './switch.ts'
+import { advanceSwitchover, type Reports, reportsOf } from './switchover.ts'
+import { ALL_BROKERS, SyncPass } from './sync-pass.ts'
 import { forgetDeleted, syncTopics } from './topics.ts'
 
 /** The pause between two passes, by desired state. */
@@ -56,10 +56,10 @@ export class LinkSync {
       await broker.metadata.caughtUp()
       const link = configsOf(this.#world).links.get(this.#name)
       if (link?.id !== id || link.order !== order || !this.#status.isLeader) return PAUSE_MS[order]
-      const round = new Round(this.#world, this.#name, link, this.#abort.signal)
-      if (order === 'stopping' && round.ownMarks().length === 0) return STOPPED_PAUSE_MS
+      const pass = new SyncPass(this.#world, this.#name, link, this.#abort.signal)
+      if (order === 'stopping' && pass.ownTopicStates().length === 0) return STOPPED_PAUSE_MS
       await this.#status.catchUp()
-      await this.#report(round, await this.#run(round, this.#status.reports.ofPartitions(id)))
+      await this.#report(pass, await this.#run(pass, this.#status.reports.ofPartitions(id)))
     } catch (error) {
       const level = this.#abort.signal.aborted ? 'debug' : 'warn'
       logger.log(level, 'a mirror could not be synchronized; trying again', { mirror: this.#name, error })
@@ -69,39 +69,39 @@ export class LinkSync {
   }
 
   /** Resolves to the reason why a switchover is blocked, or null. */
-  async #run(round: Round, reports: Reports): Promise<string | null> {
-    const { order, from } = round.link
+  async #run(pass: SyncPass, reports: Reports): Promise<string | null> {
+    const { order, from } = pass.link
     if (order === 'paused') return null
-    if (order === 'stopping') await forgetDeleted(round)
-    let waitingFor = await advanceMarks(round, reports)
+    if (order === 'stopping') await forgetDeleted(pass)
+    let waitingFor = await advanceSwitchover(pass, reports)
     if (order === 'stopping') return waitingFor
-    await round.attempt(`the source ${from}`, async () => {
+    await pass.attempt(`the source ${from}`, async () => {
       const source = await this.#source.client()
-      await syncTopics(round, source)
+      await syncTopics(pass, source)
       this.#source.responded()
-      const obstacle = (): Promise<string | null> => this.#promotion.obstacle(round, source.admin(), reports)
-      if (order === 'promoting') waitingFor ??= await obstacle()
-      await this.#syncGroupsAndAcls(round, source, reports)
-      if (order !== 'promoting' || waitingFor !== null || round.problems.length > 0) return
+      const blockedReason = (): Promise<string | null> => this.#promotion.blockedReason(pass, source.admin(), reports)
+      if (order === 'promoting') waitingFor ??= await blockedReason()
+      await this.#syncGroupsAndAcls(pass, source, reports)
+      if (order !== 'promoting' || waitingFor !== null || pass.problems.length > 0) return
       // The groups were copied at zero lag. Verify that the source has not advanced since.
-      waitingFor = await obstacle()
-      if (waitingFor === null) await this.#stop(round)
+      waitingFor = await blockedReason()
+      if (waitingFor === null) await this.#stop(pass)
     })
-    return order === 'promoting' ? (round.problems[0] ?? waitingFor) : waitingFor
+    return order === 'promoting' ? (pass.problems[0] ?? waitingFor) : waitingFor
   }
 
-  async #syncGroupsAndAcls(round: Round, source: Kafka, reports: Reports): Promise<void> {
-    const healthy = round
+  async #syncGroupsAndAcls(pass: SyncPass, source: Kafka, reports: Reports): Promise<void> {
+    const healthy = pass
       .topics()
       .flatMap((one) =>
         reportsOf(one, reports).flatMap((report, index) =>
           report?.state === 'mirroring' ? `${one.topic.name}-${index}` : [],
         ),
       )
-    await round.attempt('groups', () => this.#groups.run(round, source, new Set(healthy)))
-    if (!round.link.acls) return
-    await round.attempt('ACLs', async () => {
-      this.#acls = await syncAcls(round, source.admin(), this.#groups.names, this.#copiedAcls())
+    await pass.attempt('groups', () => this.#groups.run(pass, source, new Set(healthy)))
+    if (!pass.link.acls) return
+    await pass.attempt('ACLs', async () => {
+      this.#acls = await syncAcls(pass, source.admin(), this.#groups.names, this.#copiedAcls())
     })
   }
 
@@ -109,12 +109,12 @@ export class LinkSync {
     return this.#acls ?? this.#status.reports.ofLink(this.#first.id)?.acls ?? []
   }
 
-  async #stop({ link, local, call }: Round): Promise<void> {
+  async #stop({ link, local, call }: SyncPass): Promise<void> {
     const set = { [MIRROR_LINK_PREFIX + this.#name]: JSON.stringify({ ...link, order: 'stopping' }) }
     await local.configs.change(ALL_BROKERS, { set }, call)
   }
 
-  async #report({ problems, warnings, call }: Round, waitingFor: string | null): Promise<void> {
+  async #report({ problems, warnings, call }: SyncPass, waitingFor: string | null): Promise<void> {
     call.signal.throwIfAborted()
     const { id } = this.#first
     const before = this.#status.reports.ofLink(id)

@@ -1,7 +1,7 @@
 /** Decides when a promotion is lossless. A mirror only reads its source, so it must wait for the producers to stop. */
 import type { Admin } from '@ottla/client'
-import { nameOf, type Round } from './round.ts'
-import { type Reports, reportsOf } from './switch.ts'
+import { type Reports, reportsOf } from './switchover.ts'
+import { nameOf, type SyncPass } from './sync-pass.ts'
 
 /** How long the source must have received no writes. */
 const QUIET_MS = 3000
@@ -11,20 +11,20 @@ export class Promotion {
   #lastWrite: { readonly name: string; readonly atMs: number } | null = null
 
   /** Resolves to what the promotion waits for. null if the source is quiet and the mirror has all its records. */
-  async obstacle(round: Round, source: Admin, reports: Reports): Promise<string | null> {
-    for (const one of round.topics()) {
+  async blockedReason(pass: SyncPass, source: Admin, reports: Reports): Promise<string | null> {
+    for (const one of pass.topics()) {
       const all = reportsOf(one, reports)
       const late = all.findIndex((report) => report?.state !== 'mirroring')
       if (late >= 0) return `partition ${one.topic.name}-${late}: ${all[late]?.reason ?? 'it is not mirrored yet'}`
     }
-    const partitions = round.partitions()
+    const partitions = pass.partitions()
     if (partitions.length === 0) return null
     const [stable, local] = await Promise.all([
-      source.offsets.list(partitions, 'end', { ...round.call, isolation: 'committed' }),
-      round.local.offsets.list(partitions, 'end', round.call),
+      source.offsets.list(partitions, 'end', { ...pass.call, isolation: 'committed' }),
+      pass.local.offsets.list(partitions, 'end', pass.call),
     ])
-    const ends = await source.offsets.list(partitions, 'end', round.call)
-    const nowMs = round.world.broker.clock.monotonic()
+    const ends = await source.offsets.list(partitions, 'end', pass.call)
+    const nowMs = pass.world.broker.clock.monotonic()
     const written = ends.find((one) => this.#ends.get(nameOf(one)) !== one.offset)
     if (written !== undefined) this.#lastWrite = { name: this.#ends.size === 0 ? '' : nameOf(written), atMs: nowMs }
     this.#ends = new Map(ends.map((one) => [nameOf(one), one.offset]))

@@ -3,8 +3,8 @@ import { reportedName } from '@ottla/client/internal'
 import { describe, expect, it, vi } from 'vitest'
 import { syncAcls } from './acls.ts'
 import { Promotion } from './promotion.ts'
-import type { Round } from './round.ts'
-import { advanceMarks, type Reports } from './switch.ts'
+import { advanceSwitchover, type Reports } from './switchover.ts'
+import type { SyncPass } from './sync-pass.ts'
 
 const TOPIC = {
   name: 'orders',
@@ -21,12 +21,12 @@ function reports(...states: string[]): Reports {
   ) as unknown as Reports
 }
 
-function roundWith(fields: object, mark: object = {}): Round {
+function passWith(fields: object, topicState: object = {}): SyncPass {
   return {
-    topics: () => [{ mark, topic: TOPIC }],
+    topics: () => [{ topicState, topic: TOPIC }],
     partitions: () => [{ topic: 'orders', partition: 0 }],
     ...fields,
-  } as unknown as Round
+  } as unknown as SyncPass
 }
 
 describe('a switchover', () => {
@@ -36,14 +36,16 @@ describe('a switchover', () => {
     ['mirroring', { stoppedAt: [1, 1] }, 'aborted', { stoppedAt: [1, 1], writableTopicId: 'id' }],
   ])('while %s with %o advances only when every partition reports %s', async (order, state, reported, next) => {
     const store = vi.fn()
-    const round = roundWith({ link: { order }, mark: store }, state)
-    expect(await advanceMarks(round, reports(reported))).toContain('orders-1')
-    expect(await advanceMarks(round, reports(reported, reported))).toBeNull()
+    const pass = passWith({ link: { order }, writeTopicStates: store }, state)
+    expect(await advanceSwitchover(pass, reports(reported))).toContain('orders-1')
+    expect(await advanceSwitchover(pass, reports(reported, reported))).toBeNull()
     expect(store.mock.calls).toEqual([[[]], [[['orders', next]]]])
   })
 
   it('does not begin unless it is requested', async () => {
-    expect(await advanceMarks(roundWith({ link: { order: 'mirroring' }, mark: vi.fn() }), reports())).toBeNull()
+    expect(
+      await advanceSwitchover(passWith({ link: { order: 'mirroring' }, writeTopicStates: vi.fn() }), reports()),
+    ).toBeNull()
   })
 })
 
@@ -59,13 +61,13 @@ it.each([
   const offsets = async (offset: number) => [{ topic: 'orders', partition: 0, offset }]
   const list = (_partitions: unknown, _at: unknown, options?: { isolation?: string }) =>
     offsets(options?.isolation === 'committed' ? now.stable : now.end)
-  const round = roundWith({
+  const pass = passWith({
     local: { offsets: { list: () => offsets(now.local) } },
     world: { broker: { clock: { monotonic: () => now.nowMs } } },
   })
   const promotion = new Promotion()
   const check = () =>
-    promotion.obstacle(round, { offsets: { list } } as unknown as Admin, reports('mirroring', now.state))
+    promotion.blockedReason(pass, { offsets: { list } } as unknown as Admin, reports('mirroring', now.state))
   await check()
   Object.assign(now, { nowMs: 3000 }, change)
   expect(await check()).toEqual(reason === null ? null : expect.stringContaining(reason))
@@ -77,7 +79,7 @@ it('copies only the ACLs of mirrored resources, and revokes only those that it c
   const shared = acl('o', 'prefixed')
   const acls = { list: async () => [shared], create: vi.fn(), delete: vi.fn() }
   const sync = (source: Acl[], copied: string[]) =>
-    syncAcls(roundWith({ local: { acls } }), { acls: { list: async () => source } } as unknown as Admin, [], copied)
+    syncAcls(passWith({ local: { acls } }), { acls: { list: async () => source } } as unknown as Admin, [], copied)
   const copied = await sync([...applicable, shared, acl('ord'), acl('pay', 'prefixed')], [])
   expect(acls.create).toHaveBeenCalledExactlyOnceWith(applicable, undefined)
   await sync(applicable.slice(1), copied)

@@ -11,49 +11,49 @@ import {
   createCreatePartitionsRequestCreatePartitionsTopic,
   ErrorCode,
   errorInfo,
-  type MirrorMark,
+  type MirrorTopicState,
 } from '@ottla/protocol'
 import { configsOf } from '../world.ts'
-import { chunksOf, type Round } from './round.ts'
+import { chunksOf, type SyncPass } from './sync-pass.ts'
 import { isCopied, KEEP_ALL, sourceConfigs } from './topic-configs.ts'
 
-const TOPICS_AT_ONCE = 50
+const TOPIC_BATCH_SIZE = 50
 
-export async function syncTopics(round: Round, source: Kafka): Promise<void> {
-  const { broker } = round.world
-  const { clusterId } = await source.admin().cluster.describe(round.call)
-  if (clusterId === broker.clusterId) throw new Error(`the source ${round.link.from} is this cluster itself`)
-  const other = round.topics().find(({ mark }) => mark.sourceClusterId !== clusterId)
+export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
+  const { broker } = pass.world
+  const { clusterId } = await source.admin().cluster.describe(pass.call)
+  if (clusterId === broker.clusterId) throw new Error(`the source ${pass.link.from} is this cluster itself`)
+  const other = pass.topics().find(({ topicState }) => topicState.sourceClusterId !== clusterId)
   if (other !== undefined)
-    throw new Error(`the source is now the cluster ${clusterId}, and was ${other.mark.sourceClusterId}`)
-  const mirrored = new Map(round.topics().map((one) => [one.topic.name, one]))
-  const listed = selectTopics(round, await source.admin().topics.list(round.call), new Set(mirrored.keys()))
-  if (listed.length === 0) round.warnings.push(`the source has no topic that matches ${round.link.topics}, or hides it`)
+    throw new Error(`the source is now the cluster ${clusterId}, and was ${other.topicState.sourceClusterId}`)
+  const mirrored = new Map(pass.topics().map((one) => [one.topic.name, one]))
+  const listed = selectTopics(pass, await source.admin().topics.list(pass.call), new Set(mirrored.keys()))
+  if (listed.length === 0) pass.warnings.push(`the source has no topic that matches ${pass.link.topics}, or hides it`)
   const configs = await sourceConfigs(
-    round,
+    pass,
     source.admin(),
     listed.map(({ name }) => name),
   )
-  await forgetDeleted(round)
+  await forgetDeleted(pass)
   await create(
-    round,
+    pass,
     clusterId,
     listed.filter(({ name }) => !mirrored.has(name)),
     configs,
   )
   for (const info of listed) {
-    const { mark, topic } = mirrored.get(info.name) ?? {}
-    if (mark === undefined || ![info.id, ZERO_UUID].includes(mark.sourceTopicId)) continue
-    await round.attempt(`topic ${info.name}`, async () => {
-      if (info.partitions.length > topic!.partitions.size) await addPartitions(round, info)
-      await changeConfigs(round, info.name, configs.get(info.name))
+    const { topicState, topic } = mirrored.get(info.name) ?? {}
+    if (topicState === undefined || ![info.id, ZERO_UUID].includes(topicState.sourceTopicId)) continue
+    await pass.attempt(`topic ${info.name}`, async () => {
+      if (info.partitions.length > topic!.partitions.size) await addPartitions(pass, info)
+      await changeConfigs(pass, info.name, configs.get(info.name))
     })
   }
 }
 
 /** Applies the link's patterns and the system topic policy. A topic that is already mirrored stays selected. */
 function selectTopics(
-  { link, warnings }: Round,
+  { link, warnings }: SyncPass,
   topics: readonly TopicInfo[],
   mirrored: ReadonlySet<string>,
 ): TopicInfo[] {
@@ -79,73 +79,73 @@ function selectTopics(
 }
 
 /** Removes the mirror state of locally deleted topics. If the source still has such a topic, it is copied again. */
-export async function forgetDeleted(round: Round): Promise<void> {
-  const { topics } = round.world.broker.metadata.image
-  const isGone = ([name, { linkId, writableTopicId }]: [string, MirrorMark]): boolean =>
+export async function forgetDeleted(pass: SyncPass): Promise<void> {
+  const { topics } = pass.world.broker.metadata.image
+  const isGone = ([name, { linkId, writableTopicId }]: [string, MirrorTopicState]): boolean =>
     writableTopicId === undefined
-      ? linkId === round.link.id && topics.topic(name) === undefined
+      ? linkId === pass.link.id && topics.topic(name) === undefined
       : topics.topicById(writableTopicId) === undefined
-  await round.mark([...configsOf(round.world).marks].filter(isGone).map(([name]) => [name, null]))
+  await pass.writeTopicStates([...configsOf(pass.world).marks].filter(isGone).map(([name]) => [name, null]))
 }
 
 /** The mirror state is written first, so that the topic is read-only from its creation. */
 async function create(
-  round: Round,
+  pass: SyncPass,
   sourceClusterId: string,
   wanted: readonly TopicInfo[],
   configs: ReadonlyMap<string, ReadonlyMap<string, string>>,
 ): Promise<void> {
-  const { metadata } = round.world.broker
+  const { metadata } = pass.world.broker
   const free: TopicInfo[] = []
   for (const info of wanted) {
-    await round.attempt(`topic ${info.name} is not mirrored`, async () => {
-      await checkFree(round, info)
+    await pass.attempt(`topic ${info.name} is not mirrored`, async () => {
+      await checkAdoptable(pass, info)
       free.push(info)
     })
   }
-  const { id: linkId, from } = round.link
-  await round.mark(
-    free.map(({ name, id }) => [name, { mirror: round.name, linkId, from, sourceClusterId, sourceTopicId: id }]),
+  const { id: linkId, from } = pass.link
+  await pass.writeTopicStates(
+    free.map(({ name, id }) => [name, { mirror: pass.name, linkId, from, sourceClusterId, sourceTopicId: id }]),
   )
   const brokers = metadata.image.cluster.brokers.size
   const ownFactor = Number(metadata.configs.brokerValue('default.replication.factor'))
   const missing = free.filter(({ name }) => metadata.image.topics.topic(name) === undefined)
-  for (const some of chunksOf(missing, TOPICS_AT_ONCE)) {
+  for (const some of chunksOf(missing, TOPIC_BATCH_SIZE)) {
     const topics = some.map(({ name, partitions }) => ({
       name,
       partitions: partitions.length,
       replicationFactor: Math.max(ownFactor, Math.min(partitions[0]?.replicas.length ?? 1, brokers)),
       configs: Object.fromEntries(configs.get(name) ?? KEEP_ALL),
     }))
-    const { failed } = await partial(round.local.topics.create(topics, round.call))
-    for (const [name, error] of failed) round.problems.push(`topic ${name} cannot be created: ${error.message}`)
+    const { failed } = await partial(pass.local.topics.create(topics, pass.call))
+    for (const [name, error] of failed) pass.problems.push(`topic ${name} cannot be created: ${error.message}`)
   }
   if (missing.length > 0) await metadata.caughtUp()
 }
 
 /** A local topic that never held a record can become a mirror, because a client may have auto-created it. */
-async function checkFree(round: Round, { name, partitions }: TopicInfo): Promise<void> {
-  const mark = configsOf(round.world).marks.get(name)
-  if (mark !== undefined && mark.writableTopicId === undefined)
-    throw new Error(`it belongs to the mirror ${mark.mirror}`)
-  if (round.world.broker.metadata.image.topics.topic(name) === undefined) return
-  const ends = await round.local.offsets.list(name, 'end', round.call)
+async function checkAdoptable(pass: SyncPass, { name, partitions }: TopicInfo): Promise<void> {
+  const topicState = configsOf(pass.world).marks.get(name)
+  if (topicState !== undefined && topicState.writableTopicId === undefined)
+    throw new Error(`it belongs to the mirror ${topicState.mirror}`)
+  if (pass.world.broker.metadata.image.topics.topic(name) === undefined) return
+  const ends = await pass.local.offsets.list(name, 'end', pass.call)
   if (ends.length <= partitions.length && ends.every(({ offset }) => offset === 0)) return
   const option = topicPolicy(name).mirror === 'with-schemas' ? '--no-schemas' : '--exclude REGEX'
   throw new Error(
-    `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${round.name} ${option}`,
+    `this cluster has a topic with this name. Delete it, or leave it out: ottla mirror update ${pass.name} ${option}`,
   )
 }
 
 /** A broker refuses this request for a mirror topic, so it goes straight to the controller. */
-async function addPartitions(round: Round, { name, partitions }: TopicInfo): Promise<void> {
-  const { controller, metadata } = round.world.broker
+async function addPartitions(pass: SyncPass, { name, partitions }: TopicInfo): Promise<void> {
+  const { controller, metadata } = pass.world.broker
   const topic = createCreatePartitionsRequestCreatePartitionsTopic({
     name,
     count: partitions.length,
     assignments: null,
   })
-  round.call.signal.throwIfAborted()
+  pass.call.signal.throwIfAborted()
   const request = createCreatePartitionsRequest({ topics: [topic], timeoutMs: 30_000 })
   const [result] = (await controller.send(CreatePartitionsRequestType, request)).results
   if (result!.errorCode !== ErrorCode.NONE) throw new Error(result!.errorMessage ?? errorInfo(result!.errorCode).text)
@@ -153,16 +153,16 @@ async function addPartitions(round: Round, { name, partitions }: TopicInfo): Pro
 }
 
 async function changeConfigs(
-  round: Round,
+  pass: SyncPass,
   name: string,
   wanted: ReadonlyMap<string, string> | undefined,
 ): Promise<void> {
-  const current = round.world.broker.metadata.image.configs.of(ConfigResourceType.TOPIC, name)
+  const current = pass.world.broker.metadata.image.configs.of(ConfigResourceType.TOPIC, name)
   // If the source's configs are unreadable, keep the topic's current ones.
   const set = [...(wanted ?? KEEP_ALL)].filter(([key, value]) =>
     wanted ? current.get(key) !== value : !current.has(key),
   )
   const reset = [...current.keys()].filter((key) => isCopied(key) && wanted?.has(key) === false)
   if (set.length + reset.length === 0) return
-  await round.local.configs.change({ type: 'topic', name }, { set: Object.fromEntries(set), reset }, round.call)
+  await pass.local.configs.change({ type: 'topic', name }, { set: Object.fromEntries(set), reset }, pass.call)
 }

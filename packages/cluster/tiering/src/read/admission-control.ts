@@ -12,20 +12,20 @@ const TIME_SLICE_MS = 1000
 /** A partition leaves the queue if the client has fetched only others for this long. */
 const IDLE_MS = 1000
 /** A gap between a client's fetches counts as at most this long, so a slow client keeps its queue entries. */
-const PAUSE_MS = 500
-const FORGET_MS = 10_000
+const MAX_GAP_MS = 500
+const QUEUE_EXPIRY_MS = 10_000
 
 interface QueueEntry {
   /** On the queue's own clock, `timeMs`. */
-  askedMs: number
+  lastFetchMs: number
   admittedAtMs: number | null
   bytes: number
 }
 
 /** The partitions of one client. Those at the front are admitted. */
 interface ClientQueue {
-  readonly places: Map<object, QueueEntry>
-  askedMs: number
+  readonly entries: Map<object, QueueEntry>
+  lastFetchMs: number
   timeMs: number
 }
 
@@ -55,37 +55,37 @@ export class AdmissionControl {
   /** Returns null if the partition must wait. At least one partition per client is always admitted. */
   take(client: string, partition: object): Admission | null {
     const nowMs = this.#clock.monotonic()
-    const { places, timeMs } = this.#queueOf(client, nowMs)
-    const entry = places.get(partition) ?? { askedMs: timeMs, admittedAtMs: null, bytes: MIN_RESERVED_BYTES }
-    entry.askedMs = timeMs
-    places.set(partition, entry)
+    const { entries, timeMs } = this.#queueOf(client, nowMs)
+    const entry = entries.get(partition) ?? { lastFetchMs: timeMs, admittedAtMs: null, bytes: MIN_RESERVED_BYTES }
+    entry.lastFetchMs = timeMs
+    entries.set(partition, entry)
     const admitted: QueueEntry[] = []
     let freeBytes = this.#limitBytes / this.#queues.size
-    for (const [key, one] of places) {
-      if (timeMs - one.askedMs >= IDLE_MS) places.delete(key)
+    for (const [key, one] of entries) {
+      if (timeMs - one.lastFetchMs >= IDLE_MS) entries.delete(key)
       else if ((freeBytes -= one.bytes) >= 0 || admitted.length === 0) admitted.push(one)
       else break
     }
     if (!admitted.includes(entry)) return null
     const sinceMs = (entry.admittedAtMs ??= nowMs)
-    const isContended = places.size > admitted.length
+    const isContended = entries.size > admitted.length
     return {
       isContended,
       needs: (bytes) => void (entry.bytes = Math.max(entry.bytes, bytes)),
       served: (isLast) => {
-        if (isLast || (isContended && nowMs - sinceMs >= TIME_SLICE_MS)) places.delete(partition)
+        if (isLast || (isContended && nowMs - sinceMs >= TIME_SLICE_MS)) entries.delete(partition)
       },
     }
   }
 
   #queueOf(client: string, nowMs: number): ClientQueue {
-    for (const [key, { askedMs }] of this.#queues) {
-      if (nowMs - askedMs < FORGET_MS) break
+    for (const [key, { lastFetchMs }] of this.#queues) {
+      if (nowMs - lastFetchMs < QUEUE_EXPIRY_MS) break
       this.#queues.delete(key)
     }
-    const queue = this.#queues.get(client) ?? { places: new Map<object, QueueEntry>(), askedMs: nowMs, timeMs: 0 }
-    queue.timeMs += Math.min(nowMs - queue.askedMs, PAUSE_MS)
-    queue.askedMs = nowMs
+    const queue = this.#queues.get(client) ?? { entries: new Map<object, QueueEntry>(), lastFetchMs: nowMs, timeMs: 0 }
+    queue.timeMs += Math.min(nowMs - queue.lastFetchMs, MAX_GAP_MS)
+    queue.lastFetchMs = nowMs
     this.#queues.delete(client)
     this.#queues.set(client, queue)
     return queue

@@ -26,7 +26,7 @@ const ENTRY_BYTES = 1024
 /** One client's maximum fraction of the running and queued downloads. */
 const CLIENT_SHARE = 1 / 4
 /** The maximum fraction of the cache for prefetched entries that are still unread. */
-const AHEAD_SHARE = 1 / 4
+const PREFETCH_SHARE = 1 / 4
 
 interface Entry {
   readonly bytes: number
@@ -50,7 +50,7 @@ export class DownloadCache {
   readonly #entries = new Map<string, Entry>()
   readonly #pending = new Map<string, Pending>()
   readonly #queue: Pending[] = []
-  readonly #ahead = new Map<string, number>()
+  readonly #prefetched = new Map<string, number>()
   /** Readers whose download did not fit in the queue. */
   readonly #refused = new Set<() => void>()
   #bytes = 0
@@ -111,9 +111,9 @@ export class DownloadCache {
         continue
       }
       if (result !== undefined || this.#pending.has(key) || this.#queue.length > 0) return
-      const aheadBytes = [...this.#ahead.values()].reduce((sum, one) => sum + one, bytes)
-      if (aheadBytes <= this.limitBytes * AHEAD_SHARE && this.#begin(step.value, client) !== null)
-        this.#ahead.set(key, bytes)
+      const aheadBytes = [...this.#prefetched.values()].reduce((sum, one) => sum + one, bytes)
+      if (aheadBytes <= this.limitBytes * PREFETCH_SHARE && this.#begin(step.value, client) !== null)
+        this.#prefetched.set(key, bytes)
       return
     }
   }
@@ -121,7 +121,7 @@ export class DownloadCache {
   #use(download: Download, client: string, wake: () => void): { readonly value: unknown } | null {
     const { key } = download
     const entry = this.#entries.get(key)
-    this.#ahead.delete(key)
+    this.#prefetched.delete(key)
     if (entry === undefined || this.#isRetryDue(key)) {
       const pending = this.#pending.get(key) ?? this.#begin(download, client)
       ;(pending?.wake ?? this.#refused).add(wake)
@@ -151,8 +151,8 @@ export class DownloadCache {
   }
 
   #pump(): void {
-    const most = dynamicNumber(this.#broker, 'remote.log.reader.threads')
-    while (this.#queue.length > 0 && this.#pending.size - this.#queue.length < most && !this.#isThrottled) {
+    const concurrency = dynamicNumber(this.#broker, 'remote.log.reader.threads')
+    while (this.#queue.length > 0 && this.#pending.size - this.#queue.length < concurrency && !this.#isThrottled) {
       const { delayMs } = this.#quota
       if (delayMs === 0) void this.#run(this.#queue.shift()!)
       else {
@@ -172,7 +172,7 @@ export class DownloadCache {
       (value): Entry => ({ bytes: download.bytes + ENTRY_BYTES, result: { value } }),
       (error: Error): Entry => ({ bytes: ENTRY_BYTES, result: { error, atMs: this.#broker.clock.monotonic() } }),
     )
-    const wasAhead = this.#ahead.get(key)
+    const wasPrefetched = this.#prefetched.get(key)
     this.#pending.delete(key)
     this.#remove(key)
     for (const oldest of this.#entries.keys()) {
@@ -180,10 +180,10 @@ export class DownloadCache {
       this.#remove(oldest)
     }
     // No reader requested a failed prefetch, so its error is not cached.
-    if (wasAhead === undefined || 'value' in entry.result) {
+    if (wasPrefetched === undefined || 'value' in entry.result) {
       this.#entries.set(key, entry)
       this.#bytes += entry.bytes
-      if (wasAhead !== undefined) this.#ahead.set(key, wasAhead)
+      if (wasPrefetched !== undefined) this.#prefetched.set(key, wasPrefetched)
     }
     const readers = [...wake, ...this.#refused]
     this.#refused.clear()
@@ -194,6 +194,6 @@ export class DownloadCache {
   #remove(key: string): void {
     this.#bytes -= this.#entries.get(key)?.bytes ?? 0
     this.#entries.delete(key)
-    this.#ahead.delete(key)
+    this.#prefetched.delete(key)
   }
 }

@@ -33,7 +33,7 @@ export const CHUNK_BYTES: number = 2 * 1024 * 1024
 /** A read starts at an index entry, so it needs about this many bytes more than it returns. */
 const INDEX_SLACK_BYTES = 8192
 
-export interface Wanted {
+export interface ReadRequest {
   readonly offset: number
   readonly maxBytes: number
   readonly limitOffset: number
@@ -58,7 +58,7 @@ export class SegmentReader {
     this.#segment = segment
   }
 
-  *read({ offset, maxBytes, limitOffset, minOneBatch }: Wanted): Steps<SegmentRead> {
+  *read({ offset, maxBytes, limitOffset, minOneBatch }: ReadRequest): Steps<SegmentRead> {
     const { size } = this.#segment
     const room = Math.min(maxBytes, CHUNK_BYTES)
     const index = yield* this.offsetIndex()

@@ -60,7 +60,7 @@ export function formatManifest(
 ): Buffer {
   const { partition, size } = segment
   let end = 0
-  const places = INDEX_NAMES.map((name) => {
+  const entries = INDEX_NAMES.map((name) => {
     const bytes = indexes[name]
     return [name, bytes && { position: (end += bytes.length) - bytes.length, size: bytes.length }] as const
   })
@@ -74,7 +74,7 @@ export function formatManifest(
       transformedChunkSize: chunkBytes,
       finalTransformedChunkSize: size % chunkBytes || Math.min(size, chunkBytes),
     },
-    segmentIndexes: Object.fromEntries(places),
+    segmentIndexes: Object.fromEntries(entries),
     compression: false,
     remoteLogSegmentMetadata: {
       remoteLogSegmentId: { topicIdPartition: { topicId: partition.topicId, topicPartition }, id: segment.id },

@@ -9,7 +9,7 @@ import type { PartitionSegments } from '../metadata/remote-segments.ts'
  * How long in ms a topic must be unknown. A broker may know the segments of a new topic before the topic itself, and a
  * controller that has just been replaced would confirm its old metadata.
  */
-const UNKNOWN_MS = 60_000
+const GRACE_PERIOD_MS = 60_000
 
 export class DeletedTopics {
   readonly #context: TieringContext
@@ -40,7 +40,7 @@ export class DeletedTopics {
     if (!this.#unknownSinceMs.has(segments)) this.#unknownSinceMs.set(segments, nowMs)
     return (
       this.#led.has(segments) ||
-      (topic.isLeaderFor(partition) && nowMs >= this.#unknownSinceMs.get(segments)! + UNKNOWN_MS)
+      (topic.isLeaderFor(partition) && nowMs >= this.#unknownSinceMs.get(segments)! + GRACE_PERIOD_MS)
     )
   }
 }

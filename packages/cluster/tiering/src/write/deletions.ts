@@ -7,7 +7,7 @@ import { uploadedEnd } from '../metadata/lineage.ts'
 import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts'
 
 /** The number of segments whose state changes are written in one batch. */
-const GROUP = 100
+const BATCH_SIZE = 100
 
 /** The segments that the leader of the partition should delete. */
 export function obsoleteSegments({ broker, topic }: TieringContext, partition: Partition): RemoteSegment[] {
@@ -37,7 +37,7 @@ export async function deleteSegments(
   choose: () => readonly RemoteSegment[],
 ): Promise<void> {
   while (choose().length > 0 && (await broker.metadata.isCurrent())) {
-    const group = choose().slice(0, GROUP)
+    const group = choose().slice(0, BATCH_SIZE)
     if (group.length === 0) return
     const name = broker.metadata.image.topics.topicById(group[0]!.partition.topicId)?.name ?? null
     const fresh = group.filter(({ state }) => state < SegmentState.DELETE_STARTED)

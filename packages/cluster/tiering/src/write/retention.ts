@@ -3,7 +3,7 @@ import type { PartitionLog } from '@ottla/log'
 import { remoteSpans, spanFrom } from '../metadata/lineage.ts'
 import type { PartitionSegments } from '../metadata/remote-segments.ts'
 
-interface Piece {
+interface SegmentSummary {
   readonly nextOffset: number
   readonly size: number
   newestMs(): number | Promise<number>
@@ -14,14 +14,14 @@ export async function retainedStart(log: PartitionLog, segments: PartitionSegmen
   const { cleanupDelete, retentionMs, retentionBytes } = log.config
   let start = startAfterDeletions(log, segments)
   if (!cleanupDelete || (retentionMs < 0 && retentionBytes < 0)) return start
-  const pieces = piecesFrom(log, segments, start)
-  let excess = retentionBytes < 0 ? -1 : pieces.reduce((sum, { size }) => sum + size, -retentionBytes)
-  for (const piece of pieces) {
-    if (piece.nextOffset > log.highWatermark) break
-    const isTooMuch = excess > 0 && excess >= piece.size
-    if (!isTooMuch && !(retentionMs >= 0 && nowMs - (await piece.newestMs()) > retentionMs)) break
-    excess -= piece.size
-    start = piece.nextOffset
+  const summaries = summarizeSegments(log, segments, start)
+  let excess = retentionBytes < 0 ? -1 : summaries.reduce((sum, { size }) => sum + size, -retentionBytes)
+  for (const summary of summaries) {
+    if (summary.nextOffset > log.highWatermark) break
+    const exceedsSize = excess > 0 && excess >= summary.size
+    if (!exceedsSize && !(retentionMs >= 0 && nowMs - (await summary.newestMs()) > retentionMs)) break
+    excess -= summary.size
+    start = summary.nextOffset
   }
   return start
 }
@@ -37,7 +37,7 @@ function startAfterDeletions(log: PartitionLog, segments: PartitionSegments): nu
 }
 
 /** Each offset counts once: not again for its local copy, for overlapping segments, or for failed uploads. */
-function piecesFrom(log: PartitionLog, segments: PartitionSegments, start: number): Piece[] {
+function summarizeSegments(log: PartitionLog, segments: PartitionSegments, start: number): SegmentSummary[] {
   const remote = Array.from(remoteSpans(log, segments, start), ({ segment, from, to }) => ({
     nextOffset: to,
     size: (segment.size * (to - from)) / (segment.nextOffset - segment.startOffset),

@@ -4,7 +4,7 @@
  */
 import { type Kafka, partial } from '@ottla/client'
 import { randomProducerIdFloor } from '@ottla/client/internal'
-import { MIRROR_TOPIC_PREFIX, type MirrorMark, PRODUCER_ID_FLOOR } from '@ottla/protocol'
+import { MIRROR_TOPIC_PREFIX, type MirrorTopicState, PRODUCER_ID_FLOOR } from '@ottla/protocol'
 import { BackupError } from '../format.ts'
 
 const ALL_BROKERS = { type: 'broker', name: '' } as const
@@ -12,7 +12,7 @@ const MARKS_AT_ONCE = 500
 const SHOWN_MS = 30_000
 
 /** The marks of restores by topic, without those of topics that were deleted after their restore. */
-export async function restoreMarks(kafka: Kafka): Promise<Map<string, MirrorMark>> {
+export async function restoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopicState>> {
   const { marks } = await kafka.admin().mirrors.stored()
   const ids = new Set<string>((await kafka.admin().topics.list()).map(({ id }) => id))
   return new Map(
@@ -23,7 +23,7 @@ export async function restoreMarks(kafka: Kafka): Promise<Map<string, MirrorMark
 /** Resolves when all brokers know the marks. null removes one. */
 export async function writeMarks(
   kafka: Kafka,
-  marks: readonly (readonly [string, MirrorMark | null])[],
+  marks: readonly (readonly [string, MirrorTopicState | null])[],
 ): Promise<void> {
   const { configs, mirrors } = kafka.admin()
   for (let at = 0; at < marks.length; at += MARKS_AT_ONCE) {

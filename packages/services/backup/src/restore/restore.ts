@@ -4,7 +4,7 @@ import { forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import type { Acl, Kafka } from '@ottla/client'
 import { auditTopicOf, commitOffsets, setShareOffsets } from '@ottla/client/internal'
-import type { MirrorMark } from '@ottla/protocol'
+import type { MirrorTopicState } from '@ottla/protocol'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
 import { readKeyring } from '../keys/storage.ts'
@@ -85,7 +85,9 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
     sourceClusterId: runs[0]!.clusterId,
     isRestore: true,
   }
-  const all = new Map(topics.map(({ name, id }): [string, MirrorMark] => [name, { ...source, sourceTopicId: id }]))
+  const all = new Map(
+    topics.map(({ name, id }): [string, MirrorTopicState] => [name, { ...source, sourceTopicId: id }]),
+  )
   const added = [...all].filter(([name]) => !isOwn(name))
   await writeMarks(kafka, added)
   const written = await usedTopics(kafka, (name) => isOwn(name) || !all.has(name))
@@ -110,7 +112,7 @@ export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: R
 async function finishRestore(
   kafka: Kafka,
   point: Point,
-  marks: ReadonlyMap<string, MirrorMark>,
+  marks: ReadonlyMap<string, MirrorTopicState>,
   wasComplete: boolean,
   options: RestoreOptions,
 ): Promise<Restored> {
@@ -187,7 +189,7 @@ async function restoreGroups(kafka: Kafka, { groups, cuts }: Plan): Promise<void
   })
 }
 
-async function makeWritable(kafka: Kafka, marks: ReadonlyMap<string, MirrorMark>): Promise<void> {
+async function makeWritable(kafka: Kafka, marks: ReadonlyMap<string, MirrorTopicState>): Promise<void> {
   const due = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
   const topics = await kafka.admin().topics.describe(due)
   const partitionsOf = ({ name, partitions }: (typeof topics)[number]) =>

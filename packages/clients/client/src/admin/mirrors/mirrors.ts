@@ -1,13 +1,13 @@
 import { type OptionRules, option, type Random, sleep } from '@ottla/base'
 import { DEFAULT_MIRROR_EXCLUDE } from '@ottla/base/system-topics'
 import {
+  type DesiredMirrorState,
   MAX_PRODUCER_ID_FLOOR,
   MIRROR_LINK_PREFIX,
   MIRROR_TOPIC_PREFIX,
   type MirrorConfigs,
   type MirrorLink,
-  type MirrorMark,
-  type MirrorOrder,
+  type MirrorTopicState,
   mirrorConfigsOf,
   PRODUCER_ID_FLOOR,
   parseMirrorLink,
@@ -68,8 +68,8 @@ export class Mirrors {
   async createWith(
     name: string,
     settings: MirrorSettings,
-    order: MirrorOrder,
-    marks: ReadonlyMap<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>,
+    order: DesiredMirrorState,
+    marks: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>,
     options: AdminCallOptions = {},
   ): Promise<void> {
     if (!NAME.test(name)) throw invalid(`"${name}" is no name for a mirror. Use letters, digits, ".", "_" and "-"`)
@@ -179,7 +179,11 @@ export class Mirrors {
     return { ...configs, hasFloor: entries.some(({ name }) => name === PRODUCER_ID_FLOOR) }
   }
 
-  async #switch(name: string, order: MirrorOrder, { signal, onStatus }: MirrorWaitOptions): Promise<MirrorStatus> {
+  async #switch(
+    name: string,
+    order: DesiredMirrorState,
+    { signal, onStatus }: MirrorWaitOptions,
+  ): Promise<MirrorStatus> {
     const call = signal === undefined ? {} : { signal }
     const link = await this.#link(name, call)
     if (link.order !== 'stopping') await this.#store(name, { ...link, order }, call)

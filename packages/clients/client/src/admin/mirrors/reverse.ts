@@ -1,6 +1,6 @@
 /** The way back after a switch: the old source becomes a mirror of the cluster that has taken over. */
 import { ZERO_UUID } from '@ottla/base'
-import type { MirrorMark } from '@ottla/protocol'
+import type { MirrorTopicState } from '@ottla/protocol'
 import type { PartitionRange } from '../../consumer/read-ranges.ts'
 import { KafkaError } from '../../errors.ts'
 import type { Admin } from '../admin.ts'
@@ -10,7 +10,7 @@ import type { MirrorSettings } from './status.ts'
 export interface ReversePlan {
   /** The records that only the old source has. It removes them when its mirror is resumed. */
   readonly extra: readonly (PartitionRange & { readonly to: number })[]
-  readonly marks: ReadonlyMap<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>
+  readonly marks: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>
   readonly settings: Pick<MirrorSettings, 'topics' | 'exclude' | 'groups' | 'schemas' | 'acls'>
 }
 
@@ -31,7 +31,7 @@ export async function planReverse(current: Admin, old: Admin, name: string): Pro
   if (source !== theirs.clusterId) throw invalid(`the old source is the cluster ${source}, and not ${theirs.clusterId}`)
   const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
   for (const error of found.failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
-  const marks = new Map<string, Omit<MirrorMark, 'mirror' | 'linkId' | 'from'>>()
+  const marks = new Map<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>()
   for (const { name: topic, id, partitions } of found.succeeded) {
     const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.marks.get(topic)!
     if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {

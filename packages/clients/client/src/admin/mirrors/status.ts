@@ -1,5 +1,5 @@
 /** The status of a mirror, from its configs and the reports of the brokers. */
-import type { MirrorLink, MirrorMark } from '@ottla/protocol'
+import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { TopicInfo } from '../../engine/metadata.ts'
 import { type MirrorReports, type PartitionReport, type ReportedState, reportedName } from './reports.ts'
@@ -81,7 +81,7 @@ const STATES: Readonly<Record<ReportedState, MirrorPartitionStatus['state']>> = 
 export interface MirrorFacts {
   readonly name: string
   readonly link: MirrorLink
-  readonly marks: ReadonlyMap<string, MirrorMark>
+  readonly marks: ReadonlyMap<string, MirrorTopicState>
   readonly topics: readonly TopicInfo[]
   readonly reports: MirrorReports
   readonly nowMs: number
@@ -127,7 +127,7 @@ export function statusOf({ name, link, marks, topics, reports, nowMs }: MirrorFa
 }
 
 function partitionStatus(
-  mark: MirrorMark,
+  mark: MirrorTopicState,
   index: number,
   report: (PartitionReport & { readonly atMs: number }) | undefined,
   nowMs: number,

@@ -5,7 +5,7 @@ import { SegmentState } from '../metadata/remote-segments.ts'
 import { tieredPartition, uploadAll } from '../tiered-partition.test-support.ts'
 import { AdmissionControl } from './admission-control.ts'
 import { DownloadCache } from './download-cache.ts'
-import { RemotePart } from './remote-part.ts'
+import { RemoteReplicaLog } from './remote-replica-log.ts'
 
 /** The value of every quota and queue size, which these tests never reach. */
 const LIMIT = 100_000
@@ -24,7 +24,7 @@ async function setUp() {
     shares: { wake: () => {} },
   }
   const topic = { segments, isLoaded: (): boolean => true }
-  const remote = new RemotePart(
+  const remote = new RemoteReplicaLog(
     { ...fixture, broker, topic, logger: silentLogger },
     new DownloadCache(broker, settings.cacheBytes),
     new AdmissionControl(clock, settings.cacheBytes),

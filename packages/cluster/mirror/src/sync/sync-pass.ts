@@ -1,19 +1,19 @@
 /** The context of one pass of a mirror's metadata sync. */
 import type { Admin, TopicPartition } from '@ottla/client'
 import type { TopicImage } from '@ottla/metadata'
-import { MIRROR_TOPIC_PREFIX, type MirrorLink, type MirrorMark } from '@ottla/protocol'
+import { MIRROR_TOPIC_PREFIX, type MirrorLink, type MirrorTopicState } from '@ottla/protocol'
 import { configsOf, type MirrorWorld } from '../world.ts'
 
 export const ALL_BROKERS = { type: 'broker', name: '' } as const
 /** The controller limits the records of one request. */
-const MARKS_AT_ONCE = 1000
+const STATES_PER_REQUEST = 1000
 
 export interface MirrorTopic {
-  readonly mark: MirrorMark
+  readonly topicState: MirrorTopicState
   readonly topic: TopicImage
 }
 
-export class Round {
+export class SyncPass {
   readonly world: MirrorWorld
   readonly name: string
   readonly link: MirrorLink
@@ -35,9 +35,9 @@ export class Round {
   /** The read-only topics of this mirror. */
   topics(): MirrorTopic[] {
     const { topics } = this.world.broker.metadata.image
-    return this.ownMarks().flatMap(([name, mark]) => {
+    return this.ownTopicStates().flatMap(([name, topicState]) => {
       const topic = topics.topic(name)
-      return topic === undefined ? [] : { mark, topic }
+      return topic === undefined ? [] : { topicState, topic }
     })
   }
 
@@ -47,7 +47,7 @@ export class Round {
     )
   }
 
-  ownMarks(): [topic: string, mark: MirrorMark][] {
+  ownTopicStates(): [topic: string, topicState: MirrorTopicState][] {
     const { marks } = configsOf(this.world)
     return [...marks].filter(
       ([, { linkId, writableTopicId }]) => linkId === this.link.id && writableTopicId === undefined,
@@ -55,13 +55,15 @@ export class Round {
   }
 
   /** Stores mirror topic states by topic name. null deletes one. Resolves when this broker has applied the change. */
-  async mark(changes: readonly (readonly [topic: string, mark: MirrorMark | null])[]): Promise<void> {
-    for (const some of chunksOf(changes, MARKS_AT_ONCE)) {
-      const keyed = some.map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark] as const)
+  async writeTopicStates(
+    changes: readonly (readonly [topic: string, topicState: MirrorTopicState | null])[],
+  ): Promise<void> {
+    for (const some of chunksOf(changes, STATES_PER_REQUEST)) {
+      const keyed = some.map(([topic, topicState]) => [MIRROR_TOPIC_PREFIX + topic, topicState] as const)
       const set = Object.fromEntries(
-        keyed.flatMap(([key, mark]) => (mark === null ? [] : [[key, JSON.stringify(mark)]])),
+        keyed.flatMap(([key, topicState]) => (topicState === null ? [] : [[key, JSON.stringify(topicState)]])),
       )
-      const reset = keyed.flatMap(([key, mark]) => (mark === null ? key : []))
+      const reset = keyed.flatMap(([key, topicState]) => (topicState === null ? key : []))
       await this.local.configs.change(ALL_BROKERS, { set, reset }, this.call)
       await this.world.broker.metadata.caughtUp()
     }

@@ -19,20 +19,20 @@ import type { PartitionSegments, RemoteSegment } from '../metadata/remote-segmen
 import { BadObjectError } from '../store/layout.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
-import { CHUNK_BYTES, type ReaderContext, SegmentReader, type Wanted } from './segment-reader.ts'
+import { CHUNK_BYTES, type ReaderContext, type ReadRequest, SegmentReader } from './segment-reader.ts'
 
 const CHUNKS_AHEAD = 4
 /** The minimum interval between log messages for one partition. */
 const LOG_INTERVAL_MS = 60_000
 
-interface RemotePartContext extends ReaderContext {
+interface RemoteLogContext extends ReaderContext {
   readonly broker: Pick<TieringBroker, 'clock' | 'fetchWaiters' | 'shares'>
   readonly logger: Logger
   readonly topic: Pick<TieringContext['topic'], 'isLoaded' | 'segments'>
 }
 
-export class RemotePart implements RemoteLog {
-  readonly #context: RemotePartContext
+export class RemoteReplicaLog implements RemoteLog {
+  readonly #context: RemoteLogContext
   readonly #cache: DownloadCache
   readonly #admissionControl: AdmissionControl
   readonly #partition: Partition
@@ -41,7 +41,7 @@ export class RemotePart implements RemoteLog {
   #quietUntilMs = 0
 
   constructor(
-    context: RemotePartContext,
+    context: RemoteLogContext,
     cache: DownloadCache,
     admissionControl: AdmissionControl,
     partition: Partition,
@@ -63,17 +63,17 @@ export class RemotePart implements RemoteLog {
     return this.#isLoaded ? uploadedEnd(this.#log, this.#segments, from) : from
   }
 
-  tryRead(wanted: RemoteFetch): RemoteRecords | null {
-    const admission = wanted.isAlone ? UNRESTRICTED : this.#admissionControl.take(wanted.client, this)
+  tryRead(request: RemoteFetch): RemoteRecords | null {
+    const admission = request.isAlone ? UNRESTRICTED : this.#admissionControl.take(request.client, this)
     if (admission === null) return null
     try {
-      const steps = this.#fetch(wanted, admission.isContended ? null : wanted.client)
-      const found = this.#cache.attempt(steps, wanted.client, this.#wake, admission.needs)
+      const steps = this.#fetch(request, admission.isContended ? null : request.client)
+      const found = this.#cache.attempt(steps, request.client, this.#wake, admission.needs)
       if (found !== null) admission.served(found.records.nextOffset >= this.#log.localStartOffset)
       return found
     } catch (error) {
       admission.served(true)
-      return { records: nothingAt(wanted.offset, this.#failure(error).errorCode), aborted: [] }
+      return { records: nothingAt(request.offset, this.#failure(error).errorCode), aborted: [] }
     }
   }
 
@@ -115,18 +115,18 @@ export class RemotePart implements RemoteLog {
     shares.wake(this.#partition)
   };
 
-  *#fetch(wanted: RemoteFetch, aheadFor: string | null): Steps<RemoteRecords> {
-    const records = yield* this.#records(wanted, aheadFor)
-    const needsAborts = wanted.readCommitted && records.chunks.some(hasTransaction)
-    return { records, aborted: needsAborts ? yield* this.#aborted(records, wanted.offset) : [] }
+  *#fetch(request: RemoteFetch, aheadFor: string | null): Steps<RemoteRecords> {
+    const records = yield* this.#records(request, aheadFor)
+    const needsAborts = request.readCommitted && records.chunks.some(hasTransaction)
+    return { records, aborted: needsAborts ? yield* this.#aborted(records, request.offset) : [] }
   }
 
   /** Prefetches on behalf of `client`, unless it is null. */
-  *#records(wanted: Wanted, client: string | null): Steps<ReadResult> {
-    let { offset } = wanted
+  *#records(request: ReadRequest, client: string | null): Steps<ReadResult> {
+    let { offset } = request
     for (const span of this.#spans(offset)) {
-      const limitOffset = Math.min(span.to, wanted.limitOffset)
-      const { records, position } = yield* this.#reader(span.segment).read({ ...wanted, offset, limitOffset })
+      const limitOffset = Math.min(span.to, request.limitOffset)
+      const { records, position } = yield* this.#reader(span.segment).read({ ...request, offset, limitOffset })
       if (records.sizeInBytes > 0 && client !== null) this.#readAhead(span, position, client)
       if (records.sizeInBytes > 0 || records.nextOffset < span.to) return records
       offset = span.to

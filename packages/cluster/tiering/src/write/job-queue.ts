@@ -4,11 +4,11 @@ import type { Clock, Logger } from '@ottla/base'
 const LOG_INTERVAL_MS = 60_000
 
 /** A FIFO job queue with limited concurrency and at most one job per key. */
-export class Jobs {
+export class JobQueue {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #failure: string
-  readonly #most: () => number
+  readonly #concurrency: () => number
   readonly #known = new Map<string, Promise<void>>()
   readonly #waiting: (() => void)[] = []
   #running = 0
@@ -16,11 +16,11 @@ export class Jobs {
   #isClosed = false
 
   /** `failure` is the message for a job that rejects. */
-  constructor(clock: Clock, logger: Logger, failure: string, most: () => number) {
+  constructor(clock: Clock, logger: Logger, failure: string, concurrency: () => number) {
     this.#clock = clock
     this.#logger = logger
     this.#failure = failure
-    this.#most = most
+    this.#concurrency = concurrency
   }
 
   /**
@@ -54,7 +54,7 @@ export class Jobs {
   }
 
   #admit(): void {
-    for (; this.#waiting.length > 0 && this.#running < this.#most(); this.#running++) this.#waiting.shift()!()
+    for (; this.#waiting.length > 0 && this.#running < this.#concurrency(); this.#running++) this.#waiting.shift()!()
   }
 
   #failed(key: string, error: Error): void {

@@ -10,27 +10,27 @@
  * The state is in the metadata log, so any broker can resume after a crash.
  */
 import { type PartitionReport, reportedName } from '@ottla/client/internal'
-import type { MirrorMark } from '@ottla/protocol'
-import type { MirrorTopic, Round } from './round.ts'
+import type { MirrorTopicState } from '@ottla/protocol'
+import type { MirrorTopic, SyncPass } from './sync-pass.ts'
 
 export type Reports = ReadonlyMap<string, PartitionReport>
 
 /** Resolves to the reason why the first blocked topic cannot advance, or null. */
-export async function advanceMarks(round: Round, reports: Reports): Promise<string | null> {
-  const changes: [string, MirrorMark][] = []
+export async function advanceSwitchover(pass: SyncPass, reports: Reports): Promise<string | null> {
+  const changes: [string, MirrorTopicState][] = []
   let waitingFor: string | null = null
-  for (const one of round.topics()) {
-    const { mark, topic } = one
-    const isStopping = round.link.order === 'stopping' || mark.stoppedAt !== undefined
-    if (!isStopping && mark.truncateTo === undefined) continue
-    const wanted = mark.stoppedAt !== undefined ? 'aborted' : isStopping ? 'stopped' : 'truncated'
+  for (const one of pass.topics()) {
+    const { topicState, topic } = one
+    const isStopping = pass.link.order === 'stopping' || topicState.stoppedAt !== undefined
+    if (!isStopping && topicState.truncateTo === undefined) continue
+    const wanted = topicState.stoppedAt !== undefined ? 'aborted' : isStopping ? 'stopped' : 'truncated'
     const all = reportsOf(one, reports)
     const late = all.findIndex((report) => report?.state !== wanted)
-    if (late < 0) changes.push([topic.name, nextMark(one, all as PartitionReport[], wanted)])
+    if (late < 0) changes.push([topic.name, nextTopicState(one, all as PartitionReport[], wanted)])
     else
       waitingFor ??= `partition ${topic.name}-${late}: ${all[late]?.reason ?? `its leader has not reported "${wanted}" yet`}`
   }
-  await round.mark(changes)
+  await pass.writeTopicStates(changes)
   return waitingFor
 }
 
@@ -39,8 +39,12 @@ export function reportsOf({ topic }: MirrorTopic, reports: Reports): (PartitionR
   return Array.from({ length: topic.partitions.size }, (_, index) => reports.get(reportedName(topic.id, index)))
 }
 
-function nextMark({ mark, topic }: MirrorTopic, reports: readonly PartitionReport[], done: string): MirrorMark {
-  const { truncateTo: _, ...rest } = mark
+function nextTopicState(
+  { topicState, topic }: MirrorTopic,
+  reports: readonly PartitionReport[],
+  done: string,
+): MirrorTopicState {
+  const { truncateTo: _, ...rest } = topicState
   if (done === 'truncated') return rest
   if (done === 'aborted') return { ...rest, writableTopicId: topic.id }
   const abortedTransactions = reports.reduce((sum, { openTransactions }) => sum + openTransactions, 0)
