@@ -1,5 +1,5 @@
 /**
- * A broker, as its handlers use it. It has three large parts:
+ * The state that a broker's request handlers share. Its main components:
  * - `metadata`: the cluster metadata that clients see, and configs.
  * - `replicas`: the partitions of this broker and their logs.
  * - `coordinators`: groups, and everything else that has its state in an internal topic.
@@ -54,16 +54,15 @@ export interface BrokerOptions {
   readonly config: BrokerConfig
   readonly clusterId: string
   readonly clock: Clock
-  /** The network to other brokers. */
   readonly network: Network
-  /** Logs in on connections to other brokers. */
+  /** Authenticates inter-broker connections. */
   readonly authenticate?: Authenticate | undefined
   readonly random: Random
   readonly logger: Logger
   readonly metrics: Metrics
   readonly controller: ActiveController
   readonly events: BrokerEvents
-  /** It exists before the broker, because the logs take their configs from it. */
+  /** Created before the broker, because the logs read their configs from it. */
   readonly metadata: MetadataView
   /** The open logs. Their owner closes them after `whenIdle`. */
   readonly logs: LogManager
@@ -71,15 +70,13 @@ export interface BrokerOptions {
   readonly kraftVersion: () => number
   /** Returns the secret of a delegation token. Missing or null if the cluster has no delegation tokens. */
   readonly tokenHmac?: ((tokenId: string) => Buffer) | null
-  /** Throws ConfigError if these dynamic configs of the broker name a wrong keystore or truststore. */
+  /** Throws ConfigError if these dynamic configs of the broker name an invalid keystore or truststore. */
   readonly checkSecurityConfigs?: ((dynamic: ReadonlyMap<string, string>) => void) | undefined
-  /** Missing: topics accept all records. */
+  /** If absent, records are not validated. */
   readonly recordRules?: RecordRulesSource | undefined
-  /** Missing: all topics refuse records while the rules are not known. */
+  /** If absent, all topics reject records until the rules have loaded. */
   readonly checkedTopics?: CheckedTopics
-  /**
-   * Reads the records of compressed batches in other threads. Missing or null if this broker reads all batches itself.
-   */
+  /** Validates compressed batches in worker threads. If absent, the event loop validates them. */
   readonly summarizer?: RecordSummarizer | null
 }
 
@@ -98,7 +95,7 @@ export class Broker implements MetadataPublisher {
   readonly replicas: ReplicaManager
   readonly coordinators: Coordinators
   readonly fetchSessions: FetchSessionCache
-  /** For what followers copy from this broker. */
+  /** Throttles the leader side of replication. */
   readonly replicationQuota: ReplicationQuota
   readonly fetchWaiters: Purgatory<FetchKey>
   readonly fetchMemory: FetchMemory = new FetchMemory()
@@ -113,7 +110,7 @@ export class Broker implements MetadataPublisher {
   readonly topicMetrics: TopicMetrics
   readonly clientQuotas: ClientQuotas
   readonly recordChecks: RecordChecks
-  /** null if this broker has no other threads. Then the logs read all batches. */
+  /** null without worker threads, in which case each log validates its own batches. */
   readonly batchSummaries: BatchSummaries | null
   readonly appendOrder: AppendOrder = new AppendOrder()
   /** The metrics that clients report. */
@@ -163,7 +160,7 @@ export class Broker implements MetadataPublisher {
         return drained(this.#imageMutex)
       },
     })
-    // Only finished parts are in here. Each later part declares in its options which of them it uses.
+    // Only fully constructed components. Each later component declares its dependencies in its options.
     const parts = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
     const autoTopics = new AutoTopics(parts)
     this.autoTopics = autoTopics
@@ -232,10 +229,9 @@ export class Broker implements MetadataPublisher {
   }
 
   /**
-   * Call this when the node stops and accepts no more requests. Waiting fetches and group members get a response now.
-   * Producers do not, because their records will be acknowledged in a moment. If they got an error, they would send the
-   * records again. After its next start the node remembers only the last batch of each producer, so it might not
-   * recognize them.
+   * Completes delayed fetches and group requests once the node has stopped accepting requests. Produce requests are
+   * left to finish: an error would cause a retry, and after a restart the node knows only the last batch of each
+   * producer, so it might not detect the duplicate.
    */
   answerWaiting(): void {
     this.coordinators.close()
@@ -245,7 +241,7 @@ export class Broker implements MetadataPublisher {
     this.shares.purgatory.expireAll()
   }
 
-  /** Answers all waiting requests and closes the partitions. The owner of the logs closes the logs. */
+  /** Completes all delayed requests and closes the partitions, but not their logs. */
   close(): void {
     this.answerWaiting()
     this.#isrChanges.close()
@@ -257,7 +253,7 @@ export class Broker implements MetadataPublisher {
     this.metadata.close()
   }
 
-  /** Partitions exist only after the first image, so no event comes before the constructor has ended. */
+  /** Partitions exist only after the first image, so no event fires during construction. */
   #partitionListener(): ReplicaManagerOptions['listener'] {
     return {
       moved: (partition) => {
@@ -288,7 +284,7 @@ export class Broker implements MetadataPublisher {
       if (delta.configs !== null && !replicas.waiting.isEmpty) await replicas.applyConfigs()
       if (delta.cluster !== null) this.#fetchers.refresh()
     } catch (error) {
-      // Clients see the image anyway. The failed partitions answer with errors.
+      // The image is published anyway. The failed partitions return errors.
       this.#applyErrors.mark(1)
       this.logger.log('error', 'a metadata change could not be applied to all partitions', { error })
     }

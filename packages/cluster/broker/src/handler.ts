@@ -1,8 +1,7 @@
-/** The types of `@ottla/dispatch` for handlers of a broker. Their calls contain the broker. */
+/** The handler types of `@ottla/dispatch`, specialized for a broker. */
 import * as dispatch from '@ottla/dispatch'
 import type { Broker } from './broker.ts'
 
-/** Everything that a broker gives to its handlers. */
 export interface BrokerServices {
   readonly broker: Broker
 }
@@ -11,15 +10,15 @@ export type Call = dispatch.Call<BrokerServices>
 export type AnyHandler = dispatch.AnyHandler<BrokerServices>
 export type { HandlerResult } from '@ottla/dispatch'
 
-/** Every handler file ends in one call of this function. It checks the types of the handler. */
+/** Type-checks a handler and erases its message types for the handler table. */
 export function handler<Q, S extends object>(entry: dispatch.Handler<Q, S, BrokerServices>): AnyHandler {
   return dispatch.handler(entry)
 }
 
 /**
- * For `handle`: the request waits until the logs of its topics are open. `topicsOf` returns their names or ids, or null
- * for all topics. Requests without this get a retriable error meanwhile. Produce has its own stage, because its
- * records are in borrowed memory.
+ * Wraps `handle` to wait until the logs of the request's topics are open. Unwrapped handlers return a retriable error
+ * meanwhile. `topicsOf` returns null for all topics. Produce has its own stage, because its records are in borrowed
+ * memory.
  */
 export function withOpenLogs<Q, S>(
   topicsOf: (request: Q) => readonly { readonly name: string; readonly topicId?: string }[] | null,

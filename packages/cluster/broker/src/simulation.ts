@@ -1,4 +1,4 @@
-/** Only for the simulator. It watches these classes, and puts bugs into them to check that it finds them. */
+/** Exports for the simulator, which observes these classes and injects bugs to test its own checkers. */
 
 export { BrokerPeers } from './cluster/broker-peers.ts'
 export { FollowerRole } from './replication/follower-role.ts'

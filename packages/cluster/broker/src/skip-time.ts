@@ -1,6 +1,6 @@
 /**
- * A test can advance the wall clock of a broker. The monotonic clock stays, so no request times out, and no healthy
- * node or member loses its session. This file does the work that the skipped time would have caused.
+ * A test can advance the wall clock of a broker. The monotonic clock is unaffected, so no request times out, and no
+ * healthy node or member loses its session. This file does the work that the skipped time would have caused.
  */
 import { settledWithin } from '@ottla/base'
 import type { DisconnectedMember } from '@ottla/coordinator'
@@ -27,7 +27,7 @@ export async function skipTime(broker: Broker, skipped: SkippedTime): Promise<vo
   }
   broker.shares.partitions.skipTime(ms)
   const { groups, transactions } = broker.coordinators
-  // A producer fails for good when its id expires. Most tests that skip a week go on with their producers.
+  // An expired id is fatal for a producer, and most tests that skip a week keep using their producers.
   const expiresIds = broker.config.properties.has('transactional.id.expiration.ms')
   const work = Promise.all([groups.skipTime(ms, goneMembers), transactions.skipTime(expiresIds)])
   await Promise.race([work, settledWithin(broker.clock, commitLimitMs, work)])

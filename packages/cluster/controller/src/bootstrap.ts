@@ -36,7 +36,7 @@ export function bootstrapRecords(
 }
 
 /**
- * The first records of a new active controller: the bootstrap records, or the end of a transaction that the last
+ * The first records of a new active controller: the bootstrap records, or the abort of a transaction that the last
  * controller left open.
  */
 export function activationRecords(state: ControllerState, options: ControllerOptions): MetadataRecord[] {

@@ -27,19 +27,13 @@ export interface BrokerWatchOptions {
   readonly activeController: () => Controller | null
 }
 
-/** Time between two attempts to connect to a broker that is perhaps dead. */
+/** The interval between probes of a suspected broker. */
 const CHECK_INTERVAL_MS = 150
 /** A broker is dead if its listeners refuse connections this many times in a row. */
 const REFUSALS = 2
-/**
- * A connection without a request for this time in ms does not count. If the network loses the end of a connection, it
- * stays open on this side. A broker that runs sends a heartbeat every two seconds.
- */
+/** A connection that is idle for this long may be half-open, and is ignored. Heartbeats come every two seconds. */
 const SILENT_MS = 9000
-/**
- * If the first connection to a listener fails, the next attempt follows after this time. The time doubles with each
- * attempt, up to the maximum.
- */
+/** The exponential backoff for the initial probe of a listener. */
 const FIRST_REACH_MS = 1000
 const MAX_REACH_MS = 5 * 60_000
 
@@ -64,7 +58,7 @@ export class BrokerWatch implements MetadataPublisher {
     this.#options = options
   }
 
-  /** Call it for each request that a node sends for itself. */
+  /** Call this for each request that a node sends for itself. */
   heardFrom(nodeId: number, connection: ConnectionContext): void {
     const open = this.#connections.get(nodeId) ?? new Map<ConnectionContext, number>()
     const isNew = connection.onClosed === null
@@ -91,7 +85,7 @@ export class BrokerWatch implements MetadataPublisher {
     this.checkAll()
   }
 
-  /** Call it when the controller of this node becomes active. It has not heard from most brokers yet. */
+  /** Call this when the controller of this node becomes active. It has not heard from most brokers yet. */
   checkAll(): void {
     for (const id of this.#watched.keys()) this.#check(id)
   }

@@ -32,10 +32,10 @@ const UNREGISTERED_CONTROLLERS = 33
 /** Directory ids below this number have a special meaning. */
 const RESERVED_DIRECTORIES = 100n
 
-/** Facts about a broker that are not in the log. */
+/** Soft state of a broker, which is not in the metadata log. */
 interface Session {
   readonly epoch: number
-  /** It has sent a heartbeat (or registered) since this controller became active. */
+  /** True if the broker has registered or sent a heartbeat since this controller became active. */
   seen: boolean
   /** The broker has read the metadata up to this offset, according to its last heartbeat. */
   metadataOffset: number
@@ -66,7 +66,7 @@ export class BrokerControl {
   }
 
   /**
-   * Call it when the controller becomes active. Every registered broker may be alive and gets a session, also the
+   * Call this when the controller becomes active. Every registered broker may be alive and gets a session, also the
    * fenced ones: perhaps the last controller fenced them early.
    */
   activate(): void {
@@ -141,10 +141,9 @@ export class BrokerControl {
     }
   }
 
-  /** Call it when the session of a broker has run out. Returns the records that fence it, if it is not fenced. */
+  /** Call this when the session of a broker has expired. Returns the records that fence it, if it is not fenced. */
   expire(brokerId: number, epoch: number): MetadataRecord[] {
-    // Partitions have waited for this broker. Now they may take a leader that has not all records, if their topic
-    // allows that.
+    // Partitions that waited for this broker may now hold an unclean election, if their topic allows it.
     const late = this.#partitions.awaited.delete(brokerId) ? this.#partitions.changesWithoutLeader({}) : []
     const broker = this.#state.brokers.get(brokerId)
     if (broker === undefined || broker.epoch !== epoch) return late
@@ -161,9 +160,8 @@ export class BrokerControl {
   }
 
   /**
-   * Call it when the process of a broker has ended, although its session has not run out. Returns no records if half of
-   * the brokers are fenced in this way already: then the network is the more likely reason. Unclean elections wait
-   * until the session has run out.
+   * Fences a broker whose process has died before its session expired. Returns no records if half of the brokers are
+   * already fenced this way, which suggests a network fault. Unclean elections still wait for the session.
    */
   fenceDead(brokerId: number, epoch: number): MetadataRecord[] {
     const broker = this.#state.brokers.get(brokerId)
@@ -256,7 +254,7 @@ export class BrokerControl {
     )
   }
 
-  /** The broker says nothing any more. If it starts again, it may register at once. */
+  /** Ends the session, so that a restarted broker may register immediately. */
   #endSession(brokerId: number): void {
     const session = this.#sessions.get(brokerId)
     if (session === undefined) return
@@ -334,10 +332,7 @@ export class BrokerControl {
     }
   }
 
-  /**
-   * The broker has restarted, so other brokers must lead its partitions. After an unclean stop, its replicas may have
-   * lost records. Then they are no eligible leaders either.
-   */
+  /** A restarted broker loses its leaderships. After an unclean shutdown it may lack records, so it leaves the ELR. */
   #changesOfRestart(request: BrokerRegistrationRequest, existing: BrokerRegistration): MetadataRecord[] {
     const clean = !this.#state.isElrEnabled || existing.epoch === request.previousBrokerEpoch
     return clean

@@ -94,7 +94,7 @@ function checkValue(definition: ConfigDefinition | undefined, key: string, value
   if (Math.abs(value % 1) > 1e-6) throw invalid(`${key} cannot be a fractional value`)
 }
 
-/** The controller must not ask a name server, so other host names are refused. */
+/** Other host names are rejected, because the controller must not query DNS. */
 function isAddress(text: string): boolean {
   if (text === 'localhost') return true
   if (/^(\d{1,3}\.){3}\d{1,3}$/.test(text)) return text.split('.').every((part) => Number(part) <= 255)

@@ -63,7 +63,7 @@ export class ClusterController implements ActiveController {
         try {
           return await request(remote)
         } catch (error) {
-          // No controller has answered in time. There may be another one now.
+          // No controller has responded in time. There may be another one now.
           if (!(error instanceof ControllerError) || error.errorCode !== ErrorCode.REQUEST_TIMED_OUT) throw error
         }
       }
@@ -72,5 +72,5 @@ export class ClusterController implements ActiveController {
   }
 }
 
-/** Look for an active controller at least this often, in ms. */
+/** The maximum interval between checks for an active controller. */
 const RETRY_MS = 1000

@@ -31,7 +31,7 @@ export function configRefusals(
     if (resourceType === ConfigResourceType.GROUP) {
       return groups.has(resourceName) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED
     }
-    // A mirror can remove records and create ACLs. So it needs the permission of those who may create ACLs.
+    // A mirror can remove records and create ACLs, so it requires the permission to create ACLs.
     const isMirror = configs?.some(({ name }) => name.startsWith(MIRROR_CONFIG_PREFIX)) === true
     return onCluster && (!isMirror || isAllowedOnCluster(access, 'ALTER'))
       ? ErrorCode.NONE

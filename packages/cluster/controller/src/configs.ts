@@ -67,8 +67,8 @@ export class ConfigControl {
 
   /**
    * Checks the changes of one resource and returns their records. No two changes may have the same key. Throws
-   * ControllerError if the changes of this resource are refused, and UnknownOperationError if the whole request is
-   * refused.
+   * ControllerError if the changes of this resource are rejected, and UnknownOperationError if the whole request is
+   * rejected.
    */
   incrementalAlter(type: number, name: string, changes: readonly ConfigChange[]): MetadataRecord[] {
     const after = changes.map((change): [string, string | null] => [change.name, this.#changed(type, name, change)])
@@ -79,7 +79,7 @@ export class ConfigControl {
   replace(type: number, name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
     const after: [string, string | null][] = [...configs]
     for (const key of this.#state.configs(type, name).keys()) {
-      // A tool that replaces all configs does not mean to make mirror topics writable.
+      // Replacing all configs must not accidentally make mirror topics writable.
       if (!configs.has(key) && !key.startsWith(MIRROR_CONFIG_PREFIX)) after.push([key, null])
     }
     return this.#checkedRecords(type, name, after)
@@ -254,7 +254,7 @@ function checkDynamic(type: number, name: string, changed: readonly [string, str
   if (type !== ConfigResourceType.BROKER) return
   const isOfMirror = (key: string, value: string): boolean => name === '' && isMirrorConfig(key, value)
   const keys = changed.filter(([key, value]) => value !== null && !isOfMirror(key, value)).map(([key]) => key)
-  // Other brokers trust what a broker says about its own keys, so only its file may set them.
+  // Other brokers trust a broker's `ottla.*` configs, so only its properties file may set them.
   const fixed = keys.filter((key) => key.startsWith('ottla.'))
   if (fixed.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)
   // Resolving a reference here would let a client read the files and the environment of a broker.
@@ -264,7 +264,7 @@ function checkDynamic(type: number, name: string, changed: readonly [string, str
       `Config providers do not apply to dynamic configs, so set ${unresolved[0]} in server.properties`,
     )
   }
-  // A truststore has only public certificates, so its password opens nothing.
+  // A truststore holds only public certificates, so its password is not a secret.
   const secrets = keys.filter(
     (key) => brokerConfigOf(key)?.type === 'password' && !key.endsWith('.ssl.truststore.password'),
   )

@@ -1,6 +1,6 @@
 import { OperationError } from '@ottla/state-machine'
 
-/** The controller refuses a request or a part of it. The client gets the error code and the message. */
+/** Fails a request, or one item of it, with an error code and message for the client. */
 export class ControllerError extends OperationError {
   override name = 'ControllerError'
 }

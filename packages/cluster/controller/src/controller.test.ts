@@ -60,7 +60,7 @@ const setting = (name: string, value: string | null) => ({ name, value, unknownT
 const assignment = (partitionIndex: number, brokerIds: number[]) => ({ partitionIndex, brokerIds, unknownTags: null })
 
 describe('CreateTopics', () => {
-  it('refuses a name that collides with an existing topic', async () => {
+  it('rejects a name that collides with an existing topic', async () => {
     const host = await broker()
     expect(await codes(host, { name: 'a_b' })).toEqual([0])
     const [result] = await create(host, { name: 'a.b' })
@@ -72,7 +72,7 @@ describe('CreateTopics', () => {
     expect(await codes(host, { name: '__ok' })).toEqual([0])
   })
 
-  it('returns the configs and counts of the new topic, also if the request leaves them to the defaults', async () => {
+  it('returns the configs and counts of the new topic, even if the request leaves them to the defaults', async () => {
     const host = await broker({ defaultPartitions: 3, staticConfigs: new Map([['log.retention.hours', '1']]) })
     const own = [setting('cleanup.policy', 'compact'), setting('flush.ms', ' 07 ')]
     const [result] = await create(host, { name: 't', configs: own })
@@ -164,13 +164,13 @@ describe('CreateTopics', () => {
     ],
     ['no brokers', { assignments: [assignment(0, [])] }, ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'empty replica list'],
     ['a hole', { assignments: [assignment(1, [1])] }, ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'consecutive'],
-  ])('refuses %s', async (_name, topic, code, message) => {
+  ])('rejects %s', async (_name, topic, code, message) => {
     const [result] = await create(await broker(), { name: 't', ...topic })
     expect(result!.errorCode).toBe(code)
     expect(result!.errorMessage).toContain(message)
   })
 
-  it('refuses a name that occurs twice, and an existing one', async () => {
+  it('rejects a name that occurs twice, and an existing one', async () => {
     const host = await broker()
     expect(await codes(host, { name: 't' }, { name: 't' })).toEqual([ErrorCode.INVALID_REQUEST])
     expect(await codes(host, { name: 't' })).toEqual([0])
@@ -214,7 +214,7 @@ describe('DeleteTopics', () => {
     ).responses
   }
 
-  it('a topic that is created again gets a new id', async () => {
+  it('a topic that is recreated gets a new id', async () => {
     const host = await broker()
     await create(host, { name: 't', configs: [setting('retention.ms', '5')] })
     const first = host.shard.state.topic('t')!.id
@@ -225,7 +225,7 @@ describe('DeleteTopics', () => {
     expect(await remove(host, { topicId: first })).toMatchObject([{ errorCode: ErrorCode.UNKNOWN_TOPIC_ID }])
   })
 
-  it('returns a result for each name and id, and refuses ambiguous ones', async () => {
+  it('returns a result for each name and id, and rejects ambiguous ones', async () => {
     const host = await broker()
     await create(host, { name: 't' }, { name: 'u' })
     const { id } = host.shard.state.topic('t')!
@@ -383,14 +383,14 @@ describe('configs', () => {
     expect(host.log.length).toBe(before)
   })
 
-  it('refuses min.insync.replicas for single brokers while eligible leader replicas are enabled', async () => {
+  it('rejects min.insync.replicas for single brokers while eligible leader replicas are enabled', async () => {
     const host = await topic()
     expect((await alter(host, 4, '1', [['min.insync.replicas', 0, '2']])).errorCode).toBe(ErrorCode.INVALID_CONFIG)
     expect((await alter(host, 4, '', [['min.insync.replicas', 1, null]])).errorCode).toBe(ErrorCode.INVALID_CONFIG)
     expect((await alter(host, 4, '', [['min.insync.replicas', 0, '2']])).errorCode).toBe(0)
   })
 
-  it('refuses keys of Ottla, which only the file of a broker may set', async () => {
+  it('rejects keys of Ottla, which only the file of a broker may set', async () => {
     const host = await topic()
     for (const broker of ['', '2']) {
       expect(await alter(host, 4, broker, [['ottla.http.address', 0, '10.0.0.9:80']])).toMatchObject({
@@ -422,7 +422,7 @@ describe('brokers', () => {
     expect(host.shard.state.brokers.get(1)!.fenced).toBe(false)
   })
 
-  it('are refused if another broker with the same id runs', async () => {
+  it('are rejected if another broker with the same id runs', async () => {
     const host = await activated()
     await host.join(2)
     const other = registration(2, { incarnation: 'AAAAAAAAAAAAAAAAAAAAbA' })
@@ -434,7 +434,7 @@ describe('brokers', () => {
     expect(await register()).toBe(0)
   })
 
-  it('of a combined node can register at once after a kill, because their controller was killed too', async () => {
+  it('of a combined node can register immediately after a kill, because their controller was killed too', async () => {
     const before = await broker()
     const host = new TestHost({}, [...before.log])
     await host.active.activate()
@@ -466,7 +466,7 @@ describe('brokers', () => {
     })
   })
 
-  it('are refused with a stale epoch, unknown ids and wrong clusters', async () => {
+  it('are rejected with a stale epoch, unknown ids and wrong clusters', async () => {
     const host = await broker()
     expect((await host.heartbeat(1, 3)).errorCode).toBe(ErrorCode.STALE_BROKER_EPOCH)
     expect((await host.heartbeat(9, 3)).errorCode).toBe(ErrorCode.BROKER_ID_NOT_REGISTERED)
@@ -536,7 +536,7 @@ describe('brokers', () => {
     })
   })
 
-  it('lead again after an unclean stop only if they were the last leader', async () => {
+  it('lead again after an unclean shutdown only if they were the last leader', async () => {
     const host = await broker()
     await create(host, { name: 't' })
     await new Promise((resolve) => resolve(host.advance(9000)))

@@ -11,7 +11,7 @@ export interface ControllerRuntime {
   write<T>(operation: (now: number) => Decision<MetadataRecord, T>): Promise<T>
 }
 
-/** The controller during one term, in which this node leads the quorum. Handlers run their operations on it. */
+/** The active controller for one leader epoch of the quorum. Handlers run their operations on it. */
 export class Controller {
   readonly shard: ControllerShard
   readonly #runtime: ControllerRuntime
@@ -22,7 +22,7 @@ export class Controller {
   }
 
   /**
-   * Call it when the shard is loaded and before the first request. It writes the bootstrap records into an empty log.
+   * Call this when the shard is loaded and before the first request. It writes the bootstrap records into an empty log.
    */
   activate(): Promise<void> {
     return this.#runtime.write(() => this.shard.activate())

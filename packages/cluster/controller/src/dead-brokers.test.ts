@@ -9,14 +9,14 @@ function fenceDead(host: TestHost, id: number): void {
 }
 
 describe('a broker whose process has ended', () => {
-  it('loses its partitions to others in the ISR at once', async () => {
+  it('loses its partitions to others in the ISR immediately', async () => {
     const host = await partitionOn([2, 1, 3])
     fenceDead(host, 2)
     expect(partitionOf(host)).toMatchObject({ leader: 1, isr: [1, 3] })
     expect(host.shard.state.isActive(2)).toBe(false)
   })
 
-  it('causes no unclean election before its session has run out', async () => {
+  it('causes no unclean election before its session has expired', async () => {
     const host = await partitionOn([2, 1], UNCLEAN)
     await reportIsr(host, [2])
     fenceDead(host, 2)

@@ -31,7 +31,7 @@ export interface DelegationTokenSettings {
    */
   readonly hmacOf: (tokenId: string) => Buffer
   readonly maxLifetimeMs: number
-  /** A token ends after this time if nobody renews it. */
+  /** A token expires after this time unless it is renewed. */
   readonly renewMs: number
   readonly checkIntervalMs: number
 }
@@ -41,7 +41,7 @@ interface Decided<T> {
   readonly response: T
 }
 
-/** Kafka's limit for the records of one search for tokens that have ended. */
+/** Kafka's limit on the records of one sweep for expired tokens. */
 const MAX_RECORDS = 1000
 /** Every user may create tokens. All nodes keep them in memory, and one batch removes those of a deleted user. */
 const MAX_TOKENS = 10_000
@@ -108,7 +108,7 @@ export class DelegationTokenControl {
   renew(request: RenewDelegationTokenRequest, principal: string, now: number): Decided<RenewDelegationTokenResponse> {
     const { renewMs } = this.#enabled()
     const token = this.#find(request.hmac)
-    if (hasEnded(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has ended')
+    if (hasEnded(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
     checkRenewer(token, principal)
     const expirationTimestamp = Math.min(token.maxTimestamp, now + atMost(renewMs, request.renewPeriodMs))
     return {
@@ -132,7 +132,7 @@ export class DelegationTokenControl {
         response: createExpireDelegationTokenResponse({ expiryTimestampMs: now }),
       }
     }
-    if (hasEnded(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has ended')
+    if (hasEnded(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
     const expirationTimestamp = Math.min(token.maxTimestamp, now + expiryTimePeriodMs)
     return {
       records: [this.#recordOf({ ...token, expirationTimestamp })],
@@ -140,7 +140,7 @@ export class DelegationTokenControl {
     }
   }
 
-  /** Removes tokens that have ended. */
+  /** Removes expired tokens. */
   sweep(now: number): MetadataRecord[] {
     const ended = [...this.#state.delegationTokens.values()].filter((token) => hasEnded(token, now))
     return ended.slice(0, MAX_RECORDS).map((token) => this.#removal(token))
@@ -182,7 +182,7 @@ export class DelegationTokenControl {
   }
 }
 
-/** A period that is not positive means the longest one. */
+/** A non-positive period selects the maximum. */
 function atMost(longest: number, asked: number): number {
   return asked > 0 ? Math.min(longest, asked) : longest
 }

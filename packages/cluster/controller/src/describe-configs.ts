@@ -2,9 +2,9 @@
  * DescribeConfigs, versions 1-4 (KIP-133, KIP-226, KIP-569, KIP-714, KIP-848).
  *
  * - The client needs DESCRIBE_CONFIGS on each topic and group, and on the cluster for the other resources.
- * - If the list of keys is null or empty, the response has all configs. It leaves out keys that do not exist.
- * - v1: the source of each value, and its synonyms if the client asks for them. v3: types, and documentation if the
- *   client asks for it. Then every config needs a text, because Java programs that print the documentation crash if it
+ * - If the list of keys is null or empty, the response contains all configs. It omits keys that do not exist.
+ * - v1: the source of each value, and its synonyms if the client requests them. v3: types, and documentation if the
+ *   client requests it. Then every config needs a text, because Java programs that print the documentation crash if it
  *   is null.
  * - A broker describes its own configs and, under the empty name, those for all brokers. For another broker the error
  *   is INVALID_REQUEST, because clients must ask that broker itself.
@@ -41,7 +41,7 @@ export interface ConfiguredNode {
   readonly nodeId: number
   readonly configs: ConfigResolver
   readonly image: MetadataImage
-  /** Missing if the levels cannot change. */
+  /** Absent if the levels cannot change. */
   readonly logLevels?: LogLevels | undefined
 }
 

@@ -77,7 +77,7 @@ describe('AlterPartition', () => {
     expect(await alter(host, { isr: [2, 1, 3] })).toMatchObject({ errorCode: 0, partitionEpoch: 2 })
   })
 
-  it('is refused with the first error in Kafka’s order', async () => {
+  it('is rejected with the first error in Kafka’s order', async () => {
     const host = await cluster()
     const code = async (wish: Parameters<typeof alter>[1]) => (await alter(host, wish)).errorCode
     await alter(host, { isr: [2, 1] })
@@ -99,7 +99,7 @@ describe('AlterPartition', () => {
 })
 
 describe('AlterPartition at the end of a reassignment', () => {
-  it('answers NEW_LEADER_ELECTED if the report of the leader has completed its own removal', async () => {
+  it('returns NEW_LEADER_ELECTED if the report of the leader has completed its own removal', async () => {
     const host = await cluster()
     const topicId = host.shard.state.topic('t')!.id
     const change = { topicId, partitionId: 0, isr: [2, 1], removingReplicas: [2], addingReplicas: [3] }
@@ -130,7 +130,7 @@ describe('ElectLeaders', () => {
     expect(await elect(host, 0, [0], 'none')).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
   })
 
-  it('names every topic in the response, and refuses each partition if the type of election is unknown', async () => {
+  it('names every topic in the response, and rejects each partition if the type of election is unknown', async () => {
     const host = await cluster()
     const all = createElectLeadersRequest({ electionType: 0, topicPartitions: null })
     expect((await host.controller.forward(ElectLeadersRequestType, all, CONTEXT)).replicaElectionResults).toMatchObject(
@@ -175,7 +175,7 @@ describe('ElectLeaders', () => {
   })
 })
 
-describe('The regular search for partitions without their preferred leader', () => {
+describe('the periodic preferred leader election', () => {
   /** Broker 2 has restarted, so broker 1 leads its partition. */
   async function restarted(leaderBalanceIntervalMs: number): Promise<TestHost> {
     const host = await cluster({ leaderBalanceIntervalMs, sessionTimeoutMs: 1_000_000 })
@@ -185,7 +185,7 @@ describe('The regular search for partitions without their preferred leader', () 
     return host
   }
 
-  it('gives a partition back as soon as the preferred leader is in sync', async () => {
+  it('restores the preferred leader as soon as it is in sync', async () => {
     const host = await restarted(300_000)
     host.advance(300_000)
     expect(registered(host)).toMatchObject({ leader: 1 })
@@ -199,7 +199,7 @@ describe('The regular search for partitions without their preferred leader', () 
     expect(host.since(end)).toEqual([])
   })
 
-  it('goes on at once if more partitions than one operation may change are waiting', async () => {
+  it('continues immediately if more partitions are imbalanced than one operation may change', async () => {
     const host = await cluster({ leaderBalanceIntervalMs: 300_000, sessionTimeoutMs: 1_000_000 })
     const assignments = Array.from({ length: 1001 }, (_, partitionIndex) => ({
       partitionIndex,
@@ -220,7 +220,7 @@ describe('The regular search for partitions without their preferred leader', () 
     expect(new Set(leaders)).toEqual(new Set([3]))
   })
 
-  it('does not happen if it is switched off', async () => {
+  it('does not happen if it is disabled', async () => {
     const host = await restarted(0)
     await alter(host, { isr: [1, 3, 2], sender: 1 })
     host.advance(900_000)

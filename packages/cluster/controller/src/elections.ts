@@ -32,7 +32,7 @@ import type { ControllerState, TopicState } from './state.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
-/** One operation gives back at most this many partitions, so that other requests need not wait long. */
+/** Limits the leader changes per operation, so that other requests are not delayed. */
 export const MAX_BALANCED_PARTITIONS = 1000
 
 export class ElectionControl {
@@ -52,7 +52,7 @@ export class ElectionControl {
     if (electionType !== PREFERRED && electionType !== UNCLEAN) {
       return { records, response: unknownElection(request) }
     }
-    // If the request is for all partitions, the response leaves out those that need no election.
+    // If the request is for all partitions, the response omits those that need no election.
     const all = request.topicPartitions === null
     const wanted = request.topicPartitions ?? [...this.#state.topics.values()].map(allPartitionsOf)
     const replicaElectionResults = wanted.map(({ topic, partitions }) => {
@@ -63,7 +63,7 @@ export class ElectionControl {
     return { records, response: createElectLeadersResponse({ replicaElectionResults }) }
   }
 
-  /** Gives partitions back to their preferred leaders, if these are in sync. */
+  /** Moves leadership back to preferred replicas that are in sync. */
   balanceLeaders(): MetadataRecord[] {
     const records: MetadataRecord[] = []
     for (const topic of this.#state.topics.values()) {
@@ -105,7 +105,7 @@ export class ElectionControl {
     return result(ErrorCode.NONE, null)
   }
 
-  /** The last resort, which only an operator can ask for: a replica that has lost its records. */
+  /** Elects a replica that has lost its records. This last resort requires an operator's request. */
   #electIncomplete(topic: TopicState, id: number, partition: PartitionRegistration): MetadataRecord | null {
     const broker = partition.replicas.find(
       (one) => this.#state.isActive(one) && directoryOf(partition, one) === DIRECTORY_INCOMPLETE,
@@ -152,7 +152,7 @@ export class ElectionControl {
     })
     if (record !== null) records.push(record)
     const after = record?.type === 'PartitionChangeRecord' ? changedPartition(partition, record.record) : partition
-    // This report has completed a reassignment, which gave the partition a new leader.
+    // This ISR change completed a reassignment, which elected a new leader.
     if (after.leader !== partition.leader) return refused(ErrorCode.NEW_LEADER_ELECTED)
     return createAlterPartitionResponsePartitionData({
       partitionIndex,
@@ -164,9 +164,7 @@ export class ElectionControl {
     })
   }
 
-  /**
-   * Returns the error for a report. The checks have Kafka's order: a leader with old metadata gets that error first.
-   */
+  /** Validates an ISR change in Kafka's order, so that stale metadata is reported first. */
   #refusal(
     sender: number,
     partition: PartitionRegistration,

@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes the content of an Envelope (KIP-590): a request or answer without its length, the principal of
+ * Encodes and decodes the content of an Envelope (KIP-590): a request or response without its length, the principal of
  * the client, and the address of the client as 4 or 16 bytes.
  */
 import {
@@ -52,7 +52,7 @@ export function packPrincipal(principal: string): Buffer {
   return writer.toBuffer()
 }
 
-/** Returns a text like `User:alice`. Throws ProtocolError. */
+/** Returns a string like `User:alice`. Throws ProtocolError. */
 export function unpackPrincipal(bytes: Buffer): string {
   const reader = new Reader(bytes)
   reader.int16()

@@ -18,7 +18,7 @@ async function update(host: TestHost, feature: string, level: number, upgradeTyp
 }
 
 describe('UpdateFeatures', () => {
-  it('raises a level once, and lowers it only if the client says so', async () => {
+  it('raises a level once, and lowers it only on an explicit downgrade', async () => {
     const host = await activated()
     const { state } = host.shard
     const before = state.metadataVersion
@@ -40,7 +40,7 @@ describe('UpdateFeatures', () => {
     expect(await update(host, METADATA_VERSION, 999)).toMatch(/Local controller 1 only supports versions 7-\d+$/)
   })
 
-  it('does all updates or none, and none if the client only wants the checks', async () => {
+  it('applies updates atomically, and none with validateOnly', async () => {
     const host = await activated()
     const end = host.log.length
     const good = { feature: METADATA_VERSION, level: host.shard.state.metadataVersion + 1, upgradeType: UPGRADE }

@@ -35,7 +35,7 @@ export class FeatureControl {
     this.#options = options
   }
 
-  /** Makes all updates or none. Throws ControllerError for the first update that is not possible. */
+  /** Applies the updates atomically. Throws ControllerError for the first invalid one. */
   update(updates: readonly FeatureUpdate[]): MetadataRecord[] {
     const levels = new Map(this.#state.features)
     for (const update of updates) {
@@ -76,7 +76,7 @@ export class FeatureControl {
     if (feature === METADATA_VERSION && level < current) checkMetadataDowngrade(level, current, upgradeType)
   }
 
-  /** Returns a text about a node that does not support the level, or null if all nodes support it. */
+  /** Describes a node that does not support the level, or returns null. */
   #whoLacks(feature: string, level: number): string | null {
     const local = supportedFeatures.find(({ listener, name }) => listener === 'controller' && name === feature)
     const nodes: [string, { readonly min: number; readonly max: number } | undefined][] = [
@@ -112,7 +112,7 @@ export class FeatureControl {
   }
 }
 
-/** Throws ControllerError. Kafka's unsafe downgrades would delete metadata, and Kafka does not serve them either. */
+/** Throws ControllerError. Like Kafka, rejects unsafe downgrades, which would delete metadata. */
 function checkMetadataDowngrade(level: number, current: number, upgradeType: number): void {
   const losesMetadata = metadataVersions.some((one) => one.level > level && one.level <= current && one.metadataChanged)
   if (!losesMetadata) return

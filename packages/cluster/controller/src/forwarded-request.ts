@@ -3,7 +3,7 @@ import type { ForwardedClient } from './active-controller.ts'
 import type { ControllerCall, ControllerServices } from './handler.ts'
 
 /**
- * Runs the handler of a request that a broker has passed on for a client. `access` has the permissions of the client.
+ * Runs the handler of a request that a broker has forwarded for a client. `access` has the permissions of the client.
  */
 export async function runForwarded(
   any: AnyHandler<ControllerServices>,

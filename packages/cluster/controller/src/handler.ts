@@ -24,7 +24,7 @@ export interface ControllerServices {
   readonly clusterId: string
   /** Effective configs as this node sees them. */
   readonly configs: ConfigResolver
-  /** Checks the permissions of clients, also for requests that brokers pass on. */
+  /** Checks the permissions of clients, also for requests that brokers forward. */
   readonly authorizer: Authorizer
   /** True if ACLs have an effect. */
   readonly hasAuthorizer?: boolean
@@ -40,7 +40,7 @@ export interface ControllerServices {
 
 export type ControllerCall = RequestContext & ControllerServices
 
-/** An API that only the active controller can answer. */
+/** An API that only the active controller serves. */
 export interface ControllerOperation<Q, S> {
   readonly request: MessageType<Q>
   readonly response: MessageType<S>

@@ -80,7 +80,7 @@ describe('ControllerTerms', () => {
     expect(clock.pendingTimers).toBe(0)
   })
 
-  it('answers NOT_CONTROLLER between two terms, also to requests that write nothing', async () => {
+  it('returns NOT_CONTROLLER between two terms, also to requests that write nothing', async () => {
     const host = setUp()
     const { clock, log, local, register, requests, failures } = host
     await lead(host, log)

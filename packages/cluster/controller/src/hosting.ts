@@ -27,7 +27,7 @@ export class ControllerTerms {
   }
 
   /**
-   * The controller of the current term, or null if this node does not lead. It refuses requests until its log is
+   * The controller of the current term, or null if this node does not lead. It rejects requests until its log is
    * loaded.
    */
   get active(): Controller | null {
@@ -35,8 +35,8 @@ export class ControllerTerms {
   }
 
   /**
-   * Call it when this node becomes the leader. `term` is the log of its term. The controller replays the log, writes
-   * the first records if the log is empty, and then answers requests. When the term ends, the controller stops by
+   * Call this when this node becomes the leader. `term` is the log of its term. The controller replays the log, writes
+   * the first records if the log is empty, and then serves requests. When the term ends, the controller stops by
    * itself. Waiting requests get the error NOT_CONTROLLER.
    */
   lead(term: ReplicatedLog<MetadataRecord>): void {
@@ -59,7 +59,7 @@ export class ControllerTerms {
   }
 
   /**
-   * Resolves when the controller answers requests, or when this node does not lead. Rejects if the controller of the
+   * Resolves when the controller serves requests, or when this node does not lead. Rejects if the controller of the
    * latest term could not become active.
    */
   whenSettled(): Promise<void> {

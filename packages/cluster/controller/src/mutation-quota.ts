@@ -4,12 +4,12 @@ import { ErrorCode } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
 import type { ControllerState } from './state.ts'
 
-/** Unused buckets are removed when there are more than these. */
+/** Above this number of buckets, unused ones are evicted. */
 const MANY_BUCKETS = 1000
 
 /**
- * Limits how many partitions a client creates and deletes in a second (KIP-599, `controller_mutation_rate`). An idle
- * client may use at once what it is allowed for `controller.quota.window.num` windows.
+ * Limits the rate at which a client creates and deletes partitions (KIP-599, `controller_mutation_rate`). The burst
+ * size is the quota of `controller.quota.window.num` windows.
  */
 export class MutationQuota {
   readonly #state: ControllerState
@@ -22,8 +22,8 @@ export class MutationQuota {
   }
 
   /**
-   * What this client may do now. Clients since KIP-599 are `strict`: above the limit, they get an error for each topic.
-   * For older clients, the request succeeds, and the client has to wait after it.
+   * Returns the client's current allowance. `strict` clients (KIP-599) get a per-topic error above the limit. For older
+   * clients the request succeeds and is throttled afterwards.
    */
   of(
     client: { readonly principal: string; readonly clientId: string },
@@ -54,11 +54,10 @@ export class MutationQuota {
   }
 }
 
-/** What one request may change. */
+/** The mutation quota of one request. */
 export interface MutationAllowance {
-  /** Counts partitions that are created or deleted. Throws ControllerError if the client has to wait first. */
+  /** Records created or deleted partitions. Throws ControllerError if the quota is exceeded. */
   take(partitions: number): void
-  /** For how long the client must wait after the request. */
   throttleTimeMs(): number
 }
 

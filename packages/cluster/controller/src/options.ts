@@ -17,9 +17,9 @@ export interface ControllerOptions {
   readonly deleteTopicEnable: boolean
   /** A log directory of this node is case-insensitive, so new topic names must differ in more than case. */
   readonly hasCaseInsensitiveDisk?: boolean
-  /** An idle client may create and delete as many partitions at once as its quota allows in this time. */
+  /** The burst size of the mutation quota, in seconds of its rate. */
   readonly mutationBurstSeconds: number
-  /** True if ACLs have an effect. Otherwise nobody can create them. */
+  /** If false, ACLs have no effect and cannot be created. */
   readonly hasAuthorizer?: boolean
   /** Missing in the simulator. Then users cannot get SCRAM credentials. */
   readonly cryptography?: Cryptography | undefined
@@ -27,9 +27,9 @@ export interface ControllerOptions {
   readonly delegationTokens?: DelegationTokenSettings | null
   /** A broker that sends no heartbeat for this time is fenced. */
   readonly sessionTimeoutMs: number
-  /** The controller writes an empty record when it has written nothing else for this time. 0 means never. */
+  /** The idle time after which the controller writes a NoOpRecord. 0 means never. */
   readonly maxIdleIntervalMs: number
-  /** The time between two searches for partitions that their preferred leader does not lead. 0 means never. */
+  /** The interval between automatic preferred leader elections. 0 means never. */
   readonly leaderBalanceIntervalMs: number
   /** The first records of an empty log, from bootstrap.checkpoint or from the function `bootstrapRecords`. */
   readonly bootstrapRecords: readonly MetadataRecord[]

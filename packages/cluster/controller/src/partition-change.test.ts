@@ -78,7 +78,7 @@ describe('nextPartitionChange', () => {
     expect(next(leaderless, [1, 3])).toBeNull()
   })
 
-  it('a replica is not eligible after an unclean stop', () => {
+  it('a replica is not eligible after an unclean shutdown', () => {
     const change = next(partition({ isr: [1], elr: [2] }), [], { targetIsr: [], uncleanShutdownReplicas: [1] })
     expect(change).toEqual({ isr: [], leader: -1, lastKnownElr: [1] })
   })
@@ -111,7 +111,7 @@ describe('nextPartitionChange', () => {
     expect(next(alone, [1, 2], { minIsr: 1 })).toBeNull()
   })
 
-  it('raises the leader epoch when a replica is removed, also if the leader stays the same', () => {
+  it('raises the leader epoch when a replica is removed, even if the leader stays the same', () => {
     const moving = partition({ removingReplicas: [3] })
     expect(next(moving, [1, 2, 3])).toEqual({
       leader: 1,

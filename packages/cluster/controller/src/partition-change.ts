@@ -30,7 +30,7 @@ export interface PartitionChangeRequest {
   readonly targetRemoving?: readonly number[]
   readonly targetAdding?: readonly number[]
   readonly targetLeaderRecoveryState?: number
-  /** Brokers that restarted after an unclean stop. They may have lost records. */
+  /** Brokers that restarted after an unclean shutdown. They may have lost records. */
   readonly uncleanShutdownReplicas?: readonly number[]
   /** The log directories that brokers have reported for their replicas. */
   readonly targetDirectories?: ReadonlyMap<number, Uuid>
@@ -89,9 +89,8 @@ interface Targets {
 }
 
 /**
- * The wanted replicas. If all new replicas of a reassignment are in the ISR, the reassignment is complete. If the
- * partition gets fewer replicas, all that stay must be in the ISR, because the partition loses in-sync replicas
- * otherwise.
+ * The target replica sets. A reassignment completes once all added replicas are in the ISR. If it lowers the
+ * replication factor, all remaining replicas must be in sync, or the ISR would shrink.
  */
 function completedTargets(request: PartitionChangeRequest): Targets {
   const { partition } = request
@@ -161,8 +160,8 @@ function electedLeader(request: PartitionChangeRequest, target: Targets): { lead
 }
 
 /**
- * If no replica is in the ISR or eligible, the last leader has the most records. Its election loses the fewest. If it
- * has lost its records, and only one replica has not, that one is the best.
+ * With an empty ISR and ELR, electing the last leader loses the fewest records. If that leader has lost its log and
+ * exactly one replica has not, that replica is chosen instead.
  */
 function lastKnownLeader(request: PartitionChangeRequest, target: Targets): number | null {
   const { partition, elrEnabled, isAcceptableLeader, isIncomplete = () => false } = request
@@ -172,10 +171,7 @@ function lastKnownLeader(request: PartitionChangeRequest, target: Targets): numb
   return best.length === 1 && isAcceptableLeader(best[0]!) ? best[0]! : null
 }
 
-/**
- * Raises the leader epoch if a replica is removed, so that this replica stops. A record that names the leader again
- * does that.
- */
+/** Bumps the leader epoch, by repeating the leader in the record, so that a removed replica stops. */
 function bumpEpochForRemovedReplicas(partition: PartitionRegistration, target: Targets, change: PartitionChange): void {
   if (change.leader !== undefined) return
   if (!partition.replicas.every((broker) => target.replicas.includes(broker))) change.leader = partition.leader
@@ -193,7 +189,7 @@ function updateElr(request: PartitionChangeRequest, target: Targets, change: Par
   if (!same(target.elr, request.partition.elr)) change.eligibleLeaderReplicas = [...target.elr]
 }
 
-/** `lastKnownElr` has the last leader while the partition has none. */
+/** While a partition is leaderless, `lastKnownElr` holds its last leader. */
 function updateLastKnownLeader(request: PartitionChangeRequest, change: PartitionChange): void {
   const { partition } = request
   if (!request.elrEnabled) return
@@ -207,9 +203,9 @@ function updateLastKnownLeader(request: PartitionChangeRequest, change: Partitio
 }
 
 /**
- * The last leader may come back with an empty disk, and then nobody knows any more which replicas were in sync. So a
- * replica that was eligible, and restarts uncleanly with its directory, takes that place. It does not if the last
- * leader has already done the same.
+ * The last leader may return with an empty disk, leaving no record of which replicas were in sync. An eligible replica
+ * that restarts uncleanly with its directory intact therefore becomes the last known leader, unless the last leader has
+ * already returned in the same way.
  */
 function replaceLastKnownLeader(request: PartitionChangeRequest, target: Targets, change: PartitionChange): void {
   const { partition, elrEnabled, uncleanShutdownReplicas = [], isOnline = () => true } = request

@@ -1,4 +1,4 @@
-/** Finds the partitions that must change when brokers start, stop or lose directories, and makes the records. */
+/** Generates the partition changes for brokers that start, stop or lose directories. */
 import { assert, type Uuid } from '@ottla/base'
 import {
   ConfigResourceType,
@@ -17,13 +17,13 @@ import type { ConfigControl } from './configs.ts'
 import { type Election, nextPartitionChange, type PartitionChangeRequest } from './partition-change.ts'
 import type { ControllerState, TopicState } from './state.ts'
 
-/** The broker that an operation changes. The state still has its old status. */
+/** A broker state change that `ControllerState` does not reflect yet. */
 export interface BrokerChange {
   /** These brokers leave all ISRs and lead no partition any more. */
   readonly remove?: readonly number[]
   /** This broker may lead partitions from now on. */
   readonly add?: number
-  /** This broker restarted after an unclean stop. */
+  /** This broker restarted after an unclean shutdown. */
   readonly unclean?: number
   /** The directories with which the `unclean` broker registers. */
   readonly uncleanDirectories?: readonly Uuid[]
@@ -37,7 +37,7 @@ interface PartitionOf {
 
 export class PartitionControl {
   /**
-   * Brokers that are fenced although their sessions have not run out. They may come back with all records, so their
+   * Brokers that are fenced although their sessions have not expired. They may come back with all records, so their
    * partitions have no unclean election meanwhile.
    */
   readonly awaited: Set<number> = new Set()
@@ -107,8 +107,11 @@ export class PartitionControl {
     })
     if (change === null) return null
     const record = createPartitionChangeRecord({ topicId: topic.id, partitionId: id, ...change })
-    // Another controller may have left a partition in a state that this one would not make.
-    assert(isSound(changedPartition(partition, record)) || !isSound(partition), 'a change keeps a partition sound')
+    // Another controller implementation may have left the partition in a state that violates the invariants.
+    assert(
+      isSound(changedPartition(partition, record)) || !isSound(partition),
+      'a change preserves the partition invariants',
+    )
     return versionedRecord('PartitionChangeRecord', record, this.#state.metadataVersion)
   }
 
@@ -169,7 +172,7 @@ export class PartitionControl {
   }
 }
 
-/** ISR and ELR are different replicas of the partition, and the leader is in the ISR. */
+/** The partition invariants: ISR and ELR are disjoint subsets of the replicas, and the leader is in the ISR. */
 function isSound({ leader, isr, elr, replicas }: PartitionRegistration): boolean {
   const members = [...isr, ...elr]
   const areReplicas = new Set(members).size === members.length && members.every((id) => replicas.includes(id))

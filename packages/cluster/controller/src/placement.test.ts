@@ -51,7 +51,7 @@ describe('placeReplicas', () => {
     for (const replicas of placeReplicas(20, 2, plain, seededRandom(3))) expect(replicas).not.toContain(2)
   })
 
-  it('refuses replicas that it cannot place', () => {
+  it('rejects replicas that it cannot place', () => {
     expect(() => placeReplicas(1, 2, brokers(null), seededRandom())).toThrow('only 1 broker(s) are registered')
     expect(() => placeReplicas(1, 0, brokers(null), seededRandom())).toThrow('must be positive')
     expect(() => placeReplicas(1, 1, [], seededRandom())).toThrow('All brokers are currently fenced, or')

@@ -1,7 +1,7 @@
 /**
- * Chooses the brokers for the replicas of new partitions. It takes racks in turn, and the brokers of each rack in turn,
- * so all brokers get about as many leaders and followers. Unfenced brokers come before fenced ones. The first replica
- * leads and is never on a fenced broker.
+ * Chooses the brokers for the replicas of new partitions. Round-robin over racks, and over the brokers of each rack,
+ * balances leaders and followers. Unfenced brokers come before fenced ones. The first replica leads and is never on a
+ * fenced broker.
  */
 import type { Random } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -44,7 +44,7 @@ function checkReplicationFactor(replicationFactor: number, brokers: readonly Usa
   }
 }
 
-/** Selects brokers in turn, from a random origin. */
+/** Selects brokers round-robin, from a random origin. */
 class Stripe {
   readonly #ids: readonly number[]
   readonly #origin: number
@@ -59,7 +59,7 @@ class Stripe {
   /**
    * Advances by one broker per partition, which spreads the replicas of small topics too. The rack leads only every
    * `rackCount` partitions, so if that number shares a divisor with the number of brokers, some brokers would never
-   * lead. An extra step whenever the pattern would repeat gives them their turn.
+   * lead. An extra step whenever the pattern would repeat includes them.
    */
   startPartition(index: number, rackCount: number): void {
     if (this.#ids.length === 0) return

@@ -45,13 +45,13 @@ describe('AlterPartitionReassignments', () => {
     expect(await moves(host)).toEqual([])
   })
 
-  it('is complete at once if it only changes the order', async () => {
+  it('is complete immediately if it only changes the order', async () => {
     const host = await partitionOn([1, 2, 3])
     expect(await reassign(host, [3, 1, 2])).toBe(0)
     expect(partitionOf(host)).toMatchObject({ replicas: [3, 1, 2], leader: 1, addingReplicas: [] })
   })
 
-  it('can be cancelled, and changed on the way', async () => {
+  it('can be cancelled or changed while in progress', async () => {
     const host = await partitionOn([1, 2])
     await reassign(host, [3, 4])
     await reportIsr(host, [1, 2, 3])
@@ -80,7 +80,7 @@ describe('AlterPartitionReassignments', () => {
     expect(await reassign(host, null)).toBe(ErrorCode.INVALID_REPLICA_ASSIGNMENT)
   })
 
-  it('refuses what is not possible', async () => {
+  it('rejects invalid reassignments', async () => {
     const host = await partitionOn([1, 2])
     expect(await reassign(host, [])).toBe(ErrorCode.INVALID_REPLICA_ASSIGNMENT)
     expect(await reassign(host, [1, 1])).toBe(ErrorCode.INVALID_REPLICA_ASSIGNMENT)

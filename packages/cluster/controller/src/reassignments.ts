@@ -1,9 +1,8 @@
 /**
- * Moves partitions to other brokers (KIP-455), and lists the moves:
+ * Partition reassignments (KIP-455):
  *
- * 1. The new replicas join the old ones. They copy the partition like any other replica.
- * 2. When all new replicas are in the ISR, the old ones leave. The report of the leader that completes the ISR does
- *    this, see `completedTargets`.
+ * 1. The new replicas are added, and replicate like any other follower.
+ * 2. The AlterPartition request that brings the last of them into the ISR also removes the old replicas.
  */
 import type { PartitionRegistration } from '@ottla/metadata'
 import {
@@ -60,7 +59,7 @@ export class ReassignmentControl {
     return { records, response: createAlterPartitionReassignmentsResponse({ allowReplicationFactorChange, responses }) }
   }
 
-  /** Partitions that are not being moved, or do not exist, are left out. */
+  /** Partitions that are not being moved, or do not exist, are omitted. */
   list(request: ListPartitionReassignmentsRequest): ListPartitionReassignmentsResponse {
     const wanted =
       request.topics?.map(({ name, partitionIndexes }) => ({
@@ -110,8 +109,7 @@ export class ReassignmentControl {
     target: readonly number[],
   ): MetadataRecord | null {
     checkReplicas(this.#state, target)
-    // This move takes the place of an earlier one. The replicas that the earlier one was adding are not needed any
-    // more, unless only they have all records.
+    // This reassignment supersedes an earlier one, whose added replicas are dropped unless only they are in sync.
     const before = without(partition.replicas, partition.addingReplicas)
     const isSafe = partition.isr.some((broker) => before.includes(broker) || target.includes(broker))
     const present = isSafe ? before : partition.replicas

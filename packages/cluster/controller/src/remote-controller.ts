@@ -1,7 +1,6 @@
 /**
- * Sends requests to the active controller on another node, and keeps one connection to it. If the quorum does not name
- * this node, it looks among the controllers. If the connection breaks or another controller becomes active, it looks
- * again.
+ * Sends requests over one connection to the active controller on another node. If the quorum leader is unknown, it
+ * tries each controller. It rediscovers the leader after a disconnect or a leader change.
  */
 import { type Address, type Clock, type Logger, type Network, NetworkError, type Random, sleep } from '@ottla/base'
 import { type Authenticate, Channel, UnsupportedRequestError } from '@ottla/net'
@@ -20,7 +19,7 @@ export interface RemoteControllerOptions {
   readonly nodeId: number
   /** The addresses of the controllers, by node id. They may change. */
   readonly controllers: () => ReadonlyMap<number, Address>
-  /** The leader of the quorum, or null if this node does not know it. */
+  /** The quorum leader, or null if this node does not know it. */
   readonly leader: () => number | null
   /** If a controller does not respond within this time in ms, the request is sent again. */
   readonly requestTimeoutMs: number
@@ -28,7 +27,7 @@ export interface RemoteControllerOptions {
   readonly timeoutMs: number
 }
 
-/** The pause in ms after all controllers have been tried. */
+/** The backoff after all controllers have been tried. */
 const RETRY_MS = 50
 
 /** The connection to the controller that gets the requests now. */
@@ -40,7 +39,7 @@ interface Link {
 export class RemoteController implements ActiveController {
   readonly #options: RemoteControllerOptions
   #link: Link | null = null
-  /** Controllers that have failed or are not active. The list is emptied after a request that worked. */
+  /** Controllers that failed or are not active. Cleared after a successful request. */
   readonly #tried = new Set<number>()
   #closed = false
 
@@ -48,7 +47,7 @@ export class RemoteController implements ActiveController {
     this.#options = options
   }
 
-  /** Rejects with ControllerError if no controller answers in time. */
+  /** Rejects with ControllerError if no controller responds in time. */
   send<Q extends object, S extends object>(type: RequestType<Q, S>, request: Q): Promise<S> {
     return this.#retry(type.name, async (channel, timeoutMs) => {
       const response = await channel.request(type, request, { timeoutMs })
@@ -57,7 +56,7 @@ export class RemoteController implements ActiveController {
   }
 
   /**
-   * Rejects with ControllerError if no controller answers in time, or if the controller refuses requests of this node.
+   * Rejects with ControllerError if no controller responds in time, or if the controller rejects requests of this node.
    */
   forward<Q extends object, S extends object>(
     type: RequestType<Q, S>,
@@ -83,8 +82,8 @@ export class RemoteController implements ActiveController {
   }
 
   /**
-   * Call it when the quorum has a new leader. Waiting requests are sent again, because the old leader may never answer
-   * them.
+   * Call this when the quorum has a new leader. Waiting requests are sent again, because the old leader may never
+   * answer them.
    */
   leaderChanged(): void {
     this.#tried.clear()
@@ -144,8 +143,8 @@ export class RemoteController implements ActiveController {
   }
 
   /**
-   * Returns null if all candidates have been tried. If the leader of the quorum is known, it is the only candidate. A
-   * new leader refuses requests until it has loaded its log. A request that went to the old leader meanwhile could wait
+   * Returns null if all candidates have been tried. If the quorum leader is known, it is the only candidate. A new
+   * leader rejects requests until it has loaded its log. A request that went to the old leader meanwhile could wait
    * there until the session of this broker expires.
    */
   #next(): number | null {

@@ -55,7 +55,7 @@ describe.each(['2-plain', '3-transactions', '5-groups', '6-metadata', '7-killed'
     }
   })
 
-  it('has a leader for every partition, also if the broker was killed', async () => {
+  it('has a leader for every partition, even if the broker was killed', async () => {
     const host = new TestHost({}, logOf(name))
     const { directories } = host.shard.state.brokers.get(1)!
     const again = { ...registration(1, { incarnation: 'AAAAAAAAAAAAAAAAAAAAbA' }), logDirs: [...directories] }

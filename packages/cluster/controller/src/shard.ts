@@ -80,7 +80,6 @@ import { ControllerState } from './state.ts'
 import { TopicRequests } from './topic-requests.ts'
 import { TopicControl } from './topics.ts'
 
-/** A broker gets this many producer ids at once, so that it needs few requests. */
 const PRODUCER_ID_BLOCK_SIZE = 1000
 
 type Decided<T> = Decision<MetadataRecord, T>
@@ -94,7 +93,7 @@ export interface ControllerHost {
 
 /**
  * The controller as a state machine on the metadata log. Every operation returns records and a response. Only the
- * records change the state. All operations are synchronous. An operation throws ControllerError if it refuses the whole
+ * records change the state. All operations are synchronous. An operation throws ControllerError if it rejects the whole
  * request.
  */
 export class ControllerShard implements Shard<MetadataRecord> {
@@ -286,7 +285,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     return { records: this.#brokers.unregister(request.brokerId), reply: createUnregisterBrokerResponse() }
   }
 
-  /** The process of the broker has ended. Its partitions get other leaders before its session runs out. */
+  /** Moves the leaderships of a broker whose process has died, without waiting for its session to expire. */
   fenceDeadBroker(brokerId: number, epoch: number): Decided<void> {
     return { records: this.#brokers.fenceDead(brokerId, epoch), reply: undefined }
   }
@@ -345,7 +344,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     })
   }
 
-  /** Writes empty records regularly, so that followers and observers see that the leader still runs. */
+  /** Writes NoOpRecords periodically, so that followers and observers see that the leader is alive. */
   #scheduleNoOp(): void {
     const { maxIdleIntervalMs } = this.#options
     if (maxIdleIntervalMs <= 0) return

@@ -1,2 +1,2 @@
-/** Only for the simulator. It puts bugs into this class, to check that it finds them. */
+/** Exported for the simulator, which injects bugs to test its own checkers. */
 export { PartitionControl } from './partitions.ts'

@@ -52,7 +52,7 @@ export class ControllerState {
   readonly controllers: TimelineMap<number, ControllerRegistration> = new TimelineMap(this.timeline)
   readonly topics: TimelineMap<Uuid, TopicState> = new TimelineMap(this.timeline)
   readonly topicIds: TimelineMap<string, Uuid> = new TimelineMap(this.timeline)
-  /** The names of topics by the name of their metrics, because the metrics of two topics must have different names. */
+  /** Topic names by `collisionName`, because two topics must not share a metric name. */
   readonly collisions: TimelineMap<string, readonly string[]> = new TimelineMap(this.timeline)
   /** The users with SCRAM credentials, by `scramKey`. The credentials themselves are only in the images. */
   readonly scramUsers: TimelineMap<string, true> = new TimelineMap(this.timeline)

@@ -1,4 +1,6 @@
-/** Handles whole requests of CreateTopics, DeleteTopics and CreatePartitions: duplicates, answers and validateOnly. */
+/**
+ * Request-level handling of CreateTopics, DeleteTopics and CreatePartitions: duplicates, responses and validateOnly.
+ */
 import { ZERO_UUID } from '@ottla/base'
 import { type AllowedNames, isAllowedOnCluster, type RequestContext } from '@ottla/dispatch'
 import {
@@ -32,13 +34,12 @@ import { CaseInsensitiveNames } from './topic-names.ts'
 import type { TopicControl } from './topics.ts'
 
 /**
- * From version 6 on, DeleteTopics accepts topic ids. From version 3 on, it has a special error if deletion is switched
- * off.
+ * From version 6 on, DeleteTopics accepts topic ids. From version 3 on, it has a special error if deletion is disabled.
  */
 const DELETE_BY_ID = 6
 const DELETION_DISABLED_ERROR = 3
 
-/** Since these versions, clients above their quota get an error, and wait before they try again. */
+/** Since these versions, clients above their quota get an error, and wait before they retry. */
 const CREATE_OVER_QUOTA = 6
 const DELETE_OVER_QUOTA = 5
 const ADD_OVER_QUOTA = 3
@@ -196,8 +197,8 @@ export class TopicRequests {
         responses.push(deletion(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME))
       } else if (!deletable.has(name)) responses.push(deletion(name, id, denied, errorInfo(denied).text))
       else if (doubly.has(id) || accepted.has(id)) {
-        // The request also contains the id of this topic. Like Kafka, do not delete the topic, and answer only the
-        // name.
+        // The request also contains the id of this topic. Like Kafka, do not delete the topic, and report an error only
+        // for the name.
         doubly.add(id)
         accepted.delete(id)
         const message = 'The provided topic name maps to an ID that was already supplied.'
@@ -234,7 +235,7 @@ export class TopicRequests {
       createCreatePartitionsResponseCreatePartitionsTopicResult({ name, errorCode, errorMessage })
     const names = candidates.map(({ name }) => name)
     const alterable = context.authorize('ALTER', 'TOPIC', names)
-    // Other topics do not count, because the sum would show how many partitions they have.
+    // Unauthorized topics are excluded, because the sum would reveal their partition counts.
     const allowed = candidates.filter(({ name }) => alterable.has(name))
     if (this.#additionalPartitionsOf(allowed) > MAX_PARTITIONS_PER_REQUEST) {
       const results = request.topics.map(({ name }) =>
@@ -270,10 +271,7 @@ interface DeleteTargets {
   readonly refused: readonly DeleteTopicsResponseDeletableTopicResult[]
 }
 
-/**
- * Sorts the topics of a request by name and by id, and refuses entries that have neither or both, or that occur more
- * than once.
- */
+/** Splits a request's topics into names and ids. Rejects duplicates, and entries with neither or both. */
 function sorted(targets: readonly DeleteTopicsRequestDeleteTopicState[]): DeleteTargets {
   const refused: DeleteTopicsResponseDeletableTopicResult[] = []
   const names: string[] = []

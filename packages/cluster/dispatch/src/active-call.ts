@@ -10,14 +10,14 @@ import { type ConnectionContext, clientOf } from './connection-context.ts'
 import type { BaseCall } from './handler.ts'
 import type { NodeInfo } from './node-info.ts'
 
-/** The parts that all calls of one listener share. */
+/** The state shared by all calls of one listener. */
 export interface ListenerContext {
   readonly node: NodeInfo
   readonly clock: Clock
   readonly authorizer: Authorizer
   readonly events: ClientEvents
   readonly apis: readonly ApiVersionsResponseApiVersion[]
-  /** With an audit log, calls remember which permissions the client does not have. */
+  /** If set, calls record their authorization denials. */
   readonly audit: AuditLog | null
 }
 
@@ -70,7 +70,7 @@ export class ActiveCall implements BaseCall {
     return this.#refused
   }
 
-  /** True if a function waits until the response is sent. */
+  /** True if an `onSent` callback is pending. */
   get holdsMemory(): boolean {
     return this.#releases !== null
   }
@@ -104,7 +104,7 @@ export class ActiveCall implements BaseCall {
   transferred(transfer: Transfer): void {
     const { audit, authorizer } = this.#surroundings
     if (audit?.transfers == null) return
-    // Otherwise each event that a broker writes would cause the next one.
+    // Writes to the audit topic are excluded, or each event would cause another.
     const isEvent = transfer.api === 'Produce' && transfer.topic === audit.topic
     if (isEvent && authorizer.authorize(this, 'CLUSTER_ACTION', 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)) return
     audit.transfers.add(this, transfer)

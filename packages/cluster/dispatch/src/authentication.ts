@@ -3,15 +3,13 @@ import type { SaslServer } from './sasl/session.ts'
 
 export const ANONYMOUS = 'User:ANONYMOUS'
 
-/** How the clients of one listener prove who they are. */
+/** How the clients of one listener authenticate. */
 export interface Authentication {
-  /**
-   * Returns the principal of a new connection. null refuses the connection. With SASL, the login gives the principal.
-   */
+  /** Returns a new connection's principal, or null to reject it. With SASL, authentication sets the principal. */
   readonly principalOf: (transport: Transport) => string | null
   /** If set, clients must authenticate. */
   readonly sasl: SaslServer | null
 }
 
-/** For listeners that accept everybody. */
+/** For unauthenticated listeners. */
 export const noAuthentication: Authentication = { principalOf: () => ANONYMOUS, sasl: null }

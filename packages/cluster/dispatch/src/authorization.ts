@@ -1,5 +1,5 @@
 /**
- * The permissions of clients. Every handler calls `authorize` of its call, and leaves out or refuses names without
+ * The permissions of clients. Every handler calls `authorize` of its call, and omits or rejects names without
  * permission. Operations and resources have the names of Kafka's ACLs.
  */
 import { AclOperation } from '@ottla/protocol'
@@ -31,12 +31,12 @@ export interface Requester {
   readonly clientHost: string
 }
 
-/** The requested names that the client may use. Ask only for names that were in the question. */
+/** The authorized subset of the requested names. The result is undefined for any other name. */
 export interface AllowedNames {
   has(name: string): boolean
 }
 
-/** Checks permissions. It must answer synchronously, because every request needs it. */
+/** Checks permissions. Synchronous, because it is on the path of every request. */
 export interface Authorizer {
   authorize(who: Requester, operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames
   /** True if the client may do this on any resource of this kind, existing or not. */
@@ -67,7 +67,7 @@ export function isAllowedOnCluster(access: Access, operation: Operation): boolea
   return isAllowed(access, operation, 'CLUSTER', CLUSTER_NAME)
 }
 
-/** The value of the fields for authorized operations if the client did not ask for them (KIP-430). */
+/** The value of the fields for authorized operations if the client did not request them (KIP-430). */
 export const OPERATIONS_NOT_REQUESTED = -2147483648
 
 /** Operations that exist for each kind of resource. */

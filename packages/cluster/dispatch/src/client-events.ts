@@ -13,7 +13,7 @@ export interface ClientDescription {
 /** A client with an open connection. The node uses the same object as long as the connection is open. */
 export interface ConnectedClient extends ClientDescription {
   readonly principal: string
-  /** The number of records that it has written over this connection, by the name of the topic. */
+  /** The number of records produced over this connection, by topic. */
   readonly writes: Map<string, number>
 }
 
@@ -21,7 +21,7 @@ export interface ConnectedClient extends ClientDescription {
 export interface NotServed {
   /** A noun phrase, for example `transactions`. */
   readonly wanted: string
-  /** A whole sentence with an alternative, or with the information that there is none yet. */
+  /** A full sentence that suggests an alternative, or states that there is none. */
   readonly advice: string
 }
 
@@ -29,11 +29,8 @@ export interface NotServed {
 export interface ClientEvents {
   clientConnected?(client: ConnectedClient): void
   clientDisconnected?(client: ConnectedClient): void
-  /** Gets the events of the audit log on the listeners of a broker, also if all clients have the same rights. */
+  /** Receives the audit events of a broker's listeners, even without authentication. */
   audited?(event: AuditEvent): void
-  /**
-   * Called for each such request. Clients often hide the error from their user, or repeat the request. So the server
-   * should report it, too.
-   */
+  /** Called for each unsupported request, because clients often hide the error or retry silently. */
   requestNotServed?(request: ClientDescription & NotServed): void
 }

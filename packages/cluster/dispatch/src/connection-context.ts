@@ -1,4 +1,4 @@
-/** The node's information about the connection of a client. There is one object for each connection. */
+/** Per-connection state. */
 
 import type { ClientDescription, ConnectedClient } from './client-events.ts'
 import type { SaslSession } from './sasl/session.ts'
@@ -25,10 +25,7 @@ export interface ConnectionContext {
   clientSoftwareVersion: string
   /** null until the first request after ApiVersions. */
   client: ConnectedClient | null
-  /**
-   * Runs when the connection closes. A request that waits for a long time sets it, and a controller for connections of
-   * brokers.
-   */
+  /** Runs when the connection closes. Set by delayed requests, and by a controller for broker connections. */
   onClosed: (() => void) | null
 }
 
@@ -41,7 +38,7 @@ export function clientOf(connection: ConnectionContext, clientId: string): Clien
   }
 }
 
-/** Calls `cancel` if the connection closes before the response is there. */
+/** Calls `cancel` if the connection closes before the response is ready. */
 export function whileConnected<T>(connection: ConnectionContext, response: Promise<T>, cancel: () => void): Promise<T> {
   const before = connection.onClosed
   // V8 allocates a function literal in its old generation if it is assigned directly to a property. It would keep the

@@ -3,9 +3,8 @@ import type { Requester } from './authorization.ts'
 import type { ConnectionContext } from './connection-context.ts'
 
 /**
- * True if the client may ask for delegation tokens: it has proved who it is, and not with a token. Otherwise a stolen
- * token could live forever. A request that another node has passed on has no connection, because that node has checked
- * this.
+ * True if the client authenticated by other means than a delegation token, so that a stolen token cannot be renewed
+ * forever. A forwarded request has no connection, and was checked by the forwarding node.
  */
 export function mayManageTokens({
   principal,

@@ -47,15 +47,15 @@ export interface DispatcherOptions<Services extends object> {
   readonly authorizer: Authorizer
   /** Without it, all clients are anonymous. */
   readonly authentication?: Authentication
-  /** Missing if all clients have the same rights. */
+  /** Absent if requests are not audited. */
   readonly audit?: AuditLog | null
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
   readonly events: ClientEvents
-  /** Returns the time in ms that a client has to wait after a request, because it is above its quota. */
+  /** Records a request against the client's quotas and returns the throttle time in ms. */
   readonly delayAfter?: (client: RequestContext, cost: RequestCost) => number
-  /** Returns the reason why the node does not serve this client now, or null. The connection is closed then. */
+  /** Returns a reason to close this client's connection instead of serving it, or null. */
   readonly refusal?: (clientId: string) => string | null
   /** `socket.request.max.bytes`, for requests that carry records. */
   readonly maxRequestBytes: number
@@ -75,7 +75,7 @@ interface Row<Services> {
 type Frame = RequestFrame<ConnectionContext>
 type Connection = ServerConnection<ConnectionContext>
 
-/** Answers the requests to one listener with the handlers in a table. */
+/** Dispatches the requests of one listener to its handlers. */
 export class Dispatcher<Services extends object> implements ConnectionHandler<ConnectionContext> {
   readonly #options: DispatcherOptions<Services>
   readonly #idleWriters: Writer[] = []
@@ -121,7 +121,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (sasl === null ? principal === '' : !sasl.admits(apiKey)) {
       connection.closeInOrder({
         kind: 'refused',
-        detail: `API key ${apiKey} came before the client had proved who it is`,
+        detail: `API key ${apiKey} was received before authentication`,
       })
       return null
     }
@@ -130,7 +130,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       this.#notServed(apiKey, connection.context)
       return null
     }
-    // The server answers every version of ApiVersions. A client learns from the response which versions there are.
+    // Every version of ApiVersions is accepted, because its response lists the supported versions.
     const served = (apiVersion >= row.min && apiVersion <= row.max) || apiKey === ApiKey.ApiVersions
     if (!served) return null
     return principal === ''
@@ -146,7 +146,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     try {
       const reader = Reader.ofRequest(frame.bytes, WIDE_APIS.has(frame.apiKey))
       clientId = readRequestHeader(reader).clientId ?? ''
-      // This can only be ApiVersions, because `policy` refuses unknown versions of other APIs. The server cannot read
+      // This can only be ApiVersions, because `policy` rejects unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
       if (frame.apiVersion < row.min || frame.apiVersion > row.max) {
         this.#answer(row, frame, 0, unsupportedApiVersions(this.#surroundings.apis), null)
@@ -163,7 +163,12 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     this.#announce(connection, clientId, frame.apiKey)
     const asked = row.handler.asked?.(request)
     if (asked !== undefined && asked.length - new Set(asked).size > MAX_REPEATS) {
-      this.#close(frame, connection, 'refused', `${row.name}: the same is asked more than ${MAX_REPEATS} times`)
+      this.#close(
+        frame,
+        connection,
+        'refused',
+        `${row.name}: the request contains more than ${MAX_REPEATS} duplicate names`,
+      )
       return
     }
     this.#run(row, request, clientId, frame, connection)
@@ -203,13 +208,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     }
   }
 
-  /** The response says how long the client has to wait. The connection waits too, because not every client does. */
+  /** Sets the throttle time in the response, and mutes the connection, because not every client honors it. */
   #holdBack(call: ActiveCall, request: object, busyMs: number, response: object | null, connection: Connection): void {
     const { apiKey, size: bytes } = call.frame
     const isLoggedIn = call.principal !== ''
     const own = isLoggedIn ? (this.#options.delayAfter?.(call, { apiKey, request, bytes, busyMs }) ?? 0) : 0
     const answer = response as { throttleTimeMs?: number } | null
-    // The handler or the active controller may have set a time, too.
+    // The handler or the active controller may have set a throttle time too.
     const delayMs = Math.ceil(Math.max(own, answer?.throttleTimeMs ?? 0))
     if (delayMs === 0) return
     if (answer?.throttleTimeMs !== undefined) answer.throttleTimeMs = Math.min(delayMs, MAX_THROTTLE_MS)
@@ -272,7 +277,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     this.#options.events.clientConnected?.(context.client)
   }
 
-  /** The connection will close because of this request. The client cannot get the reason, so the log has it. */
+  /** Logs an unsupported request, because the client only sees its connection close. */
   #notServed(apiKey: number, client: ConnectionContext): void {
     const name = apiInfo(apiKey)?.name
     if (name === undefined) return
@@ -311,13 +316,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   }
 }
 
-/** The field for it has 32 bits. */
+/** `throttleTimeMs` is an int32. */
 const MAX_THROTTLE_MS = 2 ** 31 - 1
 const MAX_IDLE_WRITERS = 16
 const MAX_IDLE_WRITER_BYTES = 512 * 1024
-/** The maximum number of times that a request may repeat names, see `Handler.asked`. */
+/** The maximum number of duplicate names in a request. See `Handler.requestedNames`. */
 const MAX_REPEATS = 64
-/** Their requests can name all partitions of a broker or of a consumer. */
+/** APIs whose requests can list all partitions of a broker or consumer. */
 const WIDE_APIS: ReadonlySet<number> = new Set([
   ApiKey.Produce,
   ApiKey.Fetch,

@@ -1,6 +1,6 @@
 /**
- * A handler answers the requests of one API. Each handler has its own file with the number and name of the API. The
- * file is in the folder `handlers` of `broker` or `controller`, or of `dispatch` for APIs of every listener.
+ * A handler serves one API. Its file is named after the API key and name, in the `handlers` folder of `broker` or
+ * `controller`, or of `dispatch` for APIs that all listeners share.
  */
 import type { Clock } from '@ottla/base'
 import type { RequestFrame } from '@ottla/net'
@@ -18,7 +18,7 @@ export interface RequestContext extends Requester, Access {
   readonly clientId: string
 }
 
-/** One request and its surroundings, without the parts that the node adds for its own handlers. */
+/** The context of one request, without the node's own services. */
 export interface BaseCall extends RequestContext {
   readonly node: NodeInfo
   readonly clock: Clock
@@ -32,17 +32,11 @@ export interface BaseCall extends RequestContext {
    * refer to memory that `release` frees.
    */
   onSent(release: () => void): void
-  /**
-   * Reports in the log that the client has requested a feature that this server does not have yet. The request still
-   * needs a response.
-   */
+  /** Logs that the client requested an unsupported feature. The request still needs a response. */
   notServed(what: NotServed): void
-  /**
-   * Tells the audit log that the broker has created a topic because this request named it. The call may come after the
-   * response.
-   */
+  /** Audits a topic that this request created automatically. May be called after the response. */
   createdTopic(name: string): void
-  /** Tells the audit log that the client has written records, or gets them. */
+  /** Audits produced or fetched records. */
   transferred(transfer: Transfer): void
   /** Closes the connection without a response. This is the only way to report an error to a producer with acks=0. */
   refuse(detail: string): void

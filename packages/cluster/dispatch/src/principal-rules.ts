@@ -1,11 +1,8 @@
-/**
- * `ssl.principal.mapping.rules`: the rules that make a user name from the distinguished name in a certificate
- * (KIP-371).
- */
+/** `ssl.principal.mapping.rules`: maps a certificate's distinguished name to a user name (KIP-371). */
 
 import { Pattern } from '@ottla/base/pattern'
 
-/** Returns the name for a distinguished name, or null if no rule fits. Then the client is refused. */
+/** Returns the user name, or null if no rule matches, which rejects the client. */
 export type PrincipalRules = (distinguishedName: string) => string | null
 
 const RULE = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:[,\n]|$)/y

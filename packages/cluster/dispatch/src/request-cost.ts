@@ -1,9 +1,9 @@
-/** What an answered request has cost. Quotas count it. */
+/** The cost of a completed request, for quotas. */
 export interface RequestCost {
   readonly apiKey: number
   readonly request: object
   /** The size of the request. */
   readonly bytes: number
-  /** The time in ms for which the handler has kept the process busy. Waiting does not count. */
+  /** The handler's processing time, excluding waits. */
   readonly busyMs: number
 }

@@ -9,7 +9,7 @@ export interface LoadManifest {
   readonly bytes: number
 }
 
-/** A subsystem that follows the metadata. */
+/** A subscriber to metadata images. */
 export interface MetadataPublisher {
   readonly name: string
   /**

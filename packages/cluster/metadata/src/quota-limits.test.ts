@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { type ClientQuotaImage, clientQuotaKey } from './image/client-quotas.ts'
 import { limitOfClient } from './quota-limits.ts'
 
-it('takes the most precise entity that has the quota, in the order of Kafka', () => {
+it('uses the most specific entity with a quota, in Kafka’s order of precedence', () => {
   const entities = new Map<string, ClientQuotaImage>()
   const set = (parts: Readonly<Record<string, string | null>>, limit: number): void => {
     const entity = new Map(Object.entries(parts))

@@ -4,7 +4,7 @@ export type QuotaKey = 'producer_byte_rate' | 'consumer_byte_rate' | 'request_pe
 
 export interface ClientLimit {
   readonly limit: number
-  /** Clients with the same text share the limit. */
+  /** Clients with the same key share the quota. */
   readonly sharedBy: string
 }
 
@@ -14,8 +14,8 @@ interface QuotaEntities {
 }
 
 /**
- * Finds the limit for a client. The most precise entity counts: a user with a client id, then the user, then client
- * ids. A name comes before the default. A quota of a user is for all clients of this user together.
+ * Resolves a client's quota. The most specific entity wins: user and client id, then user, then client id, with names
+ * before defaults. A user's quota is shared by all of that user's clients.
  */
 export function limitOfClient(
   entities: QuotaEntities,
@@ -26,7 +26,7 @@ export function limitOfClient(
   for (const entity of entitiesOf(user, clientId)) {
     const limit = entities.get(clientQuotaKey(entity))?.quotas.get(key)
     if (limit === undefined) continue
-    // Older versions of Kafka accept NaN, and then limit nothing.
+    // Older Kafka versions accept NaN and treat it as unlimited.
     if (Number.isNaN(limit)) return null
     const sharedBy = JSON.stringify([entity.has('user') ? user : null, entity.has('client-id') ? clientId : null])
     return { limit, sharedBy }

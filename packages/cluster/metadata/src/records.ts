@@ -41,7 +41,7 @@ function recordVersion(type: MetadataRecordName, record: object, metadataVersion
 
 /** For records that exist in all metadata versions since the minimum. */
 function known(version: number | null): number {
-  assert(version !== null, 'a record that every level of metadata.version has')
+  assert(version !== null, 'the record exists at every metadata.version')
   return version
 }
 

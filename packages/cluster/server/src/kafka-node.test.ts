@@ -75,7 +75,7 @@ describe('KafkaNode', () => {
     await machine.clock.drive(node.stop())
   })
 
-  it('a running broker can be unregistered. Then its heartbeats are refused', async () => {
+  it('a running broker can be unregistered. Then its heartbeats are rejected', async () => {
     const machine = new SimMachine(16)
     const node = await machine.clock.drive(machine.start())
     const { controller, brokerEpoch } = node.broker
@@ -89,7 +89,7 @@ describe('KafkaNode', () => {
     await machine.clock.drive(node.stop())
   })
 
-  it('a clean stop fences the broker and leaves no timers. The next start finds the marker with its epoch', async () => {
+  it('a clean shutdown fences the broker and leaves no timers. The next start finds the marker with its epoch', async () => {
     const machine = new SimMachine(2)
     const node = await machine.clock.drive(machine.start())
     await machine.clock.drive(createTopics(node.broker, [{ name: 't', partitions: 3 }]))
@@ -122,7 +122,7 @@ describe('KafkaNode', () => {
     await machine.clock.drive(node.stop())
   })
 
-  it('answers requests again after it was suspended for longer than its session', async () => {
+  it('serves requests again after it was suspended for longer than its session', async () => {
     const machine = new SimMachine(13)
     const node = await machine.clock.drive(machine.start())
     await machine.clock.drive(createTopics(node.broker, [{ name: 't' }]))
@@ -138,7 +138,7 @@ describe('KafkaNode', () => {
     await machine.clock.drive(node.stop())
   })
 
-  it('a second broker with the same id is refused while the first one runs', async () => {
+  it('a second broker with the same id is rejected while the first one runs', async () => {
     const machine = new SimMachine(14)
     const node = await machine.clock.drive(machine.start())
     const { broker } = node
@@ -202,7 +202,7 @@ describe('KafkaNode', () => {
     },
   )
 
-  it('does exactly the same with the same seed', async () => {
+  it('is deterministic for a given seed', async () => {
     const hashes: string[] = []
     for (let run = 0; run < 2; run++) {
       const machine = new SimMachine(8)

@@ -1,16 +1,15 @@
 /**
- * A node of a Kafka cluster. It is a broker, a controller or both. It also runs in the simulator, so this file and its
- * parts do not import Node modules.
+ * A Kafka node: a broker, a controller or both. It also runs in the simulator, so it must not import Node modules.
  *
- * The start opens one part after the other, and the stop closes them in reverse order:
+ * Startup opens the components in this order, and shutdown closes them in reverse:
  *
- * 1. Ports are opened. If another process uses one of them, nothing has changed yet.
- * 2. The directories are checked and locked.
- * 3. The metadata log is opened, and the node takes part in the quorum. The controller's listeners answer from here on,
- *    because other nodes may need them to elect a leader. A node that is only a controller is ready now.
- * 4. A broker waits for an active controller and loads the metadata.
- * 5. The broker opens its logs, registers with the active controller and waits until it is unfenced.
- * 6. The broker's listeners answer.
+ * 1. Bind the ports, so that a port conflict fails before anything has changed.
+ * 2. Validate and lock the directories.
+ * 3. Open the metadata log, join the quorum, and serve the controller listeners, which other nodes may need for an
+ *    election. A controller-only node is now ready.
+ * 4. Wait for an active controller and load the metadata.
+ * 5. Open the logs, register the broker and wait until it is unfenced.
+ * 6. Serve the broker listeners.
  */
 import type { Address } from '@ottla/base'
 import { type Broker, nodeInfoOf } from '@ottla/broker'
@@ -44,16 +43,16 @@ import { formatIfEmpty, openStorage } from './storage/storage.ts'
 import { refuseUnknownFeatures } from './storage/unknown-features.ts'
 import { WatchedDisk } from './storage/watched-disk.ts'
 
-/** When the node stops, open requests get this time in ms to finish. */
+/** The grace period for in-flight requests at shutdown. */
 const DRAIN_MS = 5_000
 
-/** The opened parts that the node itself still needs. */
+/** The components that the node uses after startup. */
 interface Opened {
   readonly clusterId: string
   readonly formatted: boolean
   readonly listeners: NodeListeners
   readonly metadata: NodeMetadata
-  /** null on a node that is only a controller. */
+  /** null on a controller-only node. */
   readonly broker: NodeBroker | null
   readonly tiering: OnDemand<Tiering> | null
 }
@@ -61,7 +60,7 @@ interface Opened {
 export class KafkaNode {
   readonly config: BrokerConfig
   readonly clusterId: string
-  /** True if this start has formatted the directories. */
+  /** True if the directories were formatted during this startup. */
   readonly formatted: boolean
   /** The users with passwords. null if this node has none. */
   readonly users: NodeUsers | null
@@ -84,7 +83,7 @@ export class KafkaNode {
    * Then everything is closed again.
    */
   static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
-    // JavaScript has no compiler that asks for the option.
+    // Plain JavaScript callers get no compile-time check.
     if ((options as Partial<KafkaNodeOptions>).recordRules == null) {
       throw new TypeError('KafkaNode.start needs the option `recordRules`: pass `schemaRules`')
     }
@@ -109,7 +108,7 @@ export class KafkaNode {
       toControllers: accessToControllers(world, config),
       remoteStorage,
     }
-    context.closers.add('watch of the disk', () => disk.close())
+    context.closers.add('disk watchdog', () => disk.close())
     const { signal } = options
     const interrupt = (): void => context.failure.interrupt(signal?.reason as Error)
     signal?.addEventListener('abort', interrupt)
@@ -123,10 +122,10 @@ export class KafkaNode {
     }
   }
 
-  /** Throws an error on a node that is only a controller. */
+  /** Throws an error on a controller-only node. */
   get broker(): Broker {
     const { broker } = this.#opened
-    if (broker === null) throw new Error(`node ${this.nodeId} is no broker: process.roles=controller`)
+    if (broker === null) throw new Error(`node ${this.nodeId} is not a broker: process.roles=controller`)
     return broker.broker
   }
 
@@ -144,7 +143,7 @@ export class KafkaNode {
     return this.#opened.listeners.addresses
   }
 
-  /** True if this node is the leader of the quorum and its controller answers requests. */
+  /** True if this node is the quorum leader and its controller serves requests. */
   get isActiveController(): boolean {
     return this.#opened.metadata.quorum.term !== null
   }
@@ -177,10 +176,7 @@ export class KafkaNode {
     await (await this.#opened.tiering?.current())?.runNow()
   }
 
-  /**
-   * Answers open requests, hands over the partitions, flushes the logs, and closes everything. Idempotent. You can call
-   * it under load.
-   */
+  /** Drains requests, transfers leaderships, flushes the logs and closes the node. Idempotent, and safe under load. */
   stop(): Promise<void> {
     this.#stopping ??= this.#context.closers.close()
     return this.#stopping
@@ -196,7 +192,7 @@ function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: O
   const image = (): MetadataImage => metadata.loader.image
   const kind = config.isBroker ? 'broker' : 'controller'
   const logins = new Map<string | null, SaslServer>(listeners.logins(kind))
-  // A node that is only a controller has no listener for clients, but it knows their passwords.
+  // A controller-only node has no listener for clients, but it knows their passwords.
   if (!config.isBroker) logins.set(null, scramUsers(config, world, image))
   return logins.size === 0
     ? null
@@ -230,12 +226,11 @@ async function open(context: NodeContext): Promise<Opened> {
   const node = metadata.facts(clusterId)
   await listeners.serve('controller', { ...common, node, broker: null, controller: controller.services })
   await metadata.quorum.start()
-  if (config.isController) closers.add('other brokers that stop', () => cluster.othersStopped())
+  if (config.isController) closers.add('wait for stopping brokers', () => cluster.othersStopped())
   if (config.isController) registerController(context, cluster, metadata, listeners)
   if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null, tiering: null }
 
-  // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set
-  // their logs aside.
+  // With stale metadata, the broker would treat the logs of its newest partitions as stray.
   await failure.unless(cluster.caughtUp())
   refuseUnknownFeatures(metadata.loader.image, context)
   const storedFor = (name: string) => metadata.loader.image.configs.of(ConfigResourceType.BROKER, name)
@@ -255,8 +250,8 @@ async function open(context: NodeContext): Promise<Opened> {
   })
   closers.add('clients', async () => {
     await broker.handOver()
-    // First, requests under way are answered while this broker still leads its partitions. A producer that got an error
-    // would send its records again, perhaps after the next start, when the broker no longer knows all of them.
+    // Drain requests while this broker still leads. A producer that got an error would retry, possibly after a restart,
+    // when the broker can no longer detect every duplicate.
     const drained = listeners.drain('broker', DRAIN_MS)
     broker.broker.answerWaiting()
     await drained

@@ -7,16 +7,16 @@ import type { ConnectionHandler } from '@ottla/net'
 import type { RecordSummarizer } from '@ottla/protocol'
 import type { QuorumWatcher } from '@ottla/raft'
 
-/** The rules for signed tokens (JWT). */
+/** Validation rules for signed tokens (JWT). */
 export interface TokenRules {
-  /** The address of the keys that have signed them: http, https or file. */
+  /** The JWKS URL: http, https or file. */
   readonly keysUrl: URL
   readonly keysRefreshMs: number
   /** null accepts every issuer. */
   readonly issuer: string | null
-  /** The token must be for one of them. An empty list accepts every token. */
+  /** The accepted audiences. An empty list accepts any. */
   readonly audience: readonly string[]
-  /** The field with the name of the user. */
+  /** The claim that holds the user name. */
   readonly userClaim: string
   readonly clockSkewSeconds: number
 }
@@ -24,7 +24,7 @@ export interface TokenRules {
 export interface NodeSecurity {
   /** Returns the network of a listener with TLS. Throws ConfigError. */
   readonly tlsNetwork: (listener: string) => Network
-  /** Throws ConfigError if these dynamic configs of the node name a wrong keystore or truststore. */
+  /** Throws ConfigError if these dynamic configs of the node name an invalid keystore or truststore. */
   readonly checkConfigs: (dynamic: ReadonlyMap<string, string>) => void
   /** New connections use the keystores and truststores in these dynamic configs of the node. */
   readonly reconfigure: (dynamic: ReadonlyMap<string, string>) => void
@@ -32,16 +32,16 @@ export interface NodeSecurity {
   readonly signedTokens: (rules: TokenRules) => TokenCheck
 }
 
-/** The clock, disk, network and so on for a node. They can be real or simulated. */
+/** A node's I/O dependencies, real or simulated. */
 export interface NodeWorld {
   readonly clock: Clock
   readonly random: Random
   readonly disk: Disk
   readonly network: Network
-  /** Missing if this world has no TLS and no SASL. */
+  /** Absent if this world has no TLS and no SASL. */
   readonly security?: NodeSecurity
   readonly logger: Logger
-  /** Missing if the node reads the records of compressed batches in its event loop. */
+  /** Absent if the node reads the records of compressed batches in its event loop. */
   readonly summarizer?: RecordSummarizer
   /** The store for `remote.log.storage.system.enable=true`, if the configs name none. */
   readonly objectStore?: (() => ObjectStore | Promise<ObjectStore>) | undefined
@@ -67,7 +67,7 @@ export interface KafkaNodeOptions {
   readonly hostname?: string
   /** If false, the controller's listeners are not opened, because only other nodes need them. Default: true. */
   readonly bindControllerListeners?: boolean
-  /** After a clean stop, a broker opens so many logs before it serves clients, besides those that cannot wait. */
+  /** The number of logs opened eagerly after a clean shutdown, in addition to those that cannot be deferred. */
   readonly logsAtStart?: number
   /** The maximum memory for the newest records of all logs, in bytes. */
   readonly tailBytes?: number

@@ -20,7 +20,7 @@ function setUp() {
   return { clock, compared, attempt, waitOf }
 }
 
-it('S28: guesses that do not wait for their responses are compared ever more slowly, also a right one', async () => {
+it('S28: pipelined guesses are checked with increasing delays, including a correct one', async () => {
   const { clock, compared, attempt } = setUp()
   const guesses = Array.from({ length: 201 }, (_, n) => attempt('alice', 'eve', n === 200))
   await clock.runFor(60_000)
@@ -59,14 +59,14 @@ it('S28: guesses for many users delay a new user at their address, and do not lo
   expect(await waitOf('admin', 'proxy')).toBe(200 * 50)
 })
 
-it('S28: guesses for many users are slow, also if all arrive before the first one fails', async () => {
+it('S28: guesses for many users are slow, even if all arrive before the first one fails', async () => {
   const { clock, compared, attempt } = setUp()
   for (let n = 0; n < 1000; n++) void attempt(`user-${n}`, 'eve', false)
   await clock.runFor(1000)
   expect(compared).toHaveLength(8 + 1000 / 50 + 1)
 })
 
-it('any number of right logins go through at once', async () => {
+it('any number of concurrent valid logins succeed', async () => {
   const { attempt } = setUp()
   const logins = Array.from({ length: 2000 }, (_, n) => attempt(`user-${n % 2 === 0 ? 0 : n}`, 'host', true))
   expect(new Set(await Promise.all(logins))).toEqual(new Set([true]))

@@ -3,33 +3,34 @@ import { type Clock, sleep } from './clock.ts'
 import { KeyedMutex } from './concurrency.ts'
 import { LruCache } from './lru-cache.ts'
 
-/** The result of an attempt whose password was not compared, because too many others wait. */
+/** The result of an attempt that was rejected without checking its password. */
 export const THROTTLED: unique symbol = Symbol('throttled')
 
-/** After this time in ms without a failure, the failures before it are forgotten. */
+/** The failure count resets after this long without a failure. */
 const FORGET_MS = 60_000
 /** The delay doubles at most this many times. */
 const MAX_DOUBLINGS = 6
 /** An attempt that would wait longer, in ms, or behind more attempts, is throttled. */
 const MAX_WAIT_MS = 20_000
 const MAX_WAITING = 100
-/** An address is suspect if more users than this have failed there, and so is a user who has at more addresses. */
+/** An address is suspect after failures for more users than this, and a user after failures from more addresses. */
 const FREE_FAILURES = 10
 const SUSPECT_DELAY_MS = 2000
-/** After a failure at an address, the time in ms between its attempts for users who have not logged in there. */
+/** After a failure from an address, the minimum interval between its attempts for new users. */
 const NEW_USER_GAP_MS = 50
-/** Before its first failure, an address has so many comparisons for new users at the same time. */
+/** The number of concurrent password checks for new users from an address without failures. */
 const LANES = 8
 const MAX_ENTRIES = 10_000
 const MAX_NAME_LENGTH = 256
 
 /**
- * Makes guessing passwords slow. The wait comes before the comparison, so neither hanging up nor more connections help.
+ * Slows down password guessing. The delay precedes the check, so disconnecting or opening more connections does not
+ * help an attacker.
  *
- * - The attempts for one user from one address are compared one after the other. After a failure the next one waits,
- *   twice as long each time. Other users at this address, and this user at other addresses, are not in that queue.
- * - Against one guess for each of many users or from many addresses, suspects wait too. That never applies to a user at
- *   an address where they have logged in before.
+ * - Attempts for one user from one address are serialized, with exponential backoff after failures. Other users and
+ *   other addresses are unaffected.
+ * - Against password spraying and distributed guessing, suspect addresses and users are delayed too, except for a user
+ *   at an address from which they have authenticated before.
  */
 export class LoginThrottle {
   readonly #clock: Clock
@@ -38,7 +39,7 @@ export class LoginThrottle {
   readonly #failures = new LruCache<string, { readonly count: number; readonly atMs: number }>({ maxSize: MAX_ENTRIES })
   /** The pairs of user and address that have logged in. */
   readonly #proven = new LruCache<string, true>({ maxSize: MAX_ENTRIES })
-  /** By pair and by lane, the attempts that are under way. */
+  /** Serializes attempts per pair of user and address, and per lane. */
   readonly #queues = new KeyedMutex()
   /** By address, the time from which it may try another new user. */
   readonly #nextUserAtMs = new LruCache<string, number>({ maxSize: MAX_ENTRIES })
@@ -50,7 +51,7 @@ export class LoginThrottle {
     this.#firstDelayMs = firstDelayMs
   }
 
-  /** Calls `compare` when it is the turn of this attempt. A wrong result is returned after its delay. */
+  /** Queues the attempt and then calls `compare`. A failure is returned only after its delay. */
   async attempt<T>(
     name: string,
     address: string,
@@ -95,14 +96,14 @@ export class LoginThrottle {
     return result
   }
 
-  /** Resolves after the delay for a failure that is no guess of a password, such as an invalid token. */
+  /** Waits out the delay for a failure that involves no password, such as an invalid token. */
   async failedWithoutUser(address: string): Promise<void> {
     await sleep(this.#clock, this.#fail(`other ${address}`))
   }
 
   /**
-   * Resolves to null, without a comparison, if the address has a failure by the turn of this attempt. Otherwise any
-   * number of guesses for different users could begin before the first one fails.
+   * Resolves to null without comparing if the address fails while this attempt is queued. Otherwise any number of
+   * guesses for different users could start before the first one fails.
    */
   async #beforeFailure<T>(address: string, compare: () => Promise<T>): Promise<{ readonly result: T } | null> {
     const hasFailed = (): boolean => this.#count(`address ${address}`) > 0

@@ -1,7 +1,7 @@
 /**
- * Creates topics that clients use without creating them. Metadata requests create topics if `auto.create.topics.enable`
- * allows it. FindCoordinator requests create internal topics. These requests wait a short time until the topic exists.
- * Heartbeats of Streams applications create the internal topics of the application, and do not wait.
+ * Automatic topic creation. Metadata requests create topics if `auto.create.topics.enable` is set, and FindCoordinator
+ * requests create internal topics. Both wait briefly for the result. Streams heartbeats create the application's
+ * internal topics without waiting.
  */
 
 import { type Clock, type Logger, settledWithin } from '@ottla/base'
@@ -20,7 +20,7 @@ import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import type { BrokerEvents } from '../telemetry/events.ts'
 import type { MetadataView } from './metadata-view.ts'
 
-/** The maximum number of topics that are being created at the same time. Clients have to repeat requests for more. */
+/** The maximum number of concurrent topic creations. Beyond it, clients must retry. */
 const MAX_IN_FLIGHT = 10_000
 /** The maximum number of topics in one request to the controller. */
 const MAX_AT_ONCE = 100
@@ -29,7 +29,7 @@ const TIMEOUT_MS = 30_000
 const WAIT_MS = 3000
 /** The maximum number of topics whose failure is remembered, so that each one is logged only once. */
 const MAX_REPORTED = 1000
-/** A topic that could not be created for a Streams application is tried again after this time in ms. */
+/** The backoff after a Streams internal topic could not be created. */
 const RETRY_MS = 10_000
 
 type NewTopic = ReturnType<typeof createCreateTopicsRequestCreatableTopic>
@@ -72,10 +72,7 @@ export class AutoTopics {
     )
   }
 
-  /**
-   * Begins to create the topics, and does not wait. Returns texts about topics that could not be created a short time
-   * ago.
-   */
+  /** Starts creating the topics without waiting. Returns descriptions of recent failures. */
   begin(topics: readonly NewTopic[], cause: Cause): string[] {
     const now = this.#options.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
@@ -99,10 +96,7 @@ export class AutoTopics {
     for (const name of wanted) this.#inFlight.set(name, work)
   }
 
-  /**
-   * Creates the topics in several parts, so that other requests are served in between. A small request can contain
-   * thousands of topics.
-   */
+  /** A small request can name thousands of topics. Batching lets other requests run in between. */
   async #makeAll(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
     for (let at = 0; at < names.length; at += MAX_AT_ONCE) {
       await this.#make(names.slice(at, at + MAX_AT_ONCE), describe, cause)

@@ -44,24 +44,24 @@ export interface BrokerLifecycleOptions {
   readonly previousBrokerEpoch: number
   /** Runs after the broker has read its registration, while it is still fenced. Must not reject. */
   readonly registered?: () => Promise<void>
-  /** The ids of directories that went offline since the start. */
+  /** The ids of directories that went offline since startup. */
   readonly offlineLogDirs: () => readonly Uuid[]
   /** The ids of directories that should get no new replicas. */
   readonly cordonedLogDirs: () => readonly Uuid[]
-  /** True while this broker cannot work. Then the controller gives its partitions to other brokers. */
+  /** True while this broker is unhealthy, so that the controller moves its leaderships elsewhere. */
   readonly wantFence?: () => boolean
   /** Resolves to true if there will be no active controller, because too few controllers run. */
   readonly isQuorumLost: () => Promise<boolean>
 }
 
-/** The pause in ms between two attempts to register, and between two steps of a stop. */
+/** The backoff between registration attempts, and between heartbeats during controlled shutdown. */
 const RETRY_MS = 50
 /** The broker stops after this many ms even if the controller has not agreed. */
 const SHUTDOWN_TIMEOUT_MS = 10_000
-/** How often a broker that stops checks whether there is still a quorum. */
+/** How often a broker checks for a quorum during controlled shutdown. */
 const QUORUM_CHECK_MS = 250
 
-/** What the error of a registration means for the operator. */
+/** Explanations of registration errors for the operator. */
 const REFUSALS: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.DUPLICATE_BROKER_REGISTRATION,
@@ -73,14 +73,14 @@ const REFUSALS: ReadonlyMap<number, string> = new Map([
   [ErrorCode.KAFKA_STORAGE_ERROR, 'because the controller cannot write to its metadata log'],
 ])
 
-/** Refusals that can end while the broker waits, and what it waits for. */
+/** Retriable registration errors, with the condition that the broker waits for. */
 const TEMPORARY_REFUSALS: ReadonlyMap<number, string> = new Map([
   // The other broker is often an earlier run of this one.
   [ErrorCode.DUPLICATE_BROKER_REGISTRATION, 'the end of its session'],
   [ErrorCode.KAFKA_STORAGE_ERROR, 'room on its disk, or for another controller'],
 ])
 
-/** The controller refuses this broker. The message has the reason. */
+/** The controller rejected this broker's registration. */
 export class RegistrationError extends Error {
   override name = 'RegistrationError'
 }
@@ -148,7 +148,7 @@ export class BrokerLifecycle {
     while (broker.clock.monotonic() < deadline) {
       await settledWithin(broker.clock, QUORUM_CHECK_MS, leaving)
       if (hasLeft) return
-      // In a cluster that stops as a whole, the last brokers find no active controller any more.
+      // When the whole cluster shuts down, the last brokers have no active controller.
       if (await isQuorumLost()) return
     }
     broker.logger.log('warn', 'the controller did not finish the controlled shutdown in time; the broker stops anyway')
@@ -230,7 +230,7 @@ export class BrokerLifecycle {
 
   /**
    * Sends one heartbeat. Returns true if the controller lets the broker stop. Errors are logged, and the next heartbeat
-   * tries again.
+   * retries.
    */
   async #beat(wantShutDown: boolean): Promise<boolean> {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options

@@ -5,7 +5,7 @@ import { type Authenticate, Channel } from '@ottla/net'
 import { ApiKey, type RequestType } from '@ottla/protocol'
 import type { MetadataView } from './metadata-view.ts'
 
-/** The start of the client id with which a broker asks others whether it is fenced. */
+/** The client id prefix of the probes that `SelfFencing` sends to other brokers. */
 export const PEER_CLIENT_ID_PREFIX = 'broker-standing-'
 
 export interface BrokerPeersOptions {

@@ -3,13 +3,13 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 
 interface ForwardedOptions<S> {
   readonly changesMetadata: boolean
-  /** The response if this broker itself refuses the request. */
+  /** The response if this broker itself rejects the request. */
   readonly refusal?: (call: Call) => S | null
 }
 
 /**
- * A handler that passes requests on to the active controller. With `changesMetadata`, the response waits until this
- * broker shows the change to its clients.
+ * Creates a handler that forwards requests to the active controller. With `changesMetadata`, the response is delayed
+ * until the change is visible on this broker.
  */
 export function forwarded<Q extends object, S extends object>(
   type: RequestType<Q, S>,

@@ -16,7 +16,7 @@ export function endpointOf(broker: Broker, nodeId: number, connection: Connectio
   return addressOf(broker, registration, connection)
 }
 
-/** Does the same for the registration of a broker, which may be fenced. */
+/** Like `endpointOf`, but also for a fenced broker. */
 export function addressOf(
   broker: Broker,
   registration: BrokerRegistration,

@@ -30,7 +30,7 @@ async function viewOf(committedMetadataOffset: () => number | Promise<number>) {
 }
 
 describe('the metadata view', () => {
-  it('waits until this node has all records that the leader of the quorum has committed', async () => {
+  it('waits until this node has all records that the quorum leader has committed', async () => {
     const asked: ((offset: number) => void)[] = []
     const { view, begin, isCaughtUp } = await viewOf(() => new Promise((resolve) => asked.push(resolve)))
     view.show(imageAt(4), [])

@@ -3,7 +3,7 @@
  *
  * - `newest` is the last image from the metadata log. Configs come from it.
  * - `image` is the one that clients see. A new image appears here after this broker's partitions have applied it. So
- *   clients never see a leader that cannot answer yet.
+ *   clients never see a leader that is not ready.
  */
 import type { Clock } from '@ottla/base'
 import type { Durability } from '@ottla/log'
@@ -21,10 +21,7 @@ export interface MetadataViewOptions {
   readonly config: BrokerConfig
   readonly durability: Durability
   readonly clock: Clock
-  /**
-   * The committed end of the metadata log after this call. If this node is the leader of the quorum, it knows the
-   * offset. Otherwise it has to ask the leader. 0 if no leader answers.
-   */
+  /** The high watermark of the metadata log, queried from the quorum leader. 0 if no leader responds. */
   readonly committedMetadataOffset: () => number | Promise<number>
 }
 
@@ -46,7 +43,7 @@ export class MetadataView {
     this.configs = new ConfigResolver(() => this.configLayers())
   }
 
-  /** The metadata that clients see. It never goes back. */
+  /** The metadata that clients see. Its offset never decreases. */
   get image(): MetadataImage {
     return this.#image
   }
@@ -80,7 +77,7 @@ export class MetadataView {
     }
   }
 
-  /** The parsed configs of a topic. They are kept until a config changes or the topic is deleted. */
+  /** The parsed configs of a topic. Cached until a config changes or the topic is deleted. */
   topicConfig(topic: string): TopicConfig {
     let parsed = this.#topicConfigs.get(topic)
     if (parsed === undefined) {
@@ -125,9 +122,8 @@ export class MetadataView {
   }
 
   /**
-   * Resolves when clients can see everything that the controller had committed before this call. Wait for this before
-   * you return a result from the controller, so that the client's next request sees the change. Kafka's brokers do not
-   * wait, and clients try again. So the wait always ends after half a minute.
+   * Resolves when everything that the controller committed before this call is visible to clients, which gives them
+   * read-your-writes consistency. Best effort, like in Kafka, where clients retry: it also resolves after 30 seconds.
    */
   async caughtUp(): Promise<void> {
     await this.reached((await this.#options.committedMetadataOffset()) - 1)
@@ -159,7 +155,7 @@ export class MetadataView {
     })
   }
 
-  /** Call it when the broker stops. Ends all waits, because there will be no more images. */
+  /** Releases all waiters at shutdown. */
   close(): void {
     const waiting = this.#waiting
     this.#waiting = []

@@ -1,6 +1,4 @@
-/**
- * Combines requests to the same broker. New items wait while a request is running. The next request sends all of them.
- */
+/** Batches items for one broker, with at most one request in flight. */
 export class RequestBatcher<T, R> {
   readonly #send: (items: readonly T[]) => Promise<readonly R[]>
   #waiting: { readonly item: T; readonly resolve: (result: R) => void; readonly reject: (error: unknown) => void }[] =
@@ -21,7 +19,7 @@ export class RequestBatcher<T, R> {
 
   async #run(): Promise<void> {
     this.#sending = true
-    // Wait first, so that items that are added at the same moment go into one request.
+    // Yield first, so that items added in the same tick share a request.
     await Promise.resolve()
     while (this.#waiting.length > 0) {
       const batch = this.#waiting

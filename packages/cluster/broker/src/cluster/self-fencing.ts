@@ -1,11 +1,10 @@
 /**
- * Decides whether a broker may serve clients. A broker that cannot work, or that others have replaced, fences itself:
- * it closes the connections of its clients and refuses new ones. Every client knows what to do then, because a dead
- * broker looks the same. An error code would not be enough: the client would ask this broker for its old metadata
- * again.
+ * Decides whether a broker may serve clients. An unhealthy or superseded broker fences itself: it closes client
+ * connections and refuses new ones, which clients handle like a dead broker. An error code would not suffice, because
+ * clients would keep fetching stale metadata from this broker.
  *
- * Without a controller, a broker cannot know whether it is cut off or whether the quorum is down. In the second case
- * nobody can replace it, and it must go on. So it asks the other brokers. docs/design.md has the reasons.
+ * A broker without a controller cannot distinguish a network partition from a quorum outage. During an outage it cannot
+ * be replaced and must keep serving, so it probes the other brokers. See docs/design.md.
  */
 import { NetworkError, settledWithin, type Timer } from '@ottla/base'
 import { createMetadataRequest, MetadataRequestType } from '@ottla/protocol'
@@ -21,13 +20,13 @@ export interface SelfFencingOptions {
   }
   /** The reason why this broker's storage does not work, or null. */
   readonly storageFault: () => string | null
-  /** True while this broker cannot store new metadata. Its metadata gets old, like without a controller. */
+  /** True while this broker cannot store new metadata, so that its image becomes stale. */
   readonly isMetadataDiskFull: () => boolean
   /** Closes the connections of all clients. */
   readonly disconnectClients: (reason: string) => void
 }
 
-/** What another broker says about this one. A broker whose port refuses connections is `dead`. */
+/** This broker's state according to a peer. `dead` and `silent` mean that the peer refused or timed out. */
 type ProbeResult = 'member' | 'fenced' | 'dead' | 'silent'
 
 export class SelfFencing {
@@ -46,12 +45,12 @@ export class SelfFencing {
     this.#schedule()
   }
 
-  /** The reason why this broker has fenced itself or may have old metadata. null if all is well. */
+  /** Why this broker has fenced itself or may have stale metadata. null if it is healthy. */
   get problem(): string | null {
     return this.#fencingReason ?? (this.#hasContact() ? null : this.#noContact)
   }
 
-  /** The reason why a request is refused, or null. Other brokers can always ask for this broker's opinion. */
+  /** Why a request is rejected, or null. Probes from other brokers are always served. */
   refusal(clientId: string): string | null {
     return this.#fencingReason === null || clientId.startsWith(PEER_CLIENT_ID_PREFIX) ? null : this.#fencingReason
   }
@@ -137,6 +136,6 @@ export class SelfFencing {
 function evidenceOfTakeover(results: readonly ProbeResult[]): string | null {
   const count = (wanted: ProbeResult): number => results.filter((result) => result === wanted).length
   if (count('fenced') > 0) return 'other brokers know that this one is fenced'
-  // This broker counts for its own side.
+  // This broker counts toward its own side of the network partition.
   return count('silent') >= 1 + count('member') ? `${count('silent')} of the other brokers do not respond` : null
 }

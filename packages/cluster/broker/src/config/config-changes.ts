@@ -49,7 +49,7 @@ export function foreignBroker(broker: Broker, name: string): string | null {
 
 /**
  * Forwards the resources that `refusalOf` accepts to the controller. Answers every resource in the order of the
- * request. A resource that appears twice is refused both times.
+ * request. A resource that appears twice is rejected both times.
  */
 export async function changeResources<R extends ConfigResourceKey>(
   resources: readonly R[],
@@ -108,7 +108,7 @@ function warnOfNoEffect(broker: Broker, name: string, after: ReadonlyMap<string,
   }
 }
 
-/** The configs of a broker after the change. Operations that the controller will refuse are ignored here. */
+/** The configs of a broker after the change. Operations that the controller will reject are ignored here. */
 export function changedBrokerConfigs(
   broker: Broker,
   name: string,

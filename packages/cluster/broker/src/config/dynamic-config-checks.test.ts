@@ -35,15 +35,15 @@ describe('a change of dynamic broker configs', () => {
     ['max.connections', '0', 'max.connections must be at least 1'],
     ['max.connection.creation.rate', '0', 'max.connection.creation.rate must be at least 1'],
     ['max.connections.per.ip', '0', 'only if max.connections.per.ip.overrides allows some addresses'],
-    ['max.connections.per.ip.overrides', 'x', 'wants ADDRESS:NUMBER, separated by commas; this is not one: x'],
-    ['max.connections.per.ip.overrides', '1.2.3.4:x', 'this is not one: 1.2.3.4:x'],
+    ['max.connections.per.ip.overrides', 'x', 'must be a comma-separated list of ADDRESS:NUMBER; invalid entry: x'],
+    ['max.connections.per.ip.overrides', '1.2.3.4:x', 'invalid entry: 1.2.3.4:x'],
     ['metric.reporters', 'some.Reporter', 'this broker loads no Java classes'],
     ['principal.builder.class', 'x', 'this broker loads no Java classes'],
-    ['cordoned.log.dirs', '/logs,/other', 'names /other, which log.dirs does not have'],
-    ['listener.security.protocol.map', 'x', 'wants LISTENER:PROTOCOL, separated by commas; this is not one: x'],
-    ['listeners', 'x', 'wants NAME://HOST:PORT, separated by commas; this is not one: x'],
+    ['cordoned.log.dirs', '/logs,/other', 'contains /other, which is not in log.dirs'],
+    ['listener.security.protocol.map', 'x', 'must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: x'],
+    ['listeners', 'x', 'must be a comma-separated list of NAME://HOST:PORT; invalid entry: x'],
     ['listeners', 'PLAINTEXT://:9099', 'must keep CONTROLLER'],
-  ])('%s=%s is refused', (name, value, message) => {
+  ])('%s=%s is rejected', (name, value, message) => {
     expect(() => change({ [name]: value })).toThrow(message)
   })
 
@@ -98,11 +98,11 @@ describe('a change of listeners', () => {
     ['listeners', 'PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093', 'advertised.listeners names OTHER'],
     ['listeners', 'PLAINTEXT://:9092,OTHER://:9094,MORE://:9095,CONTROLLER://:9093', 'No security protocol defined'],
     ['listener.security.protocol.map', 'CONTROLLER:PLAINTEXT', 'No security protocol defined for listener PLAINTEXT'],
-  ])('%s=%s is refused', (name, value, message) => {
+  ])('%s=%s is rejected', (name, value, message) => {
     expect(changeTo({ [name]: value })).toThrow(message)
   })
 
-  it('is refused even if they are valid, because the broker would not open them', () => {
+  it('is rejected even if valid, because the broker would not open the listeners', () => {
     const listeners = 'PLAINTEXT://:9092,OTHER://:9096,CONTROLLER://:9093'
     expect(changeTo({ listeners })).toThrow('change them in server.properties and start the broker again')
   })

@@ -1,6 +1,6 @@
 /**
  * Checks a broker's configs that depend on more than one value: the size of a thread pool can at most double or halve,
- * limits must match each other, and directories must exist. Kafka refuses the same changes with the same error code.
+ * limits must match each other, and directories must exist. Kafka rejects the same changes with the same error code.
  * The messages are Ottla's own and say what to do.
  */
 import {
@@ -57,12 +57,12 @@ export function checkDynamicChange(before: Values, after: Values, logDirs: reado
   checkConnections(after)
   checkListeners(after, changed)
   const unknown = listOf(changed('cordoned.log.dirs')).filter((dir) => dir !== '*' && !logDirs.includes(dir))
-  require(unknown.length === 0, `cordoned.log.dirs names ${unknown.join(', ')}, which log.dirs does not have`)
+  require(unknown.length === 0, `cordoned.log.dirs contains ${unknown.join(', ')}, which is not in log.dirs`)
 }
 
 /**
  * Throws ConfigError if the listeners do not match each other, or if they would change: the broker opens the listeners
- * of server.properties at its start. `after` has the configs after the change.
+ * of server.properties at startup. `after` has the configs after the change.
  */
 export function checkDynamicListeners(before: Values, after: BrokerConfigLayers): void {
   const properties = new Map(after.staticBroker)
@@ -104,18 +104,18 @@ function checkConnections(after: Values): void {
   require(number(after, 'max.connections.per.ip') > 0 ||
     overrides.length > 0, `max.connections.per.ip can be 0 only if ${name} allows some addresses`)
   const wrong = overrides.find((pair) => !/:\s*[+-]?\d+$/.test(pair))
-  require(wrong === undefined, `${name} wants ADDRESS:NUMBER, separated by commas; this is not one: ${wrong}`)
+  require(wrong === undefined, `${name} must be a comma-separated list of ADDRESS:NUMBER; invalid entry: ${wrong}`)
   parseConnectionOverrides(overrides.join(','))
 }
 
 function checkListeners(after: Values, changed: (name: string) => string | null): void {
   const map = 'listener.security.protocol.map'
   const pair = listOf(changed(map)).find((each) => !each.includes(':'))
-  require(pair === undefined, `${map} wants LISTENER:PROTOCOL, separated by commas; this is not one: ${pair}`)
+  require(pair === undefined, `${map} must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: ${pair}`)
   const listeners = listOf(changed('listeners'))
   if (listeners.length === 0) return
   const wrong = listeners.find((listener) => !/^[^:/]+:\/\/\[?[^\]/]*\]?:-?\d+$/.test(listener))
-  require(wrong === undefined, `listeners wants NAME://HOST:PORT, separated by commas; this is not one: ${wrong}`)
+  require(wrong === undefined, `listeners must be a comma-separated list of NAME://HOST:PORT; invalid entry: ${wrong}`)
   const names = listeners.map((listener) => listener.slice(0, listener.indexOf(':')))
   const missing = listOf(after.brokerValue('controller.listener.names')).filter((name) => !names.includes(name))
   require(missing.length === 0, `listeners must keep ${missing.join(', ')}, which controller.listener.names names`)
@@ -130,7 +130,7 @@ function checkPool(name: string, before: number, after: number): void {
       most, `${name} can change from ${before} to ${least} at least and ${most} at most in one step, not to ${after}`)
 }
 
-/** The records on a broker's own disk are only a part of all records, so their limits must not be larger (KIP-405). */
+/** Local retention must not exceed total retention (KIP-405). */
 function checkLocalRetention(after: Values, unit: 'ms' | 'bytes'): void {
   const totalName = `log.retention.${unit}`
   const localName = `log.local.retention.${unit}`

@@ -1,7 +1,4 @@
-/**
- * Changes log levels of this broker (resources of the type BROKER_LOGGER). They are not stored: after a restart, the
- * levels are the usual ones.
- */
+/** Changes this broker's log levels (BROKER_LOGGER resources). Changes do not survive a restart. */
 import { LogLevels } from '@ottla/base'
 import { ConfigOperation } from '@ottla/controller'
 import { ErrorCode } from '@ottla/protocol'
@@ -14,7 +11,7 @@ interface Change {
   readonly value: string | null
 }
 
-/** Changes all levels, or none. Returns the reason if it changes none. */
+/** Applies the changes atomically. Returns the error, or null. */
 export function changeLogLevels(
   broker: Broker,
   brokerName: string,

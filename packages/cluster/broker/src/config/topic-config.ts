@@ -14,15 +14,15 @@ export interface TopicConfig {
   readonly mirror: TopicMirror | null
 }
 
-/** For the uploads of a topic with tiered storage. */
+/** Upload settings for tiered storage. */
 export interface RemoteConfig {
   readonly copyDisabled: boolean
-  /** A segment is uploaded when it is this old, or when so many bytes follow it (KIP-1241). -1 is never. */
+  /** A segment is uploaded once it reaches this age, or `copyLagBytes` follow it (KIP-1241). -1 means never. */
   readonly copyLagMs: number
   readonly copyLagBytes: number
 }
 
-/** `values` are the configs of the topic as text, from `ConfigResolver.topicValues`. */
+/** `values` are the configs of the topic as strings, from `ConfigResolver.topicValues`. */
 export function topicConfigOf(
   values: ReadonlyMap<string, string | null>,
   durability: Durability,
@@ -86,7 +86,7 @@ function logConfigOf(
     flushMs: number('flush.ms'),
     maxMessageBytes: number('max.message.bytes'),
     maxRecordBytes: number('max.decompressed.message.bytes'),
-    // The default of the cluster may have changed. A tombstone must not go while the store has the older value.
+    // The cluster default may have changed. A tombstone must stay while remote storage holds the older value.
     cleanupCompact: policies.includes('compact') && !remoteStorage,
     cleanupDelete: policies.includes('delete'),
     minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),

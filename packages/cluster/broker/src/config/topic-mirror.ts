@@ -1,8 +1,8 @@
-/** What it means for clients that a topic is a mirror, or was one. `@ottla/mirror` copies the records. */
+/** The restrictions on a current or former mirror topic. `@ottla/mirror` replicates the records. */
 import { MIRROR_TOPIC_PREFIX, PRODUCER_ID_FLOOR, parseMirrorMark, parseProducerIdFloor } from '@ottla/protocol'
 
 export type TopicMirror =
-  /** Clients must not change the topic. `refusal` is the message for them. A restore with `restoreId` fills it. */
+  /** `refusal` is the error message for clients. `restoreId` identifies a backup restore in progress. */
   | { readonly isReadOnly: true; readonly refusal: string; readonly restoreId?: string }
   | {
       readonly isReadOnly: false

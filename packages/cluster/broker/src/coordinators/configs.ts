@@ -40,7 +40,7 @@ export function groupConfigOf(config: BrokerConfig, metadata: MetadataView): Gro
   }
 }
 
-/** The times for the members of consumer groups and share groups: configs of the group, or else of the broker. */
+/** Timeouts and intervals of consumer and share groups. Group configs override broker configs. */
 function memberTimes(kind: 'consumer' | 'share', metadata: MetadataView): GroupConfig['share']['settings'] {
   return (groupId) => {
     const { configs, newest } = metadata
@@ -54,7 +54,7 @@ function memberTimes(kind: 'consumer' | 'share', metadata: MetadataView): GroupC
   }
 }
 
-/** The settings of streams groups: configs of the group, or else of the broker. */
+/** The settings of streams groups. Group configs override broker configs. */
 function streamsGroupConfig(config: BrokerConfig, metadata: MetadataView): GroupConfig['streams'] {
   return {
     maxSize: config.number('group.streams.max.size'),

@@ -71,7 +71,7 @@ describe('CoordinatorLog', () => {
     })
   }
 
-  it('refuses appends if another broker is the leader, or if the log is closed', async () => {
+  it('rejects appends if another broker is the leader, or if the log is closed', async () => {
     const world = makeDisk()
     const { partition } = lead(await openLog(world))
     const log = new CoordinatorLog(partition, codec)
@@ -113,7 +113,7 @@ describe('CoordinatorLog', () => {
     ])
   })
 
-  it('does not show a damaged log as an empty one', async () => {
+  it('does not show a corrupt log as an empty one', async () => {
     const world = makeDisk()
     await world.clock.drive(writeSegment(world, Buffer.alloc(100)))
     const log = new CoordinatorLog(lead(await openLog(world, {}, { recoveryPoint: 1 })).partition, codec)

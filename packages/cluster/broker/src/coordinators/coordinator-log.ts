@@ -98,7 +98,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
 
   async *read(fromOffset: number): AsyncIterable<ReadBatch<R>> {
     const log = this.#log()
-    // A damaged log seems to be empty. A coordinator that loaded it would tell consumers that they have no offsets.
+    // A corrupt log seems to be empty. A coordinator that loaded it would tell consumers that they have no offsets.
     if (log.state === 'corrupt') throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the log is damaged')
     const end = log.highWatermark
     let offset = Math.max(fromOffset, log.logStartOffset)
@@ -114,7 +114,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
         for (const chunk of result.chunks) {
           for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
             if (nextBatch(chunk, at) <= 0) break
-            // Without another in-sync replica, the log returns a damaged batch and leaves the check to its reader.
+            // Without another in-sync replica, the log returns a corrupt batch and leaves the check to its reader.
             if (!isCrcValid(chunk, at, batchSizeInBytes(chunk, at))) {
               throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `wrong checksum at offset ${batchBaseOffset(chunk, at)}`)
             }
@@ -136,7 +136,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
     this.#listeners.clear()
   }
 
-  /** Appends, and returns the new end of the log. Throws AppendError if the partition refuses. */
+  /** Appends, and returns the new end of the log. Throws AppendError if the partition rejects. */
   #take(append: () => AppendResult | number): number {
     if (this.#ended !== null) throw this.#ended
     const result = append()

@@ -1,7 +1,7 @@
 /**
  * The coordinators of this broker. Each one stores its state in an internal topic. When this broker becomes the leader
- * of a partition of that topic, the coordinator gets the partition as a `ReplicatedLog`. The coordinator is also told
- * when the leadership ends.
+ * of a partition of that topic, the coordinator gets the partition as a `ReplicatedLog`. The coordinator is also
+ * notified when the leadership ends.
  *
  * A new coordinator needs one line here: `register`.
  */
@@ -78,7 +78,7 @@ export class Coordinators implements LeadershipListener {
     for (const { coordinator } of this.#byTopic.values()) coordinator.onMetadataUpdate(delta, image)
   }
 
-  /** Answers all waiting requests. */
+  /** Completes all pending requests. */
   close(): void {
     for (const { coordinator } of this.#byTopic.values()) coordinator.close()
   }

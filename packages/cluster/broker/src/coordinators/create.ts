@@ -1,4 +1,4 @@
-/** Connects the coordinators with the other parts of the broker. */
+/** Wires the coordinators to the other components of the broker. */
 
 import { type Clock, type Logger, type Metrics, type Random } from '@ottla/base'
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'

@@ -32,15 +32,15 @@ export interface FetchContext {
   /** Call this before reading a partition. */
   watch(index: number, key: FetchKey): void
   /**
-   * The client has all records of this partition. Unless the outcome has other news, the partition is skipped until it
-   * changes. Then `onIdleEnd` gets the monotonic time of the session's latest request.
+   * The client has all records of this partition. Unless the outcome has other changes, the partition is skipped until
+   * it changes. Then `onIdleEnd` gets the monotonic time of the session's latest request.
    */
   caughtUp(index: number, outcome: PartitionOutcome, onIdleEnd?: (lastFetchMs: number) => void): void
   /** Call this at most once, and cancel the result when the request ends, with or without a response. */
   park(delayMs: number, waiter: DelayedOperation): ParkedOperation
   /** Selects the partitions of the response. Fails if another request has used the session in the meantime. */
   complete(outcomes: readonly PartitionOutcome[], now: number): FetchResult
-  /** Replaces `complete` for a client above its quota. Its next request finds the same news. */
+  /** Replaces `complete` for a throttled client. Unsent changes are kept for its next request. */
   throttle(): FetchResult
 }
 

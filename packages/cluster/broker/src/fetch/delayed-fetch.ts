@@ -1,7 +1,4 @@
-/**
- * Reads the partitions of a fetch repeatedly until there is enough data, the time is over, or the client has
- * disconnected.
- */
+/** Rereads the partitions of a fetch until it has enough data, times out, or its client disconnects. */
 
 import type { DelayedOperation, ParkedOperation } from './purgatory.ts'
 import type { FetchRead } from './read.ts'
@@ -15,14 +12,14 @@ export interface FetchWork<R> {
   isEnough(read: FetchRead): boolean
   /** Builds the response from the result. */
   respond(read: FetchRead): R
-  /** Wakes the waiter when a partition has changed since the last read began, and when the time is over. */
+  /** Wakes the waiter when a partition has changed since the last read began, and when the timeout expires. */
   park(waiter: DelayedOperation): ParkedOperation
 }
 
 export class DelayedFetch<R> implements DelayedOperation {
   readonly #work: FetchWork<R>
   #state: 'waiting' | 'reading files' | 'finished' = 'waiting'
-  /** True if a partition changed, or the time ended, while this request was reading files. */
+  /** True if a partition changed or the timeout expired during a file read. */
   #wokenMeanwhile = false
   #isOver = false
   #parked: ParkedOperation | null = null
@@ -96,7 +93,7 @@ export class DelayedFetch<R> implements DelayedOperation {
     if (!this.#settle(read) && readAgain) this.tryComplete(false)
   }
 
-  /** Returns true if the request is answered. */
+  /** Returns true if the request is complete. */
   #settle(read: FetchRead): boolean {
     if (!this.#isOver && !this.#work.isEnough(read)) {
       read.release()

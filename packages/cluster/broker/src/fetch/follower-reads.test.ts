@@ -61,7 +61,7 @@ describe('a consumer with a rack', () => {
     expect(await fetch(cluster, 1, 'rack-2')).toMatchObject({ preferredReadReplica: -1 })
   })
 
-  it('is sent nowhere without replica.selector.class, and a broker without a replica refuses it', async () => {
+  it('is not redirected without replica.selector.class, and a broker without a replica rejects it', async () => {
     const cluster = await TestCluster.start(3)
     await cluster.createTopic('orders', [1, 2])
     expect(await fetch(cluster, 1, 'rack-2')).toMatchObject({ preferredReadReplica: -1 })
@@ -69,7 +69,7 @@ describe('a consumer with a rack', () => {
   })
 })
 
-describe('a limit on replication', () => {
+describe('a replication quota', () => {
   const SIDES = ['leader', 'follower'] as const
 
   async function set(cluster: TestCluster, type: number, resource: string, name: string, value: string): Promise<void> {

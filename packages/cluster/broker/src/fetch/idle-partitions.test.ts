@@ -117,7 +117,7 @@ describe("an idle partition in a consumer's session", () => {
     expect(consumer.offsets[0]).toBeGreaterThan(1)
   })
 
-  it('keeps its news for a consumer that is throttled', async () => {
+  it('keeps unsent changes for a throttled consumer', async () => {
     const { node, consumer } = await idleConsumer(2)
     await expireRecords(node)
     await append(node, 'orders', batch(['b']), 1)
@@ -126,7 +126,7 @@ describe("an idle partition in a consumer's session", () => {
     expect(await consumer.poll()).toMatchObject([{ logStartOffset: 1 }, { highWatermark: 1 }])
   })
 
-  it('gets its turn under maxBytes while others have a backlog', async () => {
+  it('is not starved under maxBytes while others have a backlog', async () => {
     const { node, consumer } = await idleConsumer(3, { maxBytes: 1 })
     for (const partition of [0, 0, 0, 1, 1, 1, 2]) await append(node, 'orders', batch(['b']), partition)
     for (let n = 0; n < 3; n++) await consumer.poll()
@@ -231,7 +231,7 @@ describe('an idle partition in a share session', () => {
     expect((await member.fetch({ topics: [] }))[0]).toMatch(/^0-/)
   })
 
-  it('gets its turn under maxRecords while others have a backlog', async () => {
+  it('is not starved under maxRecords while others have a backlog', async () => {
     const node = await startShareGroup({}, 0, 3)
     const member = new Member(node, 'a')
     await member.subscribe()

@@ -1,22 +1,21 @@
-/** The records that all consumers together may have in responses that are not sent yet, in bytes. */
+/** The limit on record bytes in unsent responses, across all consumers. */
 const TOTAL_BYTES = 256 * 1024 * 1024
-/** Each principal at each address may have so many bytes, also if the total is used up. */
+/** Guaranteed to each pair of principal and address, even when the total is exhausted. */
 const SHARE_BYTES = 8 * 1024 * 1024
 
-/** The part of `FetchMemory` for one client. */
+/** One client's view of `FetchMemory`. */
 export interface FetchAccount {
   /** The address and the principal. */
   readonly client: string
   /** How many more bytes the client may read now. */
   left(): number
-  /** A negative number gives bytes back. */
+  /** A negative number releases bytes. */
   add(bytes: number): void
 }
 
 /**
- * Counts records from the start of their read until their response is sent. Otherwise a small request would keep
- * `fetch.max.bytes` in memory, for each connection of a client that does not read. A client without bytes left gets one
- * batch in each response, so no fetch fails.
+ * Accounts for record bytes from the start of a read until the response is sent. Otherwise a client that never reads
+ * could pin `fetch.max.bytes` per connection. A client over its limit still gets one batch per response.
  */
 export class FetchMemory {
   readonly #byClient = new Map<string, number>()

@@ -1,5 +1,5 @@
 /**
- * Reading from the nearest replica (KIP-392). A consumer tells its rack, and the leader names a replica in the same
+ * Reading from the nearest replica (KIP-392). A consumer sends its rack, and the leader selects a replica in the same
  * rack. The consumer then fetches from that broker, up to the high watermark that the follower knows.
  */
 import type { ClusterImage } from '@ottla/metadata'

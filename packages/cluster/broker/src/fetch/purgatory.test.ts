@@ -30,7 +30,7 @@ function park(
 }
 
 describe('Purgatory', () => {
-  it('answer as soon as there is enough data, and otherwise at the deadline', async () => {
+  it('completes an operation as soon as there is enough data, or else at its deadline', async () => {
     const world = make()
     let ready = false
     const { attempts } = park(world, [A], 500, () => ready)
@@ -46,7 +46,7 @@ describe('Purgatory', () => {
     expect(world.clock.pendingTimers).toBe(0)
   })
 
-  it('check once for all changes in the same turn', async () => {
+  it('checks an operation once for all changes in the same tick', async () => {
     const world = make()
     const { attempts } = park(world, [A, B, A], 500)
     for (let n = 0; n < 10; n++) {
@@ -64,7 +64,7 @@ describe('Purgatory', () => {
     expect(attempts).toHaveLength(2)
   })
 
-  it('check again if something changes during a check', async () => {
+  it('checks again if something changes during a check', async () => {
     const world = make()
     let moves = 3
     const attempts: number[] = []
@@ -80,7 +80,7 @@ describe('Purgatory', () => {
     expect(attempts).toEqual([3, 2, 1, 0])
   })
 
-  it('are never called after they answered or were cancelled', async () => {
+  it('never calls an operation that was completed or cancelled', async () => {
     const world = make()
     const answered = park(world, [A, B], 500, () => true)
     const cancelled = park(world, [A], 500)
@@ -95,7 +95,7 @@ describe('Purgatory', () => {
     expect([answered.attempts.length, cancelled.attempts.length]).toEqual([1, 0])
   })
 
-  it('that are still reading at their deadline answer when they have finished', async () => {
+  it('lets an operation that is still reading at its deadline complete afterwards', async () => {
     const world = make()
     let done = false
     const attempts: boolean[] = []

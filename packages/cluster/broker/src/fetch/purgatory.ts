@@ -1,18 +1,12 @@
-/**
- * Requests that wait for partitions, for example a fetch until there are enough bytes. A waiter checks again when one
- * of its partitions changes or when its time is over.
- */
+/** Holds delayed requests, such as a fetch that waits for `minBytes`, until a partition changes or they time out. */
 import { type Clock, LinkedList, type ListNode, type Metrics, type Timer } from '@ottla/base'
 
 export interface DelayedOperation {
-  /**
-   * Checks again. Returns true when the request is answered. If `expired`, the time is over and the waiter must answer
-   * now.
-   */
+  /** Returns true if the operation is complete. If `expired`, it must complete now. */
   tryComplete(expired: boolean): boolean
 }
 
-/** A waiter that has not answered yet and was not cancelled. */
+/** A handle for cancelling a delayed operation. */
 export interface ParkedOperation {
   cancel(): void
 }
@@ -90,8 +84,8 @@ export class Purgatory<K extends object> {
   }
 
   /**
-   * Call this when something changed at `key`. Its waiters check again at the end of this turn of the event loop, so
-   * all changes of one turn share a response.
+   * Signals a change of `key`. Its operations are retried at the end of this event loop iteration, so that several
+   * changes share a response.
    */
   wake(key: WaitKey<K>): void {
     this.#wakeCount++
@@ -112,7 +106,7 @@ export class Purgatory<K extends object> {
     this.#clock.defer(() => this.#tryCompleteWoken())
   }
 
-  /** Call this when the broker stops. Every waiter answers now. */
+  /** Forces all operations to complete at shutdown. */
   expireAll(): void {
     for (const set of this.#byKey.values()) {
       for (const entry of set) this.#tryComplete(entry, true)

@@ -113,7 +113,7 @@ describe('reading the partitions of a fetch', () => {
     expect(await lookOne(world, target(2))).toMatchObject({ errorCode: 0, logStartOffset: 2, hasRecords: true })
   })
 
-  it('a new leader answers no followers before it has written the records of the last epoch', async () => {
+  it('a new leader serves no followers until it has written the records of the previous epoch', async () => {
     const { world } = await filled(1)
     world.disk.latency = (operation) => (operation === 'write' ? 1000 : 0)
     world.partition.append(batch(['unwritten']), ACKS_ALL, null)
@@ -189,7 +189,7 @@ describe('reading the partitions of a fetch', () => {
     expect(await lookOne(world, target(6, { maxBytes: -1 }))).toMatchObject({ errorCode: 0, hasRecords: false })
   })
 
-  it('only errors and diverging epochs are answered at once', async () => {
+  it('only errors and diverging epochs are answered immediately', async () => {
     const { world } = await filled(1)
     expect((await look([world], [target(0)])).urgent).toBe(false)
     expect((await look([world], [target(3)])).urgent).toBe(false)
@@ -258,7 +258,7 @@ describe('reading the partitions of a fetch', () => {
     expect(await diverging(2, EPOCH)).toBe(ErrorCode.OFFSET_OUT_OF_RANGE)
   })
 
-  it('releases its memory, also when a later partition fails', async () => {
+  it('releases its memory, even when a later partition fails', async () => {
     const world = await makePartition()
     let held = 0
     const retainer: Retainer = { retain: () => void held++, release: () => void held--, retainedBytes: 1 << 19 }

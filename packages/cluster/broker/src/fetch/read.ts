@@ -1,6 +1,6 @@
 /**
- * Reads the partitions of a fetch once and collects everything that can be answered now. A fetch that waits calls this
- * again when it wakes up.
+ * Reads the partitions of a fetch once and collects the available records. A fetch that waits calls this again when it
+ * wakes up.
  *
  * The limits are counted like in Kafka. Partitions are read in the order of the request. The first batch of the first
  * partition with data is always returned completely. Every other batch must fit into the rest of the request's limit
@@ -49,7 +49,7 @@ export interface FetchLimits {
   readonly toLogEnd: boolean
   /** True for consumers that know that they may read from followers (KIP-392). */
   readonly fromFollowers: boolean
-  /** Followers wait if a limit on replication says so. */
+  /** True if the replication quota throttles this partition. */
   readonly isHeldBack: (partition: Partition) => boolean
   /** The replica from which this client should read the partition. null: this one. */
   readonly preferredReplica: (partition: Partition, fetchOffset: number) => number | null
@@ -65,15 +65,15 @@ export interface PartitionOutcome {
   readonly hasNotice: boolean
   readonly partition: Partition | null
   readonly lastStableOffset: number
-  /** The place where the client's records differ from the log (v12+). null if they do not. */
+  /** Where the client's log diverges from this one (v12+), or null. */
   readonly diverging: { readonly epoch: number; readonly endOffset: number } | null
   /** The consumer should read from this broker. null if it should stay here. */
   readonly preferredReplica: number | null
-  /** null if the client did not ask for them, or if the read failed. */
+  /** null if the client did not request them, or if the read failed. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null
   /** Retained. Call `release` when the bytes are sent or not needed. */
   readonly records: ReadResult | null
-  /** True if the records are in the object store, and are not here yet. A retriable error says why. */
+  /** True if the records are in remote storage and not cached yet. A retriable error may give the reason. */
   readonly awaitsStore?: boolean
 }
 
@@ -96,12 +96,9 @@ export class FetchRead {
   readonly outcomes: PartitionOutcome[] = []
   /** The number of bytes that count against the limits. */
   bytes = 0
-  /** True if there is an error or a diverging epoch. Then the fetch must be answered at once. */
+  /** True if an error or a diverging epoch requires an immediate response. */
   urgent = false
-  /**
-   * The number of targets that do not exist. They are not a reason to answer at once, because the client would ask
-   * again without a pause.
-   */
+  /** The number of unknown partitions. They do not complete the fetch, or the client would retry in a busy loop. */
   absent = 0
   /** True if a partition waits for the object store. */
   awaitsStore = false
@@ -128,14 +125,12 @@ export class FetchRead {
     else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
   }
 
-  /**
-   * The rest of the request's limit. It can be negative only for the first partition. For the others it is at least 0.
-   */
+  /** The remaining byte limit. It can be negative only for the first partition. */
   left({ maxBytes }: FetchLimits): number {
     return this.outcomes.length === 0 ? maxBytes : Math.max(0, maxBytes - this.bytes)
   }
 
-  /** Counts the records so far, and `bytes` for a read from a file that is under way. */
+  /** Accounts for the records read so far, plus `bytes` for a pending file read. */
   reserve(bytes: number): void {
     this.#hold(this.#recordBytes + bytes)
   }

@@ -9,7 +9,7 @@ export class ReadableTopics {
     this.#access = access
   }
 
-  /** Asks about all new names together, so that the audit log gets one denial. Null stands for an unknown topic id. */
+  /** Authorizes new topics together, so that the audit log gets one denial. null stands for an unknown topic id. */
   authorize(topics: readonly (string | null)[]): void {
     const names: string[] = []
     for (const topic of topics) {

@@ -123,7 +123,7 @@ describe('a fetch session', () => {
     expect(cache.open(request(other, 2), 0)).toEqual({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
   })
 
-  it('answers only partitions with data, an error, or a new high watermark or log start', () => {
+  it('returns only partitions with data, an error, or a new high watermark or log start', () => {
     const cache = makeCache()
     const id = begin(cache, [0, 1, 2, 3, 4, 5])
     const outcomes = [
@@ -156,7 +156,7 @@ describe('a fetch session', () => {
     expect(included(back)).toEqual([4])
   })
 
-  it('of another epoch or an unknown id is refused', () => {
+  it('of another epoch or an unknown id is rejected', () => {
     const cache = makeCache()
     const id = begin(cache, [0])
     for (const epoch of [2, 5, -2]) {
@@ -206,7 +206,7 @@ describe('a fetch session', () => {
     }
   })
 
-  it('is refused if it mixes ids and names', () => {
+  it('is rejected if it mixes ids and names', () => {
     for (const usesTopicIds of [true, false]) {
       const cache = makeCache()
       const id = begin(cache, [0], { usesTopicIds })
@@ -236,7 +236,7 @@ describe('a fetch session', () => {
     ])
   })
 
-  it('moves partitions with data to the end, so that all partitions get their turn', () => {
+  it('moves partitions with data to the end, so that none is starved', () => {
     const cache = makeCache()
     const id = begin(cache, [0, 1, 2])
     open(cache, id, 1).complete([{ ...IDLE, hasRecords: true }, IDLE, { ...IDLE, highWatermark: 11 }], 0)
@@ -316,7 +316,7 @@ describe('the cache of fetch sessions', () => {
     expect(lives(cache, large, 3, 200_000)).toBe(true)
   })
 
-  it('always replaces the session of a consumer if a follower needs room', () => {
+  it('always evicts the session of a consumer for that of a follower', () => {
     const follower = { isFollower: true }
     const cache = makeCache(2)
     const first = begin(cache, [0, 1, 2], {}, 0)

@@ -6,7 +6,7 @@
  * | --- | --- |
  * | any, -1 | close the session, and answer this request without a session |
  * | 0, 0 (or id, 0) | close the old session, open a new one with the partitions of this request |
- * | id, n | the n-th incremental request: change the session, then read its partitions that may have news |
+ * | id, n | the n-th incremental request: change the session, then read its partitions that may have changed |
  */
 import type { Metrics, Random, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -31,7 +31,7 @@ const SHARD_IDS = Math.floor(0x7fffffff / SHARDS)
 /** Sessions that are unused for this many ms may be evicted. */
 const EVICTION_AFTER_MS = 120_000
 
-/** What the client asks of a partition, and the offsets that it was last told. */
+/** A partition's fetch parameters, and the offsets last sent to the client. */
 interface CachedPartition {
   target: FetchTarget
   highWatermark: number
@@ -105,7 +105,7 @@ export interface SessionRequest {
   readonly nameOf: (topicId: Uuid) => string | null
 }
 
-/** A request in an existing session. Its response has only the partitions with news. */
+/** A request in an existing session. Its response contains only the partitions that changed. */
 class IncrementalFetchContext implements FetchContext {
   readonly #session: FetchSession
   readonly #epoch: number
@@ -170,7 +170,7 @@ class IncrementalFetchContext implements FetchContext {
     return this.#session.epoch === this.#epoch && this.#session.watchlist.size > 0
   }
 
-  /** An error is repeated in every response until it is gone. */
+  /** An error is repeated in every response while it persists. */
   #hasNews(cached: CachedPartition, outcome: PartitionOutcome): boolean {
     if (outcome.hasRecords || outcome.hasNotice || outcome.errorCode !== ErrorCode.NONE) return true
     if (cached.highWatermark !== outcome.highWatermark || cached.logStartOffset !== outcome.logStartOffset) return true
@@ -179,9 +179,8 @@ class IncrementalFetchContext implements FetchContext {
 }
 
 /**
- * The maximum number of partitions in all sessions together. Each takes less than a kilobyte. Kafka limits only the
- * number of sessions, so each can grow without a limit. Above this limit, a client gets no session or its session ends.
- * Then it sends fetches with all partitions.
+ * The limit across all sessions, at under 1 KB per partition. Kafka limits only the number of sessions. Beyond this
+ * limit, a client loses its session and falls back to full fetches.
  */
 export const MAX_CACHED_PARTITIONS = 500_000
 
@@ -218,7 +217,7 @@ export class FetchSessionCache {
       )
     }
     const session = this.#sessions.get(request.sessionId)
-    // If a client guesses the id of another user's session, answer as if it did not exist.
+    // If a client guesses the id of another user's session, respond as if it did not exist.
     if (session === undefined || session.principal !== request.principal) {
       return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND }
     }
@@ -289,8 +288,8 @@ export class FetchSessionCache {
 }
 
 /**
- * Kafka divides sessions into eight groups by ranges of ids, and fails for an id outside of them. A fetch without
- * partitions and without a session is answered before that.
+ * Kafka splits its session cache into eight shards by id range, and fails for other ids. An empty sessionless fetch
+ * returns before that check.
  */
 function isInShards(id: number): boolean {
   return id > -SHARD_IDS && id < SHARDS * SHARD_IDS

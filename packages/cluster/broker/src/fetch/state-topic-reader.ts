@@ -92,7 +92,7 @@ export class StateTopicReader {
     return this.position(partition) >= (this.#positions.get(partition)?.initialEnd ?? Infinity)
   }
 
-  /** Asks the leader. Rejects if it is unavailable. */
+  /** Queries the leader. Rejects if it is unavailable. */
   async lastStableOffset(partition: number): Promise<number> {
     const leader = this.#topic()?.partitions.get(partition)?.leader ?? -1
     const offset = (await this.#listOffsets(leader, [partition], LATEST)).get(partition)

@@ -7,7 +7,7 @@ import { storedRecords } from './stored-records.ts'
 
 const LAST_OFFSET_DELTA_POSITION = 23
 
-it('reports a damaged batch instead of returning its records', async () => {
+it('reports a corrupt batch instead of returning its records', async () => {
   const builder = new BatchBuilder({})
   builder.append(0, null, Buffer.from('amount 100'))
   const bytes = builder.build()
@@ -25,7 +25,7 @@ it('does not skip intact batches because the last offset of an earlier batch is 
   expect(read).toMatchObject({ next: 2, error: 'the checksum is wrong' })
 })
 
-it('skips a damaged batch in one step if its header is consistent', async () => {
+it('skips a corrupt batch in one step if its header is consistent', async () => {
   const damaged = batch(['a', 'b', 'c'])
   damaged.write('x', damaged.lastIndexOf('c'))
   expect(await storedRecords(damaged, 0, Infinity, LoopBudget.of(new SimClock()))).toMatchObject({ next: 3 })

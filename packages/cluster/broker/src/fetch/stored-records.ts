@@ -17,7 +17,7 @@ import {
   readLegacyRecords,
 } from '@ottla/protocol'
 
-/** A call ends after the record that reaches one of these. */
+/** A call returns once it reaches either limit. */
 const MAX_RECORDS = 10_000
 const MAX_BYTES = 4 * 1024 * 1024
 
@@ -60,7 +60,7 @@ export async function storedRecords(
   for (let at = 0, size = nextBatch(bytes, 0); size > 0 && next <= last; at += size, size = nextBatch(bytes, at)) {
     while (budget.isSpent) await budget.refilled()
     if (!isCrcValid(bytes, at, size)) {
-      // A leader serves a damaged batch if no other replica is in sync.
+      // A leader serves a corrupt batch if no other replica is in sync.
       const following = offsetAfterDamaged(bytes, at, size) ?? 0
       budget.spend(size)
       return { records, next: Math.max(next + 1, following), error: 'the checksum is wrong' }

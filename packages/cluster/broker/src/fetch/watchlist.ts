@@ -116,7 +116,7 @@ export class Watchlist<K extends object, V> {
     this.#wake()
   }
 
-  /** Call this for a partition that returned records, so that all partitions get their turn under a limit. */
+  /** Moves a partition that returned records to the back, so that a size limit starves no partition. */
   moveToEnd(entry: WatchlistEntry<K, V>): void {
     entry.position = this.#nextPosition++
   }

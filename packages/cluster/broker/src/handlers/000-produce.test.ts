@@ -58,7 +58,7 @@ const codes = (answers: readonly ProduceResponsePartitionProduceResponse[]): num
   answers.map(({ errorCode }) => errorCode)
 
 describe('Produce', () => {
-  it('appends and answers the offset in every version', async () => {
+  it('appends and returns the offset in every version', async () => {
     const node = await started('orders')
     for (let version = 3; version <= 13; version++) {
       const [response] = await produce(node, { orders: batch(['a', 'b']) }, version)
@@ -67,7 +67,7 @@ describe('Produce', () => {
     expect(partitionOf(node, 'orders').highWatermark).toBe(22)
   })
 
-  it('answers nothing to acks=0, and closes the connection on an error', async () => {
+  it('sends no response for acks=0, and closes the connection on an error', async () => {
     const node = await started('orders')
     const silent = requestOf(node, { orders: batch(['a']) }, 12, { acks: 0 })
     await expect(node.ask(produceHandler, silent, 12)).rejects.toThrow('no response')
@@ -115,7 +115,7 @@ describe('Produce', () => {
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(2)
   })
 
-  it('refuses other acks for every partition', async () => {
+  it('rejects other acks for every partition', async () => {
     const node = await started('a', 'b')
     const answers = await produce(node, { a: batch(['x']), b: batch(['x']) }, 12, { acks: 2 })
     expect(codes(answers)).toEqual([ErrorCode.INVALID_REQUIRED_ACKS, ErrorCode.INVALID_REQUIRED_ACKS])
@@ -129,7 +129,7 @@ describe('Produce', () => {
     expect(codes(await produce(node, { orders: records() }, 7))).toEqual([ErrorCode.NONE])
   })
 
-  it('S13: refuses a transactional batch without a transactional id', async () => {
+  it('S13: rejects a transactional batch without a transactional id', async () => {
     const node = await started('orders')
     const records = batch(['a'], { transactional: true, producerId: 7, producerEpoch: 0, baseSequence: 0 })
     const refused = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
@@ -137,7 +137,7 @@ describe('Produce', () => {
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(0)
   })
 
-  it('answers REQUEST_TIMED_OUT, but keeps the records, which can be read later', async () => {
+  it('returns REQUEST_TIMED_OUT, but keeps the records, which can be read later', async () => {
     const node = await started('orders')
     const partition = partitionOf(node, 'orders')
     const alone = partition.registration
@@ -213,7 +213,7 @@ describe('Produce', () => {
     expect(codes(byId)).toEqual([ErrorCode.UNKNOWN_TOPIC_ID])
   })
 
-  it('answers a repeated partition once, and appends the last batch', async () => {
+  it('responds to a repeated partition once, and appends the last batch', async () => {
     const node = await started('orders')
     const request = requestOf(node, { orders: batch(['first']) }, 12)
     request.topicData[0]!.partitionData.push(
@@ -224,7 +224,7 @@ describe('Produce', () => {
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(2)
   })
 
-  it('acknowledges a repeated idempotent batch with its first offset, and refuses a gap', async () => {
+  it('acknowledges a repeated idempotent batch with its first offset, and rejects a gap', async () => {
     const node = await started('orders')
     const from = (baseSequence: number): Buffer => batch(['a'], { producerId: 9, producerEpoch: 0, baseSequence })
     expect((await produce(node, { orders: from(0) }))[0]).toMatchObject({ errorCode: 0, baseOffset: 0 })
@@ -251,7 +251,7 @@ describe('Produce', () => {
     }
   })
 
-  it('if one first batch cannot be read, all partitions are refused with the reason', async () => {
+  it('if one first batch cannot be read, all partitions are rejected with the reason', async () => {
     const node = await started('orders')
     await makeTopic(node, 'other')
     const magic3 = batch(['x'])
@@ -270,7 +270,7 @@ describe('Produce', () => {
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(0)
   })
 
-  it('leaves out topics without partitions', async () => {
+  it('omits topics without partitions', async () => {
     const node = await started('orders')
     const request = requestOf(node, { orders: batch(['a']) }, 12)
     request.topicData.push(createProduceRequestTopicProduceData({ name: 'orders2' }))

@@ -13,7 +13,7 @@
  * - Before the first record of a transaction in a partition, the broker asks the transaction coordinator. Since v12 it
  *   also adds the partition to the transaction (KIP-890). Below v12 the client must do that first. If it did not, the
  *   error is INVALID_TXN_STATE, or TRANSACTION_ABORTABLE in v11.
- * - If the schema registry has a rule for the records of a topic, a batch that breaks it is refused with
+ * - If the schema registry has a rule for the records of a topic, a batch that breaks it is rejected with
  *   INVALID_RECORD.
  * - Only in Ottla: a request with `RESTORE_TAG` has batches of a backup (`produce/restore.ts`).
  */

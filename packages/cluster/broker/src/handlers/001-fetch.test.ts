@@ -89,7 +89,7 @@ describe('Fetch', () => {
     expect([(partitionsOf(few)[0]!.records as Buffer).length > 0, full]).toEqual([true, 500])
   })
 
-  it('an error ends the wait at once', async () => {
+  it('an error ends the wait immediately', async () => {
     const node = await started('orders', 'others')
     await append(node, 'others', batch(['a']))
     const [response, waited] = await timed(node, ask(node, { orders: 0, others: 7 }))
@@ -123,13 +123,13 @@ describe('Fetch', () => {
     }
   })
 
-  it('a fetch of no topics is answered at once', async () => {
+  it('a fetch of no topics is answered immediately', async () => {
     const node = await started('orders')
     const [response, waited] = await timed(node, ask(node, {}))
     expect([response.errorCode, response.responses, waited]).toEqual([0, [], 0])
   })
 
-  it('refuses the whole request for an unknown isolation level, if a partition exists', async () => {
+  it('rejects the whole request for an unknown isolation level, if a partition exists', async () => {
     const node = await started('orders')
     for (let version = 4; version <= 18; version++) {
       const response = await ask(node, { orders: 0 }, version, { isolationLevel: 7 })
@@ -241,7 +241,7 @@ describe('Fetch', () => {
     ).toEqual([0, ErrorCode.INCONSISTENT_TOPIC_ID])
   })
 
-  it('if the request has a partition twice, the last entry counts', async () => {
+  it('if the request has a partition twice, the last entry wins', async () => {
     for (const version of [12, 18]) {
       const node = await started('orders', 'others')
       await append(node, 'orders', batch(['a']))

@@ -7,10 +7,10 @@
  * - The client needs READ on each topic, a follower needs CLUSTER_ACTION. Partitions of other topics are
  *   TOPIC_AUTHORIZATION_FAILED.
  * - The response waits until there are `minBytes`, a partition has an error, the client's history differs from the log,
- *   or `maxWaitMs` is over.
+ *   or `maxWaitMs` has elapsed.
  * - v7: sessions (KIP-227). v9: leader epochs. v11: the leader may send a consumer to a follower in its rack (KIP-392).
  *   v12: the client sends its last epoch, and the response says where its history differs (KIP-595). v13: topic ids.
- *   v16: the response has the new leader of a partition that has moved (KIP-951).
+ *   v16: the response contains the new leader of a partition that has moved (KIP-951).
  * - For records that are only in the object store (KIP-405), a consumer waits at least `remote.fetch.max.wait.ms`. A
  *   follower gets OFFSET_MOVED_TO_TIERED_STORAGE.
  * - A consumer above its quota gets an empty response, and the time to wait.
@@ -128,7 +128,7 @@ function isIsolationLevel(level: number): boolean {
   return level === READ_UNCOMMITTED || level === READ_COMMITTED
 }
 
-/** The response if the fetch fails before it reads a partition. Old clients check only the errors of partitions. */
+/** The response for a top-level error. Old clients check only partition errors. */
 function failedWhole(request: FetchRequest, apiVersion: number, errorCode: number): FetchResponse {
   const response = createFetchResponse({ errorCode, sessionId: request.sessionId })
   if (apiVersion >= BY_ID) return response
@@ -180,7 +180,7 @@ function followedBy(replicaId: number, { topic, topicId, partition }: FetchTarge
 
 /**
  * Returns the partitions in the request. Their topic names are the current names of the topic ids, and a session keeps
- * these names. If the request contains a partition twice, the last entry counts, but at the position of the first one.
+ * these names. If the request contains a partition twice, the last entry wins, but at the position of the first one.
  */
 function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTarget[] {
   const { topics } = broker.metadata.image
@@ -290,7 +290,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     return read
   }
 
-  /** Tells the leader how far the follower has stored a partition. The offset does not count if their logs diverge. */
+  /** Updates the leader's view of the follower's log end offset, unless their logs diverge. */
   #updateFollower(index: number, target: FetchTarget, outcome: PartitionOutcome): void {
     const { fetchOffset, logStartOffset, currentLeaderEpoch } = target
     const leader = outcome.partition?.leaderRole ?? null
@@ -307,14 +307,13 @@ class FetchOperation implements FetchWork<FetchResponse> {
 
   isEnough(read: FetchRead): boolean {
     if (read.urgent) return true
-    // Some clients take an empty response for the end of the partition.
+    // Some clients mistake an empty response for the end of the partition.
     if (read.awaitsStore && read.bytes === 0) {
       this.#maxWaitMs = Math.max(this.#maxWaitMs, this.#remoteWaitMs())
       return false
     }
     if (this.#request.maxWaitMs <= 0) return true
-    // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at
-    // once.
+    // A partition that never existed does not end the wait, but one that was deleted meanwhile does.
     this.#absentAtFirst ??= read.absent
     if (read.absent >= this.#context.size || read.absent > this.#absentAtFirst) return true
     return read.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)

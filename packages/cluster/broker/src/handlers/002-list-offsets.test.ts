@@ -190,7 +190,7 @@ describe('ListOffsets', () => {
     }
   })
 
-  it('fails completely for an unknown isolation level, and leaves out topics without partitions', async () => {
+  it('fails completely for an unknown isolation level, and omits topics without partitions', async () => {
     const node = await filled()
     expect(await ask(node, [LATEST], 11, { isolationLevel: 7 })).toEqual([[-1, -1, -1, -1]])
     const topics = [createListOffsetsRequestListOffsetsTopic({ name: 'orders' })]

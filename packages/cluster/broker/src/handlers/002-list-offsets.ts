@@ -1,7 +1,7 @@
 /**
  * ListOffsets, versions 1-11 (KIP-79, KIP-98, KIP-207, KIP-320, KIP-734, KIP-405, KIP-1005, KIP-1023, KIP-1075).
  *
- * | timestamp | from version | answer |
+ * | timestamp | from version | result |
  * | --- | --- | --- |
  * | -1 latest | 1 | high watermark, or last stable offset with read_committed; the log end for replicas and debuggers |
  * | -2 earliest | 1 | log start |
@@ -14,7 +14,7 @@
  * - The client needs DESCRIBE on each topic.
  * - The partition is UNSUPPORTED_VERSION for other negative timestamps, and for one of the table in an older version.
  * - If clients cannot fetch the record yet, the response is -1 without an error.
- * - If the request names a partition twice, the response has it once, with INVALID_REQUEST.
+ * - If the request names a partition twice, the response contains it once, with INVALID_REQUEST.
  * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too
  *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
  * - v10: a timeout for searches in the object store. The default is `remote.list.offsets.request.timeout.ms`.
@@ -59,7 +59,7 @@ const CONSUMER = -1
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 const MAX_TIME = 2n ** 63n - 1n
-/** The maximum number of searches by time that a request runs at once, because they read files. */
+/** Limits the concurrent timestamp searches of one request, because they read files. */
 const CONCURRENT_SEARCHES = 8
 
 export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOffsetsResponse>({
@@ -111,7 +111,7 @@ function failedWhole({ topics }: ListOffsetsRequest): ListOffsetsResponse {
   })
 }
 
-/** The response has no topics without partitions. A partition is null if the request names it more than once. */
+/** The response contains no topics without partitions. A partition is null if the request names it more than once. */
 function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, Wanted | null>> {
   const found = new Map<string, Map<number, Wanted | null>>()
   for (const { name, partitions } of topics) {
@@ -179,7 +179,7 @@ function startFor(log: PartitionLog, timestamp: bigint): number | undefined {
   return timestamp === LATEST_TIERED ? end - 1 : end
 }
 
-/** The time counts from now, and not from the beginning of the search. */
+/** The timeout starts now, even if the search is queued. */
 function withTimeout(
   searchInto: (answer: PartitionResponse) => Promise<void>,
   answer: PartitionResponse,

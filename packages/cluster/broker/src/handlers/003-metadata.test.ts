@@ -49,7 +49,7 @@ function byId(node: TestNode, version: number, ...ids: readonly string[]): Promi
 const names = (response: MetadataResponse) => response.topics.map(({ name }) => name)
 
 describe('Metadata', () => {
-  it('answers in every version', async () => {
+  it('responds in every version', async () => {
     const node = await TestNode.start()
     const id = await createTopic(node, 'events', 2)
     for (let version = 0; version <= 13; version++) {
@@ -123,7 +123,7 @@ describe('Metadata', () => {
     expect(names(await ask(node, 9, null))).toEqual([])
   })
 
-  it('creates a requested topic, and waits for it before it answers', async () => {
+  it('creates a requested topic, and waits for it before it responds', async () => {
     for (const version of [0, 3, 4, 13]) {
       const node = await TestNode.start({ 'num.partitions': '3' })
       const { topics } = await ask(node, version, ['events', 'bad name'])
@@ -208,7 +208,7 @@ describe('Metadata', () => {
     }
   })
 
-  it('a topic that was deleted and created again has a new id, and the old id is unknown', async () => {
+  it('a topic that was deleted and recreated has a new id, and the old id is unknown', async () => {
     const node = await TestNode.start()
     const before = await createTopic(node, 'events')
     await node.ask(deleteTopicsHandler, createDeleteTopicsRequest({ topicNames: ['events'], timeoutMs: 1000 }), 1)
@@ -224,7 +224,7 @@ describe('Metadata', () => {
     expect(topics).toMatchObject([{ errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId: NO_TOPIC_ID }])
   })
 
-  it('versions 10 and 11 refuse ids for the whole request', async () => {
+  it('versions 10 and 11 reject ids for the whole request', async () => {
     const node = await TestNode.start()
     for (const version of [10, 11]) {
       const topics = [createMetadataRequestTopic({ name: 'events', topicId: NO_TOPIC_ID })]
@@ -238,7 +238,7 @@ describe('Metadata', () => {
     }
   })
 
-  it('answers a topic without name and id like Kafka, and since version 13 also with an error at the top', async () => {
+  it('responds to a topic without name and id like Kafka, and since version 13 also with an error at the top', async () => {
     const node = await TestNode.start()
     expect((await byId(node, 12, ZERO_UUID)).topics).toMatchObject([{ errorCode: -1, name: '' }])
     expect((await byId(node, 13, ZERO_UUID)).errorCode).toBe(-1)
@@ -265,7 +265,7 @@ describe('Metadata', () => {
     expect(topics.map(({ errorCode }) => errorCode)).toEqual([0, ErrorCode.INVALID_TOPIC_EXCEPTION])
   })
 
-  it('answers a repeated topic once', async () => {
+  it('responds to a repeated topic once', async () => {
     const node = await TestNode.start()
     await createTopic(node, 'events')
     expect(names(await ask(node, 12, ['events', 'events', 'no', 'no']))).toEqual(['events', 'no'])

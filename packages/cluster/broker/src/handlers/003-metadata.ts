@@ -1,22 +1,22 @@
 /**
  * Metadata, versions 0-13 (KIP-4, KIP-430, KIP-516, KIP-1102).
  *
- * - The client needs DESCRIBE on each topic. If it asks for all topics, the response leaves out the others. If it asks
- *   for a topic by name, the error is TOPIC_AUTHORIZATION_FAILED, even if the topic does not exist.
+ * - The client needs DESCRIBE on each topic. If it requests all topics, the response omits the others. If it requests a
+ *   topic by name, the error is TOPIC_AUTHORIZATION_FAILED, even if the topic does not exist.
  * - The response lists the running brokers, with their addresses for the listener that the client uses. `controllerId`
- *   is a random one of them, because every broker passes on requests to the controller.
+ *   is a random one of them, because every broker forwards requests to the controller.
  * - v0: an empty list means all topics, and a partition with a replica on a stopped broker has the error
  *   REPLICA_NOT_AVAILABLE. Since v1, null means all topics, and there is no such error.
  * - If `auto.create.topics.enable` is on, a request for a missing topic creates it, and the client needs CREATE on the
  *   cluster or on the topic. Since v4 the client may say that it does not want this.
  * - The response waits up to a few seconds until the new topic has leaders. After that the topic is
- *   LEADER_NOT_AVAILABLE. Apache Kafka answers UNKNOWN_TOPIC_OR_PARTITION at once, and a KafkaJS consumer that starts
- *   before its producer crashes on it.
+ *   LEADER_NOT_AVAILABLE. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION immediately, and a KafkaJS consumer that
+ *   starts before its producer crashes on it.
  * - If the leader does not have the client's listener, the partition is LISTENER_NOT_FOUND, below v6
  *   LEADER_NOT_AVAILABLE.
  * - v8-10: authorized operations of the cluster, later in DescribeCluster. Since v8 also those of topics.
- * - v10: topic ids in the response. v12: topic ids in the request. If the request contains an id, the response leaves
- *   out topics without an id, as in Kafka.
+ * - v10: topic ids in the response. v12: topic ids in the request. If the request contains an id, the response omits
+ *   topics without an id, as in Kafka.
  * - v13: an error for the whole request, in addition to the errors of topics.
  */
 import { type Uuid, ZERO_UUID } from '@ottla/base'
@@ -234,7 +234,7 @@ function describePartition(
   return described
 }
 
-/** The id of a random broker that is alive. -1 if there is none. */
+/** The id of a random live broker. -1 if there is none. */
 export function randomAlive({ broker }: Call): number {
   const alive = broker.metadata.image.cluster.aliveBrokers()
   return alive.length === 0 ? -1 : alive[broker.random.below(alive.length)]!.id

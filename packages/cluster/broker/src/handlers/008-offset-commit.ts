@@ -45,7 +45,7 @@ async function offsetCommit(request: OffsetCommitRequest, call: Call): Promise<O
     call.apiVersion >= BY_ID ? (topics.topicById(topicId)?.name ?? null) : name
   const names = request.topics.flatMap((topic) => nameOf(topic) ?? [])
   const allowed = call.authorize('READ', 'TOPIC', names)
-  // No permission can exist for an unknown id. The coordinator answers it with another error.
+  // An unknown topic id cannot be authorized. The coordinator returns a different error for it.
   const isDenied = (topic: OffsetCommitRequestTopic): boolean => {
     const name = nameOf(topic)
     return name !== null && !allowed.has(name)

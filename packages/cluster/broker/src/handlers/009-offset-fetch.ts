@@ -1,8 +1,7 @@
 /**
  * OffsetFetch, versions 1-10 (KIP-88, KIP-320, KIP-447, KIP-709, KIP-848, KIP-1166).
  *
- * - The client needs DESCRIBE on the group and on each topic. If it asks for all topics, the response leaves out the
- *   others.
+ * - The client needs DESCRIBE on the group and on each topic. If it requests all topics, the response omits the others.
  * - An unknown group, topic or partition has offset -1 without an error.
  * - v2: null topics mean all topics of the group, and the whole response has an error code. v5: leader epochs.
  * - v7: with `requireStable` the response is UNSTABLE_OFFSET_COMMIT while a transaction that commits offsets is open.
@@ -85,7 +84,7 @@ interface AnsweredTopic {
 }
 
 /**
- * If the client asked for all topics, topics without permission are left out. If it asked for them by name, their
+ * If the client requested all topics, topics without permission are omitted. If it requested them by name, their
  * partitions get an error.
  */
 function visible<T extends AnsweredTopic>(answered: T[], all: boolean, call: Call): T[] {

@@ -7,7 +7,7 @@
  *   coordinator. The first request creates the topic. In the same way, transactional ids belong to
  *   `__transaction_state`.
  * - The response waits up to a few seconds until the coordinator is ready. After that it is COORDINATOR_NOT_AVAILABLE.
- *   Apache Kafka answers this error at once, and clients print it although nothing is wrong.
+ *   Apache Kafka returns this error immediately, and clients print it although nothing is wrong.
  * - Below v4 the message of a success is `NONE`, since v4 it is empty, as in Kafka.
  * - Brokers ask for the share coordinator of a partition in a share group. The key is `group:topic id:partition`, and
  *   the topic is `__share_group_state`.
@@ -69,9 +69,7 @@ function kindOf(keyType: number, { broker }: Call) {
   ][keyType]
 }
 
-/**
- * Waits until the coordinators are ready. If all keys are refused, it neither waits nor creates the topic.
- */
+/** Waits until the coordinators are ready. If all keys are rejected, it neither waits nor creates the topic. */
 async function coordinatorsReady(keyType: number, keys: readonly string[], call: Call): Promise<void> {
   const kind = kindOf(keyType, call)
   const accepted = keys.filter((key) => refusalOf(keyType, key, call) === ErrorCode.NONE)

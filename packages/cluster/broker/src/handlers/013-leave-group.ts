@@ -2,8 +2,8 @@
  * LeaveGroup, versions 0-5 (KIP-345, KIP-800).
  *
  * - The client needs READ on the group.
- * - Below v3 one member leaves, and the response has its error. Since v3 several members can leave, by member id or by
- *   group.instance.id, and each has its own error.
+ * - Below v3 one member leaves, and the response contains its error. Since v3 several members can leave, by member id
+ *   or by group.instance.id, and each has its own error.
  * - v5: a reason for each member, which goes into the log.
  */
 import { isAllowed } from '@ottla/dispatch'

@@ -5,7 +5,7 @@
  * - Members wait for the assignment that the group's leader sends. All responses wait until the assignment is
  *   committed.
  * - A member without an assignment gets empty bytes. v3: group.instance.id.
- * - v5: request and answer contain the protocol. If the group uses another one, the error is
+ * - v5: request and response contain the protocol. If the group uses another one, the error is
  *   INCONSISTENT_GROUP_PROTOCOL.
  */
 import { isAllowed } from '@ottla/dispatch'

@@ -3,8 +3,8 @@
  *
  * - A client that has DESCRIBE on the cluster sees all groups. Other clients see the groups on which they have
  *   DESCRIBE.
- * - The response has the groups of every partition of `__consumer_offsets` that this broker leads. While one of these
- *   partitions loads, the response is COORDINATOR_LOAD_IN_PROGRESS.
+ * - The response contains the groups of every partition of `__consumer_offsets` that this broker leads. While one of
+ *   these partitions loads, the response is COORDINATOR_LOAD_IN_PROGRESS.
  * - v4: a filter by state. v5: a filter by type. Both ignore case. An unknown value matches no group.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'

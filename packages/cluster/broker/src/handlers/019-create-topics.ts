@@ -1,7 +1,4 @@
-/**
- * CreateTopics, versions 2-7. The broker passes the request on to the controller, which has the details. The response
- * waits until this broker shows the new topics, so the client finds them here at once.
- */
+/** CreateTopics, versions 2-7. Forwarded to the controller. Responds once the topics are visible on this broker. */
 import {
   type CreateTopicsRequest,
   CreateTopicsRequestType,

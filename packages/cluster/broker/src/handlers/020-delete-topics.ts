@@ -1,6 +1,6 @@
 /**
- * DeleteTopics, versions 1-6. The broker passes the request on to the controller, which has the details. The response
- * waits until this broker no longer shows the topics. Their files are deleted later.
+ * DeleteTopics, versions 1-6. Forwarded to the controller. Responds once the deletion is visible on this broker. The
+ * files are deleted later.
  */
 import {
   type DeleteTopicsRequest,

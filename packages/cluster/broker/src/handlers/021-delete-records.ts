@@ -8,7 +8,7 @@
  * - The new start is on disk before the client gets its response. The low watermark is the smallest log start of the
  *   replicas. The response waits until the followers that are alive have deleted the records, too. If that takes longer
  *   than the request's timeout, it is REQUEST_TIMED_OUT.
- * - If the request names a partition twice, the last offset counts.
+ * - If the request names a partition twice, the last offset wins.
  */
 import {
   createDeleteRecordsResponse,
@@ -74,7 +74,7 @@ async function deleteTo(
   if (error !== ErrorCode.NONE) return answer(error)
   const log = partition.log!
   const isKept = partition.isReadOnly || (log.config.cleanupCompact && !log.config.cleanupDelete)
-  // A restore gives each log its old start.
+  // A restore uses this request to set the original log start offset.
   if (isKept && partition.restoreId === null) return answer(ErrorCode.POLICY_VIOLATION)
   const outcome = await partition.deleteRecordsTo(offset)
   if (outcome !== ErrorCode.NONE) return answer(outcome)
@@ -83,10 +83,7 @@ async function deleteTo(
   return answer(followed, partition.leaderRole?.lowWatermark ?? -1)
 }
 
-/**
- * Resolves to NONE when no replica on a broker that is alive has records below `offset`, and to an error code if that
- * does not come true.
- */
+/** Resolves to NONE once the low watermark reaches `offset`, or to an error code. */
 function whenFollowed(broker: Broker, partition: Partition, offset: number, timeoutMs: number): Promise<number> {
   return new Promise((resolve) => {
     const tryComplete = (expired: boolean): boolean => {

@@ -2,7 +2,7 @@
  * OffsetForLeaderEpoch, versions 2-4 (KIP-101, KIP-279, KIP-320): returns the offset at which the records of a leader
  * epoch end. With it, a client or follower finds out from where on its records differ from the log.
  *
- * | asked epoch | answer: epoch, end |
+ * | asked epoch | result: epoch, end |
  * | --- | --- |
  * | the newest | itself, end of the log |
  * | newer, or -1 | -1, -1 |
@@ -10,7 +10,7 @@
  * | between | the largest known epoch that is not above it, start of the next one |
  *
  * - The client needs DESCRIBE on each topic. With CLUSTER_ACTION on the cluster, it needs nothing else.
- * - Only the leader answers, and only if the client knows its current epoch.
+ * - Only the leader responds, and only if the client knows its current epoch.
  * - v3: replica id, because followers ask too.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'

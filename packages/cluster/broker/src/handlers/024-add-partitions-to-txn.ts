@@ -2,7 +2,7 @@
  * AddPartitionsToTxn, versions 0-5 (KIP-98, KIP-890): partitions become part of a transaction before their first
  * record.
  *
- * - v0-v3 come from producers. The client needs WRITE on the transactional id and on each topic. If a topic is refused
+ * - v0-v3 come from producers. The client needs WRITE on the transactional id and on each topic. If a topic is rejected
  *   or unknown, nothing is added, and the other partitions get OPERATION_NOT_ATTEMPTED.
  * - Since v4, only brokers send it. They need CLUSTER_ACTION. A request can have several transactions. With
  *   `verifyOnly`, nothing is added. Then the response for a partition that is not part of the transaction is

@@ -2,9 +2,9 @@
  * EndTxn, versions 0-5 (KIP-98, KIP-890): commits or aborts a transaction.
  *
  * - The client needs WRITE on the transactional id.
- * - The response comes when the decision is stored. A little later the partitions get their markers. Then consumers
+ * - The response is sent once the decision is stored. A little later the partitions get their markers. Then consumers
  *   with read_committed see the records.
- * - v5: the response has a new epoch for the next transaction, and sometimes a new producer id.
+ * - v5: the response contains a new epoch for the next transaction, and sometimes a new producer id.
  * - A producer with an old epoch gets PRODUCER_FENCED. Below v2 it gets INVALID_PRODUCER_EPOCH instead.
  */
 import { isAllowed } from '@ottla/dispatch'

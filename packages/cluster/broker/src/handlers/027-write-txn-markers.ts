@@ -3,7 +3,7 @@
  * Transaction coordinators send it. Administrators can also send it, to abort a transaction that hangs.
  *
  * - The client needs ALTER or CLUSTER_ACTION on the cluster.
- * - The response comes when the markers are committed. Each partition has its own result.
+ * - The response is sent once the markers are committed. Each partition has its own result.
  * - v2: the transaction version, which decides how epochs are compared.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'

@@ -1,4 +1,4 @@
-/** CreateAcls, versions 1-3. The controller has the details. */
+/** CreateAcls, versions 1-3. Forwarded to the controller. */
 import { CreateAclsRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

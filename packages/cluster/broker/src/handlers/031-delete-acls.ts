@@ -1,4 +1,4 @@
-/** DeleteAcls, versions 1-3. The controller has the details. */
+/** DeleteAcls, versions 1-3. Forwarded to the controller. */
 import { DeleteAclsRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

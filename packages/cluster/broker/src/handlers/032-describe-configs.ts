@@ -1,7 +1,4 @@
-/**
- * DescribeConfigs, versions 1-4. Controllers answer it, too, so the details are in `describe-configs.ts` of
- * `@ottla/controller`.
- */
+/** DescribeConfigs, versions 1-4. Shares `describe-configs.ts` of `@ottla/controller` with controllers. */
 import { describeConfigs } from '@ottla/controller'
 import {
   type DescribeConfigsRequest,

@@ -7,9 +7,9 @@
  * - If this broker does not have the partition yet, the response is REPLICA_NOT_AVAILABLE. When the broker gets the
  *   partition, it uses the directory.
  * - For an unknown directory the response is LOG_DIR_NOT_FOUND. For an offline directory it is KAFKA_STORAGE_ERROR.
- * - If the name of the copy would be too long for a directory, the response is INVALID_TOPIC_EXCEPTION.
- *   The same applies if the name collides with another partition on a case-insensitive file system.
- * - If the request names a partition twice, the last directory counts.
+ * - If the name of the copy would be too long for a directory, the response is INVALID_TOPIC_EXCEPTION. The same
+ *   applies if the name collides with another partition on a case-insensitive file system.
+ * - If the request names a partition twice, the last directory wins.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import {

@@ -2,8 +2,8 @@
  * DescribeLogDirs, versions 1-5 (KIP-113, KIP-827, KIP-1066).
  *
  * - The client needs DESCRIBE on the cluster.
- * - The response has every log directory, with the partitions in it that the client asked for. Null topics mean all
- *   partitions. An offline directory is KAFKA_STORAGE_ERROR without partitions.
+ * - The response contains every log directory, with the partitions in it that the client requested. Null topics mean
+ *   all partitions. An offline directory is KAFKA_STORAGE_ERROR without partitions.
  * - The lag of a replica is the distance from its end to the high watermark. A leader has lag 0.
  * - A partition that moves to another directory is there too, as a future replica. Its lag is the number of records
  *   that the copy still needs.

@@ -1,7 +1,4 @@
-/**
- * CreatePartitions, versions 0-3. The broker passes the request on to the controller, which has the details. The
- * response waits until this broker shows the new partitions.
- */
+/** CreatePartitions, versions 0-3. Forwarded to the controller. Responds once the partitions are visible here. */
 import {
   type CreatePartitionsRequest,
   CreatePartitionsRequestType,
@@ -23,7 +20,7 @@ async function createPartitions(request: CreatePartitionsRequest, call: Call): P
   const { metadata } = broker
   const names = request.topics.map(({ name }) => name)
   const mirrors = names.filter((name) => metadata.image.topics.topic(name) && metadata.mirrorRefusal(name) !== null)
-  // The controller refuses the others, and does not tell them the source.
+  // Unauthorized topics are left for the controller to reject, so that the mirror source is not revealed.
   const allowed = mirrors.length === 0 ? null : call.authorize('ALTER', 'TOPIC', mirrors)
   const refused = new Set(mirrors.filter((name) => allowed!.has(name)))
   const others = { ...request, topics: request.topics.filter(({ name }) => !refused.has(name)) }

@@ -1,5 +1,5 @@
 /**
- * CreateDelegationToken, versions 1-3. The controller has the details. Only this broker knows if the client has
+ * CreateDelegationToken, versions 1-3. Forwarded to the controller. Only this broker knows if the client has
  * authenticated with a token.
  */
 import { type Call, mayManageTokens } from '@ottla/dispatch'
@@ -12,7 +12,7 @@ import {
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-/** As in Apache Kafka, the response names the client, and has no times. */
+/** As in Apache Kafka, the response contains the client's principal and no timestamps. */
 function refused({ principal, apiVersion }: Call): CreateDelegationTokenResponse {
   const [type, name] = principal.split(/:(.*)/s) as [string, string]
   return createCreateDelegationTokenResponse({

@@ -1,5 +1,5 @@
 /**
- * ExpireDelegationToken, versions 1-2. The controller has the details. Only this broker knows if the client has
+ * ExpireDelegationToken, versions 1-2. Forwarded to the controller. Only this broker knows if the client has
  * authenticated with a token.
  */
 import { mayManageTokens } from '@ottla/dispatch'

@@ -3,7 +3,7 @@
  *
  * - The client needs DELETE on each group. Other groups are GROUP_AUTHORIZATION_FAILED.
  * - The error is NON_EMPTY_GROUP if the group has members, and GROUP_ID_NOT_FOUND if it does not exist. If the request
- *   contains a group twice, the response has it once.
+ *   contains a group twice, the response contains it once.
  * - The committed offsets of the group are deleted with it. v3: messages.
  */
 import {

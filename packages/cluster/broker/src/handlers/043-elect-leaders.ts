@@ -1,7 +1,4 @@
-/**
- * ElectLeaders, versions 0-2. The broker passes the request on to the controller, which has the details. The response
- * waits until this broker shows the new leaders.
- */
+/** ElectLeaders, versions 0-2. Forwarded to the controller. Responds once the new leaders are visible here. */
 import {
   type ElectLeadersRequest,
   ElectLeadersRequestType,

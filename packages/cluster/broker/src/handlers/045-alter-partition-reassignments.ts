@@ -1,4 +1,4 @@
-/** AlterPartitionReassignments, versions 0-1. The controller has the details. */
+/** AlterPartitionReassignments, versions 0-1. Forwarded to the controller. */
 import { AlterPartitionReassignmentsRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

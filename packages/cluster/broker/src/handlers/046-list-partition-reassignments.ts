@@ -1,4 +1,4 @@
-/** ListPartitionReassignments, version 0. The controller has the details. */
+/** ListPartitionReassignments, version 0. Forwarded to the controller. */
 import { ListPartitionReassignmentsRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

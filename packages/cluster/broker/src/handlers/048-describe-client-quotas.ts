@@ -82,12 +82,12 @@ function problemOf({
     return [ErrorCode.UNSUPPORTED_VERSION, `Unsupported entity type ${entityType}`]
   }
   if (matchType === EXACT) {
-    return match === null ? [ErrorCode.INVALID_REQUEST, 'The filter asks for one name and does not have it.'] : null
+    return match === null ? [ErrorCode.INVALID_REQUEST, 'An exact-match filter requires a name.'] : null
   }
   if (matchType !== DEFAULT && matchType !== ANY) {
     return [ErrorCode.INVALID_REQUEST, `Unknown match type ${matchType}`]
   }
-  return match === null ? null : [ErrorCode.INVALID_REQUEST, 'Only a filter for one name can have a name.']
+  return match === null ? null : [ErrorCode.INVALID_REQUEST, 'Only an exact-match filter can have a name.']
 }
 
 function matches(

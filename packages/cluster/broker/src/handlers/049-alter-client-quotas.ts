@@ -1,4 +1,4 @@
-/** AlterClientQuotas, versions 0-1. The controller has the details. */
+/** AlterClientQuotas, versions 0-1. Forwarded to the controller. */
 import { AlterClientQuotasRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

@@ -1,4 +1,4 @@
-/** AlterUserScramCredentials, version 0. The controller has the details. */
+/** AlterUserScramCredentials, version 0. Forwarded to the controller. */
 import { AlterUserScramCredentialsRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

@@ -1,4 +1,4 @@
-/** UpdateFeatures, versions 0-2. The controller has the details. */
+/** UpdateFeatures, versions 0-2. Forwarded to the controller. */
 import { UpdateFeaturesRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

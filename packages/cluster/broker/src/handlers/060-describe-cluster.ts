@@ -1,7 +1,7 @@
 /**
  * DescribeCluster, versions 0-2 (KIP-700, KIP-919, KIP-1073).
  *
- * - Every client may ask. Without DESCRIBE on the cluster, the response has no authorized operations.
+ * - Requires no permission. Without DESCRIBE on the cluster, the response contains no authorized operations.
  * - v1: the request says whether it is meant for a broker or a controller. This is a broker's listener, so the error is
  *   MISMATCHED_ENDPOINT_TYPE if the request is meant for a controller. For an unknown type it is
  *   UNSUPPORTED_ENDPOINT_TYPE.

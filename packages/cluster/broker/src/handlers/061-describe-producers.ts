@@ -1,6 +1,6 @@
 /**
  * DescribeProducers, version 0 (KIP-664): lists the producers that have written to a partition, with their open
- * transactions. The client needs READ on each topic. Every replica answers, because a transaction may be stuck on only
+ * transactions. The client needs READ on each topic. Every replica responds, because a transaction may be stuck on only
  * one of them.
  */
 import {

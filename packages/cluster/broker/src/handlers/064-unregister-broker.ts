@@ -1,4 +1,4 @@
-/** UnregisterBroker, version 0. The controller has the details. */
+/** UnregisterBroker, version 0. Forwarded to the controller. */
 import { UnregisterBrokerRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

@@ -1,8 +1,8 @@
 /**
  * GetTelemetrySubscriptions, version 0 (KIP-714): tells a client which of its metrics it should send, and how often.
- * Everybody may ask.
+ * Requires no permission.
  *
- * - The configs of the type `client-metrics` decide it. Without them, the client sends nothing and asks again later.
+ * - `client-metrics` configs define the subscriptions. Without them, the client sends nothing and asks again later.
  * - A new client gets its instance id here.
  */
 import { randomUuid, ZERO_UUID } from '@ottla/base'

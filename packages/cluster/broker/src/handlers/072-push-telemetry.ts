@@ -1,10 +1,9 @@
 /**
- * PushTelemetry, version 0 (KIP-714): a client reports its metrics. The broker shows them with its own. Everybody may
- * report.
+ * PushTelemetry, version 0 (KIP-714): receives client metrics, which the broker exports. Requires no permission.
  *
- * - UNKNOWN_SUBSCRIPTION_ID: the configs have changed, and the client asks again. THROTTLING_QUOTA_EXCEEDED: it reports
- *   too often.
- * - A client that ends sends a last report with `terminating`.
+ * - UNKNOWN_SUBSCRIPTION_ID: the subscription has changed, and the client must fetch it again.
+ * - THROTTLING_QUOTA_EXCEEDED: the client pushes too often.
+ * - A closing client sends a final push with `terminating`.
  */
 import {
   createPushTelemetryResponse,

@@ -4,7 +4,7 @@
  * - The client needs DESCRIBE_CONFIGS on the cluster.
  * - v0 was called ListClientMetricsResources, and lists only client metrics. v1: the client chooses the types. An empty
  *   list means all types.
- * - The response has all topics and brokers that exist, and the groups and client metrics that have configs.
+ * - The response contains all topics and brokers that exist, and the groups and client metrics that have configs.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import { ConfigResourceType } from '@ottla/metadata'

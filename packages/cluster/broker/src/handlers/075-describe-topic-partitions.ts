@@ -3,12 +3,12 @@
  * that may become leaders. The number of partitions in a response is limited. An empty list in the request means all
  * topics.
  *
- * - The client needs DESCRIBE on each topic. If it asks for all topics, the response leaves out the others. If it asks
- *   for a topic by name, the error is TOPIC_AUTHORIZATION_FAILED, even if the topic does not exist.
- * - The client sends a limit. The broker's limit is `max.request.partition.size.limit`. The smaller one counts, but it
- *   is at least 1.
- * - The response has a cursor: the next request should begin there. If the cursor of a request has a topic that is not
- *   in the list, or a partition below 0, every topic gets the error INVALID_REQUEST.
+ * - The client needs DESCRIBE on each topic. If it requests all topics, the response omits the others. If it requests a
+ *   topic by name, the error is TOPIC_AUTHORIZATION_FAILED, even if the topic does not exist.
+ * - The client sends a limit. The broker's limit is `max.request.partition.size.limit`. The smaller one wins, but it is
+ *   at least 1.
+ * - The response contains a cursor: the next request should begin there. If the cursor of a request has a topic that is
+ *   not in the list, or a partition below 0, every topic gets the error INVALID_REQUEST.
  * - Without a cursor, an empty topic name leads to UNKNOWN_SERVER_ERROR for the whole request, as in Kafka.
  * - A partition without a leader has leader -1 and no error.
  */

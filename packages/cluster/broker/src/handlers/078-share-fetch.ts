@@ -1,12 +1,12 @@
 /**
- * ShareFetch, versions 1-2 (KIP-932): gives records to a member of a share group. No other member gets them until their
- * lock ends.
+ * ShareFetch, versions 1-2 (KIP-932): acquires records for a member of a share group. No other member gets them until
+ * their lock expires.
  *
- * - The client needs READ on the group and on each topic. Only the leader of a partition answers.
+ * - The client needs READ on the group and on each topic. Only the leader of a partition responds.
  * - Epoch 0 begins a session, -1 ends it, and the numbers between them continue it. A session ends with its connection.
  * - The request may also contain acknowledgements, but not if it begins the session.
- * - The response waits until the member gets records, a partition has an error, or `maxWaitMs` is over. It has whole
- *   batches. `acquiredRecords` says which records are for this member.
+ * - The response waits until the member gets records, a partition has an error, or `maxWaitMs` has elapsed. It has
+ *   whole batches. `acquiredRecords` says which records are for this member.
  * - v2: the member can limit the number of records exactly (KIP-1206), and can renew locks (KIP-1222). A request that
  *   renews locks gets no records, because waiting for them could take longer than the locks.
  * - If there are too many sessions, the error comes after `maxWaitMs`, so that the client does not repeat the request
@@ -105,7 +105,7 @@ async function recordsFor(
   return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
 }
 
-/** The response has only partitions with records, errors or acknowledgements. */
+/** The response contains only partitions with records, errors or acknowledgements. */
 function responseOf(
   { groupId }: ShareSession,
   records: readonly SharedRecords[],
@@ -145,8 +145,7 @@ function responseOf(
   response.responses = results
     .byTopic()
     .map(([topicId, partitions]) => createShareFetchResponseShareFetchableTopicResponse({ topicId, partitions }))
-  // The records belong to this member already, so it gets them even above its quota. But it has to wait before it gets
-  // more.
+  // The records are already acquired, so they are sent even above the quota. The next fetch is throttled.
   const chunks = records.flatMap((one) => one.records)
   const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
   response.throttleTimeMs = call.broker.clientQuotas.sent(call, bytes)

@@ -1,5 +1,5 @@
 /**
- * ShareAcknowledge, versions 1-2 (KIP-932): a member of a share group has finished with records, or gives them back.
+ * ShareAcknowledge, versions 1-2 (KIP-932): a member of a share group accepts, releases or rejects records.
  *
  * - The client needs READ on the group and on each topic.
  * - It needs a session, which it has begun with ShareFetch. Epoch -1 ends the session.

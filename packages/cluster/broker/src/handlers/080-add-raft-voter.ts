@@ -1,4 +1,4 @@
-/** AddRaftVoter, versions 0-1. The controller has the details. */
+/** AddRaftVoter, versions 0-1. Forwarded to the controller. */
 import { AddRaftVoterRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

@@ -1,4 +1,4 @@
-/** RemoveRaftVoter, version 0. The controller has the details. */
+/** RemoveRaftVoter, version 0. Forwarded to the controller. */
 import { RemoveRaftVoterRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

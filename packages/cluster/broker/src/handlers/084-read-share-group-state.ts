@@ -1,6 +1,6 @@
 /**
- * ReadShareGroupState, version 0 (KIP-932): a new leader of partitions asks the share coordinator how far a share group
- * is. From then on, the share coordinator refuses earlier leaders.
+ * ReadShareGroupState, version 0 (KIP-932): a new partition leader loads a share group's state from the share
+ * coordinator, which then fences earlier leaders.
  */
 import type { AnyHandler } from '../handler.ts'
 import { readShareState } from '../share/share-state-apis.ts'

@@ -1,6 +1,6 @@
 /**
- * WriteShareGroupState, versions 0-1 (KIP-932, KIP-1226): the leader of partitions tells the share coordinator how far
- * a share group is. The response comes when this is stored.
+ * WriteShareGroupState, versions 0-1 (KIP-932, KIP-1226): a partition leader persists a share group's state in the
+ * share coordinator, which responds once the state is stored.
  *
  * - v1: the number of records after the start offset that the group has finished. It is needed for the lag.
  */

@@ -1,6 +1,6 @@
 /**
  * ReadShareGroupStateSummary, versions 0-1 (KIP-932, KIP-1226): the start offsets of a share group. The group
- * coordinator asks the share coordinator for administrators.
+ * coordinator sends it on behalf of admin clients.
  *
  * - v1: the number of records after the start offset that the group has finished. It is needed for the lag.
  */

@@ -81,7 +81,7 @@ function refusal(
   return names.every((name) => allowed.has(name)) ? null : refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 }
 
-/** Begins to create the topics. Returns the reason why this is not possible, or null. */
+/** Starts creating the topics. Returns the reason why this is not possible, or null. */
 function createTopics(missing: MissingTopics, call: Call): string | null {
   const names = missing.map(({ name }) => name)
   const allowed = isAllowedOnCluster(call, 'CREATE') ? null : call.authorize('CREATE', 'TOPIC', names)

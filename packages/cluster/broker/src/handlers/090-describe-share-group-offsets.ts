@@ -1,7 +1,7 @@
 /**
  * DescribeShareGroupOffsets, versions 0-1 (KIP-932, KIP-1226).
  *
- * - The client needs DESCRIBE on each group and on its topics. If it asks for all topics, the response leaves out those
+ * - The client needs DESCRIBE on each group and on its topics. If it requests all topics, the response omits those
  *   without permission.
  * - If the group has not begun to read a partition, the start offset is -1. This is not an error.
  * - v1: the lag. It is -1 if it is unknown.

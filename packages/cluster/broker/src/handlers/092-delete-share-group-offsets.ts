@@ -1,5 +1,5 @@
 /**
- * DeleteShareGroupOffsets, version 0 (KIP-932): a share group without members forgets its start offsets of some topics.
+ * DeleteShareGroupOffsets, version 0 (KIP-932): deletes an empty share group's start offsets for the given topics.
  *
  * - The client needs DELETE on the group, and READ on the topics.
  * - The error is NON_EMPTY_GROUP if the group has members, and GROUP_ID_NOT_FOUND if it does not exist.

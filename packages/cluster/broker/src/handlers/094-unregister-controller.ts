@@ -1,4 +1,4 @@
-/** UnregisterController, version 0. The controller has the details. */
+/** UnregisterController, version 0. Forwarded to the controller. */
 import { UnregisterControllerRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'

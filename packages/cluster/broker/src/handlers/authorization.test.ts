@@ -735,7 +735,7 @@ describe('a client without permissions', () => {
     },
   )
 
-  it('S16: is refused by every API except those that every client needs to connect', () => {
+  it('S16: is rejected by every API except those that every client needs to connect', () => {
     // Every client may report its own metrics.
     const telemetry = [ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]
     const tested = new Set([...cases.map(({ key }) => key), ...commonHandlers.keys(), ...telemetry])

@@ -323,7 +323,7 @@ describe('IncrementalAlterConfigs', () => {
     expect(codes(await alter(node, [[CLIENT_METRICS, 'm', [SET, 'match', 'client_id=a.*']]]))).toEqual([0])
   })
 
-  it('a broker refuses impossible changes, and accepts security configs that need no listener', async () => {
+  it('a broker rejects impossible changes, and accepts security configs that need no listener', async () => {
     const node = await started()
     const [refused] = await alter(node, [[BROKER, '', [SET, 'num.io.threads', '100']]])
     expect(refused!.errorCode).toBe(ErrorCode.INVALID_REQUEST)
@@ -386,7 +386,7 @@ describe('IncrementalAlterConfigs', () => {
     expect(codes(await alter(node, [[BROKER, '1', [DELETE, 'no.such.config', null]]]))).toEqual([0])
   })
 
-  it('refuses repeated resources and keys, missing values, log levels and unknown resource types', async () => {
+  it('rejects repeated resources and keys, missing values, log levels and unknown resource types', async () => {
     const node = await started()
     const twice = await alter(node, [
       [TOPIC, 'a', [SET, 'retention.ms', '1']],
@@ -416,7 +416,7 @@ describe('AlterConfigs', () => {
     }
   })
 
-  it('refuses other brokers, static configs and log levels', async () => {
+  it('rejects other brokers, static configs and log levels', async () => {
     const node = await started()
     for (const [type, name, values] of [
       [BROKER, '2', { 'log.retention.ms': '1' }],

@@ -43,7 +43,7 @@ async function find(node: TestNode, version: number, keyType: number, key: strin
 }
 
 describe('FindCoordinator', () => {
-  it('the first request creates __consumer_offsets, and the response has its leader', async () => {
+  it('the first request creates __consumer_offsets, and the response contains its leader', async () => {
     for (let version = 0; version <= 6; version++) {
       const node = await TestNode.start()
       const found = await find(node, version, 0, 'group')
@@ -74,7 +74,7 @@ describe('FindCoordinator', () => {
     })
   })
 
-  it('answers each key of a batch', async () => {
+  it('responds to each key of a batch', async () => {
     const node = await TestNode.start()
     await find(node, 0, 0, 'group')
     await node.settle()
@@ -110,7 +110,7 @@ describe('FindCoordinator', () => {
     }
   })
 
-  it('refuses key types that do not exist in its version', async () => {
+  it('rejects key types that do not exist in its version', async () => {
     const node = await TestNode.start()
     for (const [version, keyType] of [
       [3, 9],
@@ -148,7 +148,7 @@ describe('InitProducerId', () => {
     expect(last).toBe(1000)
   })
 
-  it('refuses an id without an epoch, and an empty transactional id', async () => {
+  it('rejects an id without an epoch, and an empty transactional id', async () => {
     const node = await TestNode.start()
     const refused: readonly (readonly [Partial<InitProducerIdRequest>, number])[] = [
       [{ producerId: 7 }, ErrorCode.INVALID_REQUEST],

@@ -179,7 +179,7 @@ describe('the group APIs', () => {
     }
   })
 
-  it('commits offsets of existing partitions, also if other partitions do not exist', async () => {
+  it('commits offsets of existing partitions, even if other partitions do not exist', async () => {
     const node = await start()
     for (let version = 2; version <= 9; version++) {
       const alone = await commit(node, version, {}, 'orders', 7)
@@ -202,7 +202,7 @@ describe('the group APIs', () => {
     expect((await committed(node, 9)).slice(0, 2)).toEqual([0, -1])
   })
 
-  it('keep new offsets of a topic that was deleted and created again while the old offsets are being deleted', async () => {
+  it('keep new offsets of a topic that was deleted and recreated while the old offsets are being deleted', async () => {
     const node = await start()
     await commit(node, 9)
     // From now on every commit takes a second, including the tombstones of the deleted topic.
@@ -237,7 +237,7 @@ describe('the group APIs', () => {
 })
 
 describe('a commit during a change of the coordinator', () => {
-  it('is refused, but is loaded later if its record is in the log', async () => {
+  it('is rejected, but is loaded later if its record is in the log', async () => {
     const node = await start()
     await commit(node, 9)
     const partition = createOffsetCommitRequestPartition({ partitionIndex: 0, committedOffset: 6n })

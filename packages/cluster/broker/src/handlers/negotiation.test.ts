@@ -47,7 +47,7 @@ describe('ApiVersions', () => {
     }
   })
 
-  it('leaves out features with minimum level 0 before version 4, because older clients refuse them', async () => {
+  it('omits features with minimum level 0 before version 4, because older clients reject them', async () => {
     const node = await TestNode.start()
     const least = async (version: number): Promise<number> => {
       const request = createApiVersionsRequest(SOFTWARE)
@@ -59,7 +59,7 @@ describe('ApiVersions', () => {
     expect(await least(4)).toBe(0)
   })
 
-  it('refuses invalid software names and versions', async () => {
+  it('rejects invalid software names and versions', async () => {
     const node = await TestNode.start()
     for (const text of ['', 'a b', '-a', 'a.', 'ä']) {
       expect(await code(node, 3, { clientSoftwareName: text })).toBe(ErrorCode.INVALID_REQUEST)
@@ -79,7 +79,7 @@ describe('ApiVersions', () => {
 })
 
 describe('SASL without authentication', () => {
-  it('is answered ILLEGAL_SASL_STATE in every version', async () => {
+  it('returns ILLEGAL_SASL_STATE in every version', async () => {
     const node = await TestNode.start()
     for (const version of [0, 1]) {
       const request = createSaslHandshakeRequest({ mechanism: 'PLAIN' })

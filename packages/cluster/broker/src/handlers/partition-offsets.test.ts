@@ -103,7 +103,7 @@ describe('DeleteRecords', () => {
     }
   })
 
-  it('refuses compacted topics and internal topics', async () => {
+  it('rejects compacted topics and internal topics', async () => {
     const node = await TestNode.start()
     await makeTopic(node, 'compacted', { configs: { 'cleanup.policy': 'compact' } })
     await makeTopic(node, 'both', { configs: { 'cleanup.policy': 'compact,delete' } })

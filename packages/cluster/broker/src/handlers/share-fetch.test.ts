@@ -31,7 +31,7 @@ describe('ShareFetch', () => {
     expect((await b.fetch())[0]).toBe('')
   })
 
-  it('a waiting member gets records that another one releases, or whose lock ends', async () => {
+  it('a waiting member gets records that another one releases, or whose lock expires', async () => {
     const node = await startShareGroup({ 'share.record.lock.duration.ms': '15000' })
     await append(node, 'orders', batch(['a', 'b']))
     const [a, b] = [new Member(node, 'a'), new Member(node, 'b')]

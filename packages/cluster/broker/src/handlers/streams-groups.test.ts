@@ -78,7 +78,7 @@ describe('StreamsGroupHeartbeat', () => {
     ])
   })
 
-  it('refuses topologies with impossible topics, and clusters without the feature', async () => {
+  it('rejects topologies with impossible topics, and clusters without the feature', async () => {
     const node = await start()
     expect(await join(node, ['__consumer_offsets'])).toMatchObject({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY })
     expect(await join(node, ['a b'])).toMatchObject({ errorCode: ErrorCode.STREAMS_INVALID_TOPOLOGY })

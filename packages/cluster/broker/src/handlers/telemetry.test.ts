@@ -85,7 +85,7 @@ it('asks clients for the metrics of every subscription that matches them', async
   expect(await ask(ZERO_UUID, 'a shop')).toMatchObject({ requestedMetrics: [] })
 })
 
-it('shows what clients report, and forgets them when they are silent', async () => {
+it('exports client metrics, and expires those of idle clients', async () => {
   await configure({ metrics: '*', 'interval.ms': '5000' })
   const subscription = await ask()
   expect(await push(subscription, compress(GZIP, report(12.5, 3)), { compressionType: GZIP })).toBe(0)
@@ -100,7 +100,7 @@ it('shows what clients report, and forgets them when they are silent', async () 
   expect(shown()).toEqual([])
 })
 
-it('shows only what a subscription asks for, and no huge or invalid labels', async () => {
+it('exports only subscribed metrics, without oversized or invalid labels', async () => {
   expect(await push(await ask(), report(1, 1))).toBe(0)
   expect(shown()).toEqual([])
   await configure({ metrics: 'org.apache.kafka.producer.record', 'interval.ms': '5000' })
@@ -115,7 +115,7 @@ it('shows only what a subscription asks for, and no huge or invalid labels', asy
   expect(shown()).toHaveLength(1)
 })
 
-it('refuses damaged and huge reports, and those of an old subscription', async () => {
+it('rejects damaged and huge reports, and those of an old subscription', async () => {
   await configure({ metrics: '*', 'interval.ms': '5000' })
   const pushed = async (metrics: Buffer, more: object = {}) => await push(await ask(), metrics, more)
   expect(await pushed(Buffer.from([10, 100, 1]))).toBe(ErrorCode.INVALID_RECORD)

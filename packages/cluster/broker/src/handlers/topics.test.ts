@@ -71,7 +71,7 @@ const errorsOf = (response: { topics: readonly { readonly errorCode: number }[] 
   response.topics.map(({ errorCode }) => errorCode)
 
 describe('CreateTopics', () => {
-  it('answers in every version, and only after the broker itself lists the topic', async () => {
+  it('responds in every version, and only after the broker itself lists the topic', async () => {
     const node = await TestNode.start()
     for (let version = 2; version <= 7; version++) {
       const name = `t${version}`
@@ -83,7 +83,7 @@ describe('CreateTopics', () => {
     }
   })
 
-  it('refuses a name that would collide with another one in metrics', async () => {
+  it('rejects a name that would collide with another one in metrics', async () => {
     const node = await TestNode.start()
     await create(node, 7, [{ name: 'a_b' }])
     expect(errorsOf(await create(node, 7, [{ name: 'a.b' }, { name: '__ok' }]))).toEqual([
@@ -158,7 +158,7 @@ describe('DeleteTopics', () => {
     }
   })
 
-  it('refuses topics that appear more than once, by name, by id, or by both', async () => {
+  it('rejects topics that appear more than once, by name, by id, or by both', async () => {
     const node = await TestNode.start()
     const { topics } = await create(node, 7, [{ name: 'a' }, { name: 'b' }, { name: 'c' }, { name: 'd' }])
     const ids = new Map(topics.map(({ name, topicId }) => [name, topicId]))
@@ -216,7 +216,7 @@ describe('a response', () => {
 })
 
 describe('CreatePartitions', () => {
-  it('answers every requested topic, in every version', async () => {
+  it('responds to every requested topic, in every version', async () => {
     const node = await TestNode.start()
     await create(node, 7, [{ name: 'a' }, { name: 'b', numPartitions: 3 }])
     for (let version = 0; version <= 3; version++) {
@@ -317,7 +317,7 @@ describe('DescribeTopicPartitions', () => {
     expect((await describeTopics(node, ['a'], 2000)).nextCursor?.partitionIndex).toBe(2)
   })
 
-  it('refuses each topic for an invalid cursor, and answers invalid names', async () => {
+  it('rejects each topic for an invalid cursor, and responds to invalid names', async () => {
     const node = await TestNode.start()
     await create(node, 7, [{ name: 'a' }])
     const stray = await describeTopics(node, ['a', 'b'], 10, ['c', 0])

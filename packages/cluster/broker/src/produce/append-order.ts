@@ -1,6 +1,6 @@
 import type { ConnectionContext } from '@ottla/dispatch'
 
-/** For each connection, the last Produce request that has let the next one begin before its own append. */
+/** Tracks each connection's latest pipelined Produce request, so that appends keep the request order. */
 export class AppendOrder {
   readonly #last = new Map<ConnectionContext, Promise<unknown>>()
 

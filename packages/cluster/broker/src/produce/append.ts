@@ -1,4 +1,4 @@
-/** The end of a Produce request: appends its batches, waits for the acknowledgements, and builds the response. */
+/** The final stage of a Produce request: appends the batches, awaits acknowledgement, and builds the response. */
 
 import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { isAllowedOnCluster } from '@ottla/dispatch'
@@ -32,7 +32,7 @@ import { BY_ID, type JoinedTransaction, type ProduceWork } from './work.ts'
 
 /** First version whose response has the new leader of a partition (KIP-951). */
 const CURRENT_LEADER = 10
-/** After these errors, Kafka's response has -1 as start of the log. After other errors, it has the real start. */
+/** The errors for which Kafka returns -1 instead of the actual log start offset. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -67,7 +67,7 @@ class Appends {
   /** The first partition that failed, and its error code. */
   failure: string | null = null
   readonly #work: ProduceWork
-  /** The reason why a partition does not take the first records of a transaction. */
+  /** Returns the transaction verification error of a partition. */
   readonly #transactionError: ReturnType<JoinedTransaction> | null
   readonly #topics: ProduceResponseTopicProduceResponse[] = []
   /** The endpoints of the new leaders, for partitions that have moved. */
@@ -121,7 +121,7 @@ class Appends {
     }
     const invalid = this.#batchError(topic, index, records)
     if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
-      // In Kafka this error comes from the log, so the response has the start of the log.
+      // In Kafka this error comes from the log, so the response contains the start of the log.
       const logStartOffset = broker.replicas.get(topic.id, index)?.log?.logStartOffset ?? -1
       return { ...failed(index, invalid), logStartOffset }
     }
@@ -227,7 +227,7 @@ function appended(index: number, result: AppendResult): ProduceResponsePartition
   return {
     index,
     errorCode,
-    // Like Kafka, send the text only if single records are invalid.
+    // Like Kafka, send a message only with per-record errors.
     errorMessage: recordErrors.length > 0 ? errorMessage : null,
     baseOffset: result.baseOffset,
     logAppendTimeMs: result.logAppendTimeMs,

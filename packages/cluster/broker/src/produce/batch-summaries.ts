@@ -1,7 +1,6 @@
 /**
- * Decides who reads a batch that must be decompressed or compressed. The event loop is faster for a small one. But a
- * batch of 3 KB can grow to 16 MiB, and a client can send many. So the event loop works only within its `LoopBudget`.
- * Other threads read the rest.
+ * Chooses the thread that decompresses or recompresses a batch. The event loop is faster for small batches, but 3 KB
+ * can expand to 16 MiB, so it works only within its `LoopBudget`. Worker threads handle the rest.
  */
 import { type Clock, LoopBudget } from '@ottla/base'
 import {
@@ -14,9 +13,9 @@ import {
   summarizeRecords,
 } from '@ottla/protocol'
 
-/** The event loop gives up a batch that grows beyond this. */
+/** A batch that expands beyond these limits moves to a worker thread. */
 const LOOP_LIMITS: BatchLimits = { bytes: 256 * 1024, objects: 64 * 1024 }
-/** Writing records again and compressing them takes this many times as long as reading them. */
+/** The cost of re-encoding and compressing records, relative to reading them. */
 const RECOMPRESSION_COST = 8
 
 export class BatchSummaries {
@@ -35,7 +34,7 @@ export class BatchSummaries {
       return this.#threads.summarize(batch, rules)
     }
     const summary = summarizeRecords(batch, rules, LOOP_LIMITS)
-    // Nobody knows how far a damaged batch has grown, so each fault counts as the maximum.
+    // The expanded size of a corrupt batch is unknown, so charge the maximum.
     this.#budget.spend(summary.fault === null ? cost * summary.work : LOOP_LIMITS.bytes)
     return summary.fault?.errorCode === ErrorCode.MESSAGE_TOO_LARGE ? this.#threads.summarize(batch, rules) : summary
   }

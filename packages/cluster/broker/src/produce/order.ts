@@ -1,8 +1,7 @@
 /**
- * To check a compressed batch, somebody must decompress it. A topic with its own codec also needs it compressed again.
- * Often another thread does that, so that other clients need not wait.
- * Meanwhile the connection may begin its next Produce requests, but their batches enter the logs in the order
- * of the requests.
+ * Validating a compressed batch requires decompression, and recompression if the topic has its own codec. This often
+ * runs in a worker thread. Meanwhile the connection may start further Produce requests, but batches are appended in
+ * request order.
  */
 import type { PartitionLog } from '@ottla/log'
 import type { ProduceRequestPartitionProduceData, ProduceRequestTopicProduceData, RecordSummary } from '@ottla/protocol'
@@ -31,18 +30,18 @@ export const summarizeInOrder: Stage = (work) => {
   }
   if (waits.length === 0) return null
   return (append) => {
-    // In an object, because the next request must not wait for the acknowledgement.
+    // Wrapped in an object, so that the next request does not wait for the acknowledgement.
     const appended = Promise.all(waits).then(() => ({ response: append() }))
     appendOrder.add(call.connection, appended)
-    // The next request of a transaction looks into the log to see whether the transaction is open there.
+    // Transactional requests are not pipelined: the next one checks the log for an open transaction.
     if (request.transactionalId === null) call.frame.allowNext()
     return appended.then(({ response }) => response)
   }
 }
 
 /**
- * The batch that each log gets. Nobody reads the others, or a client without any rights could keep the threads busy. If
- * a request repeats a partition, the last readable batch counts (`repeated-partitions.ts`).
+ * The batch to append to each log. Others are not decompressed, or an unauthorized client could occupy the workers. For
+ * a repeated partition, the last readable batch wins (`repeated-partitions.ts`).
  */
 function batchesToStore(work: ProduceWork): Map<PartitionLog, ProduceRequestPartitionProduceData> {
   const batches = new Map<PartitionLog, ProduceRequestPartitionProduceData>()
@@ -56,7 +55,7 @@ function batchesToStore(work: ProduceWork): Map<PartitionLog, ProduceRequestPart
   return batches
 }
 
-/** The log that would get a batch. null if the broker refuses the batch without a look at its records. */
+/** The destination log, or null if the batch is rejected regardless of its records. */
 function logOf(work: ProduceWork, topic: ProduceRequestTopicProduceData, index: number): PartitionLog | null {
   const known = work.knownTopic(topic)
   if (work.problem !== null || typeof known === 'number') return null

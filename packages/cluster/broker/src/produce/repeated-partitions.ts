@@ -9,7 +9,7 @@ import {
 } from '@ottla/protocol'
 import { recordsError } from './checks.ts'
 
-/** Each topic once, at the place of its first entry. */
+/** Returns each topic once, in order of first occurrence. */
 export function mergeRepeatedTopics(
   topics: readonly ProduceRequestTopicProduceData[],
   byId: boolean,
@@ -27,13 +27,13 @@ export function mergeRepeatedTopics(
 }
 
 export interface MergedPartition {
-  /** The result of these records is the response. */
+  /** The entry whose result appears in the response. */
   readonly answered: ProduceRequestPartitionProduceData
   /** These records are stored first, without a result in the response. */
   readonly silent: ProduceRequestPartitionProduceData | null
 }
 
-/** Each partition once, at the place of its first entry. */
+/** Returns each partition once, in order of first occurrence. */
 export function mergeRepeatedPartitions(
   partitions: readonly ProduceRequestPartitionProduceData[],
   apiVersion: number,

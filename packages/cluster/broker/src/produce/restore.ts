@@ -1,7 +1,7 @@
 /**
  * A Produce request with `RESTORE_TAG`: batches of a backup for one partition. They keep their offsets, as in a mirror.
  *
- * A restore always sends the same batch for an offset. So a batch below the end of the log is a repetition, and is
+ * A restore always sends the same batch for an offset. So a batch below the end of the log is a duplicate, and is
  * skipped. The batches can have any producer id and any marker, so the client needs ALTER on the cluster.
  */
 import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'
@@ -45,7 +45,7 @@ function partitionOf({ topicData, acks }: ProduceRequest, order: Buffer, call: C
   const [topic] = topicData
   const isOne = topicData.length === 1 && topic!.partitionData.length === 1 && topic!.partitionData[0]!.records !== null
   if (!isOne || acks !== ACKS_ALL || order.length < 8) {
-    return [ErrorCode.INVALID_REQUEST, 'A request of a restore has records for one partition, and acks=all.']
+    return [ErrorCode.INVALID_REQUEST, 'A restore request must have records for exactly one partition, and acks=all.']
   }
   if (!isAllowedOnCluster(call, 'ALTER')) return [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null]
   if (!isAllowed(call, 'WRITE', 'TOPIC', topic!.name)) return [ErrorCode.TOPIC_AUTHORIZATION_FAILED, null]

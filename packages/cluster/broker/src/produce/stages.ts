@@ -1,4 +1,4 @@
-/** The way of a Produce request from the handler to the logs. If no stage has to wait, all of it is synchronous. */
+/** The pipeline from the Produce handler to the logs. It is synchronous unless a stage has to wait. */
 import { type ProduceRequest, type ProduceResponse, RESTORE_TAG } from '@ottla/protocol'
 import type { Call, HandlerResult } from '../handler.ts'
 import { append } from './append.ts'
@@ -13,7 +13,7 @@ const STAGES: readonly Stage[] = [
   openLogs,
   joinTransaction,
   checkRecordRules,
-  // This one must be the last. It lets the connection's next request begin, which could overtake a later wait.
+  // Must be last: it releases the connection's next request, which could overtake a later stage.
   summarizeInOrder,
 ]
 
@@ -42,7 +42,7 @@ function continueAt(first: number, work: ProduceWork): HandlerResult<ProduceResp
   return append(work)
 }
 
-/** While a request waits, the memory of a small frame belongs to the next request. */
+/** The buffer of a small frame is reused for the next request, so a request that waits needs a copy. */
 function copyRecords(work: ProduceWork): void {
   if (work.ownsRecords) return
   work.ownsRecords = true

@@ -1,7 +1,4 @@
-/**
- * The stage of a Produce request that waits for the transaction coordinator: the first records of a transaction in a
- * partition.
- */
+/** The Produce stage that verifies a transaction's first batch in a partition with the transaction coordinator. */
 import type { ProducerIdentity } from '@ottla/coordinator'
 import type { TopicImage } from '@ottla/metadata'
 import {
@@ -43,9 +40,8 @@ export const joinTransaction: Stage = (work) => {
 }
 
 /**
- * Call this directly before the append of a batch for which the broker has not asked the coordinator. Its transaction
- * was open when the request came, but a marker may have ended it while the request waited. Then the records would count
- * for the next transaction, or never get a marker.
+ * Call this directly before appending a batch that needed no verification. Its transaction was open on arrival, but a
+ * marker may have ended it since. The records would then join the next transaction, or never get a marker.
  */
 export function endedError(partition: Partition | undefined, records: Buffer, call: Call): number {
   return beginsTransaction(partition, records) && asksCoordinator(call) ? ErrorCode.INVALID_TXN_STATE : ErrorCode.NONE
@@ -105,14 +101,13 @@ async function join(
 }
 
 /**
- * A producer sends several batches without waiting. If the first one has to be repeated, the second one must not get in
- * before it. The log would take it from a producer that it does not know yet, and would then refuse the first one for
- * ever. Returns `error` or OUT_OF_ORDER_SEQUENCE_NUMBER.
+ * Keeps a pipelined batch from overtaking a first batch that must be retried. The log accepts any sequence from an
+ * unknown producer, and would then reject the first batch forever. Returns `error` or OUT_OF_ORDER_SEQUENCE_NUMBER.
  */
 function inOrder({ partition, producer, sequence }: Beginning, hasOwnEpoch: boolean, error: number): number {
   if (partition.log?.knowsProducer(producer.producerId) !== false) return error
   if (error === ErrorCode.NONE) {
-    // A transaction with its own epoch always begins with 0.
+    // A transaction with its own epoch always starts at sequence 0.
     const isEarly = hasOwnEpoch ? sequence !== 0 : partition.joins.overtakes(producer, sequence)
     return isEarly ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : error
   }

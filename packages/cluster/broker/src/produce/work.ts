@@ -15,21 +15,21 @@ import { type ProduceProblem, requestProblem } from './checks.ts'
 export const BY_ID = 13
 
 /**
- * Returns null if the request can go on at once. A stage must not keep the `records` of the request for later: they may
- * be in borrowed memory. Its `Wait` may, because they are copied before it is called.
+ * Returns null if the request can proceed immediately. A stage must not retain the request's `records`, which may be in
+ * borrowed memory. Its `Wait` may, because they are copied first.
  */
 export type Stage = (work: ProduceWork) => Wait | null
 
-/** Calls `next` when the request can go on, and resolves to its result. */
+/** Calls `next` when the request can continue, and resolves to its result. */
 type Wait = <T>(next: () => T | Promise<T>) => Promise<T>
 
 /**
- * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not
- * take the records. It is undefined for partitions in which the transaction does not begin with this request.
+ * Call this once, directly before the appends. Yields each partition's error code, or undefined if this request does
+ * not start the transaction in that partition.
  */
 export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
 
-/** An authorized Produce request, and what the stages have found out about it. */
+/** An authorized Produce request, with the results of its stages. */
 export class ProduceWork {
   readonly request: ProduceRequest
   readonly call: Call

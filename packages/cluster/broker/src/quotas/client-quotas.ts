@@ -1,6 +1,6 @@
 /**
  * Quotas of users and client ids: `producer_byte_rate`, `consumer_byte_rate` and `request_percentage`. A client above
- * its quota gets its response at once, with the time that it has to wait. The connection reads no request before that.
+ * its quota gets an immediate response with a throttle time, during which its connection is muted.
  */
 import { type Clock, LruCache, WindowedRate } from '@ottla/base'
 import type { RequestCost } from '@ottla/dispatch'
@@ -36,27 +36,26 @@ export class ClientQuotas {
     this.#request = new RateQuota('request_percentage', options)
   }
 
-  /** Counts an answered request, and returns the time in ms that the client has to wait. */
+  /** Records a completed request and returns the throttle time in ms. */
   answered(client: QuotaClient, { apiKey, request, bytes, busyMs }: RequestCost): number {
     const forBytes = apiKey === ApiKey.Produce ? this.#produce.count(client, bytes) : 0
     if (isFromBroker(apiKey, request)) return forBytes
-    // All the time of the process is 100 %. One request never costs more than one window, so that heartbeats still come
-    // in time.
+    // 100 % is the whole process. A request is throttled for at most one window, so that heartbeats stay on time.
     const forTime = this.#request.count(client, busyMs / 10)
     return Math.max(forBytes, Math.min(forTime, this.#request.windowMs))
   }
 
-  /** The most bytes that one fetch may return. A larger response would be above the quota for ever. */
+  /** The size limit of one fetch response. A larger response would always exceed the quota. */
   maxFetchBytes(client: QuotaClient): number {
     return this.#fetch.most(client)
   }
 
-  /** Counts records for a consumer, and returns the time in ms that it has to wait. */
+  /** Records bytes sent to a consumer and returns the throttle time in ms. */
   sent(client: QuotaClient, bytes: number): number {
     return this.#fetch.count(client, bytes)
   }
 
-  /** Like `sent`, but if the consumer has to wait, it gets the records later, and they do not count now. */
+  /** Like `sent`, but does not record the bytes if the consumer is throttled, because they are withheld. */
   maySend(client: QuotaClient, bytes: number): number {
     const delayMs = this.sent(client, bytes)
     if (delayMs > 0) this.sent(client, -bytes)
@@ -79,7 +78,7 @@ function isFromBroker(apiKey: number, request: object): boolean {
   return Math.max(replicaId, replicaState.replicaId) >= 0
 }
 
-/** Idle clients are forgotten when there are more than these. */
+/** Above this number of clients, idle ones are evicted. */
 const MANY_CLIENTS = 1000
 
 class RateQuota {
@@ -88,7 +87,7 @@ class RateQuota {
   readonly #options: Options
   readonly #windows: number
   readonly #rates = new Map<string, WindowedRate>()
-  /** The limits of the clients, as long as the quotas in `#image` are the newest. */
+  /** The resolved limits, valid while `#image` is current. */
   readonly #limits = new LruCache<string, ClientLimit | null>({ maxSize: MANY_CLIENTS })
   #image = ClientQuotasImage.EMPTY
 

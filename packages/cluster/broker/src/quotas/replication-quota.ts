@@ -1,6 +1,6 @@
 /**
  * Limits how fast throttled replicas are copied, so that clients keep their bandwidth while partitions move (KIP-73).
- * Replicas in the ISR are never held back. `leader.replication.throttled.rate` counts what this broker sends,
+ * Replicas in the ISR are never throttled. `leader.replication.throttled.rate` counts what this broker sends,
  * `follower.replication.throttled.rate` what it copies.
  */
 import { type Clock, TokenBucket } from '@ottla/base'

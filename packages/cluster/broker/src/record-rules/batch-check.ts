@@ -4,7 +4,7 @@ import { batchError, ErrorCode, produceLimits, RecordCursor, readHeaders } from 
 import { recordsError } from '../produce/checks.ts'
 import type { BatchCheck } from './rules.ts'
 
-/** More bad records of a batch get no message. */
+/** The maximum number of record errors reported per batch. */
 const MAX_ERRORS = 100
 /** A message may quote the schema or the record. */
 const MAX_MESSAGE = 2000
@@ -18,7 +18,7 @@ export interface Refusal {
   readonly recordErrors: readonly RecordError[]
 }
 
-/** Other batches wait for a check that pauses. After this error a producer splits the batch. */
+/** Limits how often a check may yield, because other batches queue behind it. The producer then splits the batch. */
 const MAX_TURNS = 200
 const TOO_SLOW: Refusal = {
   errorCode: ErrorCode.MESSAGE_TOO_LARGE,
@@ -28,7 +28,7 @@ const TOO_SLOW: Refusal = {
 
 /**
  * Checks the records of a batch against a rule. It pauses whenever the budget is spent. The result is null if all
- * records are good, and also for a damaged batch, which the log refuses.
+ * records are good, and also for a corrupt batch, which the log rejects.
  */
 export function* checkBatch(
   batch: Buffer,

@@ -1,6 +1,6 @@
 /**
- * The names of the topics that have a check, in a file. A broker that cannot read the rules after its start knows from
- * it which topics must wait.
+ * Persists the names of the topics with record validation. If the rules cannot be loaded after a restart, only these
+ * topics reject writes.
  */
 import { type Disk, drained, type Logger, Mutex, readWhole, replaceWhole } from '@ottla/base'
 
@@ -32,12 +32,12 @@ export class CheckedTopics {
     return topics
   }
 
-  /** True also if this broker has never read the rules. */
+  /** Also true if this broker has never read the rules. */
   mayHave(topic: string): boolean {
     return this.#names?.has(topic) ?? true
   }
 
-  /** The topic of the rules does not exist. Most clusters never have one, so they get no file. */
+  /** Call this if the schema topic does not exist. Most clusters never have one, so no file is created. */
   clear(): void {
     if (this.#stored !== null) this.set([])
     this.#names = new Set()
@@ -51,9 +51,9 @@ export class CheckedTopics {
     void this.#mutex
       .runExclusive(() => (text === this.#stored ? replaceWhole(this.#disk, this.#path, Buffer.from(text)) : undefined))
       .catch((error: unknown) => {
-        // The next `set` tries again.
+        // The next `set` retries.
         this.#stored = ''
-        this.#logger.log('warn', 'the list of the topics with a check cannot be written', { path: this.#path, error })
+        this.#logger.log('warn', 'the list of validated topics cannot be written', { path: this.#path, error })
       })
   }
 

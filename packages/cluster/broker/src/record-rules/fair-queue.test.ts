@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { FairQueue } from './fair-queue.ts'
 
-it('gives each user a turn, however many tasks and topics another one has, and goes on after a failure', async () => {
+it('schedules users fairly regardless of their tasks and topics, and continues after a failure', async () => {
   const queue = new FairQueue()
   const order: string[] = []
   const run = (user: string, topic: string): Promise<unknown> =>

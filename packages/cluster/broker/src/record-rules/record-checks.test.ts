@@ -4,7 +4,7 @@ import { TestNode } from '../handler.test-support.ts'
 import { makeTopic } from '../topics.test-support.ts'
 import { RecordChecks } from './record-checks.ts'
 
-it('a broker that has never read the rules refuses all records with a retriable error, and says so', async () => {
+it('a broker that has never read the rules rejects all records with a retriable error, and says so', async () => {
   const node = await TestNode.start()
   const open = (): Promise<never> => Promise.reject(new Error('no record has the marker'))
   const source = { topic: 'rules', marker: 'rule', open, configuredBy: () => null }

@@ -1,11 +1,10 @@
 /**
- * Refuses records that break a rule of their topic. The rules are in the topic of the schema registry, and every broker
- * follows its committed records, as the registry does.
+ * Rejects records that violate their topic's rules. Every broker reads the rules from the committed records of the
+ * schema registry's topic.
  *
- * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end
- *   before it refuses anything.
- * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not
- *   stop all others. Then only the topics that had a check before refuse their records, until the rules are known.
+ * - A client may have just registered a schema, so the broker catches up with that topic before rejecting a record.
+ * - At startup, writes wait briefly for the rules. One leaderless topic must not block all others, so after that only
+ *   previously validated topics reject writes until the rules have loaded.
  */
 
 import { type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
@@ -21,10 +20,10 @@ import type { CheckedTopics } from './checked-topics.ts'
 import { FairQueue } from './fair-queue.ts'
 import type { BatchCheck, RecordRules, RecordRulesSource } from './rules.ts'
 
-/** The maximum time in ms that records wait after the start of a broker. */
+/** How long writes wait for the rules at startup. */
 const FIRST_READ_MS = 5_000
 const CATCH_UP_MS = 5_000
-/** The leader of the topic answers earlier if there is a new record. */
+/** The long-poll timeout for the schema topic. */
 const MAX_WAIT_MS = 5_000
 const RETRY_MS = 1_000
 
@@ -32,13 +31,13 @@ export interface WrittenBatch {
   readonly topic: string
   readonly records: Buffer
   readonly principal: string
-  /** True if the client has the permission ALTER_CONFIGS for this topic. */
+  /** True if the client has ALTER_CONFIGS permission on this topic. */
   readonly mayConfigure: (topic: string) => boolean
 }
 
 export type Refusals = ReadonlyMap<Buffer, Refusal>
 
-/** Producers send the records again after this error. */
+/** A retriable error. */
 const TRY_AGAIN: Refusal = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
   errorMessage: 'This broker cannot read the newest schemas now, so it cannot check the records. Try again',
@@ -102,19 +101,19 @@ export class RecordChecks {
     this.#reader?.update()
   }
 
-  /** False if all topics may have their batches now. Otherwise ask `refusals`. */
+  /** The synchronous fast path: false if all batches are accepted. Otherwise call `refusals`. */
   isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
     if (this.#reader === null) return false
     if (this.#firstRead !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
     return batches().some((batch) => {
       if (this.#mustWait(batch)) return true
       const check = this.#checkOf(batch)
-      // A check that pauses has no result yet, so its value is not null either.
+      // A check that yields has the value undefined, so it also takes the slow path.
       return check !== null && (check.rest !== null || this.#check(batch, check).next().value !== null)
     })
   }
 
-  /** Resolves to the batches that their topics must not get. */
+  /** Resolves to the rejected batches, with their errors. */
   async refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     if (this.#firstRead !== null) await this.#firstRead
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))

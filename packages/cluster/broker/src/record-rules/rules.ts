@@ -3,11 +3,11 @@ import type { BatchRecord } from '@ottla/protocol'
 
 /** Checks one batch. */
 export interface BatchCheck {
-  /** Returns the reason why the topic refuses the record, or null. */
+  /** Returns the reason why the topic rejects the record, or null. */
   readonly check: (record: Pick<BatchRecord, 'key' | 'value' | 'headers'>, batchIndex: number) => string | null
   /**
-   * The work that another thread does after `check` has accepted all records, or null. Resolves to some of the bad
-   * records, or to null if it takes too long. Rejects if the thread fails.
+   * The remaining checks, which run in a worker thread once `check` has accepted all records. Resolves to a sample of
+   * the invalid records, or to null on timeout. Rejects if the worker fails.
    */
   readonly rest: (() => Promise<readonly RecordError[] | null>) | null
 }
@@ -18,7 +18,7 @@ export interface RecordRules {
   apply(key: string, value: string | null, timestamp: number): void
   /** null: the topic accepts every record. */
   checkOf(topic: string): BatchCheck | null
-  /** The topics that have a check. */
+  /** The topics whose records are validated. */
   checkedTopics(): readonly string[]
   /** True if a change of the schemas of this topic can change its check. */
   hasRule(topic: string): boolean
@@ -27,9 +27,9 @@ export interface RecordRules {
 export interface RecordRulesSource {
   /** The topic of the registry. */
   readonly topic: string
-  /** Without this text in one of its records, the topic has no rules. Then the broker keeps nothing of it in memory. */
+  /** Rules exist only if a record contains this string. Otherwise the broker keeps no schemas in memory. */
   readonly marker: string
-  /** Returns rules that know nothing yet. */
+  /** Creates an empty rule set. */
   readonly open: () => Promise<RecordRules>
   /** The topic whose rule this record of the registry can change, or null. Its writer needs ALTER_CONFIGS for it. */
   readonly configuredBy: (key: Buffer, value: Buffer | null, hasRule: (topic: string) => boolean) => string | null

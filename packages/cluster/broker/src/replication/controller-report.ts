@@ -1,7 +1,4 @@
-/**
- * Reports facts about partitions of this broker to the controller. Repeats the report every second until the controller
- * accepts it. `RecoveredPartitions` and `DirectoryAssignments` use this class.
- */
+/** Reports partition state to the controller, retrying every second until it is accepted. */
 import type { Timer } from '@ottla/base'
 import type { LocalPartition } from '@ottla/metadata'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
@@ -15,10 +12,7 @@ export interface ControllerReportOptions {
   readonly broker: Reporter
   /** The subject of the report, for log lines: "the directories of replicas". */
   readonly subject: string
-  /**
-   * Sends the report for the partitions for which it is still true. Resolves to the response. null if there is nothing
-   * left to report.
-   */
+  /** Sends the report for the partitions that still need it. Returns null if none do. */
   readonly send: (partitions: readonly LocalPartition[]) => Promise<{ readonly errorCode: number }> | null
 }
 

@@ -1,6 +1,6 @@
 /**
  * Reports the directory of each replica to the controller (KIP-858). If a directory fails later, the controller knows
- * which partitions are affected. A replica that cannot work is withdrawn in the same way: see `replica-health.ts`.
+ * which partitions are affected. An unhealthy replica is taken offline in the same way: see `replica-health.ts`.
  */
 import type { Uuid } from '@ottla/base'
 import type { LogDir, PartitionLog } from '@ottla/log'
@@ -42,7 +42,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   /** False until the broker has read its own registration. Before that, the metadata may be old. */
   #isRegistered = false
 
-  /** `missing` are the partitions (`topic-partition`) whose logs should have existed at the start. */
+  /** `missing` are the partitions (`topic-partition`) whose logs should have existed at startup. */
   constructor(broker: Uses, idOf: (dir: LogDir) => Uuid, missing: readonly string[] = []) {
     this.#broker = broker
     this.#idOf = idOf
@@ -56,8 +56,8 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 
   /**
-   * Call it when the broker has read its registration, and wait for it before the broker is unfenced. Resolves when the
-   * controller knows all replicas that must not lead. Never rejects.
+   * Call this when the broker has read its registration, and wait for it before the broker is unfenced. Resolves when
+   * the controller knows all replicas that must not lead. Never rejects.
    */
   async registered(): Promise<void> {
     const { replicas } = this.#broker
@@ -75,7 +75,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     void this.#report.tell([...leaders, ...followers])
   }
 
-  /** Call it when a log has moved to another directory, or its condition has changed. */
+  /** Call this when a log has moved to another directory, or its condition has changed. */
   changed({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
     const replica = this.#broker.replicas.findByName(topic, partition)
     if (typeof replica !== 'number' && this.#isRegistered) void this.#report.tell([localOf(replica)])
@@ -118,7 +118,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     return wanted !== known || isBackInIsr || isLostAgain ? wanted : null
   }
 
-  /** True if the metadata has the replica as incomplete, and also as one that may be elected when it is online. */
+  /** True if the metadata lists the replica as incomplete, yet electable once it is online. */
   #looksJoined({ registration }: Partition): boolean {
     const { id, metadata } = this.#broker
     if (directoryOf(registration, id) !== DIRECTORY_INCOMPLETE || !metadata.image.features.isElrEnabled) return false

@@ -90,17 +90,15 @@ export class FollowerFetchSession<P extends WantedPartition> {
     }
   }
 
-  /**
-   * Call it when the leader has answered without an error. `sessionId` is 0 if the leader has no room for a session.
-   */
+  /** Call this after a successful response. `sessionId` is 0 if the leader's session cache is full. */
   answered(sessionId: number): void {
     this.#id = sessionId
     this.#epoch = sessionId === 0 ? INITIAL_EPOCH : nextEpoch(this.#epoch)
   }
 
   /**
-   * Call it after an error, because the leader may have missed a request. The next request contains all partitions and
-   * replaces the old session.
+   * Call this after an error, because the leader may have missed a request. The next request contains all partitions
+   * and replaces the old session.
    */
   reset(): void {
     this.#epoch = INITIAL_EPOCH

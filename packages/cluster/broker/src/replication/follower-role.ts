@@ -1,12 +1,12 @@
 /**
- * The work of a partition's follower: it keeps its log equal to the leader's. `ReplicaFetcher` passes the leader's
- * responses to this object. After `end` it ignores everything, because a response of an old leader may still arrive.
+ * The follower side of a partition: applies the leader's responses from `ReplicaFetcher` to the log. After `end` it
+ * ignores all calls, because a response from the old leader may still arrive.
  */
 import type { PartitionLog, RemoteHistory } from '@ottla/log'
 import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
 
-/** Records that a truncation has removed from the log, and where they are now. */
+/** The offset range that a truncation removed, and the path of its saved copy. */
 export interface KeptRecords {
   readonly from: number
   readonly to: number
@@ -22,10 +22,7 @@ export class FollowerRole {
   /** After an unclean election, this replica may have committed records above its own high watermark. */
   #distrustsLeader = false
   #truncating: Promise<void> = Promise.resolve()
-  /**
-   * One function for each caller that waits in `stored`. It ends the wait if the records are stored, or if the role has
-   * ended.
-   */
+  /** One callback per caller of `stored`. Each resolves once the records are stored or the role has ended. */
   readonly #waiting = new Set<() => void>()
 
   /** `moved` is called when the high watermark has moved, and after a truncation. */
@@ -99,7 +96,7 @@ export class FollowerRole {
     await this.#exclusively(async () => {
       const [from, to] = [Math.max(log.logStartOffset, offset), log.endOffset]
       const wereCommitted = from < log.highWatermark
-      // The high watermark on the disk is some seconds old. So a leader that knows none of the records is suspect, too.
+      // The checkpointed high watermark lags by seconds, so also save a copy when the whole log is truncated.
       if (from < to && (wereCommitted || this.#distrustsLeader || from === log.logStartOffset)) {
         const first = Math.max(from, log.localStartOffset)
         if (first < to) kept = { from: first, to, wereCommitted, path: await log.preserveFrom(first) }
@@ -117,7 +114,7 @@ export class FollowerRole {
   /**
    * The leader's log can start in the middle of a batch, and the leader sends the whole batch. A log that is empty, or
    * has only records that the leader has deleted, must then start again at the first offset of this batch. Otherwise it
-   * would refuse the batch for ever. `followLogStart` hides the deleted records afterwards.
+   * would reject the batch forever. `followLogStart` hides the deleted records afterwards.
    */
   mustStartAgainFor(records: Buffer, leaderLogStart: number): boolean {
     const { logStartOffset, endOffset } = this.#log
@@ -125,7 +122,7 @@ export class FollowerRole {
     return isExpendable && records.length >= 8 && batchBaseOffset(records, 0) < endOffset
   }
 
-  /** Call it when the leader has deleted the records below `offset`. Deletes them here, too. */
+  /** Call this when the leader has deleted the records below `offset`. Deletes them here, too. */
   async followLogStart(offset: number): Promise<void> {
     const start = Math.min(offset, this.#log.highWatermark)
     if (!this.#ended && start > this.#log.logStartOffset) await this.#log.deleteRecordsTo(start)

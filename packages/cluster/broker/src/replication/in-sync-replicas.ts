@@ -1,5 +1,5 @@
 /**
- * The leader's information about the other replicas of its partition, and about the ISR: the replicas that are in sync.
+ * The leader's view of its followers and of the in-sync replica set (ISR).
  *
  * Only the controller changes the ISR. The leader proposes a change. It learns the result when the metadata has a new
  * partition epoch. Until then, the leader does not know whether the old ISR or the proposed one is valid, and the
@@ -70,8 +70,7 @@ export class InSyncReplicas {
     // The broker has restarted after it sent this request. It may have lost its last records, so ignore the request.
     if (brokerEpoch < follower.brokerEpoch) return
     this.#followers.set(brokerId, follower)
-    // If new records arrive all the time, no follower ever has all of them. It is enough to have those of its previous
-    // fetch.
+    // Under constant writes no follower reaches the log end. Reaching the end as of its previous fetch suffices.
     follower.keepsUp = endOffset >= Math.min(leaderEnd, follower.leaderEndAtFetch)
     if (endOffset >= leaderEnd) follower.caughtUpMs = now
     else if (follower.keepsUp) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs)
@@ -147,7 +146,7 @@ export class InSyncReplicas {
     return true
   }
 
-  /** Call it when the controller has refused the proposal. The ISR has certainly not changed. */
+  /** Call this when the controller has rejected the proposal. The ISR has certainly not changed. */
   refused(): void {
     this.#proposed = null
   }
@@ -157,7 +156,7 @@ export class InSyncReplicas {
     return this.#followers.get(brokerId)?.endOffset ?? -1
   }
 
-  /** -1 if the follower has not told its epoch. */
+  /** -1 if the follower has not sent its broker epoch. */
   brokerEpochOf(brokerId: number): number {
     return this.#followers.get(brokerId)?.brokerEpoch ?? -1
   }

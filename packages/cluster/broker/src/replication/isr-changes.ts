@@ -27,11 +27,11 @@ export interface IsrChangesOptions {
 
 const RETRY_MS = 50
 
-/** After these errors, the ISR has not changed, and the same proposal may never succeed. So the leader gives it up. */
+/** After these errors the ISR is unchanged and a retry may never succeed, so the leader drops the proposal. */
 const REFUSED: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
 
 /**
- * After these errors, this broker has old metadata. An earlier attempt may have succeeded although its response was
+ * After these errors, this broker has stale metadata. An earlier attempt may have succeeded although its response was
  * lost. So the proposal stays open until newer metadata arrives.
  */
 const OUTDATED: ReadonlySet<number> = new Set([
@@ -54,7 +54,7 @@ export class IsrChanges {
     this.#options = options
   }
 
-  /** Call it when the leader of the partition has a new proposal. */
+  /** Call this when the leader of the partition has a new proposal. */
   add(partition: Partition): void {
     this.#waiting.add(partition)
     // All partitions that are added in the same turn of the event loop share a request.

@@ -1,5 +1,5 @@
 /**
- * The work of a partition's leader: it appends batches, moves the high watermark, and acknowledges records. The object
+ * The leader side of a partition: it appends batches, moves the high watermark, and acknowledges records. The object
  * exists while this broker is the leader, also over several leader epochs. When `end` is called, all waiting requests
  * get an error.
  *
@@ -41,7 +41,7 @@ export class LeaderRole {
   readonly #atWatermark = new DeferredQueue()
   /** The highest offset that a request waits for. */
   #awaitedEnd = 0
-  /** The start of the log of each follower, as it said in its last fetch. */
+  /** Each follower's log start offset, from its last fetch. */
   readonly #followerStarts = new Map<number, number>()
   readonly #unsubscribe: readonly (() => void)[]
   #ended = false
@@ -118,17 +118,13 @@ export class LeaderRole {
     return start >= 0 && start < this.#log.logStartOffset
   }
 
-  /** The log of a follower starts here. */
   followerStartsAt(brokerId: number, logStartOffset: number): void {
     if (this.#followerStarts.get(brokerId) === logStartOffset) return
     this.#followerStarts.set(brokerId, logStartOffset)
     this.#options.moved()
   }
 
-  /**
-   * No replica on a broker that is alive has records below this offset. -1 while a follower has not told where it
-   * starts.
-   */
+  /** The minimum log start offset of the live replicas. -1 until every follower has reported one. */
   get lowWatermark(): number {
     const { brokerId, rules } = this.#options
     const others = this.#registration.replicas.filter((id) => id !== brokerId && rules.isEligible(id, -1))
@@ -252,7 +248,7 @@ export class LeaderRole {
   }
 }
 
-/** A log on a full disk still serves reads. It refuses appends by itself. */
+/** A log on a full disk still serves reads. It rejects appends by itself. */
 export function isServing(log: PartitionLog): boolean {
   return log.state === 'online' || log.state === 'full'
 }

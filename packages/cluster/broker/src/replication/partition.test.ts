@@ -176,7 +176,7 @@ describe('a partition that leads', () => {
     expect(log.endOffsetForEpoch(EPOCH)).toEqual({ epoch: EPOCH, endOffset: 1 })
   })
 
-  it('answers waiting requests when it is no longer leader or is deleted', async () => {
+  it('responds to waiting requests when it is no longer leader or is deleted', async () => {
     for (const [end, errorCode] of [
       [
         (of: Partition) => of.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 })),

@@ -45,7 +45,7 @@ export interface PartitionOptions {
   readonly log: PartitionLog | null
   /** The current value of the topic's `min.insync.replicas`. */
   readonly minInsyncReplicas: () => number
-  /** The current value of `TopicConfig.mirror`. Missing: the topic never is a mirror. */
+  /** The current value of `TopicConfig.mirror`. If absent, the topic never is a mirror. */
   readonly mirror?: () => TopicMirror | null
   readonly rules: ReplicationContext
   readonly listener: PartitionListener
@@ -60,7 +60,7 @@ export class Partition {
   readonly index: number
   /** null if the log could not be created or opened. */
   readonly log: PartitionLog | null
-  /** Producers whose transactions are about to begin in this partition. */
+  /** Guards for transactions that are being verified with their coordinator. */
   readonly joins: VerificationGuards = new VerificationGuards()
   readonly #options: PartitionOptions
   #registration: PartitionRegistration
@@ -130,7 +130,7 @@ export class Partition {
 
   becomeLeader(registration: PartitionRegistration): void {
     const { log } = this
-    assert(registration.leader === this.#options.brokerId, 'a broker leads only what the controller has given it')
+    assert(registration.leader === this.#options.brokerId, 'the registration names this broker as the leader')
     this.#register(registration)
     void this.#follower?.end()
     this.#follower = null
@@ -172,7 +172,7 @@ export class Partition {
     return error === ErrorCode.NONE && this.#leader === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error
   }
 
-  /** The same for a broker that leads or follows. */
+  /** Like `checkLeader`, but also accepts a follower. */
   checkReplica(currentLeaderEpoch: number): number {
     if (currentLeaderEpoch !== ANY_EPOCH) {
       if (currentLeaderEpoch < this.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
@@ -213,13 +213,13 @@ export class Partition {
     return this.#leader!.appendMarker(marker)
   }
 
-  /** See `LeaderRole`. If this broker is not the leader, `done` gets the error at once. */
+  /** See `LeaderRole`. If this broker is not the leader, `done` gets the error immediately. */
   whenAcknowledged(lastOffset: number, acks: number, done: (errorCode: number) => void): void {
     if (this.#leader === null) done(this.checkLeader(ANY_EPOCH))
     else this.#leader.whenAcknowledged(lastOffset, acks, done)
   }
 
-  /** See `LeaderRole`. If this broker is not the leader, `done` gets the error at once. */
+  /** See `LeaderRole`. If this broker is not the leader, `done` gets the error immediately. */
   whenCommitted(lastOffset: number, done: (errorCode: number) => void): void {
     if (this.#leader === null) done(this.checkLeader(ANY_EPOCH))
     else this.#leader.whenCommitted(lastOffset, done)
@@ -259,15 +259,15 @@ export class Partition {
 
   #register(next: PartitionRegistration): void {
     const { leader, leaderEpoch, partitionEpoch } = this.#registration
-    assert(next.partitionEpoch >= partitionEpoch, 'the partition epoch never goes back')
-    assert(next.leaderEpoch >= leaderEpoch, 'the leader epoch never goes back')
+    assert(next.partitionEpoch >= partitionEpoch, 'the partition epoch never decreases')
+    assert(next.leaderEpoch >= leaderEpoch, 'the leader epoch never decreases')
     assert(next.leader === leader || next.leaderEpoch > leaderEpoch, 'a new leader has a new leader epoch')
     this.#registration = next
   }
 
   #endLeading(errorCode: number): void {
     const leader = this.#leader
-    // Remove the role before answering, because the callbacks may look at the partition.
+    // Clear the role before completing requests, because their callbacks may inspect the partition.
     this.#leader = null
     leader?.end(errorCode)
   }

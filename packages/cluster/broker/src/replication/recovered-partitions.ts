@@ -45,7 +45,7 @@ export class RecoveredPartitions implements MetadataPublisher {
     this.#report.close()
   }
 
-  /** Leaves out partitions that have a new leader epoch, because that change starts its own report. */
+  /** Omits partitions that have a new leader epoch, because that change starts its own report. */
   #send(partitions: readonly LocalPartition[]): Promise<AlterPartitionResponse> | null {
     const { replicas, controller } = this.#broker
     const sound = partitions.filter(({ topicId, partition, registration }) => {

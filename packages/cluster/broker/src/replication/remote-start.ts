@@ -1,4 +1,4 @@
-/** Where a follower begins if its next records are only in the object store (KIP-405). */
+/** Finds a follower's start offset when its next records are only in remote storage (KIP-405). */
 import type { RemoteStart } from '@ottla/log'
 import type { Channel } from '@ottla/net'
 import {

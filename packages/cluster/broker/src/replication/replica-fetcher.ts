@@ -1,5 +1,5 @@
 /**
- * Copies partitions from one leader broker. It sends one request at a time:
+ * Replicates partitions from one leader broker. It sends one request at a time:
  *
  * 1. The request contains the end of each log, and the epoch of the last record.
  * 2. The leader responds with the next records. If the logs differ, it responds with the offset where the difference
@@ -63,7 +63,7 @@ const REPLICA_STATE = 15
 const LATEST = -1n
 const EARLIEST = -2n
 const EARLIEST_LOCAL = -4n
-/** The pause after an error, in ms. It doubles with each further error, up to `replica.fetch.backoff.ms`. */
+/** Doubles with each consecutive error, up to `replica.fetch.backoff.ms`. */
 const FIRST_BACKOFF_MS = 50
 
 interface Followed {
@@ -117,7 +117,7 @@ export class ReplicaFetcher {
     return this.#followed.size === 0
   }
 
-  /** Begins to fetch a partition. Call it again when the partition has a new leader epoch. */
+  /** Starts fetching a partition. Call it again when the partition has a new leader epoch. */
   add(partition: Partition): void {
     this.#followed.get(partition)?.unsubscribe?.()
     const unsubscribe = partition.log?.onFlushed(() => this.#stale.add(partition))
@@ -167,7 +167,7 @@ export class ReplicaFetcher {
       const position = followed === undefined ? null : this.#fetchPosition(followed, now)
       if (position === null) this.#removeFromSession(partition)
       else this.#session.set(position)
-      // No event tells when a pause ends, or when a replica outside the ISR exceeds its quota.
+      // No event signals the end of a backoff, or that an out-of-sync replica exceeds its quota.
       const isSteady = position !== null && partition.registration.isr.includes(brokerId)
       if (isSteady || followed === undefined) this.#stale.delete(partition)
     }
@@ -189,7 +189,7 @@ export class ReplicaFetcher {
     const { partition, notBeforeMs } = followed
     const { log, followerRole: role } = partition
     if (log === null || role === null || notBeforeMs > now || log.state !== 'online') return null
-    // A new log stays empty until the controller knows that it is incomplete. After a crash, nothing else would tell.
+    // A new log stays empty until the controller knows that it is incomplete, or a crash would lose that fact.
     const directory = directoryOf(partition.registration, brokerId)
     if (directory !== DIRECTORY_INCOMPLETE && !isOnlineDirectory(directory, self.directories)) return null
     // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not
@@ -285,8 +285,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * The leader cannot read from the end of this log. Either it has deleted the records that would come next, or its log
-   * is shorter, as after an unclean election.
+   * Handles OFFSET_OUT_OF_RANGE: the leader has deleted the next records, or has a shorter log, as after an unclean
+   * election.
    */
   async #startAgain(asked: Asked): Promise<number> {
     const { followed, role, fetchOffset } = asked
@@ -295,7 +295,7 @@ export class ReplicaFetcher {
     const errorCode = end.errorCode === ErrorCode.NONE ? start.errorCode : end.errorCode
     if (errorCode !== ErrorCode.NONE) return errorCode
     if (end.offset >= fetchOffset && start.offset <= fetchOffset) return ErrorCode.OFFSET_OUT_OF_RANGE
-    this.#options.logger.log('info', "the end of this replica is not in its leader's log; it starts again", {
+    this.#options.logger.log('info', 'the fetch offset is out of range on the leader; resetting this replica', {
       partition: `${followed.partition.topic}-${followed.partition.index}`,
       end: fetchOffset,
       leaderStart: start.offset,
@@ -319,7 +319,8 @@ export class ReplicaFetcher {
       const [start, local] = [await this.#askLeader(asked, EARLIEST), await this.#askLeader(asked, EARLIEST_LOCAL)]
       const errorCode = start.errorCode === ErrorCode.NONE ? local.errorCode : start.errorCode
       if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
-      if (local.offset <= Math.max(start.offset, fetchOffset)) throw new Error('the start of the leader has moved')
+      if (local.offset <= Math.max(start.offset, fetchOffset))
+        throw new Error("the leader's log start offset has moved")
       const skipsLocal = metadata.configs.brokerValue('follower.fetch.last.tiered.offset.enable') === 'true'
       const isNewest = skipsLocal && partition.log!.sizeInBytes === 0
       const leader = { channel: this.#channel, brokerId, currentLeaderEpoch }

@@ -1,7 +1,4 @@
-/**
- * Divides the partitions that this broker follows among fetchers. There are `num.replica.fetchers` of them for each
- * leader broker.
- */
+/** Assigns followed partitions to fetchers, `num.replica.fetchers` per leader broker. */
 import type { Partition } from './partition.ts'
 import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts'
 
@@ -20,7 +17,7 @@ export class ReplicaFetchers {
     this.#options = options
   }
 
-  /** From now on, copies the partition from the leader in its registration. */
+  /** Starts replicating the partition from its current leader. */
   follow(partition: Partition): void {
     const fetcher = this.#fetcherFor(partition)
     if (fetcher !== this.#fetcherOf.get(partition)) this.forget(partition)
@@ -28,13 +25,13 @@ export class ReplicaFetchers {
     fetcher?.add(partition)
   }
 
-  /** Stops copying the partition. */
+  /** Stops replicating the partition. */
   forget(partition: Partition): void {
     this.#fetcherOf.get(partition)?.remove(partition)
     this.#fetcherOf.delete(partition)
   }
 
-  /** Call it when the addresses of brokers may have changed. Also closes fetchers without partitions. */
+  /** Call this when the addresses of brokers may have changed. Also closes fetchers without partitions. */
   refresh(): void {
     for (const [partition, fetcher] of this.#fetcherOf) {
       if (this.#fetcherFor(partition) !== fetcher) this.follow(partition)
@@ -73,7 +70,7 @@ export class ReplicaFetchers {
   }
 }
 
-/** Any hash function is possible here, because each broker divides its partitions on its own. */
+/** Any hash function works, because the assignment is local to this broker. */
 function hashOf(text: string): number {
   let hash = 0
   for (let at = 0; at < text.length; at++) hash = (hash * 31 + text.charCodeAt(at)) % 0x7fffffff

@@ -1,6 +1,7 @@
 /**
  * Decides what a broker reports as the directory of a replica. The controller does not elect a replica whose directory
- * is offline, and removes it from the ISR (KIP-858). So a broker can withdraw one replica with Kafka's own protocol:
+ * is offline, and removes it from the ISR (KIP-858). So a broker can take one replica offline with Kafka's own
+ * protocol:
  *
  * | report | meaning | it ends when |
  * | --- | --- | --- |
@@ -32,7 +33,7 @@ export interface LocalReplica {
   readonly condition: 'good' | 'full' | 'damaged' | 'unreadable'
   /** The log has never had a record. */
   readonly isNew: boolean
-  /** The log should have existed at the start, and did not. */
+  /** The log should have existed at startup, and did not. */
   readonly wasMissing: boolean
 }
 
@@ -46,7 +47,7 @@ export function healthOf(replica: LocalReplica): ReplicaHealth {
   if (registration.leader === LEADER_NONE) return isNeeded(replica) ? 'online' : 'lost'
   if (!registration.isr.includes(brokerId)) return 'lost'
   const peers = registration.isr.filter((id) => id !== brokerId && !isReportedOffline(registration, id)).length
-  // A follower with one bad batch still stores new records. It stays while writes depend on it.
+  // A follower with one corrupt batch still stores new records, so it stays online while writes depend on it.
   const staysUseful = condition === 'damaged' && registration.leader !== brokerId
   const needed = staysUseful ? Math.min(replica.minInsyncReplicas, registration.replicas.length - 1) : 1
   return peers >= needed ? 'lost' : 'online'
@@ -82,14 +83,14 @@ function isIncomplete(replica: LocalReplica): boolean {
 function hasRejoinedIsr({ brokerId, registration, isNew, isElrEnabled }: LocalReplica): boolean {
   const { isr, elr, lastKnownElr } = registration
   if (isr.includes(brokerId)) return !isNew || isElrEnabled
-  // The last member of the ISR did not lead. Only an incomplete replica that has joined can be that.
+  // The last ISR member was not the leader, which is possible only for an incomplete replica that rejoined.
   const wasLastInIsr = elr.length === 1 && lastKnownElr[0] === LEADER_NONE
   return elr.includes(brokerId) && (!isNew || wasLastInIsr)
 }
 
 /**
  * True if no replica is eligible, and the last leader has lost its records. The controller then elects a replica only
- * if it is the single one that is not incomplete. So empty replicas call themselves incomplete, too.
+ * if it is the single one that is not incomplete. So empty replicas report themselves as incomplete, too.
  */
 function hasLostLastLeader(registration: PartitionRegistration): boolean {
   const { leader, isr, elr, lastKnownElr } = registration
@@ -97,7 +98,7 @@ function hasLostLastLeader(registration: PartitionRegistration): boolean {
   return directoryOf(registration, lastKnownElr[0]!) === DIRECTORY_INCOMPLETE
 }
 
-/** For a partition without a leader: true if this replica should be elected although it cannot do everything. */
+/** For a leaderless partition: true if this replica should be elected although it is degraded. */
 function isNeeded({ brokerId, registration, condition }: LocalReplica): boolean {
   // A replica on a full disk has all its records, and serves reads.
   if (condition === 'full') return true

@@ -1,6 +1,6 @@
 /**
  * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply`
- * resolves, all partitions that the image assigns to this broker can answer requests, except those in `waiting`.
+ * resolves, all partitions that the image assigns to this broker can serve requests, except those in `waiting`.
  */
 import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
 import { DiskError } from '@ottla/base'
@@ -29,17 +29,17 @@ export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'bet
 export interface LeadershipListener {
   /** This broker became leader in a new epoch. Called once for each epoch, after the partition accepts appends. */
   elected(partition: Partition): void
-  /** This broker is no longer the leader, or a new epoch begins. Called before the partition refuses appends. */
+  /** This broker is no longer the leader, or a new epoch begins. Called before the partition rejects appends. */
   resigned(partition: Partition): void
 }
 
 export class ReplicaManager {
   readonly logs: LogManager
-  /** The replicas whose logs are not open yet. `get` and `all` do not have them. */
+  /** The replicas whose logs are not open yet. `get` and `all` exclude them. */
   readonly waiting: WaitingReplicas
   readonly #options: ReplicaManagerOptions
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
-  /** Looks regularly for followers that are behind. null if this broker leads no partition with several replicas. */
+  /** The periodic check for lagging followers. null while this broker leads no replicated partition. */
   #lagCheck: Timer | null = null
   #closing: Promise<unknown> | null = null
 
@@ -84,13 +84,13 @@ export class ReplicaManager {
     await Promise.all(followers.filter((local) => !this.#waits(local)).map((local) => this.#follow(local)))
   }
 
-  /** Call it after configs have changed. Must not run during `apply`. */
+  /** Call this after configs have changed. Must not run during `apply`. */
   async applyConfigs(): Promise<void> {
     await Promise.all([...this.waiting.all()].filter((local) => !this.#waits(local)).map((local) => this.#open(local)))
   }
 
   /**
-   * Sets the log of a follower aside, and follows with a new one. Resolves to the path of the old files, or to null if
+   * Quarantines a follower's log and replicates into a new one. Resolves to the path of the old files, or to null if
    * the broker stops. Must not run during `apply`. Throws DiskError.
    */
   async copyAgain(old: Partition): Promise<string | null> {
@@ -108,9 +108,9 @@ export class ReplicaManager {
   }
 
   /**
-   * Lets `truncate` remove records from the log of a leader. The partition has no role meanwhile, and then leads anew,
-   * so nothing that it knew about its followers counts. Does nothing if the partition does not lead. Must not run
-   * during `apply`. Throws what `truncate` throws.
+   * Lets `truncate` remove records from the log of a leader. The partition has no role meanwhile, and then becomes
+   * leader again with fresh follower state. Does nothing if the partition does not lead. Must not run during `apply`.
+   * Throws what `truncate` throws.
    */
   async truncateAsLeader(partition: Partition, truncate: (log: PartitionLog) => Promise<void>): Promise<void> {
     const { topic, topicId, index, registration, log, isLeader } = partition
@@ -124,7 +124,7 @@ export class ReplicaManager {
   }
 
   /**
-   * Call this when the broker stops. Waiting requests are answered. The logs stay open. Their owner closes them after
+   * Call this when the broker stops. Waiting requests are completed. The logs stay open. Their owner closes them after
    * `whenClosed`.
    */
   close(): void {
@@ -144,7 +144,7 @@ export class ReplicaManager {
     return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
 
-  /** Adds the replica to `waiting`, or takes it from there. Tiering and mirrors work without requests. */
+  /** Adds the replica to `waiting` or removes it. Tiered and mirror topics need their logs even without requests. */
   #waits(local: LocalPartition): boolean {
     const { topic, topicId, partition, registration } = local
     if (!this.logs.isUnopened(topic, partition)) return false
@@ -181,7 +181,7 @@ export class ReplicaManager {
     this.#options.fetchers.follow(partition)
   }
 
-  /** Waiting requests are answered at once. Resolves when no truncation uses the log any more. */
+  /** Waiting requests are completed immediately. Resolves when no truncation uses the log any more. */
   #end(partition: Partition, errorCode: number): Promise<void> {
     if (partition.isLeader) this.#options.listener.resigned(partition)
     this.#options.fetchers.forget(partition)
@@ -226,7 +226,7 @@ export class ReplicaManager {
     return partition
   }
 
-  /** null if the log cannot be created. Then the partition answers KAFKA_STORAGE_ERROR. */
+  /** null if the log cannot be created. Then the partition returns KAFKA_STORAGE_ERROR. */
   async #openLog(topic: string, topicId: Uuid, index: number, directory: Uuid): Promise<PartitionLog | null> {
     const { logs, logger } = this.#options
     try {

@@ -1,5 +1,5 @@
 /**
- * Repairs a damaged replica: its directory is set aside, and a new log copies the partition from the leader. This
+ * Repairs a corrupt replica: its directory is quarantined, and a new log copies the partition from the leader. This
  * begins only when the controller knows that the replica must not lead, and another replica does.
  */
 import type { Meter } from '@ottla/base'
@@ -14,7 +14,7 @@ export class ReplicaRepairs {
   readonly #broker: Uses
   readonly #started: Meter
   readonly #completed: Meter
-  /** The last standing of the replicas that are not online, so that each change is logged once. */
+  /** The last health of each replica that is not online, so that each change is logged once. */
   readonly #standings = new WeakMap<Partition, ReplicaHealth>()
 
   constructor(broker: Uses) {
@@ -34,7 +34,7 @@ export class ReplicaRepairs {
     )
   }
 
-  /** Call it whenever the standing of a replica is decided. `replaced` is called when the replica has a new log. */
+  /** Call this whenever a replica's health is evaluated. `replaced` runs once the replica has a new log. */
   see(replica: Partition, health: ReplicaHealth, replaced: () => void): void {
     this.#explain(replica, health)
     if (health === 'online' || !this.#isDue(replica)) return

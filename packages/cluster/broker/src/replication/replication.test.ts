@@ -125,7 +125,7 @@ describe('replication', () => {
     expect(cluster.log(2, 'orders').endOffset).toBe(1)
   })
 
-  it('while the ISR is below min.insync.replicas, acks=all is refused and consumers see no new records', async () => {
+  it('while the ISR is below min.insync.replicas, acks=all is rejected and consumers see no new records', async () => {
     const cluster = await TestCluster.start(2, QUICK)
     await cluster.createTopic('orders', [1, 2], { 'min.insync.replicas': '2' })
     cluster.kill(2)

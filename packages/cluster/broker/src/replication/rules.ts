@@ -3,7 +3,7 @@ import type { BrokerConfig } from '@ottla/metadata'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationContext } from './in-sync-replicas.ts'
 
-/** Which followers may be in the ISR. */
+/** Provides the lag limit and the broker eligibility for ISR membership. */
 export function replicationRulesOf(config: BrokerConfig, clock: Clock, metadata: MetadataView): ReplicationContext {
   return {
     now: () => clock.monotonic(),

@@ -1,18 +1,17 @@
 /**
- * After a clean stop, a broker with many partitions serves clients before it has opened all logs. This file has the
- * replicas that still wait. A request opens those of its topics, and the others are opened in the background.
+ * Lazy log loading. After a clean shutdown, a broker with many partitions serves clients before all logs are open. A
+ * request opens the logs of its topics on demand, and the rest open in the background.
  */
 import type { Uuid } from '@ottla/base'
 import type { LocalPartition, PartitionRegistration } from '@ottla/metadata'
 
-/** So many logs are opened in one step. Metadata changes and other requests take turns between the steps. */
+/** The number of logs opened per step. Metadata changes and other requests run between steps. */
 const STEP = 16
 const RECOVERED = 0
 
 /**
- * True if the log of a replica need not be open when the broker registers. Opening a log finds its damage. The
- * controller must know about that before it can prefer this replica to another one. Coordinators need their topics at
- * once.
+ * True if a replica's log need not be open at registration. Opening detects corruption, which the controller must know
+ * about before it chooses between replicas. Coordinators need their topics immediately.
  */
 export function mayOpenLater(topic: string, registration: PartitionRegistration, brokerId: number): boolean {
   const { replicas, isr, elr, lastKnownElr, leaderRecoveryState } = registration
@@ -30,7 +29,7 @@ export interface WaitingReplicasOptions {
 export class WaitingReplicas {
   readonly #options: WaitingReplicasOptions
   readonly #byTopic = new Map<Uuid, Map<number, LocalPartition>>()
-  /** The topics that have a step under way. Its replicas are neither waiting nor ready. */
+  /** The topics with a step in progress. The replicas of that step are neither waiting nor ready. */
   readonly #opening = new Map<Uuid, Promise<void>>()
 
   constructor(options: WaitingReplicasOptions) {
@@ -60,7 +59,7 @@ export class WaitingReplicas {
     return local
   }
 
-  /** Resolves when no replica of this topic waits any more. undefined if that is true now. */
+  /** Resolves when all logs of the topic are open. Returns undefined if they already are. */
   openTopic(topicId: Uuid): Promise<void> | undefined {
     if (this.#byTopic.has(topicId) && !this.#opening.has(topicId)) this.#opening.set(topicId, this.#openSteps(topicId))
     return this.#opening.get(topicId)
@@ -75,7 +74,7 @@ export class WaitingReplicas {
     await this.openTopics([...this.#opening.keys(), ...this.#byTopic.keys()])
   }
 
-  /** For the stop. The logs stay as the last clean stop has left them. */
+  /** Drops all waiting replicas at shutdown. Their logs remain cleanly closed. */
   clear(): void {
     this.#byTopic.clear()
   }

@@ -23,7 +23,7 @@ export interface Acknowledged extends SessionPartition {
   readonly errorCode: number
 }
 
-/** Only a request that says so may renew locks (KIP-1222). */
+/** Renewing locks requires an explicit flag in the request (KIP-1222). */
 export interface AcknowledgingMember {
   readonly groupId: string
   readonly memberId: string

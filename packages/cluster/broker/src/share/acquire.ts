@@ -1,14 +1,11 @@
-/** Chooses the records that a member of a share group gets from a part of the log. */
+/** Selects the records that a share group member acquires from the fetched batches. */
 import { DeliveryPlan } from './delivery-plan.ts'
 import type { InFlightRange, InFlightRecords, OffsetRange } from './in-flight-records.ts'
 import { RecordState } from './record-state.ts'
 import type { ShareLimits } from './share-partition-state.ts'
 
 export interface LogBatch extends OffsetRange {
-  /**
-   * True if the group must not see the records, because their transaction was aborted, or because they are markers of
-   * transactions.
-   */
+  /** True for aborted records and transaction markers, which are not delivered. */
   readonly isHidden: boolean
 }
 

@@ -42,7 +42,7 @@ describe('the dead letter queue of a share group', () => {
     expect(await deadLettersIn(node)).toEqual([['b', { ...from, offset: '1', 'delivery.count': '1', message }]])
   })
 
-  it('marks the copy of a damaged record, and logs a warning', async () => {
+  it('marks the copy of a corrupt record, and logs a warning', async () => {
     const { node, member } = await started({ 'errors.deadletterqueue.copy.record.enable': 'true' })
     await makeTopic(node, QUEUE, { configs: { 'errors.deadletterqueue.group.enable': 'true' } })
     const { chunks } = await partitionOf(node, 'orders').log!.read(0, 1 << 20)
@@ -108,7 +108,7 @@ describe('the dead letter queue of a share group', () => {
     expect([responses.length, node.errors]).toEqual([0, []])
   })
 
-  it('if the topic cannot be used, the group goes on, and the log says what to do', async () => {
+  it('if the topic cannot be used, the group continues, and the log says what to do', async () => {
     const { node, member } = await started()
     expect(await member.acknowledge({ '0-2': REJECT })).toBe(0)
     await node.settle()

@@ -1,9 +1,8 @@
 /**
- * Copies records that a share group has given up to its dead letter queue (KIP-1191). This is an ordinary topic, which
- * the group's config names. The headers of a copy say where the record came from, and why the group has given it up.
+ * Copies a share group's undeliverable records to its dead letter queue (KIP-1191), an ordinary topic named in the
+ * group config. Headers give each record's origin and the cause.
  *
- * If copying is impossible, the log says why, and the group goes on without the copy, like in Apache Kafka. The record
- * itself stays in its topic.
+ * As in Apache Kafka, a failed copy is logged and the group continues. The original record stays in its topic.
  */
 
 import { LoopBudget } from '@ottla/base'

@@ -1,13 +1,13 @@
-/** Counts the records that a share group has begun and not finished, for the console. */
+/** Counts a share group's in-flight records for the console. */
 import type { InFlightRange } from './in-flight-records.ts'
 import { RecordState } from './record-state.ts'
 
-/** Records that members have got equally often. */
+/** In-flight records with the same delivery count. */
 export interface Deliveries {
   readonly deliveryCount: number
-  /** A member has them now. */
+  /** Currently locked by a member. */
   readonly acquired: number
-  /** They wait for the next delivery. */
+  /** Available for redelivery. */
   readonly waiting: number
 }
 

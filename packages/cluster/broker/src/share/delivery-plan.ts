@@ -1,14 +1,14 @@
 /**
- * How many records a member gets in one response.
+ * Decides how many records a member acquires in one response.
  *
- * A record that makes its consumer crash would also use up the attempts of all records that are delivered with it. So
- * records that have failed often are delivered in smaller and smaller groups, and alone at their last attempt.
+ * A poison record would also exhaust the delivery attempts of the records delivered with it. Records that fail
+ * repeatedly are therefore delivered in shrinking groups, and alone on their last attempt.
  */
 import type { AcquireRequest } from './acquire.ts'
 import type { InFlightRange } from './in-flight-records.ts'
 import type { ShareLimits } from './share-partition-state.ts'
 
-/** With fewer attempts than this, there is no smaller group. */
+/** Groups never shrink before this many failed deliveries. */
 const MIN_FAILURES = 2
 
 export class DeliveryPlan {

@@ -1,6 +1,6 @@
 /**
- * The records that a share group has begun and not finished. They are ranges of offsets without holes: each range ends
- * where the next one begins. All records of a range have the same state. Operations split ranges where they need it.
+ * A share partition's in-flight records, as contiguous offset ranges. All records of a range have the same state.
+ * Operations split ranges as needed.
  */
 import type { RecordState } from './record-state.ts'
 
@@ -9,10 +9,7 @@ export interface OffsetRange {
   readonly last: number
 }
 
-/**
- * A change that becomes valid when the share coordinator has stored it. Until then, nobody else can change these
- * records.
- */
+/** A state transition that awaits the share coordinator. It blocks other changes to its records. */
 export interface Pending {
   /** Identifies the operation. */
   readonly change: object
@@ -23,11 +20,10 @@ export interface InFlightRange {
   first: number
   last: number
   state: RecordState
-  /** The number of times that members got these records. */
   deliveryCount: number
-  /** The member that has the records. Empty if they are not acquired. */
+  /** The member that holds the acquisition lock, or empty. */
   memberId: string
-  /** The end of the lock, if the records are acquired. */
+  /** When the acquisition lock expires. */
   lockedUntil: number
   /** The number of records that were delivered together with these for the first time. */
   deliveredWith: number
@@ -35,9 +31,9 @@ export interface InFlightRange {
 }
 
 export class InFlightRecords {
-  /** The first offset that the group has not finished. */
+  /** The share-partition start offset: the first record that is not in a terminal state. */
   #start: number
-  /** The first offset that no member has got yet. */
+  /** The first offset that has never been delivered. */
   #end: number
   readonly #ranges: InFlightRange[] = []
 

@@ -44,7 +44,7 @@ export function findPartitionFor(topicIds: Iterable<string>, call: Call): FindPa
   }
 }
 
-/** Tells members where the leaders of partitions are that have moved. */
+/** Collects the current leaders of moved partitions for the response. */
 export class CurrentLeaders {
   readonly #call: Call
   readonly #nodes = new Map<number, NodeEndpoint>()

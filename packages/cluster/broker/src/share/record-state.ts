@@ -1,18 +1,18 @@
 /** The states of a record in a share group. The share coordinator stores the numbers. */
 export const RecordState = {
-  /** A member can get the record. */
+  /** A member can acquire the record. */
   AVAILABLE: 0,
-  /** A member has the record, and its lock has not expired. Never stored. */
+  /** A member holds the acquisition lock. Never persisted. */
   ACQUIRED: 1,
   ACKNOWLEDGED: 2,
-  /** The group has given up on the record. It is being copied to the dead letter queue. */
+  /** The record is undeliverable and is being copied to the dead letter queue. */
   ARCHIVING: 3,
-  /** The record will not be delivered again, and nobody has processed it. */
+  /** The record was not processed and will not be redelivered. */
   ARCHIVED: 4,
 } as const
 export type RecordState = (typeof RecordState)[keyof typeof RecordState]
 
-/** The member's response for a record, in ShareFetch and ShareAcknowledge. */
+/** How a member acknowledges a record in ShareFetch and ShareAcknowledge. */
 export const AcknowledgeType = {
   /** There is no record at this offset. */
   GAP: 0,

@@ -1,4 +1,4 @@
-/** Reads the partitions of a member's session and gives it records. `DelayedFetch` decides when. */
+/** Reads the partitions of a share session and acquires records for its member. Driven by `DelayedFetch`. */
 import { ErrorCode, type ShareFetchRequest } from '@ottla/protocol'
 import type { FetchWork } from '../fetch/delayed-fetch.ts'
 import type { DelayedOperation, ParkedOperation } from '../fetch/purgatory.ts'
@@ -15,7 +15,7 @@ const RECORD_LIMIT = 1
 /** The maximum time in ms that a fetch waits. */
 export const MAX_WAIT_MS = 300_000
 
-/** What a member gets from one partition. */
+/** The records that a member acquired from one partition. */
 export interface SharedRecords extends SessionPartition {
   readonly errorCode: number
   readonly records: readonly Buffer[]
@@ -70,8 +70,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     if (isAlone || this.#failed.some(({ errorCode }) => !isAbsent(errorCode))) return true
     if (read.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
     if (this.#give(read).some(({ acquired }) => acquired.length > 0)) return true
-    // The group must not see any of these records. There may be more behind them, so read again as soon as this fetch
-    // is parked.
+    // None of these records is deliverable. More may follow, so read again as soon as the fetch is parked.
     if (read.bytes > 0) for (const { entry } of this.#targets) this.#watchlist.markPending(entry)
     return false
   }
@@ -124,7 +123,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     }))
   }
 
-  /** Gives the records to the member. A second call for the same read returns the same records. */
+  /** Acquires the records for the member. Idempotent for the same read. */
   #give(read: FetchRead): readonly SharedRecords[] {
     if (this.#given?.read === read) return this.#given.results
     const { memberId, maxRecords, batchSize, shareAcquireMode } = this.#request

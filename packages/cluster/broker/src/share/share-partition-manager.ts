@@ -1,4 +1,4 @@
-/** Everything that this broker does as the leader of partitions for share groups (KIP-932). */
+/** The partition leader's side of share groups (KIP-932). */
 
 import type { Metrics } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
@@ -43,7 +43,7 @@ export class SharePartitionManager {
     })
   }
 
-  /** Call this when a partition has changed. The members of all its groups check again. */
+  /** Wakes the delayed share fetches of all groups that read the partition. */
   wake(partition: Partition): void {
     for (const shared of this.partitions.groupsOf(partition)) this.purgatory.wake(shared)
   }
@@ -68,7 +68,7 @@ export class SharePartitionManager {
     return session
   }
 
-  /** The member has left, or its connection is closed. Other members get its records. */
+  /** Releases the records of a member that has left or disconnected. */
   async end(session: ShareSession): Promise<void> {
     if (!this.sessions.end(session)) return
     const { groupId, memberId } = session

@@ -1,9 +1,9 @@
 /**
- * Which member of a share group has which records of one partition (KIP-932). This class only decides. Its host reads
- * the log, stores the changes with the share coordinator, and calls `expire` when a lock ends.
+ * The delivery state machine of one share partition (KIP-932). It performs no I/O: its host reads the log, persists
+ * changes with the share coordinator, and calls `expire` when a lock times out.
  *
- * Operations that need storing return a `Change`. The host must call `settle` when the coordinator has answered. Until
- * then, the records stay locked, so no member gets a record that another one has already finished.
+ * Operations that must be persisted return a `Change`, which the host passes to `settle` once the coordinator responds.
+ * Until then the records stay locked, so an acknowledged record is not redelivered.
  */
 import { ErrorCode } from '@ottla/protocol'
 import { type AcquireRequest, acquire } from './acquire.ts'
@@ -15,10 +15,10 @@ import { AcknowledgeType, isTerminal, RecordState } from './record-state.ts'
 export interface ShareLimits {
   readonly lockDurationMs: number
   readonly maxDeliveryCount: number
-  /** The highest number of records between the first unfinished one and the end. */
+  /** The maximum size of the in-flight window, in records. */
   readonly maxRecordLocks: number
   readonly allowsRenewal: boolean
-  /** True if records that the group gives up must be copied to a dead letter queue (KIP-1191). */
+  /** True if undeliverable records go to a dead letter queue (KIP-1191). */
   readonly usesDeadLetters: boolean
 }
 
@@ -32,7 +32,7 @@ export interface Change {
   readonly batches: readonly StateBatch[]
 }
 
-/** The response of a member for some records: one type for all of them, or one for each. */
+/** Acknowledges a range, with one type for all records or one per record. */
 export interface Acknowledgement extends OffsetRange {
   readonly types: readonly number[]
 }
@@ -90,7 +90,7 @@ export class SharePartitionState {
     return this.inFlightRecords < this.#limits().maxRecordLocks ? this.#records.end : null
   }
 
-  /** The time when the next lock ends. null if there is none. */
+  /** When the next lock expires, or null. */
   get nextExpiry(): number | null {
     let next: number | null = null
     for (const range of this.#records.ranges) {
@@ -99,17 +99,14 @@ export class SharePartitionState {
     return next
   }
 
-  /** Gives records to a member and locks them. */
+  /** Locks records for a member. */
   acquire(request: AcquireRequest, now: number): StateBatch[] {
     const acquired = acquire(this.#records, request, this.#limits(), now)
     this.#forgetFinished()
     return acquired.map(batchOf)
   }
 
-  /**
-   * Returns an error code if the member does not have one of the records. Then nothing changes, except that renewed
-   * locks stay renewed.
-   */
+  /** Returns an error code unless the member holds all the records. On error, only lock renewals take effect. */
   acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[], now: number): Change | number {
     const change = { batches: [] }
     for (const acknowledgement of acknowledgements) {
@@ -121,7 +118,7 @@ export class SharePartitionState {
     return change
   }
 
-  /** The member has left. Others can get its records. */
+  /** Releases the records of a member that has left. */
   release(memberId: string): Change {
     const change = { batches: [] }
     for (const range of this.#records.ranges) {
@@ -130,10 +127,7 @@ export class SharePartitionState {
     return change
   }
 
-  /**
-   * Call this when the coordinator has stored the change, or has refused it. After a refusal, the member still has its
-   * records.
-   */
+  /** Commits or rolls back a change once the coordinator responds. After a rollback the member keeps its locks. */
   settle(change: Change, isStored: boolean): void {
     for (const range of this.#records.ranges) {
       if (range.pending?.change !== change) continue
@@ -143,7 +137,7 @@ export class SharePartitionState {
     this.#forgetFinished()
   }
 
-  /** Ends the locks whose time is over. This is valid at once. The result only needs storing, not settling. */
+  /** Releases expired locks, with immediate effect. The result must be persisted, but not settled. */
   expire(now: number): readonly StateBatch[] {
     const expired = this.#records.ranges.filter((range) => isLocked(range) && range.lockedUntil <= now)
     for (const range of expired) moveTo(range, this.#afterRelease(range))

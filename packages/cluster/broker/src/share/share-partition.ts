@@ -1,7 +1,4 @@
-/**
- * One partition that this broker leads, for one share group. It keeps the state in memory, stores its changes, and ends
- * the locks in time. The object belongs to one term of leadership.
- */
+/** One share group's state for a partition, during one leader epoch. Persists changes and expires locks. */
 import type { Clock, Logger, Timer } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { RequestBatcher } from '../cluster/request-batcher.ts'
@@ -23,11 +20,11 @@ export interface SharePartitionOptions {
   readonly settings: () => ShareSettings
   readonly clock: Clock
   readonly logger: Logger
-  /** Called when members may get more records, and when the partition has ended. */
+  /** Called when more records may be available, and on close. */
   readonly moved: (partition: SharePartition) => void
 }
 
-/** After these errors, the state in memory is worthless. The next fetch reads the stored state again. */
+/** These errors invalidate the in-memory state. The next fetch reloads it. */
 const ENDING: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.GROUP_ID_NOT_FOUND,
@@ -63,7 +60,7 @@ export class SharePartition {
     })
   }
 
-  /** The reason why this object has ended, or NONE. */
+  /** The error with which this share partition was closed, or NONE. */
   get errorCode(): number {
     return this.#errorCode
   }
@@ -103,12 +100,12 @@ export class SharePartition {
     return typeof change === 'number' ? change : await this.#finish(this.#state, change)
   }
 
-  /** The member has left. Resolves when others can get its records. */
+  /** Releases the records of a member that has left. Resolves once others can acquire them. */
   async release(memberId: string): Promise<void> {
     if (this.#state !== null) await this.#finish(this.#state, this.#state.release(memberId))
   }
 
-  /** Call this when the broker does not lead the partition any more, or when nobody in the group needs it. */
+  /** Call this when the broker loses leadership, or the group no longer reads the partition. */
   end(errorCode: number): void {
     if (this.#errorCode !== ErrorCode.NONE) return
     this.#errorCode = errorCode
@@ -138,7 +135,7 @@ export class SharePartition {
     if (this.#errorCode !== ErrorCode.NONE) return
     this.#stateEpoch = stored.stateEpoch
     this.#state = new SharePartitionState(start, stored.batches, settings)
-    // Without this, the next leader would choose another start, and the group would miss the records between them.
+    // Persist the start offset, or the next leader would choose another one and the group would skip records.
     if (isNew) void this.#writes.add([])
     this.#archiveDeadLetters()
     moved(this)
@@ -153,10 +150,7 @@ export class SharePartition {
     return errorCode
   }
 
-  /**
-   * Copies records that the group has given up. Only then are they finished, so the next leader continues if this one
-   * dies.
-   */
+  /** Records are archived only after they are copied, so that the next leader resumes after a crash. */
   #archiveDeadLetters(): void {
     const state = this.#state
     const change = state?.archiveDeadLetters() ?? NOTHING
@@ -178,7 +172,7 @@ export class SharePartition {
     return changes.map(() => errorCode)
   }
 
-  /** Sets the timer for the next lock that ends. */
+  /** Schedules the next lock expiry. */
   #schedule(): void {
     this.#timer?.cancel()
     this.#timer = null

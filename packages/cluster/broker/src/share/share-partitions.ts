@@ -54,7 +54,7 @@ export class SharePartitions {
     )
   }
 
-  /** Begins to read the stored state if the group is new here. This broker must be the leader of the partition. */
+  /** Starts reading the stored state if the group is new here. This broker must be the leader of the partition. */
   open(groupId: string, partition: Partition): SharePartition {
     const known = this.find(groupId, partition)
     if (known !== undefined) return known
@@ -69,7 +69,7 @@ export class SharePartitions {
     return opened
   }
 
-  /** The next fetch of the group reads the stored state again. */
+  /** Evicts the state, which the group's next fetch reloads. */
   forget(shared: SharePartition): void {
     const groups = this.#byPartition.get(shared.partition)
     if (groups?.get(shared.groupId) !== shared) return
@@ -79,7 +79,7 @@ export class SharePartitions {
     shared.end(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
-  /** No member of the group is connected to this broker. Administrators may change the offsets of the group now. */
+  /** Evicts a group without connected members, because an administrator may now reset its offsets. */
   forgetGroup(groupId: string): void {
     for (const groups of this.#byPartition.values()) {
       const shared = groups.get(groupId)

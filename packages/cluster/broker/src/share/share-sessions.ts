@@ -1,6 +1,6 @@
 /**
- * Sessions of members with this broker (KIP-932). A member lists its partitions once, and later requests only have
- * changes. A session belongs to a connection. When the connection closes, other members get the records of this one.
+ * Share sessions (KIP-932). A member lists its partitions once, and later requests contain only changes. When the
+ * session's connection closes, the member's records are released.
  */
 import type { Metrics, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'

@@ -10,7 +10,7 @@ export interface ShareSettings extends ShareLimits {
   /** `latest`, `earliest` or `by_duration:...` */
   readonly autoOffsetReset: string
   readonly readCommitted: boolean
-  /** The topic for records that the group gives up. Empty if there is none. */
+  /** The topic for undeliverable records, or empty. */
   readonly deadLetterTopic: string
   /** True if the dead letter queue also gets the keys and values. */
   readonly copiesDeadLetters: boolean

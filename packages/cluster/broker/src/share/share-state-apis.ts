@@ -18,7 +18,7 @@ export type AnyRequest = ShareStateRequest<{ readonly partition: number }>
 
 export interface ShareStateApi<Q extends AnyRequest, P extends FailedPartition, S extends object> {
   readonly type: protocol.RequestType<Q, S>
-  /** Asks the coordinator of this broker. */
+  /** Calls this broker's own coordinator. */
   readonly ask: (coordinator: ShareCoordinator, request: Q) => Promise<S>
   readonly answer: ShareStateResponse<P, S>
 }

@@ -89,7 +89,7 @@ export class ShareStateSender implements ShareStatePersister {
     try {
       if (leader >= 0) return await peers.request(leader, type, request, 0)
     } catch (error) {
-      // This may also be a failed login. Nobody waits for some of these requests, so an error would stop the broker.
+      // This includes authentication failures. Some requests are not awaited, so throwing would crash the broker.
       logger.log('debug', 'the coordinator of a share group does not respond', { broker: leader, error })
     }
     return answer(failed(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))

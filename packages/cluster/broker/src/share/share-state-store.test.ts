@@ -4,7 +4,7 @@ import { TestNode } from '../handler.test-support.ts'
 import { makeTopic } from '../topics.test-support.ts'
 import { BrokerShareStateStore } from './share-state-store.ts'
 
-it('answers an error if this broker cannot authenticate to another one', async () => {
+it('returns an error if this broker cannot authenticate to another one', async () => {
   const node = await TestNode.start()
   for (const name of ['__share_group_state', 'orders']) await makeTopic(node, name, { leader: 2 })
   node.broker.peers.request = () => Promise.reject(new Error('the password is wrong'))

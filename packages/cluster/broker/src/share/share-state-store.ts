@@ -1,7 +1,4 @@
-/**
- * The share coordinator and the leaders of partitions, for the group coordinator of this broker. Each of them may be
- * another broker.
- */
+/** The group coordinator's access to share coordinators and partition leaders, local or remote. */
 import type { Uuid } from '@ottla/base'
 import type { ShareOutcome, SharePartitionKey, ShareStateStore, ShareSummary } from '@ottla/coordinator'
 import {

@@ -44,7 +44,7 @@ export class StateStore {
     this.#leaderEpoch = leaderEpoch
   }
 
-  /** Resolves to an error code if the coordinator refuses. */
+  /** Resolves to an error code if the coordinator rejects. */
   async read(): Promise<StoredState | number> {
     const partition = createReadShareGroupStateRequestPartitionData({
       partition: this.#partition,
@@ -97,7 +97,7 @@ export class StateStore {
   }
 }
 
-/** Members do not know the coordinator, so some of its errors mean something else to them. */
+/** Maps share coordinator errors to those that share consumers understand. */
 function forMembers(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.NONE:
@@ -108,8 +108,7 @@ function forMembers(errorCode: number): number {
     case ErrorCode.FENCED_STATE_EPOCH:
       return ErrorCode.NOT_LEADER_OR_FOLLOWER
     default:
-      // Java's consumer fails for ever after COORDINATOR_NOT_AVAILABLE in a ShareFetch. After this error it tries
-      // again.
+      // Java's consumer fails forever after COORDINATOR_NOT_AVAILABLE in a ShareFetch. After this error it retries.
       return ErrorCode.UNKNOWN_SERVER_ERROR
   }
 }

@@ -1,8 +1,8 @@
-/** The events that wait for the audit topic. Each sender has a share of the queue. */
+/** Buffers events for the audit topic, with a byte limit per sender. */
 import { type AuditEvent, senderOf } from '@ottla/dispatch'
 
 const SHARE_BYTES = 8 * 1024 * 1024
-/** If all senders together have so much waiting, each has only the small share. */
+/** Above this total, each sender is limited to `SMALL_SHARE_BYTES`. */
 const QUEUE_BYTES = 32 * 1024 * 1024
 const SMALL_SHARE_BYTES = 64 * 1024
 
@@ -16,7 +16,7 @@ export class AuditQueue {
   readonly #waiting: Waiting[] = []
   /** By sender. */
   readonly #bytes = new Map<string, number>()
-  /** For each sender whose events did not fit, the event that says so. */
+  /** For each sender over its limit, the event that reports the dropped events. */
   readonly #dropped = new Map<string, AuditEvent>()
   #allBytes = 0
 
@@ -34,7 +34,7 @@ export class AuditQueue {
     this.#dropped.set(sender, { time: event.time, event: 'dropped', principal, host: event.host, ...rest, count })
   }
 
-  /** Removes the oldest events, until they have `maxBytes` or more. */
+  /** Dequeues the oldest events until their size reaches `maxBytes`. */
   take(maxBytes: number): Waiting[] {
     let [count, bytes] = [0, 0]
     while (count < this.#waiting.length && bytes < maxBytes) bytes += this.#waiting[count++]!.value.length

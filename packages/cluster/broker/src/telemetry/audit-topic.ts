@@ -39,7 +39,7 @@ export class AuditTopic {
     if (!this.#isWriting) this.#written = this.#write()
   }
 
-  /** For a broker that stops. Resolves when the queue is empty, or after `timeoutMs`. */
+  /** Flushes at shutdown. Resolves when the queue is empty, or after `timeoutMs`. */
   async whenWritten(timeoutMs: number): Promise<void> {
     if (this.#isWriting) await settledWithin(this.#options.clock, timeoutMs, this.#written)
   }

@@ -1,4 +1,4 @@
-/** Keeps the metrics that clients report about themselves (KIP-714), and shows them with the metrics of the broker. */
+/** Stores the metrics that clients push (KIP-714), and exports them with the broker's metrics. */
 import { type Clock, type Metrics, type Timer, type Uuid, ZERO_UUID } from '@ottla/base'
 import { type CompressionError, decompress, decompressionLimit, ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
@@ -12,7 +12,6 @@ interface Options {
   readonly maxBytes: number
 }
 
-/** A client that asks or reports. */
 export interface TelemetryClient {
   readonly instanceId: Uuid
   readonly properties: ClientProperties
@@ -23,10 +22,10 @@ interface Instance {
   askedAtMs: number
   pushedAtMs: number
   isTerminating: boolean
-  /** True if the last response was an error after which the client asks again at once. */
+  /** True after an error that makes the client refetch its subscription immediately. */
   mayAskAgain: boolean
   readonly series: Map<string, { value: number }>
-  /** Forgets the client when it has sent nothing for some time. */
+  /** Expires an idle client. */
   timer: Timer | null
 }
 
@@ -37,10 +36,7 @@ interface Report {
   readonly metrics: Buffer
 }
 
-/**
- * Anybody may report. So the number of clients, and of all their values together, has a limit. The oldest client makes
- * room for a new one.
- */
+/** Pushing needs no permission, so clients and series are bounded. A new client evicts the oldest. */
 const MAX_INSTANCES = 2000
 const MAX_SERIES = 20_000
 /** Names and labels come from clients, and use memory. */
@@ -61,7 +57,7 @@ export class ClientTelemetry {
     return this.#options.maxBytes
   }
 
-  /** The client asks what it should report. Returns an error code if it asks too often. */
+  /** Returns the client's subscription, or an error code if it is requested too often. */
   subscribe(client: TelemetryClient): Subscription | number {
     const instance = this.#instance(client)
     const nowMs = this.#options.clock.monotonic()
@@ -74,7 +70,7 @@ export class ClientTelemetry {
     return instance.subscription
   }
 
-  /** Takes a report. Returns an error code. */
+  /** Stores pushed metrics. Returns an error code. */
   push(client: TelemetryClient, report: Report): number {
     if (client.instanceId === ZERO_UUID) return ErrorCode.INVALID_REQUEST
     const instance = this.#instance(client)
@@ -180,15 +176,12 @@ export class ClientTelemetry {
   }
 }
 
-/**
- * All metrics of Kafka's clients begin with `org`. The prefix of others keeps them apart from the metrics of the
- * broker.
- */
+/** Kafka client metrics start with `org`. Others get a prefix, so that they cannot collide with broker metrics. */
 function shownName(name: string): string {
   return safeName(name.startsWith('org.') ? name : `client.${name}`).toLowerCase()
 }
 
-/** Prometheus refuses the whole page if a name has other characters, or if a label occurs twice. */
+/** Prometheus rejects the whole page if a name has other characters, or if a label occurs twice. */
 function safeName(name: string): string {
   return name.replace(/^(?=\d)|\W/g, '_')
 }

@@ -1,7 +1,6 @@
 /**
- * How far consumer groups are behind, under the names of kafka_exporter. A broker shows the partitions that it leads,
- * because it has their records. It asks all coordinators for the committed offsets, but only while somebody reads the
- * metrics.
+ * Consumer lag metrics, named as in kafka_exporter. Each broker exports the partitions that it leads. It polls all
+ * coordinators for committed offsets, but only while the metrics are being scraped.
  */
 import { type Clock, type Logger, type MetricSample, type Metrics, type Timer } from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'
@@ -12,9 +11,9 @@ import { copyBatches } from '../fetch/copy-batches.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 const REFRESH_MS = 5000
-/** Prometheus reads the metrics at least once a minute. */
+/** Polling stops after this long without a scrape. Prometheus scrapes at least once a minute. */
 const UNREAD_MS = 90_000
-/** The first version for several groups, and the last one with the names of topics. */
+/** OffsetFetch supports several groups from v8, and topic names up to v9. */
 const FIRST_VERSION = 8
 const BY_NAME = { ...OffsetFetchRequestType, maxVersion: 9 }
 
@@ -63,7 +62,7 @@ export class ConsumerLag {
     try {
       this.#samples = await this.#measure()
     } catch (error) {
-      // Another broker may just be stopping. The old values would hide that nobody knows the lag.
+      // Another broker may be shutting down. Stale values would hide that the lag is unknown.
       this.#samples = []
       logger.log('debug', 'the lag of consumer groups is unknown for now', { error })
     }

@@ -24,7 +24,7 @@ const FIXED32 = 5
 interface Field {
   readonly number: number
   readonly type: number
-  /** The content of a text or message, or the 8 or 4 bytes of a number. */
+  /** The payload of a length-delimited or fixed-width field. */
   readonly bytes: Buffer
   /** The value of a varint. */
   readonly value: number
@@ -77,7 +77,7 @@ function attributesOf(message: Buffer, number: number): Attribute[] {
   })
 }
 
-/** The contents of all fields with this number that hold a text or a message. */
+/** The payloads of all length-delimited fields with this number. */
 function messages(message: Buffer, wanted: number): Buffer[] {
   return fieldsOf(message).flatMap(({ number, type, bytes }) => (number === wanted && type === BYTES ? bytes : []))
 }

@@ -20,7 +20,7 @@ export interface Subscription {
 
 const DEFAULT_INTERVAL_MS = 300_000
 const ALL = '*'
-/** Patterns are not tried on longer texts, because this can take very long. */
+/** Longer values are not matched, to bound the time spent. */
 const MAX_MATCHED_LENGTH = 500
 
 export function subscriptionOf(
@@ -55,7 +55,7 @@ function matches(pattern: string, client: ClientProperties): boolean {
   try {
     return text.length <= MAX_MATCHED_LENGTH && Pattern.ofConfig(pattern.slice(at + 1).trim()).matches(text)
   } catch (error) {
-    // Only Apache Kafka can have stored a pattern that RE2 does not have. It selects no client here.
+    // Only Apache Kafka can have stored a pattern that RE2 does not support. It matches no client here.
     if (error instanceof PatternError) return false
     throw error
   }

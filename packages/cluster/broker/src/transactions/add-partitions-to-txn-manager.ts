@@ -1,9 +1,8 @@
 /**
- * A partition takes the first record of a transaction only if the coordinator knows that the partition belongs to it
- * (KIP-890). Otherwise the partition would get no marker, and consumers with read_committed would wait for ever.
+ * A partition accepts a transaction's first record only if the coordinator has added it to the transaction (KIP-890).
+ * Otherwise it would get no marker, and the hanging transaction would block read_committed consumers.
  *
- * Newer clients let the leader tell the coordinator (`adds`). Older clients tell it themselves, and the leader only
- * checks.
+ * For newer clients the leader adds the partition (`adds`). Older clients add it themselves, and the leader verifies.
  */
 
 import { type Clock, sleep } from '@ottla/base'
@@ -68,9 +67,7 @@ export class AddPartitionsToTxnManager {
     return coordinator === id ? await this.#askHere(request) : await this.#askUntilReady(coordinator, request)
   }
 
-  /**
-   * Asks again while the last transaction of the producer is being completed. This usually takes a few milliseconds.
-   */
+  /** Retries while the producer's previous transaction is completing, which usually takes a few milliseconds. */
   async #askUntilReady(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
     const { clock, config } = this.#options
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
@@ -114,7 +111,7 @@ export class AddPartitionsToTxnManager {
           ?.resultsByPartition.find(({ partitionIndex }) => partitionIndex === index)?.partitionErrorCode ??
         ErrorCode.NONE
     } catch (error) {
-      // Brokers before Kafka 3.6 cannot check. Their clients have always told the coordinator themselves.
+      // Brokers before Kafka 3.6 cannot verify. Their clients always add partitions themselves.
       if (error instanceof UnsupportedRequestError && !adds) return () => ErrorCode.NONE
       return () => ErrorCode.NETWORK_EXCEPTION
     }
@@ -129,10 +126,7 @@ export class AddPartitionsToTxnManager {
     return batched
   }
 
-  /**
-   * A request may name each transactional id only once. The response is null for the others, and the caller must ask
-   * again.
-   */
+  /** A request may contain each transactional id once. Duplicates resolve to null, and the caller must retry. */
   async #send(coordinator: number, transactions: readonly Asked[]): Promise<(TransactionResult | null)[]> {
     const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
     const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })

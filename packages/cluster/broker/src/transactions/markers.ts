@@ -1,6 +1,6 @@
 /**
- * Markers tell a partition that a producer's transaction is committed or aborted. The transaction coordinator sends
- * them to the leaders. Markers for this broker itself go the same way, without the network.
+ * Transaction markers record a commit or abort in a partition. The transaction coordinator sends them to the leaders.
+ * Markers for local partitions bypass the network.
  */
 
 import type { Logger } from '@ottla/base'
@@ -30,11 +30,11 @@ type MarkerResult = WriteTxnMarkersResponseWritableTxnMarkerResult
 
 interface LocalPartitions {
   readonly replicas: ReplicaManager
-  /** It writes the markers of the offsets topic itself. */
+  /** Writes the markers of `__consumer_offsets`. */
   readonly groups: GroupCoordinator
 }
 
-/** Writes a marker to partitions of this broker. Resolves when each of them has committed it or has refused it. */
+/** Writes a marker to partitions of this broker. Resolves when each of them has committed it or has rejected it. */
 export async function writeMarker(local: LocalPartitions, marker: Marker): Promise<MarkerResult> {
   const { producerId, producerEpoch, transactionResult: committed, coordinatorEpoch, transactionVersion } = marker
   const end = { producerId, producerEpoch, committed, coordinatorEpoch, transactionVersion }
@@ -130,7 +130,7 @@ export class MarkerSender {
     return { leaders, left }
   }
 
-  /** Resolves to the partitions that must be tried again. */
+  /** Resolves to the partitions that must be retried. */
   async #writeAt(leader: number, end: EndTransaction, topics: TopicPartitions): Promise<[string, number][]> {
     const marker = createWriteTxnMarkersRequestWritableTxnMarker({
       producerId: end.producerId,
@@ -182,7 +182,7 @@ export class MarkerSender {
       batched = new RequestBatcher(async (markers) => {
         const request = createWriteTxnMarkersRequest({ markers: [...markers] })
         const { markers: results } = await this.#options.peers.request(leader, WriteTxnMarkersRequestType, request, 1)
-        // Kafka's brokers may answer in another order.
+        // Kafka's brokers may respond in another order.
         return markers.map(({ producerId }) => results.find((result) => result.producerId === producerId)!)
       })
       this.#byLeader.set(leader, batched)

@@ -4,7 +4,7 @@ import { VerificationGuards } from './verification-guards.ts'
 const producer = { producerId: 7, producerEpoch: 2 }
 
 describe('a first batch that the producer has to send again', () => {
-  it('holds back the later batches of its epoch, also if these were postponed too', () => {
+  it('holds back the later batches of its epoch, even if these were postponed too', () => {
     const joins = new VerificationGuards()
     joins.postpone(producer, 10)
     joins.postpone(producer, 20)

@@ -1,7 +1,7 @@
 /**
  * Before the first record of a transaction, the broker asks the coordinator whether the partition belongs to it. The
  * transaction may end while the broker waits for the response. Then the record must not be appended: no marker would
- * ever come for it, and consumers with read_committed would wait for ever.
+ * ever come for it, and consumers with read_committed would wait forever.
  */
 
 import { LruCache } from '@ottla/base'
@@ -13,7 +13,7 @@ interface Guard {
   ended: boolean
 }
 
-/** A partition remembers the postponed batches of at most this many producers. */
+/** The maximum number of producers with a postponed batch, per partition. */
 const MAX_POSTPONED = 1000
 
 export class VerificationGuards {
@@ -23,7 +23,7 @@ export class VerificationGuards {
     maxSize: MAX_POSTPONED,
   })
 
-  /** Call this if the first batch of a transaction gets an error after which the producer sends it again. */
+  /** Call this when the first batch of a transaction gets a retriable error. */
   postpone(producer: ProducerIdentity, sequence: number): void {
     if (this.overtakes(producer, sequence)) return
     this.#postponed.set(producer.producerId, { producerEpoch: producer.producerEpoch, sequence })

@@ -12,7 +12,7 @@ import {
 import { expect, it } from 'vitest'
 import { activated, registration } from '../host.test-support.ts'
 
-it('refuses an ACL for a network while a node would ignore it', async () => {
+it('rejects an ACL for a network while a node would ignore it', async () => {
   const host = await activated({ hasAuthorizer: true })
   const deny = async (network: string): Promise<number> => {
     const creation = createCreateAclsRequestAclCreation({

@@ -42,7 +42,7 @@ export class AclControl {
     this.#hasAuthorizer = hasAuthorizer
   }
 
-  /** ACLs that exist already are not created again. */
+  /** ACLs that exist already are not recreated. */
   create({ creations }: CreateAclsRequest): { records: MetadataRecord[]; response: CreateAclsResponse } {
     this.#requireAuthorizer()
     const known = new Set(Array.from(this.#state.acls.values(), keyOf))

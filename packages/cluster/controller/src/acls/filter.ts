@@ -1,7 +1,7 @@
 import type { StandardAcl } from '@ottla/metadata'
 import { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from '@ottla/protocol'
 
-/** A filter in DescribeAcls and DeleteAcls. null accepts every text. */
+/** A filter in DescribeAcls and DeleteAcls. A null field matches any value. */
 export interface AclFilter {
   readonly resourceTypeFilter: number
   readonly resourceNameFilter: string | null

@@ -94,7 +94,7 @@ describe('StandardAuthorizer', () => {
     expect(rules.authorize(ALICE, 'READ', 'TOPIC', ['orders']).has('orders')).toBe(false)
   })
 
-  it('S10 S11: makes a million decisions about random ACLs like the plain rules', () => {
+  it('S10 S11: agrees with the reference rules on a million decisions about random ACLs', () => {
     const random = new SimRandom(11)
     const any = <T>(list: readonly T[]): T => list[Math.floor(random.float() * list.length)]!
     const operations = Object.keys(OPERATION_CODES) as Operation[]

@@ -22,7 +22,7 @@ export interface StandardAuthorizerOptions extends AuthorizerSettings {
   readonly image: () => MetadataImage
 }
 
-/** Decides with the ACLs in the metadata log. */
+/** Authorizes requests against the ACLs in the metadata log. */
 export class StandardAuthorizer implements Authorizer {
   readonly #options: StandardAuthorizerOptions
   #indexed: AclsImage | null = null
@@ -37,7 +37,7 @@ export class StandardAuthorizer implements Authorizer {
   }
 
   authorizeAny(who: Requester, operation: Operation, kind: ResourceKind): boolean {
-    // Like Kafka, ask for some name first. A super user or an ACL for all names decides then.
+    // Like Kafka, try an arbitrary name first, which covers super users and wildcard ACLs.
     if (this.#allows(who, operation, kind, 'hardcode')) return true
     if (!this.#isLoaded) return false
     const code = OPERATION_CODES[operation]

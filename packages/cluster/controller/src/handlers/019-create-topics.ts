@@ -2,9 +2,9 @@
  * CreateTopics, versions 2-7 (KIP-4, KIP-525, KIP-599, KIP-516).
  *
  * - The client needs CREATE on the cluster or on each topic. Without DESCRIBE_CONFIGS on a topic, its configs and
- *   counts are left out.
- * - v4: -1 partitions or replicas mean the default. v5: the response has the counts and configs of the new topics. v7:
- *   and their ids.
+ *   counts are omitted.
+ * - v4: -1 partitions or replicas mean the default. v5: the response contains the counts and configs of the new topics.
+ *   v7: and their ids.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

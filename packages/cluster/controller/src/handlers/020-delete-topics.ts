@@ -3,7 +3,7 @@
  *
  * - The client needs DELETE on each topic. Without DESCRIBE it does not learn whether a topic exists or which name an
  *   id has.
- * - If deletion is switched off, the error is TOPIC_DELETION_DISABLED since v3, and INVALID_REQUEST before. v5: error
+ * - If deletion is disabled, the error is TOPIC_DELETION_DISABLED since v3, and INVALID_REQUEST before. v5: error
  *   messages. v6: topics by id.
  */
 import type { AnyHandler } from '@ottla/dispatch'

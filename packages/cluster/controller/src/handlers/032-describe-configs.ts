@@ -1,4 +1,4 @@
-/** DescribeConfigs, versions 1-4, for tools with `--bootstrap-controller`. `describe-configs.ts` has the details. */
+/** DescribeConfigs, versions 1-4, for tools with `--bootstrap-controller`. See `describe-configs.ts`. */
 import type { AnyHandler } from '@ottla/dispatch'
 import {
   type DescribeConfigsRequest,

@@ -1,5 +1,5 @@
 /**
- * CreateDelegationToken, versions 1-3 (KIP-48, KIP-373): makes a token, with which other programs can authenticate as
+ * CreateDelegationToken, versions 1-3 (KIP-48, KIP-373): creates a token with which other programs can authenticate as
  * its owner.
  *
  * - v3: the owner may be another user. Then the client needs CREATE_TOKENS on that user.

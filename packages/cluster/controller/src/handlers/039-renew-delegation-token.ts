@@ -1,4 +1,7 @@
-/** RenewDelegationToken, versions 1-2 (KIP-48): the token ends later. Only its owner and its renewers may do this. */
+/**
+ * RenewDelegationToken, versions 1-2 (KIP-48): extends a token's expiry time. Only its owner and its renewers may do
+ * this.
+ */
 import { type AnyHandler, mayManageTokens } from '@ottla/dispatch'
 import {
   createRenewDelegationTokenResponse,

@@ -1,6 +1,6 @@
 /**
- * ExpireDelegationToken, versions 1-2 (KIP-48): the token ends earlier, or at once. Only its owner and its renewers may
- * do this.
+ * ExpireDelegationToken, versions 1-2 (KIP-48): shortens a token's lifetime, or expires it immediately. Only its owner
+ * and its renewers may do this.
  */
 import { type AnyHandler, mayManageTokens } from '@ottla/dispatch'
 import {

@@ -1,9 +1,9 @@
 /**
  * ElectLeaders, versions 0-2 (KIP-183, KIP-460). The client needs ALTER on the cluster.
  *
- * - Null partitions mean all of them. The response then leaves out the partitions that need no election.
- * - v0: only elections of preferred leaders. The response has no error for the whole request, so every partition gets
- *   the error.
+ * - Null partitions mean all of them. The response then omits the partitions that need no election.
+ * - v0: only elections of preferred leaders. The response contains no error for the whole request, so every partition
+ *   gets the error.
  * - v1: the client chooses the type of election. A partition can have the error ELECTION_NOT_NEEDED. A missing
  *   permission is the error of the request and of each partition.
  */

@@ -1,6 +1,6 @@
 /**
  * AlterPartitionReassignments, versions 0-1 (KIP-455): moves partitions to other brokers, or cancels a move (null
- * replicas). The client needs ALTER on the cluster. The response comes when the move has begun.
+ * replicas). The client needs ALTER on the cluster. The response is sent once the move has begun.
  *
  * - v1: the client may forbid that the number of replicas changes (KIP-860).
  */

@@ -1,7 +1,7 @@
 /**
  * AlterClientQuotas, versions 0-1 (KIP-546, KIP-599, KIP-612): sets and removes limits of users, client ids and
- * addresses. The client needs ALTER_CONFIGS on the cluster. Each entity has its own error, and none of its changes take
- * effect then. v1 is flexible.
+ * addresses. The client needs ALTER_CONFIGS on the cluster. The changes of each entity succeed or fail together. v1 is
+ * flexible.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

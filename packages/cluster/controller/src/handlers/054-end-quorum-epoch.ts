@@ -1,5 +1,5 @@
 /**
- * EndQuorumEpoch, versions 0-1 (KIP-595): the leader resigns, so that the other voters elect a new leader at once.
+ * EndQuorumEpoch, versions 0-1 (KIP-595): the leader resigns, so that the other voters elect a new leader immediately.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import { EndQuorumEpochRequestType, EndQuorumEpochResponseType } from '@ottla/protocol'

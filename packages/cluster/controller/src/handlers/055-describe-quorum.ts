@@ -1,6 +1,6 @@
 /**
  * DescribeQuorum, versions 0-2 (KIP-595, KIP-836, KIP-853): lists the voters and observers, and how far each has copied
- * the metadata log. The client needs DESCRIBE on the cluster. Only the leader knows this, so other controllers answer
+ * the metadata log. The client needs DESCRIBE on the cluster. Only the leader knows this, so other controllers return
  * NOT_LEADER_OR_FOLLOWER. Only v2 has the ids of directories and the listeners of the voters.
  */
 import { type AnyHandler, isAllowedOnCluster } from '@ottla/dispatch'

@@ -2,7 +2,7 @@
  * UpdateFeatures, versions 0-2 (KIP-584, KIP-778, KIP-1022). The client needs ALTER on the cluster.
  *
  * - All updates are made, or none. v0 and v1 list the features only after a success.
- * - v0: a flag allows downgrades. v1: the client chooses the type of downgrade, and can ask only for the checks.
+ * - v0: a flag allows downgrades. v1: the client chooses the type of downgrade, and can set `validateOnly`.
  * - The quorum stores the level of `kraft.version` in its own records. This level can only rise.
  */
 import { type AnyHandler, isAllowedOnCluster } from '@ottla/dispatch'
@@ -59,7 +59,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
     return await call.quorum.upgradeKRaftVersion(kraft.level, onlyCheck)
   }
   try {
-    // First only check whether the upgrade of kraft.version is possible. It cannot be undone if another feature fails.
+    // Validate the kraft.version upgrade first: once applied, it cannot be undone if another feature fails.
     const problem = await upgradeKRaft(true)
     if (problem !== null) return failed(ErrorCode.INVALID_UPDATE_VERSION, problem)
     await controller.run((shard) => shard.updateFeatures(others, validateOnly))

@@ -1,10 +1,10 @@
 /**
- * Envelope, version 0 (KIP-590): a broker passes on the request of a client, with the client's principal and address.
+ * Envelope, version 0 (KIP-590): a broker forwards the request of a client, with the client's principal and address.
  * The broker needs CLUSTER_ACTION. The controller also checks the permissions of the client.
  *
  * - If this controller is not active, the envelope has the error NOT_CONTROLLER, and the broker looks for the active
  *   one.
- * - An API that brokers do not pass on is INVALID_REQUEST.
+ * - An API that brokers do not forward is INVALID_REQUEST.
  */
 import { type AnyHandler, type HandlerTable, isAllowedOnCluster } from '@ottla/dispatch'
 import {

@@ -1,7 +1,7 @@
 import type { AnyHandler, BaseCall } from '@ottla/dispatch'
 import type { ControllerCall, ControllerServices } from '../handler.ts'
 
-/** For a request that a node sends for itself. The controller notes that the connection belongs to that node. */
+/** Wraps the handler of a node's own request, to associate the connection with that node. */
 export function fromNode<Q>(
   any: AnyHandler<ControllerServices>,
   senderOf: (request: Q) => number,

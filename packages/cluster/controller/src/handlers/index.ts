@@ -1,5 +1,5 @@
 /**
- * The APIs of a controller's listener. Some of them are only for other nodes, so a broker cannot pass them on in an
+ * The APIs of a controller's listener. Some of them are only for other nodes, so a broker cannot forward them in an
  * Envelope.
  */
 import { commonHandlers, type HandlerTable } from '@ottla/dispatch'
@@ -45,7 +45,7 @@ import { unregisterControllerHandler } from './094-unregister-controller.ts'
 import { fromNode } from './from-node.ts'
 
 const senderOf = ({ brokerId }: BrokerHeartbeatRequest | BrokerRegistrationRequest) => brokerId
-/** Version 15 has moved the id of the follower. */
+/** From version 15, the follower id is in `replicaState`. */
 const followerOf = ({ replicaId, replicaState }: FetchRequest) => Math.max(replicaId, replicaState.replicaId)
 
 const ownHandlers: HandlerTable<ControllerServices> = new Map([

@@ -18,7 +18,7 @@ function refuse(audit: AuditLog, principal: string, names: string[]): void {
   audit.denied({ ...EVE, apiKey: ApiKey.Metadata, api: 'Metadata', request: {}, response, principal, denials })
 }
 
-it('a flood fills only the share of its sender, is counted, and hides no change', () => {
+it("a flood exhausts only its sender's quota, is counted, and hides no change", () => {
   const [audit, events] = start()
   refuse(
     audit,
@@ -61,7 +61,7 @@ it('an error of another topic or partition does not hide a change', () => {
   ])
 })
 
-it('steady commits from outside a group are one event, and a step back is reported at once', () => {
+it('regular commits from outside a group are one event, and a rewind is reported immediately', () => {
   const [audit, events] = start()
   for (const committedOffset of [1, 2, 3, 0]) {
     const request = {

@@ -1,6 +1,6 @@
 /**
- * The audit log: who has logged in, who has changed what, and who was refused. A successful change or export is
- * always recorded. Any client can cause the other events at will, so each sender has a share of bytes for each kind.
+ * The audit log of logins, changes and denied requests. A successful change or export is always recorded. Any client
+ * can trigger the other events at will, so each sender has a byte quota per event type.
  */
 import { abridged, abridgedString, type Clock, type Logger, LruCache, type Timer } from '@ottla/base'
 import { ApiKey } from '@ottla/protocol'
@@ -10,10 +10,10 @@ import { type AuditEvent, type AuditEventInit, hasChanged, senderOf } from './ev
 import { type AuditedRequest, changeOutcomes, refusalOutcomes, withoutSecrets } from './requests.ts'
 import { Transfers } from './transfers.ts'
 
-/** At the end of this time in ms, repeats and dropped events are reported, and all shares are new. */
+/** At the end of each window, repeated and dropped events are reported and the quotas reset. */
 const WINDOW_MS = 60_000
 const SHARE_BYTES = 256 * 1024
-/** After all senders together have used so much in a window, each has only the small share. */
+/** Above this total per window, each sender gets only the reduced quota. */
 const WINDOW_BYTES = 16 * 1024 * 1024
 const SMALL_SHARE_BYTES = 4096
 const MAX_NAME = 1000
@@ -35,14 +35,14 @@ const MESSAGES: Readonly<Record<AuditEvent['event'], readonly ['info' | 'warn', 
 export interface AuditOptions {
   readonly clock: Clock
   readonly logger: Logger
-  /** Gets each event that the logger gets. */
+  /** Receives every logged event. */
   readonly publish?: (event: AuditEvent) => void
   readonly topicName?: TopicName
-  /** Returns whether a topic exists. With it, the first read and write of each user to each topic is an event. */
+  /** Tests whether a topic exists. If set, each user's first read and write of each topic is audited. */
   readonly watchedTopic?: ((name: string) => boolean) | undefined
-  /** How often in ms the sums of reads and writes become events. 0 or missing: never. */
+  /** The interval for aggregated read and write events. 0 or absent disables them. */
   readonly intervalMs?: number
-  /** The topic that `publish` writes to. It gets those sums instead of the logger. */
+  /** The topic that `publish` writes to. Aggregated events go there instead of to the logger. */
   readonly topic?: string | undefined
 }
 
@@ -77,7 +77,7 @@ export class AuditLog {
     this.topic = topic
   }
 
-  /** For a request for which `isChange` is true. */
+  /** Records a request for which `isChange` is true. */
   changed(audited: AuditedRequest): void {
     const { apiKey, api, principal, host } = audited
     for (const outcome of changeOutcomes(audited, this.#options.topicName ?? (() => undefined))) {
@@ -87,13 +87,13 @@ export class AuditLog {
     }
   }
 
-  /** For another request, if the client did not have a permission. */
+  /** Records any other request that was denied a permission. */
   denied(audited: AuditedRequest): void {
     const { api, principal, host } = audited
     for (const outcome of refusalOutcomes(audited)) this.record({ principal, host, api, ...outcome })
   }
 
-  /** For a topic that a client has created by using it. The event looks like that of a CreateTopics request. */
+  /** Records an automatic topic creation like a CreateTopics request. */
   createdAutomatically(name: string, principal: string, host: string): void {
     const [resource, details] = [
       { type: 'TOPIC', name },
@@ -147,7 +147,7 @@ export class AuditLog {
       return true
     }
     this.#use(share, Buffer.byteLength(key))
-    // Clients repeat refused requests many times a second, and some log in for each request.
+    // Clients repeat rejected requests many times a second, and some log in for each request.
     if (event.event === 'refused' || event.event === 'login') this.#repeats.set(key, { last: event, count: 0 })
     return this.#emit(event)
   }
@@ -169,8 +169,8 @@ export class AuditLog {
   }
 
   /**
-   * A consumer that assigns its partitions itself commits like a tool that resets offsets, but all the time. So after
-   * its first commit in a window, only a step back is reported at once.
+   * A consumer with manual assignment commits like an offset reset tool, but continuously. After its first commit in a
+   * window, only a rewind is reported immediately.
    */
   #committed(event: AuditEvent): void {
     const key = JSON.stringify({ ...event, time: 0 }, (name, value: unknown) => (VARYING.has(name) ? 0 : value))
@@ -183,7 +183,7 @@ export class AuditLog {
       return
     }
     const earlier = offsetsOf(before.last)
-    // The end of a long list of partitions is cut off, so a step back would not show there.
+    // A long partition list is truncated, which could hide a rewind.
     const mayGoBack = offsetsOf(event).some((offset, at) => offset === undefined || offset < earlier[at]!)
     if (mayGoBack) this.#report(before)
     before.last = event

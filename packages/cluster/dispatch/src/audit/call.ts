@@ -3,7 +3,7 @@ import type { ActiveCall } from '../active-call.ts'
 import type { AuditLog } from './audit-log.ts'
 import { type Fields, isChange } from './changes.ts'
 
-/** Stands for the response of a request that failed unexpectedly. It may be partly executed. */
+/** A placeholder response for a request that failed unexpectedly, possibly after partial execution. */
 export const FAILED: object = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
 
 /** Records the events of a finished request. `response` is null if the client gets none. */
@@ -16,7 +16,7 @@ export function auditCall(audit: AuditLog, call: ActiveCall, request: object, re
     if (errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED) {
       audit.loginFailed('SaslAuthenticate', sasl!.failedUser, host, errorMessage ?? '')
     } else if (errorCode === ErrorCode.NONE && sasl!.admits(ApiKey.SaslHandshake)) {
-      // A session admits a handshake again only after the last message of its login.
+      // A session accepts a new handshake only once authentication is complete.
       audit.loggedIn('SaslAuthenticate', connection.principal, host)
     }
     return

@@ -1,4 +1,4 @@
-/** Splits a request that changes something into its resources, each with its own result. */
+/** Splits a mutating request into one change per resource, each with its own result. */
 import { AclOperation, ApiKey, ErrorCode, PatternType, PermissionType, ResourceType } from '@ottla/protocol'
 import { CLUSTER_NAME } from '../authorization.ts'
 import type { AuditResource } from './event.ts'
@@ -155,7 +155,7 @@ function whole(type: string, name?: string): Split {
   }
 }
 
-/** The topic of an id is gone by now, so only the response has its name. */
+/** The topic is already deleted, so only the response can map its id to a name. */
 const deletedTopics: Split = (request, response, topicName) => {
   const asked = (): Fields[] => [...named(request['topicNames'], 'name'), ...listOf(request['topics'])]
   return paired('responses' in response ? () => [] : asked, 'responses', topicOf)(request, response, topicName)
@@ -227,7 +227,7 @@ export function isChange(apiKey: number, request: Fields, clientId: string): boo
   if (isCommit(apiKey)) return (request['generationIdOrMemberEpoch'] as number) < 0
   if (apiKey === ApiKey.WriteTxnMarkers) return !clientId.startsWith('broker-')
   if (apiKey !== ApiKey.LeaveGroup) return SPLITS.has(apiKey)
-  // Only the reason, or a missing member id, tells an admin client from a member that leaves.
+  // Only the reason or an empty member id distinguishes an admin client from a leaving member.
   return listOf(request['members']).some((one) => one['memberId'] === '' || String(one['reason']).includes('admin'))
 }
 

@@ -2,11 +2,11 @@ import { ANONYMOUS } from '../authentication.ts'
 
 /** One event of the audit log, as it is in the audit topic. */
 export interface AuditEvent {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly time: number
   /**
-   * `change` with errors has failed. `access` is the first read or write of a user to a topic. `produced` and
-   * `consumed` are the sums of an interval. `dropped` says how many events of this principal are missing.
+   * A `change` with errors has failed. `access` is a user's first read or write of a topic. `produced` and `consumed`
+   * are totals per interval. `dropped` counts this principal's lost events.
    */
   readonly event:
     | 'change'
@@ -36,7 +36,7 @@ export interface AuditEvent {
    * `consumed`: `clientId`, `firstTime`, `bytes`, and `partitions` with the offsets `from` and `to` (exclusive).
    */
   readonly details: unknown
-  /** The number of events that this one stands for. More than 1 for repeats, and then this is the last of them. */
+  /** The number of occurrences. If above 1, the other fields describe the last one. */
   readonly count: number
 }
 
@@ -46,12 +46,12 @@ export interface AuditResource {
   readonly name: string
 }
 
-/** An event before the audit log has it. */
+/** An event before the audit log adds its time and count. */
 export type AuditEventInit = Omit<AuditEvent, 'time' | 'count'>
 
 /**
- * Whose share of a limit the event uses. Anybody can cause a failed login of any user, so such events count for their
- * address, like those of anonymous clients.
+ * The key of the quota that an event is charged to. Anyone can cause a failed login for any user, so failed logins are
+ * charged to the client address, like the events of anonymous clients.
  */
 export function senderOf({ event, principal, host }: Pick<AuditEvent, 'event' | 'principal' | 'host'>): string {
   return event === 'login failed' || principal === '' || principal === ANONYMOUS ? host : principal

@@ -1,4 +1,4 @@
-/** Makes the events for a request from its response. */
+/** Derives the audit events of a request from its response. */
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Operation, ResourceKind } from '../authorization.ts'
 import { changesOf, type Fields, type TopicName } from './changes.ts'
@@ -41,10 +41,10 @@ const REFUSALS: Readonly<Record<ResourceKind, number>> = {
 const REFUSAL_CODES: ReadonlySet<number> = new Set(Object.values(REFUSALS))
 /** The fields that name a resource in responses. */
 const NAMES = ['name', 'topic', 'topicName', 'groupId', 'resourceName', 'transactionalId', 'key']
-/** Bytes may be keys. The values of configs may be passwords, and the metadata of an offset belongs to its consumer. */
+/** Redacted fields. Bytes may be keys, config values may be passwords, and offset metadata is private. */
 const HIDDEN: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'unknownTags', 'timeoutMs'])
 
-/** For a request that changes something. */
+/** The outcomes of a mutating request. */
 export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): Outcome[] {
   const { apiKey, request, response, denials } = audited
   const missing = missingByResource(denials)
@@ -56,7 +56,7 @@ export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): O
   })
 }
 
-/** For all other requests. Many checks only decide what a response lists, so a denial counts only with its error. */
+/** The outcomes of other requests. Many checks only filter a response, so a denial counts only with an error. */
 export function refusalOutcomes({ request, response, denials }: AuditedRequest): Outcome[] {
   const refusedNames = new Map<string, boolean>()
   const codes = response === null ? REFUSAL_CODES : refusalsIn(response, refusedNames)
@@ -89,7 +89,7 @@ function missingByResource(denials: readonly Denial[]): Map<string, Missing[]> {
   return missing
 }
 
-/** Returns the codes of the refusals in a response. `byName` learns whether the entry of a name has one. */
+/** Returns the authorization error codes in a response, and records in `byName` which resources have one. */
 function refusalsIn(response: object, byName: Map<string, boolean>): Set<number> {
   const codes = new Set<number>()
   const visit = (value: unknown): boolean => {

@@ -1,14 +1,14 @@
-/** Who has produced and consumed what: one event for each principal, client, topic and interval. */
+/** Aggregates produced and consumed records into one event per principal, client, topic and interval. */
 import { abridgedString, type Clock, type Timer } from '@ottla/base'
 import { type AuditEvent, senderOf } from './event.ts'
 
-/** A sender chooses its client ids. If it has more sums in an interval, the others get the client id `*`. */
+/** Clients choose their ids, so beyond this many aggregates per sender, the rest use the client id `*`. */
 const SENDER_SUMS = 1000
-/** With so many ranges, the interval ends early. Nothing is dropped. */
+/** At this number of ranges, the interval is flushed early. Nothing is dropped. */
 const MAX_RANGES = 200_000
 const MAX_NAME = 200
 
-/** Records that a client has written or got. `to` is the offset after the last one. */
+/** Records that a client produced or fetched. `to` is exclusive. */
 export interface Transfer {
   readonly api: 'Produce' | 'Fetch' | 'ShareFetch'
   readonly topic: string

@@ -2,7 +2,7 @@
  * SaslHandshake, versions 0-1 (KIP-43, KIP-152): the client names the mechanism for its login.
  *
  * - If the listener does not have the mechanism, the response lists those that it has, and the connection closes.
- * - ILLEGAL_SASL_STATE: the listener has no SASL, or the client has already logged in and its session does not end
+ * - ILLEGAL_SASL_STATE: the listener has no SASL, or the client has already logged in and its session never expires
  *   (KIP-368).
  * - v0: the messages of the login follow without a header. Only clients from before Kafka 1.0 need this.
  */

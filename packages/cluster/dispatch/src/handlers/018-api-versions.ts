@@ -1,13 +1,12 @@
 /**
  * ApiVersions, versions 0-5 (KIP-35, KIP-511, KIP-584, KIP-1242).
  *
- * - The server answers every version. If it does not know the version, the response has version 0 and the error
+ * - The server responds to every version. If it does not know the version, the response has version 0 and the error
  *   UNSUPPORTED_VERSION, and lists only the versions of ApiVersions. Then the client sends the request again in one of
  *   them.
  * - v3: the client sends the name and version of its software. If they contain characters that Kafka does not allow,
  *   the error is INVALID_REQUEST.
- * - Below v4 the response leaves out features whose lowest version is 0, because older clients refuse them
- *   (KAFKA-17492).
+ * - Below v4 the response omits features whose lowest version is 0, because older clients reject them (KAFKA-17492).
  * - v5: the client can send the cluster id and the node id that it expects. If only one of them is set, the error is
  *   INVALID_REQUEST. If this is another node, the error is REBOOTSTRAP_REQUIRED.
  *

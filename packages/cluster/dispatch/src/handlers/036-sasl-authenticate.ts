@@ -2,7 +2,7 @@
  * SaslAuthenticate, versions 0-2 (KIP-152, KIP-368): one message of the login that SaslHandshake has started. After a
  * failed login, the connection closes.
  *
- * - v1: the last response has the length of the session. The client must authenticate again before its end.
+ * - v1: the last response contains the session lifetime, within which the client must reauthenticate.
  * - ILLEGAL_SASL_STATE: no login has started.
  */
 
@@ -33,7 +33,7 @@ async function authenticate({ authBytes }: SaslAuthenticateRequest, call: BaseCa
     })
   }
   if (result === THROTTLED) {
-    // Clients give up after SASL_AUTHENTICATION_FAILED, but the password may be right. So the connection only closes.
+    // Clients treat SASL_AUTHENTICATION_FAILED as fatal, but the password may be correct, so just disconnect.
     call.frame.connection.close({ kind: 'refused', detail: 'too many failed logins from this address' })
     return createSaslAuthenticateResponse({ errorCode: ErrorCode.NETWORK_EXCEPTION })
   }

@@ -1,8 +1,8 @@
-/** One login with a SASL mechanism. Each message of the client gets a response. */
+/** One SASL authentication exchange. Each client message gets a response. */
 export interface SaslExchange {
   /** The name of the user, if this message has a password or its proof. Missing or null if it has none. */
   claimedUser?(message: Buffer): string | null
-  /** Rejects with SaslError if the client does not prove who it is. */
+  /** Rejects with SaslError if authentication fails. */
   evaluate(message: Buffer): Promise<SaslResponse>
 }
 
@@ -10,11 +10,11 @@ export interface SaslResponse {
   readonly challenge: Buffer
   /** null until authentication is complete. */
   readonly user: string | null
-  /** The time on the wall clock when the credentials of the user end. Missing if they do not end. */
+  /** When the credentials expire, in wall-clock time. Absent if they never do. */
   readonly expiresAtMs?: number
   /** True if the credentials are a delegation token. */
   readonly isByToken?: boolean
-  /** True as soon as the user is deleted. Missing if that cannot happen while the node runs. */
+  /** True as soon as the user is deleted. Absent if that cannot happen while the node runs. */
   readonly isDeleted?: () => boolean
 }
 
@@ -36,7 +36,7 @@ export class SaslError extends Error {
   }
 }
 
-/** Compares secrets. The time does not depend on the position of the first difference. */
+/** Compares secrets in constant time. */
 export function isSameSecret(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false
   let difference = 0

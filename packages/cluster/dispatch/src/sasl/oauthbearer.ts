@@ -1,6 +1,6 @@
 import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 
-/** What a valid token says. */
+/** The claims of a valid token. */
 export interface CheckedToken {
   readonly user: string
   readonly expiresAtMs: number
@@ -13,7 +13,7 @@ const HEADER = /^n,(?:a=([^,]*))?,$/
 const BEARER = /^auth=bearer +([-\w.~+/]+=*)$/i
 const REFUSED = '{"status":"invalid_token"}'
 
-/** OAUTHBEARER (RFC 7628): the client shows a token that another server has signed. */
+/** OAUTHBEARER (RFC 7628): the client presents a token signed by an identity provider. */
 export function oauthBearerMechanism(check: TokenCheck): SaslMechanism {
   return () => new OAuthBearerExchange(check)
 }
@@ -27,7 +27,7 @@ class OAuthBearerExchange implements SaslExchange {
   }
 
   async evaluate(message: Buffer): Promise<SaslResponse> {
-    // The client gets the reason as a response, and confirms it with this byte. Only then the login fails.
+    // The error is sent as a challenge, and authentication fails only once the client acknowledges it.
     if (this.#isRefused) throw new SaslError(REFUSED)
     const [first = '', ...fields] = message.toString().split('\x01')
     const header = HEADER.exec(first)

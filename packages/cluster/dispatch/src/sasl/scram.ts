@@ -1,4 +1,4 @@
-/** The server's part of SCRAM (RFC 5802). It never learns the password. */
+/** The server side of SCRAM (RFC 5802), which never sees the password. */
 import type { Cryptography, HashAlgorithm, Random } from '@ottla/base'
 import { isSameSecret, SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 
@@ -25,9 +25,7 @@ export interface ScramOptions {
   readonly credential: (user: string) => ScramSecret | undefined
   /** Finds a delegation token by its id. */
   readonly token: (id: string) => Promise<TokenLogin | null>
-  /**
-   * Any stored credential. Unknown users get as many iterations and as long a salt, so that they look like real users.
-   */
+  /** Any stored credential. Unknown users get its iteration count and salt length, to prevent user enumeration. */
   readonly example: () => ScramSecret | undefined
 }
 
@@ -49,8 +47,8 @@ const FIRST = /^(n,(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)((?:,[a-z
 const FINAL = /^(c=([^,]+),r=([^,]+)),p=([^,]+)$/
 
 export function scramMechanism(options: ScramOptions): SaslMechanism {
-  // An unknown user gets a salt that looks real, so that nobody can find out which users exist. All brokers derive the
-  // same salt from a stored secret. Without stored users, this one is enough.
+  // Unknown users get a plausible salt, to prevent user enumeration. All brokers derive it from the same stored secret.
+  // This random secret is the fallback when no users are stored.
   const secret = options.random.bytes(32)
   return () => new ScramExchange(options, secret)
 }

@@ -5,7 +5,7 @@ import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } f
 /** The SASL settings of one listener. */
 export interface SaslServer {
   readonly mechanisms: ReadonlyMap<string, SaslMechanism>
-  /** `connections.max.reauth.ms`: a client must authenticate again after this time. 0 means never. */
+  /** `connections.max.reauth.ms`: a client must reauthenticate after this time. 0 means never. */
   readonly sessionMs: (mechanism: string) => number
   readonly throttle: LoginThrottle
   readonly clock: Clock
@@ -16,12 +16,12 @@ export type LoginResult =
   | { readonly error: string }
   | typeof THROTTLED
 
-/** Kafka accepts a new login on the same connection only after this time in ms. */
+/** Kafka's minimum interval between reauthentications on one connection. */
 const MIN_REAUTH_INTERVAL_MS = 1000
 
 const BEFORE_LOGIN: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake])
 
-/** The login of one connection. */
+/** The SASL state of one connection. */
 export class SaslSession {
   /** True after SaslHandshake v0. Then the messages of the login are frames without a header. */
   isHeaderless = false
@@ -117,7 +117,7 @@ export class SaslSession {
     }
   }
 
-  /** Returns the length of the session in ms, or 0 if it does not end. Throws SaslError. */
+  /** Returns the session lifetime in ms, or 0 if it is unlimited. Throws SaslError. */
   #open(user: string, { expiresAtMs, isByToken = false, isDeleted }: SaslResponse): number {
     const { clock } = this.#server
     if (this.#user !== null && this.#user !== user) {

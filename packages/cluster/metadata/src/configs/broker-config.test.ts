@@ -123,7 +123,7 @@ describe('BrokerConfig', () => {
     [{ 'inter.broker.listener.name': 'PLAINTEXT', 'security.inter.broker.protocol': 'SSL' }, 'Only one of'],
     [{ 'group.min.session.timeout.ms': '10', 'group.max.session.timeout.ms': '9' }, 'must not be greater than'],
     [{ 'num.io.threads': 'many' }, 'Not a number of type INT'],
-  ])('refuses %o', (changes, message) => {
+  ])('rejects %o', (changes, message) => {
     expect(() => config(changes as Record<string, string | null>)).toThrow(message)
   })
 })

@@ -20,7 +20,7 @@ export const AUTHORIZER_KEYS: readonly string[] = ['super.users', 'allow.everyon
 
 /**
  * A server.properties file, parsed and checked like Kafka's `KafkaConfig`. The values never change. Some configs may
- * change while the broker runs: ask a ConfigResolver for those. It uses these `properties` if nothing else is set.
+ * change while the broker runs: use a ConfigResolver for those. It uses these `properties` if nothing else is set.
  */
 export class BrokerConfig {
   /** The keys and values of the file, with references to config providers already resolved. */
@@ -55,7 +55,7 @@ export class BrokerConfig {
   readonly describedProperties: ReadonlyMap<string, string>
   readonly #values = new Map<string, ConfigValue>()
 
-  /** Throws ConfigError for the first mistake. */
+  /** Throws ConfigError for the first invalid config. */
   constructor(properties: ReadonlyMap<string, string>) {
     this.properties = properties
     this.unknownKeys = checkKeys(properties)

@@ -45,7 +45,7 @@ describe('values', () => {
     expect(parseConfigText('a', 'long', '9223372036854775807').text).toBe('9223372036854775807')
   })
 
-  it('are refused with Kafka’s messages', () => {
+  it('are rejected with Kafka’s messages', () => {
     expect(() => parseConfigText('k', 'int', '2147483648')).toThrow(
       'Invalid value 2147483648 for configuration k: Not a number of type INT',
     )
@@ -72,7 +72,7 @@ describe('values', () => {
     topic(['leader.replication.throttled.replicas', ','], ['follower.replication.throttled.replicas', ' 0:1 , 1:1 '])
   })
 
-  it('are refused if they contradict each other', () => {
+  it('are rejected if they contradict each other', () => {
     expect(() => topic(['min.compaction.lag.ms', '10'], ['max.compaction.lag.ms', '9'])).toThrow(
       'conflict topic config',
     )

@@ -36,7 +36,7 @@ export type ConfigValue = boolean | number | string | readonly string[] | null
 export type ConfigValidator = (name: string, value: ConfigValue) => void
 
 /**
- * A value that Kafka refuses, with Kafka's message. Clients get it as INVALID_CONFIG. When a broker starts, the message
+ * A value that Kafka rejects, with Kafka's message. Clients get it as INVALID_CONFIG. When a broker starts, the message
  * is printed.
  */
 export class ConfigError extends Error {

@@ -38,7 +38,7 @@ function defaultOf(text: string): string | null | undefined {
   return text === '(empty)' ? '' : text
 }
 
-/** Parses a text like `log.roll.ms, log.roll.hours (1 -> 3600000)`. */
+/** Parses a string like `log.roll.ms, log.roll.hours (1 -> 3600000)`. */
 function synonymsOf(text: string): ConfigSynonym[] {
   if (text === '-') return []
   return text.split(', ').map((word) => {

@@ -1,7 +1,7 @@
 /**
- * Keys of server.properties that Ottla does not follow. Keys for ZooKeeper stop the start, because the cluster would
- * not be the one that the file describes. Keys that only work in a JVM are ignored, and the log lists them once.
- * Keys that affect authentication or authorization do not belong here: the server refuses to start with them.
+ * Unsupported keys of server.properties. ZooKeeper keys prevent startup, because they describe a different cluster.
+ * JVM-only keys are ignored and logged once. Keys that affect authentication or authorization do not belong here: the
+ * server refuses to start with them.
  */
 
 const ZOOKEEPER_KEYS: ReadonlySet<string> = new Set([
@@ -15,7 +15,7 @@ const ZOOKEEPER_KEYS: ReadonlySet<string> = new Set([
   'delegation.token.master.key',
 ])
 
-/** Keys that name Java classes or settings of Java libraries, with the values that need no code of the user. */
+/** Keys that name Java classes or configure Java libraries, with the values that need no custom code. */
 const JVM_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ['client.quota.callback.class', []],
   ['group.streams.topology.description.plugin.class', []],
@@ -29,7 +29,7 @@ const JVM_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
-/** The error message for a key that stops the start, or null if the key is accepted. */
+/** The error message for a key that prevents startup, or null. */
 export function refusalOf(key: string, value: string): string | null {
   if (key.startsWith('zookeeper.') || key.startsWith('password.encoder.') || ZOOKEEPER_KEYS.has(key)) {
     return (

@@ -5,7 +5,7 @@ import type { ConfigResolver } from './resolver.ts'
 
 const ENABLE = 'remote.storage.enable'
 const UNLIMITED = -1
-/** The local retention is the same as the whole retention. */
+/** The local retention equals the total retention. */
 const AS_A_WHOLE = -2
 
 type Configs = ReadonlyMap<string, string>

@@ -69,8 +69,8 @@ export interface BrokerConfigLayers {
 
 /**
  * Finds the value of a config and its source. Order of precedence: the resource's own value, dynamic broker config,
- * dynamic default for all brokers, server.properties, default. Results are computed at each call. Code that runs for
- * every request should keep them until the image changes.
+ * dynamic default for all brokers, server.properties, default. Results are computed at each call. Code that runs
+ * for every request should keep them until the image changes.
  */
 export class ConfigResolver {
   readonly #layers: () => BrokerConfigLayers
@@ -80,12 +80,12 @@ export class ConfigResolver {
     this.#layers = layers
   }
 
-  /** The value of one topic config as text. null if the default is null. `name` must be a topic config. */
+  /** The value of one topic config as a string. null if the default is null. `name` must be a topic config. */
   topicValue(own: ReadonlyMap<string, string>, name: string): string | null {
     return this.#effective(topicConfigs.get(name)!, own, ConfigSource.DYNAMIC_TOPIC, this.#layers()).value
   }
 
-  /** All topic configs as text, including internal ones. A log is opened with these. */
+  /** All topic configs as strings, including internal ones. A log is opened with these. */
   topicValues(own: ReadonlyMap<string, string>): Map<string, string | null> {
     const layers = this.#layers()
     const values = new Map<string, string | null>()
@@ -121,7 +121,7 @@ export class ConfigResolver {
     })
   }
 
-  /** The value of one group config as text. */
+  /** The value of one group config as a string. */
   groupValue(own: ReadonlyMap<string, string>, name: string): string | null {
     return this.#effective(groupConfigs.get(name)!, own, ConfigSource.DYNAMIC_GROUP, this.#layers()).value
   }
@@ -150,7 +150,9 @@ export class ConfigResolver {
     return [...this.#layers().dynamicDefault.keys()].sort().map((name) => this.#describeBrokerConfig(name, true))
   }
 
-  /** The value of one broker config as text, also from its synonyms. null if nothing is set and the default is null. */
+  /**
+   * The value of one broker config as a string, also from its synonyms. null if nothing is set and the default is null.
+   */
   brokerValue(name: string): string | null {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers()
     for (const layer of [dynamicBroker, dynamicDefault, staticBroker]) {

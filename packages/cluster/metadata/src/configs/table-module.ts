@@ -1,7 +1,4 @@
-/**
- * Makes the text of `generated.ts` from the tables in `tables/configs`: one constant for each table, with its rows as
- * arrays of words. The text is committed, and a test checks that it matches the tables.
- */
+/** Generates `generated.ts` from `tables/configs`, with one constant per table. A test checks that it is current. */
 export interface ConfigTable {
   /** Name of the constant. */
   readonly name: string
@@ -20,7 +17,7 @@ export function configTableModule(tables: readonly ConfigTable[]): string {
   return `${lines.join('\n')}\n`
 }
 
-/** In the format of the formatter: one line if it fits into 120 columns with its comma, else one line per word. */
+/** Matches the formatter: one line if it fits into 120 columns, otherwise one line per cell. */
 function wordsOf(row: string): string {
   const words = row.split('\t').map((word) => `'${word.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`)
   const line = `[${words.join(', ')}]`

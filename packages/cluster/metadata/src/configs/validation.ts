@@ -46,8 +46,8 @@ export function validateGroupConfigs(configs: ReadonlyMap<string, string>): void
 const STREAMS_ASSIGNOR = 'sticky'
 
 /**
- * Checks all configs of a client-metrics resource (KIP-714). Throws ConfigError. For some mistakes Kafka uses another
- * error code: then it throws the result of `refused`.
+ * Checks all configs of a client-metrics resource (KIP-714). Throws ConfigError. Where Kafka uses a different error
+ * code, it throws the result of `refused`.
  */
 export function validateClientMetricsConfigs(
   configs: ReadonlyMap<string, string>,

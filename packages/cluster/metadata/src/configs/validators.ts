@@ -1,10 +1,7 @@
 import { between, oneOf, type Validator } from '@ottla/base/config-def'
 import { ConfigError, type ConfigValidator, type ConfigValue } from './definition.ts'
 
-/**
- * Makes a validator from the column `valid` of a table. Each form that Kafka prints has its own line here. An unknown
- * form is a mistake in the table and throws an error when the module loads.
- */
+/** Builds a validator from a table's `valid` column. An unknown form throws when the module loads. */
 export function validatorOf(valid: string): ConfigValidator {
   const named = NAMED.get(valid)
   if (named !== undefined) return named

@@ -1,16 +1,13 @@
 import { missingValueMessage, parseType } from '@ottla/base/config-def'
 import { type ConfigDefinition, ConfigError, type ConfigType, type ConfigValue } from './definition.ts'
 
-/**
- * Parses a text like `ConfigDef.parseType`. Returns the value, and the text that Kafka shows for it. Throws
- * ConfigError.
- */
+/** Parses a string like `ConfigDef.parseType`. Returns the value and its canonical form. Throws ConfigError. */
 export function parseConfigText(name: string, type: ConfigType, given: string): { value: ConfigValue; text: string } {
   const value = parseType(type, given, (reason) => ConfigError.invalid(name, given, reason))
   if (typeof value === 'bigint') return { value: Number(value), text: String(value) }
   if (typeof value === 'number') return { value, text: javaDouble(value) }
   if (typeof value !== 'object') return { value, text: String(value) }
-  // A repeated entry counts once (KIP-1161), so that old configs stay valid.
+  // A repeated entry wins once (KIP-1161), so that old configs stay valid.
   const items = [...new Set(value)]
   return { value: items, text: items.join(',') }
 }
@@ -25,7 +22,7 @@ export function parseConfigValue(definition: ConfigDefinition, given: string | u
   return value
 }
 
-/** The text that Kafka shows for a text that was set. Returns the text unchanged if it cannot be parsed. */
+/** Kafka's canonical form of a configured value. Unparseable values are returned unchanged. */
 export function canonicalText(type: ConfigType, text: string): string {
   try {
     return parseConfigText('', type, text).text

@@ -67,7 +67,7 @@ const FOLLOWED = [
   'unclean.leader.election.enable',
 ]
 
-it('every dynamic broker config is either followed or has a reason why it has no effect', () => {
+it('every dynamic broker config is either applied or documented as having no effect', () => {
   const followed = [...dynamicBrokerConfigs.keys()].filter((name) => withoutEffect(name) === null)
   expect(followed.sort()).toEqual(FOLLOWED)
   expect(withoutEffect('listener.name.internal.ssl.cipher.suites')).toContain('server.properties')

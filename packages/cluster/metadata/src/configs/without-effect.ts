@@ -1,9 +1,9 @@
 /**
- * Dynamic broker configs that can be set, but that this release does not follow. Kafka's tools set them, so the broker
- * accepts them. It logs a warning when one is changed, and their documentation says that they have no effect.
- * Security configs are the exception: see `validateDynamicSecurityConfigs`.
+ * Dynamic broker configs that can be set, but that this release ignores. Kafka's tools set them, so the broker accepts
+ * them. It logs a warning when one is changed, and their documentation says that they have no effect. Security configs
+ * are the exception: see `validateDynamicSecurityConfigs`.
  *
- * If you make a config work, remove it here. A test checks that every dynamic config is either followed or listed.
+ * If you make a config work, remove it here. A test checks that every dynamic config is either applied or listed.
  */
 import { brokerConfigOf } from './definitions.ts'
 
@@ -23,10 +23,7 @@ const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
   ['Ottla does not preallocate segments', /^log\.preallocate$/],
 ]
 
-/**
- * Why the dynamic broker config has no effect; null if the broker follows it. The name may have the prefix of a
- * listener.
- */
+/** Why a dynamic broker config has no effect, or null if it is applied. The name may have a listener prefix. */
 export function withoutEffect(name: string): string | null {
   const own = brokerConfigOf(name)?.name ?? name
   return REASONS.find(([, names]) => names.test(own))?.[0] ?? null

@@ -29,7 +29,7 @@ export class ClientQuotasImage {
   }
 }
 
-/** A text for the entity that does not depend on the order of its parts. */
+/** A canonical key for the entity, independent of component order. */
 export function clientQuotaKey(entity: ClientQuotaEntity): string {
   return JSON.stringify([...entity].sort(([a], [b]) => (a < b ? -1 : 1)))
 }

@@ -76,7 +76,7 @@ describe('MetadataDelta', () => {
     expect(next.topics.partition(T1, 0)).toMatchObject({ isr: [1], leaderEpoch: 0, partitionEpoch: 1 })
   })
 
-  it('replaces a topic that was deleted and created again, with a new id', () => {
+  it('replaces a topic that was deleted and recreated, with a new id', () => {
     const next = after(delta(base, remove(T1), topic('one', T2), partition(T2, 0, [1])))
     expect(next.topics.topic('one')!.id).toBe(T2)
     expect(next.topics.topicById(T1)).toBeUndefined()
@@ -108,7 +108,7 @@ describe('MetadataDelta', () => {
     expect(after(made).topics.names()).toEqual(['one'])
   })
 
-  it('refuses records that refer to unknown topics, partitions or brokers', () => {
+  it('rejects records that refer to unknown topics, partitions or brokers', () => {
     expect(() => delta(base, change(T1, 9, { leader: 2 }))).toThrow('partition one-9')
     expect(() => delta(base, remove(T2))).toThrow(T2)
   })
@@ -162,7 +162,7 @@ describe('MetadataLoader', () => {
     expect(made.image.topics.names()).toEqual(['one'])
   })
 
-  it('refuses a level of metadata.version that this release does not know', () => {
+  it('rejects a level of metadata.version that this release does not know', () => {
     const { load } = loader()
     const record = createFeatureLevelRecord({ name: 'metadata.version', featureLevel: 99 })
     expect(() => load(versionedRecord('FeatureLevelRecord', record, 30))).toThrow('start a newer release')

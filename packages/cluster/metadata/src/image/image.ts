@@ -64,8 +64,8 @@ export class MetadataImage implements MetadataImageParts {
   }
 
   /**
-   * Returns records that make this image again, in the order of Kafka's snapshots. `metadataVersion` may be lower than
-   * the image's own. Then data that this level does not support is left out.
+   * Returns records that recreate this image, in the order of Kafka's snapshots. `metadataVersion` may be lower than
+   * the image's own. Then data that this level does not support is omitted.
    */
   toRecords(options: { readonly metadataVersion?: number } = {}): MetadataRecord[] {
     const level = options.metadataVersion ?? this.features.metadataVersion ?? MINIMUM_METADATA_VERSION

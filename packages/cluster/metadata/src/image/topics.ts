@@ -66,7 +66,7 @@ export class TopicsImage {
 export const DIRECTORY_UNASSIGNED: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ'
 /** The broker registered without directories. */
 export const DIRECTORY_MIGRATING: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA'
-/** The replica cannot work. Ottla's brokers report it for a replica that is damaged or whose disk is full. */
+/** The replica is offline. Ottla's brokers report this for a corrupt replica or a full disk. */
 export const DIRECTORY_LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
 /**
  * Only in Ottla: the replica has lost its records and has not copied them again yet. For Apache Kafka it is the id of a
@@ -214,7 +214,7 @@ export interface LocalPartition {
   readonly registration: PartitionRegistration
 }
 
-/** The work that a delta gives to one broker. No partition is in two lists. */
+/** The partition changes of a delta that affect one broker. The lists are disjoint. */
 export interface LocalChanges {
   /** Partitions that the broker no longer has, because the topic was deleted or the replica moved to another broker. */
   readonly deletes: readonly { readonly topic: string; readonly topicId: Uuid; readonly partition: number }[]
@@ -326,7 +326,7 @@ export class TopicsDelta {
 
   apply(): TopicsImage {
     let { topicsById, topicsByName } = this.image
-    // Deletions come first, because a topic may be deleted and created again with the same name.
+    // Deletions come first, because a topic may be deleted and recreated with the same name.
     for (const id of this.deletedTopicIds) {
       const topic = topicsById.get(id)!
       topicsById = topicsById.delete(id)

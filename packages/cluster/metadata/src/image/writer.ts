@@ -30,7 +30,7 @@ export function sortedById<V>(
   return sorted(before, changes, (a, b) => a - b)
 }
 
-/** The same for text keys, sorted by code units. */
+/** Like `sortedById`, for string keys in code unit order. */
 export function sortedByKey<V>(
   before: ReadonlyMap<string, V>,
   changes: ReadonlyMap<string, V | null>,

@@ -32,7 +32,7 @@ async function fencedAfter(cluster: SimCluster, id: number, seenBy: number, limi
 }
 
 describe('a dead broker', () => {
-  it('is fenced long before its session runs out', async () => {
+  it('is fenced long before its session expires', async () => {
     const cluster = await clusterOf(2)
     cluster.kill(4)
     expect(await fencedAfter(cluster, 4, 5)).toBeLessThan(500)

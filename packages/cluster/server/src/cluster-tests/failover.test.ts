@@ -22,7 +22,7 @@ async function startThree(seed: number): Promise<SimCluster> {
 }
 
 describe('a broker dies', () => {
-  it('every record that was acknowledged is there, once and in order, whichever leader was killed', async () => {
+  it('keeps every acknowledged record, once and in order, whichever leader was killed', async () => {
     const cluster = await startThree(1)
     const { clock } = cluster
     const kafka = cluster.client()
@@ -52,7 +52,7 @@ describe('a broker dies', () => {
     await cluster.stopAll()
   })
 
-  it('a consumer group goes on with another coordinator, and keeps its offsets', async () => {
+  it('a consumer group continues with another coordinator, and keeps its offsets', async () => {
     const cluster = await startThree(2)
     const { clock } = cluster
     const kafka = cluster.client()
@@ -83,7 +83,7 @@ describe('a broker dies', () => {
 })
 
 describe('brokers stop', () => {
-  it('one after the other: clients go on at once, and no record is there twice', async () => {
+  it('one after the other: clients continue immediately, without duplicates', async () => {
     const cluster = await startThree(3)
     const { clock } = cluster
     const kafka = cluster.client()

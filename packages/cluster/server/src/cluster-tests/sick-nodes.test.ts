@@ -69,7 +69,7 @@ describe('a disk that hangs', () => {
     expect(cluster.node(2).metadataImage.cluster.broker(1)!.fenced).toBe(true)
   })
 
-  it('on a single node: it says so, still serves reads, and loses no write', async () => {
+  it('on a single node: is reported, reads continue, and no write is lost', async () => {
     const cluster = await start(new Map([[1, 'broker,controller']]))
     const kafka = await createOrders(cluster, [1])
     const release = cluster.disk(1).faults.hang()
@@ -130,7 +130,7 @@ describe('a leader without a controller', () => {
     await cluster.until(() => cluster.node(1).notReady() === null && cluster.isInSync('orders'))
   })
 
-  it('goes on while the quorum is down, also if a minority of the brokers is silent', async () => {
+  it('continues while the quorum is down, even if a minority of the brokers is silent', async () => {
     const cluster = await start(SEPARATE)
     await createOrders(cluster, [1, 2])
     cluster.pause(4)
@@ -175,7 +175,7 @@ it('a new consumer reads the other partitions while one is offline, and this one
   await cluster.until(() => values.length === 2)
 })
 
-describe('names that lead to the wrong nodes for a while', () => {
+describe('host names that temporarily resolve to the wrong nodes', () => {
   const rotated = (name: string): string => name.replace(/^node(\d)$/, (_, id) => hostOf((Number(id) % 3) + 1))
 
   it('the controllers elect a leader when the names are right', async () => {

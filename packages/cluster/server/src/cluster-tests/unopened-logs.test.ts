@@ -89,7 +89,7 @@ it.each(['stop', 'kill'] as const)('logs that were never opened keep their check
   expect([await offsetsOf(cluster, 'start'), await offsetsOf(cluster, 'end')]).toEqual([[1], [3]])
 })
 
-it('a topic can be deleted and created again before its logs are open', async () => {
+it('a topic can be deleted and recreated before its logs are open', async () => {
   const cluster = await filled([1])
   await cluster.stop(1)
   await startSlowly(cluster, 1)

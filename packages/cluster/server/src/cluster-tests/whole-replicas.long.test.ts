@@ -106,7 +106,7 @@ describe('after a crash of all nodes', () => {
     },
   )
 
-  it('brokers that do not flush are not trusted, also if a topic has stopped flushing since their start', async () => {
+  it('brokers that do not flush are not trusted, even if a topic has stopped flushing since their start', async () => {
     const { cluster } = await start()
     const topic = { type: 'topic', name: 'orders' } as const
     await cluster.clock.drive(
@@ -162,7 +162,7 @@ describe('after a crash of all nodes', () => {
     await healed(cluster)
   })
 
-  it('two nodes serve without the third, also if they lack the log of another topic', async () => {
+  it('two nodes serve without the third, even if they lack the log of another topic', async () => {
     const { cluster } = await start()
     await cluster.clock.drive(
       cluster
@@ -249,7 +249,7 @@ describe('damage', () => {
   }
   const SMALL_INDEX = { 'log.index.interval.bytes': '1' }
 
-  it('on a follower is repaired at its start', async () => {
+  it('on a follower is repaired at startup', async () => {
     const { cluster } = await startWithEmptyWal()
     cluster.kill(2)
     cluster.disk(2).flipBit(SEGMENT, 8 * 70)

@@ -6,20 +6,20 @@ export interface DevOptions {
   readonly logDir: string
   /** 0 means any free port. */
   readonly kafkaPort: number
-  /** Copies of each partition, also of internal topics. Default: 1. */
+  /** The replication factor, also of internal topics. Default: 1. */
   readonly copies?: number
-  /** More keys of server.properties. They replace the values below. */
+  /** Overrides for server.properties. */
   readonly config?: Readonly<Record<string, string>>
 }
 
-/** Tiered storage for a node whose world has a store. A developer does not wait Kafka's 30 s for an upload. */
+/** Tiered storage settings for development, which avoid Kafka's 30 s upload interval. */
 export const DEV_TIERING: Readonly<Record<string, string>> = {
   'remote.log.storage.system.enable': 'true',
   'remote.log.manager.task.interval.ms': '1000',
 }
 
 export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: DevOptions): Map<string, string> {
-  // One broker may die, and clients can still write.
+  // Writes survive the loss of one broker.
   const minIsr = String(copies < 3 ? 1 : 2)
   const controllerPort = kafkaPort === CONTROLLER_PORT ? CONTROLLER_PORT + 1 : CONTROLLER_PORT
   return new Map(
@@ -27,8 +27,7 @@ export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: De
       'process.roles': 'broker,controller',
       'node.id': '1',
       'log.dirs': logDir,
-      // The records of the voters need the controller's listener. It is not opened, because no other node connects to
-      // it.
+      // Voter records require a controller listener. It is never bound, because no other node connects.
       listeners: `PLAINTEXT://127.0.0.1:${kafkaPort},CONTROLLER://127.0.0.1:${controllerPort}`,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': `127.0.0.1:${controllerPort}`,

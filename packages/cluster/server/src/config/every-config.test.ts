@@ -82,17 +82,17 @@ const names = [
   metadata.userConfigs,
 ].flatMap((definitions) => [...definitions.keys()])
 
-it('each config is followed, or the docs say that it has no effect', () => {
+it('each config is applied, or documented as having no effect', () => {
   expect(names.length).toBeGreaterThan(450)
   expect(names.filter((name) => !isFollowed(name) && !isIn(ignored, name)).join(' ')).toBe('')
 })
 
-it('the docs list no config that is followed, and none that does not exist', () => {
+it('the list of ignored configs contains no applied or unknown config', () => {
   expect(names.filter((name) => isFollowed(name) && isIn(ignored, name)).join(' ')).toBe('')
   expect(ignored.filter((keys) => !names.some((name) => keys.test(name)))).toEqual([])
 })
 
-it('a config that Kafka can change while it runs does so here, or the docs and the log say that it does not', () => {
+it('a config that is dynamic in Kafka is dynamic here, or documented and logged as static', () => {
   const listed = [...ignored, ...listedUnder('Keys that count only at the start')]
   const dynamic = [...metadata.dynamicBrokerConfigs.keys()]
   expect(dynamic.filter((name) => isIn(listed, name) !== (metadata.withoutEffect(name) !== null)).join(' ')).toBe('')

@@ -42,18 +42,18 @@ it("finds the same keys with one setting and with those of Aiven's plug-in", () 
 it.for([
   ['rsm.config.compression.enabled', 'true', 'does not compress'],
   ['rsm.config.encryption.enabled', 'true', 'does not compress or encrypt'],
-  ['rsm.config.storage.s3.regoin', 'x', 'does not follow rsm.config.storage.s3.regoin'],
+  ['rsm.config.storage.s3.regoin', 'x', 'does not support rsm.config.storage.s3.regoin'],
   ['rsm.config.storage.backend.class', 'io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage', 'S3Storage'],
   ['rsm.config.storage.s3.bucket.name', '', 'is missing'],
-  ['rsm.config.chunk.size', '4MB', 'whole number'],
+  ['rsm.config.chunk.size', '4MB', 'expected an integer'],
   ['remote.log.storage.manager.class.name', 'com.example.Hdfs', 'cannot run'],
   ['rlmm.config.remote.log.metadata.topic.partitions', '3', 'not a known key'],
   ['ottla.remote.storage', '/mnt/cold', 'both name a store'],
-] as const)('refuses %s=%s', ([key, value, message]) => {
+] as const)('rejects %s=%s', ([key, value, message]) => {
   expect(() => read({ ...AIVEN, [key]: value })).toThrow(message)
 })
 
-it('reports a wrong store at the start, unless the cluster needs the broker for its tiered topics', async () => {
+it('reports a wrong store at startup, unless the cluster needs the broker for its tiered topics', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-store-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const logged = Promise.withResolvers<string>()

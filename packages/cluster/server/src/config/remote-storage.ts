@@ -19,7 +19,7 @@ const CLASSES = {
 const S3_BACKEND = 'io.aiven.kafka.tieredstorage.storage.s3.S3Storage'
 const FOLDER_BACKEND = 'io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage'
 
-/** Keys of the plug-in that change neither the objects nor the way to them. */
+/** Plugin keys that affect neither the object format nor access to the store. */
 const PLUGIN_TUNING =
   /^(fetch\.(chunk|indexes|manifest)\.cache\.|segment\.manifest\.cache\.|custom\.metadata\.fields\.include$|key\.prefix\.mask$|compression\.heuristic\.enabled$|storage\.(overwrite\.enabled|s3\.api\.call\.attempt\.timeout|aws\.checksum\.check\.enabled)$)/
 
@@ -61,9 +61,7 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
   }
   const unknown = plugin.unread().find((key) => !PLUGIN_TUNING.test(key))
   if (unknown === undefined) return { url, options, settings }
-  throw new ConfigError(
-    `Ottla does not follow ${plugin.prefix}${unknown} here: remove it, or see docs/tiered-storage.md`,
-  )
+  throw new ConfigError(`Ottla does not support ${plugin.prefix}${unknown}: remove it, or see docs/tiered-storage.md`)
 }
 
 function storeOf(own: string | undefined, plugin: Keys): Omit<RemoteStorage, 'settings'> & { keyPrefix: string } {
@@ -91,13 +89,13 @@ function storeOf(own: string | undefined, plugin: Keys): Omit<RemoteStorage, 'se
     accessKeyId: plugin.text('storage.aws.access.key.id'),
     secretAccessKey: plugin.text('storage.aws.secret.access.key'),
   }
-  // The metadata of a segment can have the prefix that it was written with, and that begins at the bucket.
+  // Segment metadata may record its key prefix, which is relative to the bucket.
   const [, bucket, path = '', query = ''] = /^(s3:\/\/[^/?]*)\/([^?]+?)\/?(\?.*)?$/i.exec(url ?? '') ?? []
   if (bucket === undefined) return { url, keyPrefix, options }
   return { url: bucket + query, keyPrefix: `${path}/${keyPrefix}`, options }
 }
 
-/** Without settings, the topic is as safe as that of the offsets. So a single broker needs none. */
+/** Defaults to the replication of the offsets topic, so a single broker needs no settings. */
 function metadataTopicOf(config: BrokerConfig): TieringSettings['metadataTopic'] {
   const keys = new Keys(config, `${config.text('remote.log.metadata.manager.impl.prefix')!}remote.log.metadata.topic.`)
   const replicationFactor = keys.number('replication.factor', 1) ?? config.number('offsets.topic.replication.factor')
@@ -112,7 +110,7 @@ function metadataTopicOf(config: BrokerConfig): TieringSettings['metadataTopic']
   return topic
 }
 
-/** The keys with a prefix. It remembers which were read. */
+/** Reads the properties with a prefix, and tracks which were used. */
 class Keys {
   readonly prefix: string
   readonly #values: Map<string, string>
@@ -139,7 +137,7 @@ class Keys {
     const value = this.text(key)
     if (value === undefined) return undefined
     if (/^-?\d+$/.test(value) && Number(value) >= least) return Number(value)
-    throw ConfigError.invalid(this.prefix + key, value, `write a whole number from ${least} on`)
+    throw ConfigError.invalid(this.prefix + key, value, `expected an integer of at least ${least}`)
   }
 
   flag(key: string): boolean | undefined {

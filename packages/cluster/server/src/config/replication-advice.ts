@@ -1,6 +1,6 @@
 /**
  * Finds internal topics that this cluster cannot create, because `server.properties` requires more replicas than there
- * are brokers. Kafka's default is three. Clients that need such a topic wait for ever, without an error message.
+ * are brokers. Kafka's default is three. Clients that need such a topic wait forever, without an error message.
  */
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { BrokerConfig, MetadataImage } from '@ottla/metadata'

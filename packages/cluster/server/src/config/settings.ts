@@ -1,7 +1,4 @@
-/**
- * Reads the `ottla.*` keys of server.properties, decides where listeners bind, and refuses settings that this release
- * does not serve. Each refusal says what to change.
- */
+/** Parses the `ottla.*` keys of server.properties, chooses bind addresses, and rejects unsupported settings. */
 import { type IpNetwork, parseIpNetwork } from '@ottla/base'
 import type { Durability } from '@ottla/log'
 import {
@@ -26,7 +23,7 @@ export interface NodeSettings {
   readonly ignoresStoredSecurityConfigs: boolean
   /** `ottla.audit.first.access`: the first read and write of each user to each topic is an event. */
   readonly auditsFirstAccess: boolean
-  /** `ottla.audit.interval.ms`: how often the sums of reads and writes become events. 0 means never. */
+  /** `ottla.audit.interval.ms`: the interval for aggregated read and write events. 0 disables them. */
   readonly auditIntervalMs: number
   /** `ottla.disk.timeout.ms`: a disk hangs if one call takes longer. */
   readonly diskTimeoutMs: number
@@ -34,7 +31,7 @@ export interface NodeSettings {
   readonly scrubBytesPerSecond: number
   /** `ottla.console.search.bytes.per.second`: for all searches of the console together. `Infinity` is no limit. */
   readonly searchBytesPerSecond: number
-  /** `ottla.http.trusted.proxies`: the HTTP port believes their `X-Forwarded-For`. */
+  /** `ottla.http.trusted.proxies`: the proxies whose `X-Forwarded-For` header is trusted. */
   readonly trustedProxies: readonly IpNetwork[]
 }
 
@@ -91,7 +88,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   }
 }
 
-/** Parses addresses and networks with commas between them. Throws a ConfigError about `name`. */
+/** Parses a comma-separated list of addresses and networks. Throws a ConfigError for `name`. */
 export function networksOf(name: string, value = ''): IpNetwork[] {
   if (value.trim() === '') return []
   return value.split(',').map((one) => {
@@ -104,7 +101,7 @@ export function networksOf(name: string, value = ''): IpNetwork[] {
 function scrubLimitOf({ properties }: BrokerConfig): number {
   const value = properties.get(SCRUB_LIMIT)?.trim() ?? '2000000'
   if (/^(?:0|[1-9]\d{4,14})$/.test(value)) return Number(value)
-  throw ConfigError.invalid(SCRUB_LIMIT, value, 'write a number of bytes from 10000 on, or 0 for no scrub')
+  throw ConfigError.invalid(SCRUB_LIMIT, value, 'expected at least 10000 bytes, or 0 to disable scrubbing')
 }
 
 function auditIntervalOf({ properties }: BrokerConfig): number {
@@ -133,7 +130,7 @@ export function searchLimitOf(name: string, value = '50000000'): number {
   throw ConfigError.invalid(name, value, 'write a number of bytes above 0, such as 50000000, or unlimited')
 }
 
-/** Throws ConfigError if the configuration asks for something that this release does not serve. */
+/** Throws ConfigError if the configuration is not supported. */
 export function checkServable(config: BrokerConfig, settings: NodeSettings): void {
   if (config.isBroker) remoteStorageOf(config)
   authorizerOf(config, () => MetadataImage.EMPTY)
@@ -174,9 +171,7 @@ export function bindHostOf(listener: ListenerConfig, config: BrokerConfig): stri
   return listener.host !== '' || isOpenToOthers(listener, config) ? listener.host : '127.0.0.1'
 }
 
-/**
- * True if other machines may use the listener: its clients must prove who they are, or the user has allowed it anyway.
- */
+/** True if remote clients may use the listener: it requires authentication, or plaintext is explicitly allowed. */
 export function isOpenToOthers(
   listener: ListenerConfig,
   config: BrokerConfig,
@@ -185,7 +180,7 @@ export function isOpenToOthers(
   return allowRemotePlaintext || asksForIdentity(config, listener)
 }
 
-/** True if the host means all addresses of the machine. Clients cannot connect to such an address. */
+/** True for a wildcard address, which clients cannot connect to. */
 export function isEveryAddress(host: string): boolean {
   return host === '' || host === '0.0.0.0' || host === '::'
 }

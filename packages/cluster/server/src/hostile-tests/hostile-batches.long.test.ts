@@ -115,7 +115,7 @@ describe('batches', () => {
     ['codec 5', () => packed(5, RECORDS), ErrorCode.UNKNOWN_SERVER_ERROR],
     ['a control batch', () => batch(undefined, { control: true }), ErrorCode.INVALID_RECORD],
   ]
-  it.each(refused)('%s is refused', async (_what, records, code) => {
+  it.each(refused)('%s is rejected', async (_what, records, code) => {
     const peer = await stage.connect()
     const end = await offsetOf(peer, 't', 0, LATEST)
     expect(await stage.produceCode(peer, records())).toBe(code)
@@ -171,7 +171,7 @@ describe('batches', () => {
     peer.close()
   })
 
-  it('acks of 2 and -2 are refused', async () => {
+  it('acks of 2 and -2 are rejected', async () => {
     const peer = await stage.connect()
     for (const acks of [2, -2]) {
       expect(await stage.produceCode(peer, batch(), acks)).toBe(ErrorCode.INVALID_REQUIRED_ACKS)
@@ -179,7 +179,7 @@ describe('batches', () => {
     peer.close()
   })
 
-  it.each([GZIP, LZ4, ZSTD])('a compression bomb with codec %i is refused by its uncompressed size', async (codec) => {
+  it.each([GZIP, LZ4, ZSTD])('a compression bomb with codec %i is rejected by its uncompressed size', async (codec) => {
     const bomb = (bytes: number): Buffer => {
       const builder = new BatchBuilder({ codec })
       builder.append(Date.now(), null, Buffer.alloc(bytes))
@@ -192,7 +192,7 @@ describe('batches', () => {
     peer.close()
   })
 
-  it('sequences: a gap is refused, a repetition gets the original offset', async () => {
+  it('sequences: a gap is rejected, a repetition gets the original offset', async () => {
     const peer = await stage.connect()
     const at = (baseSequence: number): Buffer => batch(undefined, { producerId: 77, producerEpoch: 0, baseSequence })
     expect(await stage.produceCode(peer, at(0))).toBe(0)
@@ -201,7 +201,7 @@ describe('batches', () => {
     peer.close()
   })
 
-  it('a batch of exactly max.message.bytes is accepted; one byte more is refused, and so is a batch larger than a segment', async () => {
+  it('a batch of exactly max.message.bytes is accepted; one byte more is rejected, and so is a batch larger than a segment', async () => {
     const config = { 'max.message.bytes': '2000000', 'segment.bytes': '1048576' }
     await stage.createTopic('sizes', config)
     await stage.createTopic('small', { 'max.message.bytes': '1000' })
@@ -222,7 +222,7 @@ describe('batches', () => {
     peer.close()
   })
 
-  it('a compacted topic refuses records without a key, compressed or not', async () => {
+  it('a compacted topic rejects records without a key, compressed or not', async () => {
     await stage.createTopic('compacted', { 'cleanup.policy': 'compact' })
     const peer = await stage.connect()
     for (const records of [batch(), packed(GZIP, gzipSync(RECORDS))]) {

@@ -191,7 +191,7 @@ describe('topic ids', () => {
     return [response.errorCode, ...response.responses.map((topic) => topic.partitions[0]!.errorCode)]
   }
 
-  it('unknown, zero, and the old id of a topic that was deleted and created again', async () => {
+  it('unknown, zero, and the old id of a topic that was deleted and recreated', async () => {
     const { broker } = stage.node
     await createTopics(broker, [{ name: 'again' }])
     const old = broker.metadata.image.topics.topic('again')!.id
@@ -295,7 +295,7 @@ describe('state', () => {
     peer.close()
   })
 
-  it('groups: no name, a timeout of 1 ms and a member that never joined are refused', async () => {
+  it('groups: no name, a timeout of 1 ms and a member that never joined are rejected', async () => {
     const peer = await stage.connect()
     const join = async (groupId: string, sessionTimeoutMs: number): Promise<number> => {
       const protocols = [createJoinGroupRequestProtocol({ name: 'range', metadata: Buffer.alloc(4) })]

@@ -1,4 +1,4 @@
-/** Creates the topics that a node should have from the start. */
+/** Creates a node's initial topics. */
 import type { Broker } from '@ottla/broker'
 import {
   CreateTopicsRequestType,

@@ -1,6 +1,6 @@
 import type { Logger } from '@ottla/base'
 
-/** The first error after which the node must stop. */
+/** Records a node's first fatal error. */
 export class NodeFailure {
   readonly #logger: Logger
   readonly #onFatal: (error: Error) => void
@@ -36,7 +36,7 @@ export class NodeFailure {
     this.#reject(reason)
   }
 
-  /** Waits for `work`. If the node fails, rejects at once, because `work` might never end then. */
+  /** Waits for `work`, but rejects as soon as the node fails, because `work` may then never settle. */
   unless<T>(work: Promise<T>): Promise<T> {
     return Promise.race([work, this.#failed])
   }

@@ -23,7 +23,7 @@ async function stopped(seed: number): Promise<SimMachine> {
   return machine
 }
 
-describe('a start that fails changes nothing', () => {
+describe('a failed startup changes nothing', () => {
   it('a busy port, before anything is formatted', async () => {
     const machine = new SimMachine(1)
     await machine.host.listen({ host: '', port: 9092 }, () => {})
@@ -116,7 +116,7 @@ describe('a start that fails changes nothing', () => {
     await machine.clock.drive(node.stop())
   })
 
-  it('a damaged metadata log keeps the marker of the clean stop', async () => {
+  it('a corrupt metadata log keeps the marker of the clean shutdown', async () => {
     const machine = await stopped(9)
     machine.disk.corrupt('/kafka/__cluster_metadata-0/quorum-state', () => Buffer.from('{'))
     const before = snapshotOf(machine)
@@ -125,7 +125,7 @@ describe('a start that fails changes nothing', () => {
   })
 })
 
-describe('unsupported settings are refused', () => {
+describe('unsupported settings are rejected', () => {
   const check = (config: Record<string, string>): void => {
     const parsed = new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: 9092, config }))
     checkServable(parsed, nodeSettingsOf(parsed))

@@ -1,6 +1,6 @@
 /**
- * Opens a port before the node can answer requests. The node needs the port numbers for its registration, and it can
- * only answer after the registration. Clients that connect meanwhile have to wait.
+ * Binds a port before the node can serve requests, because registration needs the port number. Connections that arrive
+ * meanwhile are queued.
  */
 import { type Address, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
 

@@ -1,10 +1,10 @@
-/** Limits how many connections are opened in a second: on the whole node, on a listener, and from an address. */
+/** Limits the connection creation rate per node, listener and address. */
 import { type Clock, WindowedRate } from '@ottla/base'
 import { type BrokerConfig, type ClientQuotasImage, type ConfigResolver, clientQuotaKey } from '@ottla/metadata'
 import type { Admission } from '@ottla/net'
 
 const RATE = 'max.connection.creation.rate'
-/** Idle addresses are forgotten when there are more than these. */
+/** Above this number of addresses, idle ones are evicted. */
 const MANY_ADDRESSES = 1000
 
 export class ConnectionRates {
@@ -23,9 +23,8 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts a new connection. Above the limit of its address (`connection_creation_rate`), it is closed after a while.
-   * Above the limit of the listener or the node, it is served later. Other brokers do not wait because of the limit of
-   * the node, if they have their own listener.
+   * Records a new connection. Above its address's `connection_creation_rate`, it is closed after a delay. Above the
+   * listener or node limit, it is delayed. A dedicated inter-broker listener is exempt from the node limit.
    */
   admit(
     ip: string,

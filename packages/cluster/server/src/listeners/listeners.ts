@@ -1,7 +1,4 @@
-/**
- * The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node
- * is ready.
- */
+/** The listeners of a node. All ports are bound first, and each kind starts serving once its role is ready. */
 import { type Address, BufferPool, type Clock, type Metrics, silentLogger, type Uuid } from '@ottla/base'
 import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
 import { type ControllerServices, controllerHandlers } from '@ottla/controller'
@@ -33,7 +30,7 @@ import { BoundPort } from './bound-port.ts'
 import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
 import { ConnectionRates } from './connection-rates.ts'
 
-/** The time in ms for the open requests of a deleted user, such as the one that has deleted this user. */
+/** The grace period for a deleted user's in-flight requests, which may include the deletion itself. */
 const LAST_REQUESTS_MS = 500
 
 interface Bound {
@@ -105,7 +102,7 @@ export class NodeListeners {
     return new NodeListeners(bound, metadata)
   }
 
-  /** Lets the listeners of this kind answer requests. Connections that were opened since `bind` are answered first. */
+  /** Starts serving on the listeners of this kind, beginning with the connections queued since `bind`. */
   async serve(kind: ListenerKind, serving: Serving): Promise<void> {
     const { config, world, metrics } = serving
     const limits = limitsOf(config)
@@ -141,7 +138,7 @@ export class NodeListeners {
     }
   }
 
-  /** The logins with passwords of this kind of listener, by its name. */
+  /** The SASL servers of the listeners of this kind, by listener name. */
   logins(kind: ListenerKind): Map<string, SaslServer> {
     const found = new Map<string, SaslServer>()
     for (const { config, kind: own, authentication } of this.#bound) {
@@ -150,7 +147,7 @@ export class NodeListeners {
     return found
   }
 
-  /** Clients must not keep other controllers out, so each kind of listener has its own limits. */
+  /** Each kind of listener has its own limits, so that clients cannot lock out controllers. */
   #connectionsOfOthers(bound: Bound): OtherConnections {
     const others = this.#bound.filter((one) => one !== bound && one.kind === bound.kind)
     const sum = (countOf: (listener: ServerListener<ConnectionContext>) => number): number =>
@@ -180,7 +177,7 @@ export class NodeListeners {
       })
   }
 
-  /** Closes all connections of the broker's listeners at once. The ports stay open. */
+  /** Closes all connections of the broker's listeners immediately. The ports stay open. */
   disconnectClients(detail: string): void {
     for (const { kind, listener } of this.#bound) {
       if (kind !== 'broker') continue
@@ -188,7 +185,7 @@ export class NodeListeners {
     }
   }
 
-  /** The connections of users who no longer exist take no more requests, and close. */
+  /** Drains and closes the connections of deleted users. */
   disconnectDeletedUsers(clock: Clock): void {
     const reason = { kind: 'refused', detail: 'its user or its delegation token was deleted' } as const
     for (const connection of this.#bound.flatMap(({ listener }) => [...(listener?.connections ?? [])])) {
@@ -220,10 +217,10 @@ function auditOf(
 ): AuditLog | null {
   const publish = (event: AuditEvent): void => {
     auditTopic?.add(event)
-    // A controller sees a forwarded request once more.
+    // A controller would report a forwarded request a second time.
     if (listenerKind === 'broker') events.audited?.(event)
   }
-  // Without users, a line in the log could not say who it was.
+  // Without authentication, a log line could not identify the user.
   const { auditsFirstAccess, auditIntervalMs: intervalMs } = nodeSettingsOf(config)
   const auditLogger =
     knowsItsClients(config) || (intervalMs > 0 && auditTopic === null) ? world.logger.child('audit') : silentLogger

@@ -4,12 +4,12 @@ import { isEveryAddress } from '../config/settings.ts'
 import type { KafkaNode } from '../kafka-node.ts'
 import type { RealSecurity } from '../security/node-security.ts'
 
-/** A listener of a broker, as data for another process of its machine. */
+/** A serializable description of a broker's listener, for another process on the same machine. */
 export interface OwnListener {
   readonly name: string
   readonly hasTls: boolean
   readonly advertised: Address
-  /** Where this machine reaches its port. */
+  /** The locally reachable address. */
   readonly direct: Address
 }
 
@@ -22,9 +22,8 @@ export function ownListener(node: KafkaNode, name: string): OwnListener {
 }
 
 /**
- * The way of a client beside a broker to the cluster of this broker. It knows the brokers by the addresses that they
- * advertise. This machine may not reach its own one, for example behind a load balancer, so connections to this broker
- * go directly to its port.
+ * The network for a client that runs next to a broker. That broker's advertised address may be unreachable locally, for
+ * example behind a load balancer, so connections to it go directly to its port.
  */
 export function ownNetwork({ name, hasTls, advertised, direct }: OwnListener, security: RealSecurity): Network {
   const plain = new NodeNetwork()

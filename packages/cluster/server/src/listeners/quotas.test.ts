@@ -88,7 +88,7 @@ it('gives a consumer above its rate empty responses, and its records later', asy
   peer.close()
 })
 
-it('refuses new topics above the rate, and tells the client when to try again', async () => {
+it('rejects new topics above the rate, and tells the client when to retry', async () => {
   await limit({ user: 'ANONYMOUS', 'client-id': 'test' }, 'controller_mutation_rate', 1)
   const peer = await machine.clock.drive(machine.connect())
   const create = async (name: string, numPartitions: number) => {

@@ -14,7 +14,7 @@ export function addControllerMetrics(metrics: Metrics, image: () => MetadataImag
     metrics.gauge({ group: 'kafka.controller', type: 'KafkaController', name }, read)
   let counted: MetadataImage['topics'] | null = null
   let counts: Counts = { topics: 0, partitions: 0, offline: 0, notPreferred: 0 }
-  // An image never changes, so one look at all partitions is enough for all gauges.
+  // Images are immutable, so one scan of the partitions serves all gauges.
   const current = (): Counts => {
     const { topics } = image()
     if (topics !== counted) counts = countsOf(topics)

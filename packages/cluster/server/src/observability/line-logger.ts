@@ -4,7 +4,7 @@ import { abridged, abridgedString, type Clock, type Logger, type LogLevel, LogLe
 /** For the message and for each value. */
 const MAX_LENGTH = 8000
 
-/** `level` is for all loggers whose level nobody changes. */
+/** `level` is the default level of all loggers. */
 export function lineLogger(clock: Clock, level: LogLevel, write: (line: string) => void): Logger {
   return named('', new LogLevels(level), clock, write)
 }

@@ -26,7 +26,7 @@ import { hangOf } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
 
-/** So many logs are open within a tenth of a second. A small broker then shows all its damage before it is ready. */
+/** This many logs open within about 100 ms, so a small broker detects any corruption before it is ready. */
 const LOGS_AT_START = 100
 
 export class NodeBroker {
@@ -55,9 +55,9 @@ export class NodeBroker {
   }
 
   /**
-   * Opens the logs that cannot wait. The metadata must be loaded, because logs of unknown partitions are set aside.
-   * `closeDirectories` replaces the function that closes the storage, because the logs still write to it at the end.
-   * Throws DiskError.
+   * Opens the logs that cannot wait. The metadata must be loaded, because logs of unknown partitions are treated as
+   * stray. `closeDirectories` replaces the function that closes the storage, because the logs still write to it at the
+   * end. Throws DiskError.
    */
   static async open(
     context: NodeContext,
@@ -102,8 +102,8 @@ export class NodeBroker {
     const { topics } = loader.image
     await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
     const missing = missingLogs(topics, config.nodeId, logs)
-    // The broker withdraws these replicas, and the others stay eligible. But it is about to create these logs. If it
-    // crashes then, the next start cannot see that they were missing.
+    // These replicas will be reported as incomplete, while the others stay eligible. Their logs are about to be
+    // recreated, so after a crash the next startup could not detect that they were missing.
     if (missing.length > 0) await logs.flushMarkers.remove()
     assignments = new DirectoryAssignments(broker, storage.idOf, missing)
     const reports = [new RecoveredPartitions(broker), assignments]
@@ -141,7 +141,7 @@ export class NodeBroker {
         await promiseFlushes(this.broker)
       },
       offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
-      // Without other brokers, a fence would only take away the reads that still work.
+      // Without other brokers, fencing would only stop the reads that still work.
       wantFence: () => (hangOf(disk) !== null || log.isFull) && this.#hasOtherBrokers(),
       isQuorumLost: () => quorum.isLost(),
       cordonedLogDirs: () => registered.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
@@ -149,7 +149,7 @@ export class NodeBroker {
     this.#lifecycle = lifecycle
     closers.add('heartbeats', () => lifecycle.close())
     await failure.unless(lifecycle.start())
-    closers.add('membership in the cluster', () => this.#leave())
+    closers.add('cluster membership', () => this.#leave())
     this.logs.start()
     void this.broker.replicas.waiting.openAll()
     const joining = { name: 'other brokers', onMetadataUpdate: () => void promiseFlushes(this.broker) }
@@ -171,10 +171,7 @@ export class NodeBroker {
     return this.broker.metadata.newest.cluster.aliveBrokers().some(({ id }) => id !== this.broker.id)
   }
 
-  /**
-   * Other brokers take over the partitions that they have copies of. Clients and followers can still reach this broker
-   * meanwhile, so no request has to wait.
-   */
+  /** Transfers leaderships to other replicas. This broker stays reachable meanwhile, so no request stalls. */
   async handOver(): Promise<void> {
     const all = [...this.broker.replicas.all()]
     if (all.some(({ registration }) => registration.replicas.length > 1)) await this.#leave()
@@ -188,7 +185,7 @@ export class NodeBroker {
   }
 }
 
-/** Only the choice between several replicas needs the promise. A single node starts faster without it. */
+/** Flush markers matter only for elections between several replicas. A single node starts faster without them. */
 async function promiseFlushes({ metadata, replicas, brokerEpoch }: Broker): Promise<void> {
   if (metadata.newest.cluster.brokers.size > 1) await replicas.logs.flushMarkers.promise(brokerEpoch)
 }

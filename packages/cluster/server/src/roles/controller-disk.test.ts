@@ -52,7 +52,7 @@ describe('another controller takes over', () => {
   })
 })
 
-it('a single controller with a full disk answers reads, and accepts changes again when there is room', async () => {
+it('a single controller with a full disk serves reads, and accepts changes again when there is room', async () => {
   const cluster = await SimCluster.format(3, new Map([[1, 'broker,controller']]))
   await cluster.startAll()
   await create(cluster, 1, 'before')

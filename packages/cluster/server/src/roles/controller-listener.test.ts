@@ -24,7 +24,7 @@ import { SimMachine } from '../node.test-support.ts'
 
 const PORT = 9093
 
-it('a node answers brokers and tools on the listener of its controller', async () => {
+it('a node responds to brokers and tools on the listener of its controller', async () => {
   const machine = new SimMachine(31)
   const node = await machine.clock.drive(machine.start({}, { bindControllerListeners: true }))
   const peer = await machine.clock.drive(machine.connect(PORT))

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { devProperties } from '../config/dev-properties.ts'
 import { registerController } from './controller-registration.ts'
 
-it('tries again if the node cannot authenticate to the active controller', async () => {
+it('retries if the node cannot authenticate to the active controller', async () => {
   const clock = new SimClock()
   const failure = new Error('the password is wrong')
   const steps = [() => Promise.reject(failure), () => Promise.resolve(), () => Promise.resolve()]

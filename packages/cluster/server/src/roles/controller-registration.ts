@@ -55,7 +55,7 @@ export function registerController(
     world.logger.log('warn', 'the controller was not registered; trying again', { retryMs: RETRY_MS, error })
     timer = world.clock.schedule(RETRY_MS, () => void attempt())
   }
-  closers.add('registration of the controller', () => {
+  closers.add('controller registration', () => {
     closed = true
     timer?.cancel()
   })

@@ -1,6 +1,6 @@
 /**
- * The controller of a node. It is active while this node is the leader of the quorum. A node that is only a broker
- * never becomes the leader, so it answers every request with NOT_CONTROLLER.
+ * The controller of a node. It is active while this node is the quorum leader. A broker-only node never becomes the
+ * leader, so it responds to every request with NOT_CONTROLLER.
  */
 import { BrokerWatch, type ControllerServices, ControllerTerms, controllerOptionsOf } from '@ottla/controller'
 import { ConfigResolver, ConfigResourceType } from '@ottla/metadata'

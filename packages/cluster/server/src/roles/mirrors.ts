@@ -10,7 +10,7 @@ import { BrokerMirrors } from '@ottla/mirror'
 import type { MirrorLink } from '@ottla/protocol'
 import type { NodeContext } from '../lifecycle/parts.ts'
 
-/** A round waits this long in ms for a cluster that does not respond, and then reports that. */
+/** The timeout after which a cluster is reported as unreachable. */
 const CALL_TIMEOUT_MS = 10_000
 
 export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker): { update(): void; close(): void } {
@@ -18,7 +18,7 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
   const clock = withoutFollowing(options.world.clock)
   const logger: Logger = options.world.logger.child('mirror')
   const random = options.world.random.fork('mirror')
-  // The status of the mirror has the errors of these clients.
+  // These clients' errors are reported in the mirror status.
   const world = { clock, random, network, cryptography: nodeCryptography, logger: silentLogger }
   const common = { clientId: `ottla-mirror-${broker.id}`, callTimeoutMs: CALL_TIMEOUT_MS, missingTopicTimeoutMs: 1000 }
   const { authenticate } = toBrokers!
@@ -43,7 +43,7 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
   }
 }
 
-/** In a test, a client makes its clock follow that of its cluster. The broker must not get the time of its source. */
+/** In tests, a client syncs its clock to its cluster. The broker must not adopt the source cluster's time. */
 function withoutFollowing(clock: Clock): Clock {
   return {
     now: () => clock.now(),
@@ -60,7 +60,7 @@ function ownAddresses({ metadata, config }: Broker): string[] {
   })
 }
 
-/** Errors do not quote the file before it has shown that it is meant for this source. */
+/** Errors must not quote the file until its `bootstrap.servers` is known to match this source. */
 async function sourceOptions({ from, configFile }: MirrorLink, config: BrokerConfig): Promise<KafkaOptions> {
   const brokers = from.split(',')
   if (configFile === undefined) return { brokers }

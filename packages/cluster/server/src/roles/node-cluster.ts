@@ -1,7 +1,4 @@
-/**
- * Connects this node with the rest of the cluster: with the active controller on any node, and with the newest
- * metadata.
- */
+/** A node's channel to the active controller, and its means of catching up with the metadata log. */
 import type { Clock, Logger } from '@ottla/base'
 import { ClusterController, RemoteController } from '@ottla/controller'
 import type { BrokerRegistration } from '@ottla/metadata'
@@ -17,11 +14,11 @@ import type { NodeMetadata } from './metadata.ts'
 
 /** The maximum time in ms that a request waits for an active controller, and for the response of a controller. */
 const CONTROLLER_TIMEOUT_MS = 30_000
-/** The time in ms between two log lines about a start that has to wait. */
+/** The interval between progress log lines while startup is blocked. */
 const WAITING_LINE_MS = 10_000
-/** If brokers stop at the same time as this controller, it waits for them at most this long. */
+/** How long a stopping controller waits for brokers that are also shutting down. */
 const STOPPING_TOGETHER_MS = 2_000
-/** A broker that stops does not wait longer than this for the election of a controller. */
+/** How long a stopping broker waits for a controller election. */
 const ELECTION_MS = 2_000
 
 export class NodeCluster {
@@ -85,10 +82,7 @@ export class NodeCluster {
     })
   }
 
-  /**
-   * Resolves when this node's image has all records that the active controller has committed. Waits for a controller
-   * for any time, and reports that in the log. Also resolves when the node stops.
-   */
+  /** Resolves when the image has caught up with the active controller, or the node stops. Has no timeout. */
   async caughtUp(): Promise<void> {
     const { loader, quorum } = this.#metadata
     let lineAtMs = this.#clock.monotonic() + WAITING_LINE_MS
@@ -105,8 +99,8 @@ export class NodeCluster {
   }
 
   /**
-   * Resolves when no other broker is in the middle of its stop, or after two seconds. A broker needs an active
-   * controller to stop. If all nodes of a cluster stop together, the last ones would find none and wait in vain.
+   * Resolves when no other broker is in controlled shutdown, or after two seconds. Controlled shutdown needs an active
+   * controller, which the last brokers would lack when the whole cluster stops.
    */
   async othersStopped(): Promise<void> {
     const { loader } = this.#metadata
@@ -136,7 +130,7 @@ export class NodeCluster {
     }
   }
 
-  /** The committed end of the metadata log, as the active controller knows it. 0 if there is none. */
+  /** The active controller's high watermark of the metadata log. 0 without an active controller. */
   async committedOffset(): Promise<number> {
     const { quorum, log } = this.#metadata
     if (quorum.term !== null) {

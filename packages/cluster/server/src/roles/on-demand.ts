@@ -1,4 +1,4 @@
-/** The parts of a broker that most clusters do not use. Their code is loaded when the metadata first needs it. */
+/** Optional broker components, whose code is loaded when the metadata first requires them. */
 import type { Broker } from '@ottla/broker'
 import { ConfigResourceType, type MetadataImage, type MetadataPublisher } from '@ottla/metadata'
 import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
@@ -11,7 +11,7 @@ import type * as TieringModule from './tiering.ts'
 let mirrors: typeof MirrorsModule | null = null
 let tiering: typeof TieringModule | null = null
 
-/** A simulation calls it first. Otherwise its virtual time would pass while the files are read. */
+/** Simulations preload the modules, because virtual time would advance during an import. */
 export async function loadOptionalParts(): Promise<void> {
   ;[mirrors, tiering] = await Promise.all([import('./mirrors.ts'), import('./tiering.ts')])
 }
@@ -41,7 +41,7 @@ interface Part {
   close(): void
 }
 
-/** Starts a part once, and tells it about each metadata image after the partitions have applied it. */
+/** Starts a component on first need, and notifies it of each image after the partitions have applied it. */
 export class OnDemand<T extends Part> implements MetadataPublisher {
   readonly name: string
   readonly #broker: Broker
@@ -60,7 +60,7 @@ export class OnDemand<T extends Part> implements MetadataPublisher {
 
   onMetadataUpdate(): void {
     void this.current().catch((error: unknown) =>
-      this.#broker.logger.log('error', 'a part of the broker has failed', { part: this.name, error }),
+      this.#broker.logger.log('error', 'a component of the broker has failed', { part: this.name, error }),
     )
   }
 

@@ -98,7 +98,7 @@ it('S15: a user without permissions cannot find out whether a topic exists', asy
   expect(await errorsOf('ghost')).toEqual(real)
 })
 
-it('refuses ACLs without an authorizer, because they would have no effect', async () => {
+it('rejects ACLs without an authorizer, because they would have no effect', async () => {
   await node.stop()
   node = await startSecured('SASL_PLAINTEXT', { ...SECURED, 'authorizer.class.name': '' })
   const admin = login('admin', 'a').admin()

@@ -31,7 +31,7 @@ function clientOf(username: string, password: string, mechanism: 'plain' | 'scra
   return new Kafka({ brokers: [addressOf(node)], sasl, callTimeoutMs: 2000, logger: 'error' })
 }
 
-it('S42: the audit topic gets changes, refused requests and failed logins, without secrets', async () => {
+it('S42: the audit topic gets changes, rejected requests and failed logins, without secrets', async () => {
   await using alice = clientOf('alice', 'a')
   await alice.admin().topics.create({ name: 'orders', configs: { 'retention.ms': '123456' } })
   await using bob = clientOf('bob', 'b')

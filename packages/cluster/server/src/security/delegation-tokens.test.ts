@@ -58,7 +58,7 @@ it('S18 S27: a program with a token has the permissions of its owner, until the 
   await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
 })
 
-it('S27: nobody can renew a token beyond its longest life, and one that has ended does not log in', async () => {
+it('S27: a token cannot be renewed beyond its maximum lifetime, and an expired one cannot authenticate', async () => {
   await using kafka = clientOf(alice)
   const { tokens } = kafka.admin()
   const { tokenId, hmac, maxExpiresAt } = await tokens.create({ maxLifetimeMs: 3_600_000 })
@@ -69,7 +69,7 @@ it('S27: nobody can renew a token beyond its longest life, and one that has ende
   await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
 })
 
-it('the tokens of a user end with its last password, and so do their open connections', async () => {
+it('deleting a user’s last password revokes their tokens and closes those connections', async () => {
   await using kafka = clientOf(alice)
   const { users, tokens } = kafka.admin()
   for (const mechanism of ['scram-sha-256', 'scram-sha-512'] as const) {

@@ -12,7 +12,7 @@ export function tokenHmacOf(config: BrokerConfig, { security }: NodeWorld): ((to
   return (tokenId) => security.cryptography.hmac('sha512', Buffer.from(key), Buffer.from(tokenId))
 }
 
-/** Returns the function that finds a token for SCRAM. A token that has ended is like an unknown one. */
+/** Returns the token lookup for SCRAM. Expired tokens are treated as unknown. */
 export function tokenLogins(
   config: BrokerConfig,
   world: NodeWorld,

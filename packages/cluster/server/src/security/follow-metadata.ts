@@ -3,7 +3,7 @@ import type { NodeContext } from '../lifecycle/parts.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import type { NodeMetadata } from '../roles/metadata.ts'
 
-/** Lets the listeners follow the metadata: they use new keystores, and disconnect deleted users and tokens. */
+/** Applies metadata changes to the listeners: reloads keystores, and disconnects deleted users and tokens. */
 export function followSecurity(
   { options, closers }: NodeContext,
   { loader }: NodeMetadata,

@@ -98,7 +98,7 @@ it("accepts each of Kafka's defaults", () => {
 it.each([
   ['java.security.auth.login.config', `sasl.enabled.mechanisms=PLAIN\n${JAAS}=PlainLoginModule required;`],
   ['javax.net.ssl.trustStore', 'ssl.truststore.location=ca.pem'],
-])('refuses %s in KAFKA_OPTS unless server.properties overrides it', (property, override) => {
+])('rejects %s in KAFKA_OPTS unless server.properties overrides it', (property, override) => {
   const environment = { KAFKA_OPTS: `-Xmx1g -D${property}=/etc/kafka/file` }
   expect(() => refuseJvmSecurityOptions(brokerWith(''), environment)).toThrow(property)
   expect(() => refuseJvmSecurityOptions(brokerWith(override), environment)).not.toThrow()
@@ -157,7 +157,7 @@ it.each([
   ['listener.name.clients.ssl.client.auth=required', 'ssl.client.auth=required'],
   ['sasl.enabled.mechanisms=PLAIN', ''],
   [`${JAAS}=PlainLoginModule required user_admin="new";`, `${JAAS}=PlainLoginModule required user_admin="old";`],
-])('refuses the stored config %s until server.properties repeats it', (line, written) => {
+])('rejects the stored config %s until server.properties repeats it', (line, written) => {
   const stored = parseProperties(line)
   expect(() => refuseIgnoredStoredConfigs(brokerWith(written), stored)).toThrow(`[${line.split('=')[0]}]`)
   expect(() => refuseIgnoredStoredConfigs(brokerWith(line), stored)).not.toThrow()

@@ -1,4 +1,4 @@
-/** The security protocols of listeners: the network for each of them, and how their clients prove who they are. */
+/** The transport and authentication for each listener's security protocol. */
 
 import type { Network } from '@ottla/base'
 import { ANONYMOUS, type Authentication, noAuthentication, parsePrincipalRules } from '@ottla/dispatch'
@@ -14,13 +14,13 @@ import type { NodeWorld } from '../node-options.ts'
 import { loginOf, saslServerOf } from './sasl-settings.ts'
 import { acceptsUnsignedTokens } from './token-settings.ts'
 
-/** Connections to one listener of all other nodes. */
+/** How to connect and authenticate to a listener of other nodes. */
 export interface PeerAccess {
   readonly network: Network
   readonly authenticate: Authenticate | undefined
 }
 
-/** Returns the way to other brokers. Throws ConfigError. */
+/** Throws ConfigError. */
 export function accessToBrokers(world: NodeWorld, config: BrokerConfig): PeerAccess {
   const { interBrokerListenerName: listener } = config
   const authenticate = usesSasl(config, listener)
@@ -29,7 +29,7 @@ export function accessToBrokers(world: NodeWorld, config: BrokerConfig): PeerAcc
   return { network: networkOf(world, config, listener), authenticate }
 }
 
-/** Returns the way to controllers. Throws ConfigError. */
+/** Throws ConfigError. */
 export function accessToControllers(world: NodeWorld, config: BrokerConfig): PeerAccess {
   const [listener] = config.controllerListenerNames
   if (listener === undefined) return { network: world.network, authenticate: undefined }
@@ -52,17 +52,14 @@ export function protocolCodeOf(config: BrokerConfig, listener: string): number {
   return SECURITY_PROTOCOLS.get(config.securityProtocols.get(listener)!)!
 }
 
-/** True if every client of the listener must prove who it is. */
+/** True if the listener requires every client to authenticate. */
 export function asksForIdentity(config: BrokerConfig, { name }: ListenerConfig): boolean {
   const protocol = config.securityProtocols.get(name)
   if (usesSasl(config, name)) return !acceptsUnsignedTokens(config, name)
   return protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required'
 }
 
-/**
- * True if the clients of this node do not all have the same rights. The clients of a node that is only a controller are
- * other nodes.
- */
+/** True if this node distinguishes its clients' permissions. A controller-only node's clients are other nodes. */
 export function knowsItsClients({
   listeners,
   controllerListenerNames,

@@ -1,6 +1,4 @@
-/**
- * The networks of listeners with TLS, and cryptography. The listeners use new certificates as soon as the files change.
- */
+/** TLS networks and cryptography for a node. Listeners reload certificates when their files change. */
 import type { Clock, Logger, Metrics, Network } from '@ottla/base'
 import { NodeNetwork, nodeCryptography, type SecureContextOptions, type SecureListening } from '@ottla/io-node'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -10,7 +8,7 @@ import { ListenerCertificates } from '../tls/listener-certificates.ts'
 import { usesSasl } from './listener-security.ts'
 import { signedTokens } from './signed-tokens.ts'
 
-/** At most one refused client per listener gets a line in the log in this time in ms. */
+/** Each listener logs at most one failed handshake per interval. */
 const REFUSED_LINE_MS = 10_000
 
 export interface RealSecurity extends NodeSecurity {
@@ -75,7 +73,7 @@ function tlsNetwork(
       context,
       clientCertificate: clientCertificate(config, listener),
       onRefused: (client, error) => {
-        // Nodes open connections only to see whether a port answers.
+        // Liveness probes from other nodes disconnect without a handshake.
         if ((error as NodeJS.ErrnoException).code === 'ECONNRESET' || clock.monotonic() < quietUntilMs) return
         quietUntilMs = clock.monotonic() + REFUSED_LINE_MS
         logger.log('warn', 'a client could not make a TLS connection', { listener, client, error: error.message })

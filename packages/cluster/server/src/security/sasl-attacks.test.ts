@@ -55,7 +55,7 @@ const REFUSED = 'invalid credentials with SASL mechanism SCRAM-SHA-256'
 const plain = plainMechanism(cryptography, new Map(Object.entries({ alice: 'a', bob: 'b' })))
 
 describe('SCRAM', () => {
-  it('S22: answers as in RFC 7677', async () => {
+  it('S22: responds as in RFC 7677', async () => {
     const exchange = scram({ bytes: () => ({ toString: () => SERVER_NONCE }) } as unknown as Random)
     expect(await say(exchange, FIRST)).toBe(`r=${CLIENT_NONCE}${SERVER_NONCE},s=${SALT.toString('base64')},i=4096`)
     expect(await say(exchange, FINAL)).toBe('v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')
@@ -71,7 +71,7 @@ describe('SCRAM', () => {
     await expect(say(second, final)).rejects.toThrow(REFUSED)
   })
 
-  it('S22: refuses a right proof for another nonce, and channel binding', async () => {
+  it('S22: rejects a right proof for another nonce, and channel binding', async () => {
     const exchange = scram()
     const response = await say(exchange, FIRST)
     await expect(say(exchange, finalOf(response, CLIENT_NONCE + nonceOf(response)))).rejects.toThrow(REFUSED)
@@ -106,7 +106,7 @@ function logIn(session: SaslSession, user: string, password: string): Promise<un
 
 const newClock = (): SimClock => new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
 
-it('S26: after its session, a client may only authenticate again, and only as the same user', async () => {
+it('S26: after its session, a client may only reauthenticate, and only as the same user', async () => {
   const clock = newClock()
   const session = sessionOf(clock, new LoginThrottle(clock, 100))
   const admitted = (): boolean[] => [ApiKey.Produce, ApiKey.SaslHandshake].map((key) => session.admits(key))
@@ -120,7 +120,7 @@ it('S26: after its session, a client may only authenticate again, and only as th
   expect(session.admits(ApiKey.Produce)).toBe(false)
 })
 
-it('S28: a guesser who hangs up cannot tell the right password by a quick response', async () => {
+it('S28: an attacker who disconnects early cannot identify the correct password by timing', async () => {
   const clock = newClock()
   const throttle = new LoginThrottle(clock, 100)
   const results: unknown[] = []
@@ -132,7 +132,7 @@ it('S28: a guesser who hangs up cannot tell the right password by a quick respon
   expect(results).toEqual([THROTTLED])
 })
 
-it('OAUTHBEARER refuses an extension with the name auth', async () => {
+it('OAUTHBEARER rejects an extension with the name auth', async () => {
   const bearer = oauthBearerMechanism(() => Promise.resolve({ user: 'alice', expiresAtMs: Infinity }))
   expect(await say(bearer(), 'n,,\x01auth=Bearer x\x01trace=1\x01\x01')).toBe('')
   await expect(say(bearer(), 'n,,\x01auth=Bearer x\x01auth=1\x01\x01')).rejects.toThrow('invalid credentials')

@@ -50,7 +50,7 @@ export function saslServerOf(
   return { ...saslServer(config, world, mechanisms), sessionMs: (mechanism) => lifetimesMs.get(mechanism)! }
 }
 
-/** Knows all users with SCRAM credentials in the metadata log. For nodes without a listener that has them. */
+/** A SASL server for all SCRAM users in the metadata log, for nodes without a SCRAM listener. */
 export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => MetadataImage): SaslServer {
   return saslServer(
     config,

@@ -71,7 +71,7 @@ async function addUser(kafka: Kafka, name: string, password: string): Promise<vo
 }
 
 describe('a listener with SASL', () => {
-  it('S20: serves users with the right password, and answers others later and later', async () => {
+  it('S20: accepts the correct password, and delays failures increasingly', async () => {
     const node = await start()
     await sends(node, ADMIN)
     await sends(node, { mechanism: 'plain', username: 'alice', password: 'a "quoted" secret' })
@@ -156,7 +156,7 @@ describe('a listener with SASL', () => {
     await expect(metadata).rejects.toThrow()
   })
 
-  it('S26: lets clients authenticate again on the same connection before their session ends', async () => {
+  it('S26: lets clients reauthenticate on the same connection before their session ends', async () => {
     const sessionMs = 1200
     const node = await start({ 'connections.max.reauth.ms': String(sessionMs) })
     const world = nodeWorld()
@@ -176,7 +176,7 @@ describe('a listener with SASL', () => {
     expect(connections).toBe(1)
   })
 
-  it('S24: works with TLS, and wants a certificate only if the listener itself has that setting', async () => {
+  it('S24: works with TLS, and requires a certificate only if the listener itself has that setting', async () => {
     const required = { ...TLS, 'ssl.client.auth': 'required' }
     const tls = { ca: readFileSync(certificate('ca.pem')) }
     await sends(await start(required, 'SASL_SSL'), ADMIN, { tls })
@@ -190,14 +190,14 @@ describe('a listener with SASL', () => {
     [{ [PLAIN_KEY]: `${PLAIN} username="a" password="secret";` }, 'PLAIN has no users'],
     [{ [PLAIN_KEY]: `${PLAIN} user_a="secret";` }, 'needs a user to authenticate to other nodes'],
     [{ [PLAIN_KEY]: `${PLAIN} user_a="secret"` }, `${PLAIN_KEY}: write MODULE required NAME="VALUE" ...;`],
-  ])('does not start with wrong settings (%#)', async (config, text) => {
+  ])('does not start with invalid settings (%#)', async (config, text) => {
     const failure = await start(config).then(String, (error: Error) => error.message)
     expect(failure).toContain(text)
     expect(failure).not.toContain('secret')
   })
 })
 
-it('a deleted user loses open connections at once, and other users keep theirs', async () => {
+it('a deleted user loses open connections immediately, and other users keep theirs', async () => {
   const node = await start()
   await using admin = clientOf(node, ADMIN)
   const mechanism = 'scram-sha-256'

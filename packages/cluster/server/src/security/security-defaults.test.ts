@@ -32,7 +32,7 @@ function configOf(protocol: string, host: string, more: Record<string, string> =
 const REMOTE = { 'ottla.allow.remote.plaintext': 'true' }
 const boundTo = (config: BrokerConfig): string => bindHostOf(config.listeners[0]!, config)
 
-it('S1: a listener without a host is only for this machine, unless its clients must prove who they are', () => {
+it('S1: a listener without a host binds to loopback unless it requires authentication', () => {
   expect(boundTo(configOf('PLAINTEXT', ''))).toBe('127.0.0.1')
   expect(boundTo(configOf('SSL', ''))).toBe('127.0.0.1')
   expect(boundTo(configOf('SSL', '', { 'ssl.client.auth': 'required' }))).toBe('')
@@ -50,7 +50,7 @@ it.each([
   ['S3', configOf('SASL_SSL', '', { ...WITH_USERS, 'authorizer.class.name': '' }), 'may do everything'],
   ['S4', configOf('SASL_SSL', '', { ...WITH_USERS, 'allow.everyone.if.no.acl.found': 'true' }), 'that no ACL names'],
   ['S23', configOf('SASL_PLAINTEXT', '', WITH_USERS), 'listener CLIENTS has PLAIN without TLS'],
-])('%s: a setting that protects less gets one warning', (_, config, text) => {
+])('%s: an insecure setting causes one warning', (_, config, text) => {
   expect(securityWarnings(config)).toEqual([expect.stringContaining(text)])
 })
 

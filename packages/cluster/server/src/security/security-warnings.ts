@@ -1,13 +1,10 @@
-/**
- * Settings that Ottla accepts, as Apache Kafka does, but that protect less than their user may think. The log has them
- * at each start.
- */
+/** Startup warnings for settings that are valid, as in Apache Kafka, but less secure than they may appear. */
 import type { BrokerConfig } from '@ottla/metadata'
 import { bindHostOf, isLoopback } from '../config/settings.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { asksForIdentity } from './listener-security.ts'
 
-/** With these mechanisms, the client sends its secret. */
+/** Mechanisms that send the secret in cleartext. */
 const OPEN_MECHANISMS: readonly string[] = ['PLAIN', 'OAUTHBEARER']
 
 export function securityWarnings(config: BrokerConfig): string[] {

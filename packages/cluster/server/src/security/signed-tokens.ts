@@ -35,7 +35,7 @@ export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): T
 
 function keysOf({ keysUrl, keysRefreshMs }: TokenRules, jose: typeof Jose): Jose.JWTVerifyGetKey {
   if (keysUrl.protocol !== 'file:') return jose.createRemoteJWKSet(keysUrl, { cacheMaxAge: keysRefreshMs })
-  // The file is read for each login, so new keys count at once.
+  // The file is read for each login, so new keys apply immediately.
   return async (header, token) =>
     await jose.createLocalJWKSet(JSON.parse(await readFile(keysUrl, 'utf8')) as Jose.JSONWebKeySet)(header, token)
 }

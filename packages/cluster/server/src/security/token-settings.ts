@@ -1,4 +1,4 @@
-/** The settings for OAUTHBEARER in server.properties: which tokens the clients of a listener may show. */
+/** The OAUTHBEARER settings in server.properties, which define the tokens that a listener accepts. */
 import type { TokenCheck } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import type { NodeWorld } from '../node-options.ts'
@@ -62,7 +62,7 @@ export function tokenCheckOf(
   })
 }
 
-/** True if anybody can make a token for this listener, because it checks no signatures. */
+/** True if the listener does not verify signatures, so that anyone can forge a token. */
 export function acceptsUnsignedTokens(config: BrokerConfig, listener: string): boolean {
   const mechanisms = config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]
   const handler = config.ofMechanism(listener, 'OAUTHBEARER', HANDLER_KEY)

@@ -68,7 +68,7 @@ it('the user of a valid token has the permissions of that user', async () => {
   await expect(lists(await token({ name: 'bob' }).sign(privateKey))).rejects.toThrow(/not authorized|AUTHORIZATION/i)
 })
 
-it('S30: other tokens are refused', async () => {
+it('S30: other tokens are rejected', async () => {
   const stranger = await generateKeyPair('ES256')
   for (const refused of [
     await token({}).sign(stranger.privateKey),
@@ -95,7 +95,7 @@ function checkWith(keysUrl: string, aheadMs = 0): TokenCheck {
   )
 }
 
-it('S30: a token cannot choose its own key or algorithm, and counts only in its time', async () => {
+it('S30: a token cannot choose its own key or algorithm, and is valid only during its lifetime', async () => {
   const url = node.config.text(URL_KEY)!
   const check = checkWith(url)
   const valid = await token({ name: 'jürgen' }).sign(privateKey)
@@ -121,7 +121,7 @@ it('S30: a token cannot choose its own key or algorithm, and counts only in its 
   expect(await checkWith(url, 3_600_000 + 31_000)(valid)).toBeNull()
 })
 
-it('S31: without the keys of the provider, every token is refused', async () => {
+it('S31: without the keys of the provider, every token is rejected', async () => {
   expect(await checkWith('http://127.0.0.1:1/keys')(await token({}).sign(privateKey))).toBeNull()
 })
 
@@ -130,6 +130,6 @@ it.each([
   [{ [URL_KEY]: 'ftp://a' }, 'write an address with https, http or file'],
   [{ [URL_KEY]: 'https://a' }, 'set sasl.oauthbearer.expected.issuer'],
   [{ [HANDLER]: 'com.example.Own' }, 'selects Java code that Ottla cannot run'],
-])('S31: does not start with wrong settings (%#)', async (config, text) => {
+])('S31: does not start with invalid settings (%#)', async (config, text) => {
   await expect(startSecured('SASL_PLAINTEXT', { ...SASL, ...config })).rejects.toThrow(text)
 })

@@ -25,7 +25,7 @@ function claimsOf(token: string): Readonly<Record<string, unknown>> | null {
       const value: unknown = JSON.parse(Buffer.from(part ?? '', 'base64url').toString())
       return typeof value === 'object' ? (value as Record<string, unknown> | null) : null
     } catch {
-      // The client has sent something else than a token.
+      // The token is malformed.
       return null
     }
   }

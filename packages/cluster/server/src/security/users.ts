@@ -1,6 +1,4 @@
-/**
- * The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients.
- */
+/** Authenticates and authorizes HTTP users with the same credentials and ACLs as Kafka clients. */
 
 import { type Address, Mutex, type SaslOptions } from '@ottla/base'
 import {
@@ -18,9 +16,7 @@ import type { NodeWorld } from '../node-options.ts'
 export interface KnownUser {
   /** For example `User:alice`. */
   readonly principal: string
-  /**
-   * The listener that knows the user, and the login for a Kafka client there. null on a node without such a listener.
-   */
+  /** The listener on which `sasl` authenticates this user. null if the node has none. */
   readonly listener: string | null
   readonly sasl: SaslOptions
 }
@@ -36,7 +32,7 @@ export class NodeUsers {
    */
   readonly #passwordMutex = new Mutex()
 
-  /** `servers` has the logins by the name of their listener. */
+  /** `servers` is keyed by listener name. */
   constructor(
     servers: ReadonlyMap<string | null, SaslServer>,
     authorizer: Authorizer,
@@ -49,14 +45,12 @@ export class NodeUsers {
     this.#world = world
   }
 
-  /** True if the user has the permission DESCRIBE for the cluster. Metrics and connections of clients need it. */
+  /** True if the user has DESCRIBE permission on the cluster. Metrics and connections of clients need it. */
   maySeeCluster({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
     return this.#may(principal, clientHost, 'DESCRIBE')
   }
 
-  /**
-   * True if the user has the permission ALTER for the cluster. Such a user can give themselves every other permission.
-   */
+  /** True if the user has ALTER permission on the cluster. Such a user can give themselves every other permission. */
   isAdministrator({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
     return this.#may(principal, clientHost, 'ALTER')
   }
@@ -82,7 +76,7 @@ export class NodeUsers {
     let exists = false
     for (const [listener, { mechanisms }] of this.#servers) {
       for (const [name, mechanism] of mechanisms) {
-        // Its clients have a token and no password.
+        // OAUTHBEARER has no passwords.
         if (name === 'OAUTHBEARER') continue
         const sasl = { mechanism: name.toLowerCase(), username, password } as SaslOptions
         const last = await this.#logIn(mechanism, sasl)
@@ -115,5 +109,5 @@ export class NodeUsers {
   }
 }
 
-/** The login does not leave this process. */
+/** A placeholder, because the exchange is in-process. */
 const HERE: Address = { host: 'localhost', port: 0 }

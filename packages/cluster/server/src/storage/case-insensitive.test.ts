@@ -41,7 +41,7 @@ async function start(machine: SimMachine, isCaseInsensitive: boolean, config: Re
   }
 }
 
-it('CreateTopics refuses a name that differs only in case, until the other topic is deleted', async () => {
+it('CreateTopics rejects a name that differs only in case, until the other topic is deleted', async () => {
   const node = await start(new SimMachine(1), true)
   await node.create('orders')
   await node.write('orders', 'a')

@@ -1,4 +1,4 @@
-/** Decides whether a controller with empty directories may begin a new cluster, if nobody is there to say so. */
+/** Decides, without an operator, whether a controller with empty directories may bootstrap a new cluster. */
 import { type Address, formatAddress, sleep } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import { fetchLatestEpoch } from '@ottla/raft'
@@ -7,12 +7,12 @@ import { accessToControllers } from '../security/listener-security.ts'
 
 const RETRY_MS = 1000
 const REQUEST_MS = 2000
-/** A line in the log after this many attempts. */
+/** The number of attempts between log lines. */
 const LINE_EVERY = 10
 
 /**
- * Resolves to true if all `others` respond, and none has ever heard of an election. Resolves to false as soon as one
- * has. Until then it waits without a limit, because a controller that is down may have the cluster's metadata.
+ * Resolves to true if all `others` respond and none has seen an election, and to false as soon as one has. There is no
+ * timeout, because an unreachable controller may hold the cluster's metadata.
  */
 export async function isNewCluster(
   config: BrokerConfig,

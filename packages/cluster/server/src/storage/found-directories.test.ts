@@ -21,7 +21,7 @@ async function stopped(seed: number, topics: readonly string[], config: Record<s
   return machine
 }
 
-describe('a start', () => {
+describe('startup', () => {
   it('renames logs that are not in the metadata, also those of an older topic with the same name', async () => {
     const machine = await stopped(1, ['kept', 'renamed', 'other'])
     const disk = machine.disk.mount()

@@ -127,7 +127,7 @@ describe('the real disk', () => {
 })
 
 describe('two nodes of one process', () => {
-  it('refuse each other the same directory', async () => {
+  it('cannot share a directory', async () => {
     const dir = join(scratchDir(), 'kafka')
     await using node = await startAt(dir)
     await expect(startAt(dir)).rejects.toMatchObject({ name: 'DiskError', code: 'ELOCKED' })

@@ -2,12 +2,12 @@
 import { BoundedDisk } from '@ottla/base'
 import type { NodeWorld } from '../node-options.ts'
 
-/** The part of the limit for files. The rest is for connections. */
+/** The fraction of the descriptor limit for files. The rest is for connections. */
 const FILES_PART = 0.5
 /** The minimum number of files, for any limit. */
 const MIN_FILES = 16
 
-/** The same world, but the node can have more partitions than `ulimit -n` allows open files. */
+/** Wraps the disk so that the node can have more partitions than `ulimit -n` allows open files. */
 export function withFewDescriptors(world: NodeWorld): NodeWorld {
   const { disk, clock, logger } = world
   const limit = disk.maxOpenFiles ?? Infinity

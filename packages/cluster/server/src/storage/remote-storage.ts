@@ -1,4 +1,4 @@
-/** What a broker does for tiered storage at its start, before `@ottla/tiering` is loaded. */
+/** Startup checks for tiered storage, which run before `@ottla/tiering` is loaded. */
 
 import { type ObjectStore, ObjectStoreError, settledWithin } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
@@ -6,7 +6,7 @@ import { ConfigError, ConfigResourceType, isFlagSet, type MetadataImage } from '
 import type { RemoteStorage } from '../config/remote-storage.ts'
 import type { NodeWorld } from '../node-options.ts'
 
-/** The start waits at most this time in ms for the store. */
+/** How long startup waits for the object store. */
 const CHECK_MS = 5000
 
 const ENABLE = 'remote.storage.enable'
@@ -15,7 +15,7 @@ export function isTiered({ configs }: MetadataImage, topic: string): boolean {
   return isFlagSet(configs.of(ConfigResourceType.TOPIC, topic), ENABLE)
 }
 
-/** Also true if it may have been switched off while the broker did not run. Then the log still looks tiered. */
+/** Also true if tiering may have been disabled while the broker was down, so that the log still looks tiered. */
 export function wasTiered(image: MetadataImage, topic: string): boolean {
   const configs = image.configs.of(ConfigResourceType.TOPIC, topic)
   return isFlagSet(configs, ENABLE) || isFlagSet(configs, 'remote.log.delete.on.disable')

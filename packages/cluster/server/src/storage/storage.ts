@@ -64,7 +64,7 @@ export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'
 export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean> {
   const { config, world, clusterId, hostname } = options
   const { disk, clock, random } = world
-  // The other directories may be dead.
+  // The other directories may be on failed disks.
   if ((await stateOf(disk, config.metadataLogDir)) !== 'empty') return false
   const states = await Promise.all(directoriesOf(config).map(async (dir) => await stateOf(disk, dir)))
   if (states.some((state) => state === 'formatted') || states.some((state) => state === 'foreign')) return false
@@ -155,7 +155,7 @@ export interface Storage {
   readonly metadataDir: LogDir
   readonly idOf: (dir: LogDir) => Uuid
   /**
-   * Restores the directories to their state before the start, and unlocks them. Call it if a start fails before the
+   * Restores the directories to their state before the start, and unlocks them. Call this if a start fails before the
    * logs are opened.
    */
   release(): Promise<void>
@@ -209,19 +209,19 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
   }
 }
 
-/** A lock of another process and a full disk need another remedy. */
+/** Excludes a lock held by another process and a full disk, which need different remedies. */
 function isDeadDisk(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code !== 'ELOCKED' && !isNoSpace(error)
 }
 
-/** Gives a directory from before Kafka 3.7 an id, because it has none. */
+/** Assigns an id to a directory that predates Kafka 3.7. */
 async function giveId(dir: LogDir, { disk, random, clock }: LogWorld): Promise<Uuid> {
   const directoryId = randomUuid(random)
   await writeMetaProperties(disk, dir.path, { ...dir.meta, version: 1, directoryId }, clock.now())
   return directoryId
 }
 
-/** Returns the reason why a directory without meta.properties is refused, with advice for the user. */
+/** Returns the reason why a directory without meta.properties is rejected, with advice for the user. */
 async function unformattedText(config: BrokerConfig, disk: Disk, dir: string): Promise<string> {
   if ((await stateOf(disk, dir)) === 'foreign') {
     return `${dir} has files but no meta.properties, so it may belong to another node: restore that file, or choose an empty directory`

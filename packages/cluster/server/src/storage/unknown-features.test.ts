@@ -8,13 +8,13 @@ import { refuseUnknownFeatures } from './unknown-features.ts'
 
 const TIERING = { 'remote.log.storage.system.enable': 'true' }
 
-it('refuses a broker whose properties ask for tiered storage without a store, before it writes a file', async () => {
+it('rejects a broker whose properties ask for tiered storage without a store, before it writes a file', async () => {
   const machine = new SimMachine(1)
   await expect(machine.clock.drive(machine.start(TIERING))).rejects.toThrow('needs a store')
   expect(machine.disk.paths()).toEqual([])
 })
 
-it('refuses a broker without a store that has a replica of a tiered topic, and leaves its partitions as they are', async () => {
+it('rejects a broker without a store that has a replica of a tiered topic, and leaves its partitions as they are', async () => {
   const cluster = await SimCluster.format(
     1,
     new Map([
@@ -70,7 +70,7 @@ it('stops a running broker without a store when one of its topics becomes tiered
   expect(cluster.node(3).notHealthy()).toBe(null)
 })
 
-it('refuses the directory of a broker that uses ZooKeeper, and leaves it as it is', async () => {
+it('rejects the directory of a broker that uses ZooKeeper, and leaves it as it is', async () => {
   const machine = new SimMachine(1)
   const meta = Buffer.from('version=0\nbroker.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n')
   await machine.clock.drive(machine.disk.makeDir('/kafka/orders-0'))
@@ -82,7 +82,7 @@ it('refuses the directory of a broker that uses ZooKeeper, and leaves it as it i
 it.for([
   ['mirror.version', 1],
   ['transaction.version', 3],
-] as const)('refuses the feature %s at level %i', ([name, level]) => {
+] as const)('rejects the feature %s at level %i', ([name, level]) => {
   const image = { features: { all: () => new Map([[name, level]]) } } as MetadataImage
   expect(() => refuseUnknownFeatures(image, {} as NodeContext)).toThrow(
     `${name} at level ${level}, which this release does not`,

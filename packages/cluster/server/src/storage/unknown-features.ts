@@ -1,4 +1,4 @@
-/** A broker that does not understand how its data is stored could harm it. So it refuses to touch it. */
+/** Keeps a broker from opening data that uses unsupported features, which it could corrupt. */
 import type { MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import { supportedFeatures } from '@ottla/protocol'
 import type { NodeContext } from '../lifecycle/parts.ts'
@@ -7,7 +7,7 @@ import { StorageError } from './storage.ts'
 
 const NAMED_TOPICS = 5
 
-/** Throws StorageError if the cluster or a replica of this broker uses something that this broker does not have. */
+/** Throws StorageError if the cluster or a local replica uses an unsupported feature. */
 export function refuseUnknownFeatures(image: MetadataImage, context: NodeContext): void {
   for (const [name, level] of image.features.all()) {
     const known = supportedFeatures.find((feature) => feature.listener === 'broker' && feature.name === name)

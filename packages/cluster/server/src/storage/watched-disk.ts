@@ -1,4 +1,4 @@
-/** Notices a disk that hangs: its calls neither return nor fail. */
+/** Detects a hung disk, whose calls neither return nor fail. */
 import type { Clock, Disk, DiskEntry, DiskFile, DiskLock, DiskStat, OpenMode, Timer } from '@ottla/base'
 import { LinkedList } from '@ottla/base'
 
@@ -14,10 +14,7 @@ interface OpenCall extends DiskCall {
   readonly tick: number
 }
 
-/**
- * A call is overdue after `limitMs`. The time is counted in ticks of a timer, and not read from the clock. So a process
- * that was suspended does not blame its disk.
- */
+/** A call is overdue after `limitMs`, counted in timer ticks, so that a suspended process is not a false alarm. */
 export class WatchedDisk implements Disk {
   readonly isAlwaysCaseSensitive: boolean
   readonly maxOpenFiles: number
@@ -51,7 +48,7 @@ export class WatchedDisk implements Disk {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Ends the watch. Calls still work. */
+  /** Stops monitoring. Calls still pass through. */
   close(): void {
     this.#closed = true
     this.#timer?.cancel()

@@ -59,7 +59,7 @@ it('batches of a connection are stored in the order of their requests', async ()
   expect(values).toEqual(Array.from({ length: REQUESTS }, (_, n) => `order ${n}`))
 })
 
-it('a batch with wrong records gets the same error as without threads', async () => {
+it('a batch with invalid records gets the same error as without threads', async () => {
   const machine = new SimMachine(8)
   const node = await machine.clock.drive(machine.start({ 'log.message.timestamp.after.max.ms': '1000' }))
   await machine.clock.drive(createTopics(node.broker, [{ name: 'orders' }]))
@@ -72,7 +72,7 @@ it('a batch with wrong records gets the same error as without threads', async ()
   }
 })
 
-it('the threads do not read a batch that the broker refuses anyway', async () => {
+it('the threads do not read a batch that the broker rejects anyway', async () => {
   const machine = new SimMachine(9)
   const node = await machine.clock.drive(machine.start())
   const summarize = vi.spyOn(node.broker.summarizer!, 'summarize')
@@ -82,7 +82,7 @@ it('the threads do not read a batch that the broker refuses anyway', async () =>
   expect(summarize).not.toHaveBeenCalled()
 })
 
-it('a batch is refused if its transaction is aborted while a thread reads it', async () => {
+it('a batch is rejected if its transaction is aborted while a thread reads it', async () => {
   const machine = new SimMachine(10)
   const { clock } = machine
   const pause = (): Promise<void> => clock.drive(new Promise((resolve) => clock.schedule(1000, resolve)))

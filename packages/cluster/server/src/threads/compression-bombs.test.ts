@@ -73,13 +73,13 @@ async function start(): Promise<Stage> {
   }
 }
 
-it('a thread reads a small batch that grows very much', async () => {
+it('a worker reads a small batch with a very high compression ratio', async () => {
   const { batch, send, seen } = await start()
   expect(await send(batch(8 * MIB), [0])).toMatchObject([{ errorCode: ErrorCode.NONE, baseOffset: 0 }])
   expect(seen).toEqual({ loopBytes: 256 * KIB, threadBatches: 1 })
 })
 
-it('the thread finds the wrong records, and the event loop does not read the batch again', async () => {
+it('the thread finds the invalid records, and the event loop does not read the batch again', async () => {
   const { batch, send, seen } = await start()
   expect(await send(batch(8 * MIB, 60_000), [0])).toMatchObject([
     { errorCode: ErrorCode.INVALID_TIMESTAMP, recordErrors: [{ batchIndex: 0 }] },

@@ -1,4 +1,4 @@
-/** A thread that decompresses batches and sums up their records for the broker. */
+/** A worker thread that decompresses batches and summarizes their records. */
 import { parentPort } from 'node:worker_threads'
 import { type RecordSummary, type SummaryRules, summarizeRecords } from '@ottla/protocol'
 

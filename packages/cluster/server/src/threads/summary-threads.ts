@@ -4,13 +4,13 @@ import type { Logger } from '@ottla/base'
 import type { RecordSummarizer, RecordSummary, SummaryRules } from '@ottla/protocol'
 import type { BatchRead, BatchToRead } from './summary-thread.ts'
 
-/** In the package, the build puts the code of the threads beside this file. */
+/** In the published package, the worker's bundle is next to this file. */
 const CODE = new URL(import.meta.url.endsWith('.ts') ? './summary-thread.ts' : './summary-thread.js', import.meta.url)
 /** Below this size in bytes, a message to another thread costs more than the work itself. */
 const SMALLEST_BATCH = 16 * 1024
-/** The smallest memory for a batch, in bytes. It keeps the list of the unused memory short. */
+/** The minimum buffer size, which keeps the free list short. */
 const MIN_MEMORY_BYTES = 4096
-/** The total size in bytes of the unused memory that is kept for the next batches. */
+/** The maximum total size of pooled buffers. */
 const MAX_SPARE_BYTES = 8 * 1024 * 1024
 const MAX_HEAP_MB = 256
 
@@ -25,8 +25,8 @@ interface Thread {
 }
 
 /**
- * Reads compressed batches in as many threads as the machine has spare processors, but in at least one. The threads
- * start with the first batch, and end with the process. If a thread fails, the broker reads its batches itself.
+ * A worker pool for compressed batches, with one thread per spare core and at least one. Threads start on demand and
+ * exit with the process. If a thread fails, the event loop reads its batches.
  */
 export class SummaryThreads implements RecordSummarizer {
   readonly #logger: Logger
@@ -87,7 +87,7 @@ export class SummaryThreads implements RecordSummarizer {
     return thread
   }
 
-  /** Fresh memory costs more than reading the batch, so used memory is kept. */
+  /** Buffers are pooled, because allocating one costs more than reading the batch. */
   #memoryFor(length: number): SharedArrayBuffer {
     const size = Math.max(MIN_MEMORY_BYTES, 2 ** Math.ceil(Math.log2(length)))
     const at = this.#spare.findIndex(({ byteLength }) => byteLength === size)
@@ -96,7 +96,7 @@ export class SummaryThreads implements RecordSummarizer {
     return this.#spare.splice(at, 1)[0]!
   }
 
-  /** The oldest memory goes first, because the next batches may never have its size again. */
+  /** Evicts the oldest buffers first, because their sizes may never be needed again. */
   #keep(memory: SharedArrayBuffer): void {
     this.#spareBytes += memory.byteLength
     this.#spare.push(memory)

@@ -1,4 +1,4 @@
-/** Tells the operator about certificates that expire, before clients and other nodes refuse them. */
+/** Warns the operator before certificates expire. */
 import { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger, Metrics, Timer } from '@ottla/base'
@@ -9,8 +9,8 @@ const SOON_MS = 30 * DAY_MS
 const CHECK_MS = 60_000
 
 /**
- * Exports the end of each listener's certificate as a metric. Logs a warning each day during the last 30 days, and an
- * error after the end. `contextOf` returns the certificates in use. Returns a function that stops it.
+ * Exports each listener's certificate expiry as a metric. Logs a daily warning for the last 30 days, and an error after
+ * expiry. `contextOf` returns the certificates in use. Returns a function that stops the monitoring.
  */
 export function watchExpiry(
   listeners: readonly string[],
@@ -23,7 +23,7 @@ export function watchExpiry(
     if (!firsts.has(context)) firsts.set(context, firstToExpire(context))
     return firsts.get(context)
   }
-  /** By listener: the certificate and the days that were left at the last line. */
+  /** The certificate and remaining days last logged for each listener. */
   const logged = new Map<string, string>()
   const warn = (listener: string): void => {
     const certificate = firstOf(listener)
@@ -49,11 +49,11 @@ export function watchExpiry(
   return () => timer?.cancel()
 }
 
-/** Among the listener's certificate and its issuers. Other certificates of the truststore do not count. */
+/** Considers only the listener's certificate chain, not the rest of the truststore. */
 function firstToExpire(context: SecureContextOptions): X509Certificate | undefined {
   const pem = [context.cert, context.ca].filter((one) => typeof one === 'string').join('')
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
-  // If an issuer was renewed, the truststore may have both certificates. The later one counts.
+  // If an issuer was renewed, the truststore may have both certificates. The later one wins.
   const known = blocks.flatMap(parsed).sort((a, b) => endOf(b) - endOf(a))
   const chain: X509Certificate[] = []
   for (let next = certificateOf(context); next !== undefined && !chain.includes(next); ) {

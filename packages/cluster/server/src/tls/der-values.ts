@@ -5,7 +5,7 @@ export interface DerValue {
   readonly content: Buffer
 }
 
-/** Returns the values that stand one after the other in these bytes. Throws RangeError if the bytes are damaged. */
+/** Parses consecutive DER values. Throws RangeError if they are malformed. */
 export function derValues(bytes: Buffer): DerValue[] {
   const values: DerValue[] = []
   for (let at = 0; at < bytes.length; ) {

@@ -46,7 +46,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
   for (let left = number(); left > 0; left--) {
     const kind = number()
     text()
-    // The time when it was added.
+    // The creation timestamp.
     take(8)
     if (kind !== PRIVATE_KEY) {
       trusted += certificate()
@@ -61,10 +61,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
   return { identity, trusted }
 }
 
-/**
- * Sun's own encryption: the key is combined with a chain of hashes, which begins with the salt. Its end proves that the
- * password is right.
- */
+/** Sun's proprietary scheme: XOR with a hash chain seeded by the salt. A trailing digest verifies the password. */
 function decrypted(bytes: Buffer, password: Buffer): Buffer | null {
   const key = Buffer.from(bytes.subarray(SHA1_BYTES, -SHA1_BYTES))
   let block = bytes.subarray(0, SHA1_BYTES)

@@ -46,15 +46,15 @@ export function readStores(config: BrokerConfig, listener: string, nowMs: number
   return context
 }
 
-/** The file with the private key of a listener, if all users of the machine may read it. */
+/** The listener's private key file if it is world-readable, or null. */
 export function openKeyFile(config: BrokerConfig, listener: string): string | null {
   const file = textOf(config, listener, 'ssl.keystore.location')
-  // Windows has other permissions.
+  // Windows has no POSIX permission bits.
   if (file === undefined || process.platform === 'win32') return null
   return ((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0 ? null : file
 }
 
-/** The listener's own certificate. Node shows that of a PKCS12 file only on a socket. This one never connects. */
+/** The listener's certificate. For PKCS12, Node exposes it only through a socket, so an unconnected one is used. */
 export function certificateOf(context: SecureContextOptions): X509Certificate | undefined {
   const socket = new TLSSocket(new Socket(), { secureContext: createSecureContext(context) })
   try {

@@ -5,10 +5,10 @@ import { BrokerConfig } from '@ottla/metadata'
 import { openKeyFile, readStores, storeFiles } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
 
-/** The time in ms between two looks at the files. They happen when a connection opens. */
+/** The minimum interval between checks for changed files. New connections trigger the checks. */
 const POLL_INTERVAL_MS = 1000
 
-/** The certificates of one listener. They follow the files and the dynamic configs, unless the new ones are wrong. */
+/** One listener's certificates. Reloaded when files or dynamic configs change, unless the new ones are invalid. */
 export class ListenerCertificates {
   readonly #static: BrokerConfig
   readonly #listener: string
@@ -103,7 +103,7 @@ function stateOf(file: string): string {
     const { ino, size, mtimeMs } = statSync(file)
     return `${ino} ${size} ${mtimeMs}`
   } catch {
-    // Reading the file gives the reason.
+    // The subsequent read reports the error.
     return 'missing'
   }
 }

@@ -20,9 +20,7 @@ const HASHES: ReadonlyMap<string, string> = new Map([
   ['2a864886f70d020b', 'sha512'],
 ])
 
-/**
- * Returns them as PEM. Returns null if the password is wrong, or if the file uses an encryption from before Java 12.
- */
+/** Returns the certificates as PEM, or null if the password is wrong or the encryption predates Java 12. */
 export function pkcs12Certificates(bytes: Buffer, password: string): string | null {
   try {
     const safes = derValues(derContent(bytes, 0, 1, 1, 0, 0))

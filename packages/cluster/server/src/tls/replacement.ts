@@ -1,11 +1,11 @@
-/** The checks of new certificates, before they replace those that work. */
+/** Validates new certificates before they replace working ones. */
 import { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { certificateOf } from './key-stores.ts'
 import { pkcs12Certificates } from './pkcs12-certificates.ts'
 
-/** Throws ConfigError if clients or nodes that accept the old certificate would refuse the new one (KIP-978). */
+/** Throws ConfigError if clients or nodes that accept the old certificate would reject the new one (KIP-978). */
 export function checkReplacement(
   config: BrokerConfig,
   listener: string,
@@ -43,7 +43,7 @@ function namesOf({ subjectAltName }: X509Certificate): string[] {
   return subjectAltName?.split(', ') ?? []
 }
 
-/** Without a truststore, the authorities of the system decide. They are not checked here. */
+/** Without a truststore, the system CAs apply. They are not checked here. */
 function isTrusted(own: X509Certificate, { ca, cert, pfx, passphrase }: SecureContextOptions): boolean {
   if (ca === undefined) return true
   const roots = certificatesIn(ca)

@@ -94,14 +94,14 @@ describe('a listener with SSL', () => {
     await expect(sends(older, { ca })).rejects.toThrow(/may want a client certificate.*`tls.cert`|ECONNRESET/)
   })
 
-  it('S24: refuses clients whose certificate fits no mapping rule', async () => {
+  it('S24: rejects clients whose certificate fits no mapping rule', async () => {
     const rules = { 'ssl.principal.mapping.rules': 'RULE:^CN=bob.*$/bob/' }
     const node = await start({ ...TLS, 'ssl.client.auth': 'requested', ...rules })
     await sends(node, { ca })
     await expect(sends(node, { ca, cert: alice, key: alice })).rejects.toThrow(/closed the connection|ECONNRESET/)
   })
 
-  it('S24: refuses certificates that have expired, are from a stranger or are only for servers, and old TLS', async () => {
+  it('S24: rejects expired, untrusted and server-only certificates, and old TLS versions', async () => {
     const node = await start({
       ...TLS,
       'ssl.truststore.location': certificate('other-ca.pem'),
@@ -160,7 +160,7 @@ describe('a listener with SSL', () => {
     [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
     [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not have this cipher suite'],
     [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/'],
-  ])('does not start with wrong settings (%#)', async (config, text) => {
+  ])('does not start with invalid settings (%#)', async (config, text) => {
     await expect(start(config)).rejects.toThrow(text)
   })
 })
@@ -172,7 +172,7 @@ describe('dynamic configs', () => {
     await kafka.admin().configs.change({ type: 'broker', name: '1' }, { set: Object.fromEntries(own) })
   }
 
-  it('S25: a wrong keystore is refused, and the old one stays', async () => {
+  it('S25: an invalid keystore is rejected, and the old one stays', async () => {
     const node = await start(TLS)
     for (const [key, file, why] of [
       ['keystore', '/no/such.pem', 'ENOENT'],

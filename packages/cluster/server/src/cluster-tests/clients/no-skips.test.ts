@@ -37,7 +37,7 @@ async function follow(
 const maxAgeOf = (topic: string | RegExp): number => (topic instanceof RegExp ? 2000 : 300_000)
 
 it.each((['no group', ...GROUPS] as const).flatMap((kind) => [0, 8000].map((gapMs) => [kind, gapMs] as const)))(
-  '%s: a topic that is created again after %i ms is read from its start',
+  '%s: a topic that is recreated after %i ms is read from its start',
   async (kind, gapMs) => {
     const scene = await Scene.start()
     await scene.create('t')
@@ -52,7 +52,7 @@ it.each((['no group', ...GROUPS] as const).flatMap((kind) => [0, 8000].map((gapM
   },
 )
 
-it('an offset of a deleted topic is not committed for the new one, and a producer goes on', async () => {
+it('an offset of a deleted topic is not committed for the new one, and a producer continues', async () => {
   const scene = await Scene.start()
   await scene.create('t')
   const kafka = scene.client()
@@ -98,7 +98,7 @@ it('kafkajs: `fromBeginning` counts for each topic, and a skip is a warning', as
   expect(scene.warnings).toContainEqual(expect.stringMatching(/skips 2 offsets.*"tail"/))
 })
 
-it('a batch that was left because it is stale comes again', async () => {
+it('a batch that was abandoned as stale is redelivered', async () => {
   const scene = await Scene.start()
   await scene.create('t', ['a', 'b'])
   const consumer = scene.client().consumer({ topics: ['t'], autoOffsetReset: 'earliest' })

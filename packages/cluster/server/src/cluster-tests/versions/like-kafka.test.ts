@@ -11,7 +11,7 @@ it.each([
   protocol.ConsumerGroupHeartbeatRequestType,
   protocol.ShareGroupHeartbeatRequestType,
   protocol.StreamsGroupHeartbeatRequestType,
-])('$name refuses a blank group id', async (given) => {
+])('$name rejects a blank group id', async (given) => {
   const { clock, outside } = await Scene.start()
   const type = given as protocol.RequestType<object, object>
   const request = type.create({ groupId: ' \t', memberId: 'm', memberEpoch: 1 })
