@@ -106,10 +106,10 @@ export function knowsOldIds({ broker: { metadata } }: KafkaNode): void {
 }
 
 export function countsAhead({ broker: { metadata } }: KafkaNode): void {
-  const show = metadata.show.bind(metadata)
-  metadata.show = (image, deletedTopics) => {
+  const publish = metadata.publish.bind(metadata)
+  metadata.publish = (image, deletedTopics) => {
     const lastContainedOffset = image.provenance.lastContainedOffset + 1
-    show(override(image, { provenance: { ...image.provenance, lastContainedOffset } }), deletedTopics)
+    publish(override(image, { provenance: { ...image.provenance, lastContainedOffset } }), deletedTopics)
   }
 }
 

@@ -37,11 +37,11 @@ import { ReplicationQuota } from './quotas/replication-quota.ts'
 import type { CheckedTopics } from './record-rules/checked-topics.ts'
 import { RecordChecks } from './record-rules/record-checks.ts'
 import type { RecordRulesSource } from './record-rules/rules.ts'
-import { IsrChanges } from './replication/isr-changes.ts'
+import { AlterPartitionManager } from './replication/alter-partition-manager.ts'
+import { createReplicationContext } from './replication/context.ts'
 import type { Partition } from './replication/partition.ts'
 import { ReplicaFetchers } from './replication/replica-fetchers.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from './replication/replica-manager.ts'
-import { replicationRulesOf } from './replication/rules.ts'
 import { SharePartitionManager } from './share/share-partition-manager.ts'
 import { ClientTelemetry } from './telemetry/client-telemetry.ts'
 import { ConsumerLag } from './telemetry/consumer-lag.ts'
@@ -97,16 +97,16 @@ export class Broker implements MetadataPublisher {
   readonly fetchSessions: FetchSessionCache
   /** Throttles the leader side of replication. */
   readonly replicationQuota: ReplicationQuota
-  readonly fetchWaiters: Purgatory<FetchKey>
+  readonly fetchPurgatory: Purgatory<FetchKey>
   readonly fetchMemory: FetchMemory = new FetchMemory()
   /** DeleteRecords waits until the followers have deleted the records, too. */
-  readonly deleteWaiters: Purgatory<Partition>
+  readonly deleteRecordsPurgatory: Purgatory<Partition>
   /** Share groups that read partitions of this broker. */
   readonly shares: SharePartitionManager
   readonly producerIds: ProducerIds
   readonly autoTopics: AutoTopics
   readonly peers: BrokerPeers
-  readonly transactionGate: AddPartitionsToTxnManager
+  readonly addPartitionsToTxnManager: AddPartitionsToTxnManager
   readonly topicMetrics: TopicMetrics
   readonly clientQuotas: ClientQuotas
   readonly recordChecks: RecordChecks
@@ -120,7 +120,7 @@ export class Broker implements MetadataPublisher {
   readonly #options: BrokerOptions
   readonly #applyErrors: Meter
   readonly #fetchers: ReplicaFetchers
-  readonly #isrChanges: IsrChanges
+  readonly #alterPartitionManager: AlterPartitionManager
   readonly #consumerLag: ConsumerLag
   readonly #imageMutex = new Mutex()
 
@@ -144,12 +144,12 @@ export class Broker implements MetadataPublisher {
     this.replicationQuota = new ReplicationQuota({ side: 'leader', brokerId: id, clock, metadata })
     const quota = new ReplicationQuota({ side: 'follower', brokerId: id, clock, metadata })
     this.#fetchers = new ReplicaFetchers({ ...options, ...member, quota })
-    this.#isrChanges = new IsrChanges({ ...options, ...member })
+    this.#alterPartitionManager = new AlterPartitionManager({ ...options, ...member })
     this.replicas = new ReplicaManager({
       brokerId: id,
       metadata,
       logs: options.logs,
-      rules: replicationRulesOf(config, clock, metadata),
+      rules: createReplicationContext(config, clock, metadata),
       fetchers: this.#fetchers,
       clock,
       logger: logger.child('replicas'),
@@ -161,27 +161,30 @@ export class Broker implements MetadataPublisher {
       },
     })
     // Only fully constructed components. Each later component declares its dependencies in its options.
-    const parts = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
-    const autoTopics = new AutoTopics(parts)
+    const deps = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
+    const autoTopics = new AutoTopics(deps)
     this.autoTopics = autoTopics
     this.producerIds = new ProducerIds(
       controller,
       () => ({ brokerId: id, brokerEpoch: this.brokerEpoch }),
       () => parseProducerIdFloor(metadata.configLayers().dynamicDefault.get(PRODUCER_ID_FLOOR)),
     )
-    this.coordinators = createCoordinators({ ...parts, random, autoTopics, producerIds: this.producerIds })
-    this.transactionGate = new AddPartitionsToTxnManager({ ...parts, transactions: this.coordinators.transactions })
-    this.shares = new SharePartitionManager({ ...parts, autoTopics, shareCoordinator: this.coordinators.shares })
+    this.coordinators = createCoordinators({ ...deps, random, autoTopics, producerIds: this.producerIds })
+    this.addPartitionsToTxnManager = new AddPartitionsToTxnManager({
+      ...deps,
+      transactions: this.coordinators.transactions,
+    })
+    this.shares = new SharePartitionManager({ ...deps, autoTopics, shareCoordinator: this.coordinators.shares })
     const slots = config.number('max.incremental.fetch.session.cache.slots')
-    this.fetchWaiters = new Purgatory(clock, metrics, 'Fetch')
-    this.fetchSessions = new FetchSessionCache(slots, this.fetchWaiters, random.fork('fetch-sessions'), metrics)
-    this.deleteWaiters = new Purgatory(clock, metrics, 'DeleteRecords')
+    this.fetchPurgatory = new Purgatory(clock, metrics, 'Fetch')
+    this.fetchSessions = new FetchSessionCache(slots, this.fetchPurgatory, random.fork('fetch-sessions'), metrics)
+    this.deleteRecordsPurgatory = new Purgatory(clock, metrics, 'DeleteRecords')
     this.topicMetrics = new TopicMetrics(metrics)
-    this.recordChecks = new RecordChecks(parts, options.recordRules ?? null, options.checkedTopics ?? null)
+    this.recordChecks = new RecordChecks(deps, options.recordRules ?? null, options.checkedTopics ?? null)
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
     this.clientQuotas = new ClientQuotas({ config, clock, image: () => metadata.newest.clientQuotas })
     this.telemetry = new ClientTelemetry({ clock, metrics, metadata, maxBytes: config.number('telemetry.max.bytes') })
-    this.#consumerLag = new ConsumerLag(parts)
+    this.#consumerLag = new ConsumerLag(deps)
     const group = { group: 'kafka.server', type: 'broker-metadata-metrics' }
     this.#applyErrors = metrics.meter({ ...group, name: 'metadata-apply-error-count' })
     metrics.gauge({ ...group, name: 'last-applied-record-offset' }, () => this.metadata.appliedOffset)
@@ -233,18 +236,18 @@ export class Broker implements MetadataPublisher {
    * left to finish: an error would cause a retry, and after a restart the node knows only the last batch of each
    * producer, so it might not detect the duplicate.
    */
-  answerWaiting(): void {
+  completeDelayedRequests(): void {
     this.coordinators.close()
     this.recordChecks.close()
-    this.fetchWaiters.expireAll()
-    this.deleteWaiters.expireAll()
+    this.fetchPurgatory.expireAll()
+    this.deleteRecordsPurgatory.expireAll()
     this.shares.purgatory.expireAll()
   }
 
   /** Completes all delayed requests and closes the partitions, but not their logs. */
   close(): void {
-    this.answerWaiting()
-    this.#isrChanges.close()
+    this.completeDelayedRequests()
+    this.#alterPartitionManager.close()
     this.#consumerLag.close()
     this.shares.partitions.close()
     this.telemetry.close()
@@ -257,15 +260,15 @@ export class Broker implements MetadataPublisher {
   #partitionListener(): ReplicaManagerOptions['listener'] {
     return {
       moved: (partition) => {
-        this.fetchWaiters.wake(partition)
-        if (partition.log !== null) this.fetchWaiters.wake(partition.log)
-        this.deleteWaiters.wake(partition)
+        this.fetchPurgatory.wake(partition)
+        if (partition.log !== null) this.fetchPurgatory.wake(partition.log)
+        this.deleteRecordsPurgatory.wake(partition)
         this.shares.wake(partition)
       },
       written: ({ log }) => {
-        if (log !== null) this.fetchWaiters.wake(log)
+        if (log !== null) this.fetchPurgatory.wake(log)
       },
-      isrProposed: (partition) => this.#isrChanges.add(partition),
+      isrProposed: (partition) => this.#alterPartitionManager.add(partition),
       elected: (partition) => this.coordinators.elected(partition),
       resigned: (partition) => {
         this.coordinators.resigned(partition)
@@ -278,7 +281,7 @@ export class Broker implements MetadataPublisher {
     const { metadata, replicas } = this
     try {
       if (delta.configs !== null) {
-        for (const topic of metadata.forgetTopicConfigs()) await replicas.logs.updateConfig(topic)
+        for (const topic of metadata.invalidateTopicConfigs()) await replicas.logs.updateConfig(topic)
       }
       if (delta.topics !== null) await replicas.apply(delta.topics)
       if (delta.configs !== null && !replicas.waiting.isEmpty) await replicas.applyConfigs()
@@ -290,7 +293,7 @@ export class Broker implements MetadataPublisher {
     }
     const deleted = deletedTopics(delta)
     for (const topic of deleted) this.topicMetrics.forget(topic)
-    metadata.show(image, deleted)
+    metadata.publish(image, deleted)
     this.recordChecks.onMetadataUpdate()
     this.coordinators.onMetadataUpdate(delta, image)
   }

@@ -21,7 +21,7 @@ export async function skipTime(broker: Broker, skipped: SkippedTime): Promise<vo
   const { ms, goneMembers, goneFollowers, commitLimitMs } = skipped
   for (const { leaderRole, log } of goneFollowers.length === 0 ? [] : broker.replicas.all()) {
     // Idle fetch sessions report their last request now. A later report would undo the skip.
-    if (log !== null) broker.fetchWaiters.wake(log)
+    if (log !== null) broker.fetchPurgatory.wake(log)
     for (const id of goneFollowers) leaderRole?.isr.skipTime(id, ms)
     leaderRole?.checkLag()
   }

@@ -24,9 +24,9 @@ import type { PartitionControl } from './partitions.ts'
 import type { ControllerState } from './state.ts'
 
 /** 3.7-IV2: brokers register with their directories. Records of older versions have no field for them. */
-const DIRECTORIES = 17
+const DIRECTORIES_SINCE = 17
 /** 4.3-IV0: brokers may have cordoned directories. */
-const CORDONED_DIRECTORIES = 30
+const CORDONED_DIRECTORIES_SINCE = 30
 /** 4.4-IV2: controllers can be unregistered (KIP-1312). */
 const UNREGISTERED_CONTROLLERS = 33
 /** Directory ids below this number have a special meaning. */
@@ -109,7 +109,7 @@ export class BrokerControl {
       rack: request.rack,
       fenced: again ? existing.fenced : true,
       inControlledShutdown: again && existing.inControlledShutdown,
-      logDirs: this.#state.metadataVersion >= DIRECTORIES ? [...request.logDirs] : [],
+      logDirs: this.#state.metadataVersion >= DIRECTORIES_SINCE ? [...request.logDirs] : [],
     })
     records.push(versionedRecord('RegisterBrokerRecord', record, this.#state.metadataVersion))
     this.#startSession(request.brokerId, brokerEpoch).seen = true
@@ -126,7 +126,7 @@ export class BrokerControl {
     const isCaughtUp = request.currentMetadataOffset >= registeredAt
     const next = this.#nextState(broker, session, request, isCaughtUp)
     if (next === 'unfenced') this.#partitions.awaited.delete(broker.id)
-    const records = this.#recordsOf(broker, next)
+    const records = this.#transitionRecords(broker, next)
     if (next === 'controlled shutdown') {
       if (session.shutdownOffset < 0) session.shutdownOffset = nextOffset + records.length - 1
     } else session.shutdownOffset = -1
@@ -152,10 +152,10 @@ export class BrokerControl {
     if (broker.fenced) return late
     // After a crash of all nodes, all sessions end at the same time. If the brokers leave the ISRs together, all of
     // them stay eligible leaders. One by one, only the last ones would, and those may never come back.
-    const gone = wasSeen ? [broker] : this.#unseen()
+    const expired = wasSeen ? [broker] : this.#brokersWithoutContact()
     return [
-      ...this.#partitions.changesWithBrokers({ remove: gone.map(({ id }) => id) }),
-      ...gone.map((one) => this.#change(one, { fenced: 1 })),
+      ...this.#partitions.changesWithBrokers({ remove: expired.map(({ id }) => id) }),
+      ...expired.map((one) => this.#change(one, { fenced: 1 })),
     ]
   }
 
@@ -171,7 +171,7 @@ export class BrokerControl {
     if (2 * (awaited.size + 1) > awaited.size + unfenced) return []
     awaited.add(brokerId)
     this.#endSession(brokerId)
-    return this.#recordsOf(broker, 'fenced')
+    return this.#transitionRecords(broker, 'fenced')
   }
 
   /** Throws ControllerError. */
@@ -248,7 +248,7 @@ export class BrokerControl {
   }
 
   /** The brokers that are not fenced, and have sent nothing since this controller became active. */
-  #unseen(): BrokerRegistration[] {
+  #brokersWithoutContact(): BrokerRegistration[] {
     return [...this.#state.brokers.values()].filter(
       ({ id, fenced }) => !fenced && this.#sessions.get(id)?.seen !== true,
     )
@@ -279,7 +279,7 @@ export class BrokerControl {
     if (request.isMigratingZkBroker) {
       throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, 'Brokers of ZooKeeper clusters cannot be registered.')
     }
-    if (this.#state.metadataVersion >= DIRECTORIES) this.#checkDirectories(request.brokerId, request.logDirs)
+    if (this.#state.metadataVersion >= DIRECTORIES_SINCE) this.#checkDirectories(request.brokerId, request.logDirs)
     this.#checkFeatures(request)
   }
 
@@ -290,7 +290,8 @@ export class BrokerControl {
     // controller started, the registration belongs to an earlier process that no longer runs. If other brokers are
     // silent too, it waits with them: see `expire`.
     const isOwn = this.#options.isCombined && existing.id === this.#options.nodeId
-    const ownPast = isOwn && session?.seen !== true && this.#unseen().every(({ id }) => id === existing.id)
+    const ownPast =
+      isOwn && session?.seen !== true && this.#brokersWithoutContact().every(({ id }) => id === existing.id)
     if (alive && !ownPast) {
       throw new ControllerError(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,
@@ -345,7 +346,7 @@ export class BrokerControl {
     session: Session,
     request: BrokerHeartbeatRequest,
     isCaughtUp: boolean,
-  ): BrokerLife {
+  ): BrokerState {
     if (broker.fenced) {
       if (request.wantShutDown) return 'shutdown'
       return !request.wantFence && isCaughtUp ? 'unfenced' : 'fenced'
@@ -370,7 +371,7 @@ export class BrokerControl {
     return lowest
   }
 
-  #recordsOf(broker: BrokerRegistration, next: BrokerLife): MetadataRecord[] {
+  #transitionRecords(broker: BrokerRegistration, next: BrokerState): MetadataRecord[] {
     const { id } = broker
     switch (next) {
       case 'unfenced':
@@ -397,7 +398,7 @@ export class BrokerControl {
   #directoryChanges(broker: BrokerRegistration, request: BrokerHeartbeatRequest): MetadataRecord[] {
     const records: MetadataRecord[] = []
     const { cordonedLogDirs } = request
-    if (cordonedLogDirs !== null && this.#state.metadataVersion >= CORDONED_DIRECTORIES) {
+    if (cordonedLogDirs !== null && this.#state.metadataVersion >= CORDONED_DIRECTORIES_SINCE) {
       const known = broker.cordonedDirectories
       if (known === null || !sameSet(known, cordonedLogDirs)) {
         records.push(this.#change(broker, { cordonedLogDirs: [...cordonedLogDirs] }))
@@ -414,7 +415,7 @@ export class BrokerControl {
   }
 }
 
-type BrokerLife = 'fenced' | 'unfenced' | 'controlled shutdown' | 'shutdown'
+type BrokerState = 'fenced' | 'unfenced' | 'controlled shutdown' | 'shutdown'
 
 function isReserved(id: Uuid): boolean {
   return BigInt(`0x${Buffer.from(id, 'base64url').toString('hex')}`) < RESERVED_DIRECTORIES

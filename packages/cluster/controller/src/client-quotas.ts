@@ -22,7 +22,7 @@ import {
 } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
 import type { ControllerState } from './state.ts'
-import { answered } from './topic-requests.ts'
+import { catchControllerError } from './topic-requests.ts'
 
 export function alterClientQuotas(
   state: ControllerState,
@@ -33,7 +33,7 @@ export function alterClientQuotas(
   for (const { entity: parts, ops } of entries) {
     const entity: ClientQuotaEntity = new Map(parts.map(({ entityType, entityName }) => [entityType, entityName]))
     const id = clientQuotaKey(entity)
-    const result = { ...createAlterClientQuotasResponseEntryData(), entity: partsOf(entity) }
+    const result = { ...createAlterClientQuotasResponseEntryData(), entity: toEntityData(entity) }
     const change = (): AlterClientQuotasResponseEntryData => {
       // Like in Kafka, the changes of the first entry take effect.
       if (results.has(id)) throw invalid('The request contains the entity twice. Only its first entry counts.')
@@ -42,7 +42,7 @@ export function alterClientQuotas(
     }
     results.set(
       id,
-      answered(change, (errorCode, errorMessage) => ({ ...result, errorCode, errorMessage })),
+      catchControllerError(change, (errorCode, errorMessage) => ({ ...result, errorCode, errorMessage })),
     )
   }
   const response = createAlterClientQuotasResponse({ entries: [...results.values()] })
@@ -63,12 +63,12 @@ function changesOf(
     keys.add(key)
     if (!remove) checkValue(definitions.get(key), key, value)
     if (remove ? !current.has(key) : current.get(key) === value) return []
-    const record = createClientQuotaRecord({ entity: partsOf(entity), key, value: remove ? 0 : value, remove })
+    const record = createClientQuotaRecord({ entity: toEntityData(entity), key, value: remove ? 0 : value, remove })
     return [versionedRecord('ClientQuotaRecord', record, state.metadataVersion)]
   })
 }
 
-function partsOf(entity: ClientQuotaEntity): ClientQuotaRecordEntityData[] {
+function toEntityData(entity: ClientQuotaEntity): ClientQuotaRecordEntityData[] {
   return Array.from(entity, ([entityType, entityName]) => createClientQuotaRecordEntityData({ entityType, entityName }))
 }
 

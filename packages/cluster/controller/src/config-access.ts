@@ -14,7 +14,7 @@ interface Resource {
  * Returns an error code for each resource, or NONE if the client has the permission. For the configs of brokers and
  * clients, it needs the permission on the cluster.
  */
-export function configRefusals(
+export function authorizeConfigResources(
   access: Access,
   operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS',
   resources: readonly Resource[],

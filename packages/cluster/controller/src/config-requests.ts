@@ -16,10 +16,10 @@ import {
   type IncrementalAlterConfigsResponse,
   type MetadataRecord,
 } from '@ottla/protocol'
-import { configRefusals } from './config-access.ts'
+import { authorizeConfigResources } from './config-access.ts'
 import { type ConfigControl, ConfigOperation, UnknownOperationError } from './configs.ts'
 import { ControllerError } from './controller-error.ts'
-import { answered, repeated } from './topic-requests.ts'
+import { catchControllerError, findDuplicates } from './topic-requests.ts'
 
 interface ResourceResult {
   readonly resourceType: number
@@ -34,7 +34,7 @@ export function incrementalAlterConfigs(
   access: Access,
 ): { records: MetadataRecord[]; response: IncrementalAlterConfigsResponse } {
   try {
-    return incrementallyAltered(configs, request, access)
+    return applyIncrementalChanges(configs, request, access)
   } catch (error) {
     if (!(error instanceof UnknownOperationError)) throw error
     const failed = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null }
@@ -45,7 +45,7 @@ export function incrementalAlterConfigs(
   }
 }
 
-function incrementallyAltered(
+function applyIncrementalChanges(
   configs: ConfigControl,
   request: IncrementalAlterConfigsRequest,
   access: Access,
@@ -58,7 +58,7 @@ function incrementallyAltered(
       const names = nulls.map(({ name }) => name).join(',')
       throw new ControllerError(ErrorCode.INVALID_REQUEST, `Null value not supported for : ${names}`)
     }
-    checkKeysOnce(resource.configs)
+    checkUniqueKeys(resource.configs)
     const changes = resource.configs.map(({ name, configOperation: operation, value }) => ({ name, operation, value }))
     return configs.incrementalAlter(resource.resourceType, resource.resourceName, changes)
   })
@@ -75,7 +75,7 @@ export function alterConfigs(
   access: Access,
 ): { records: MetadataRecord[]; response: AlterConfigsResponse } {
   const { records, results } = eachResource(request.resources, access, (resource) => {
-    checkKeysOnce(resource.configs)
+    checkUniqueKeys(resource.configs)
     const values = new Map<string, string>()
     for (const { name, value } of resource.configs) {
       if (value === null) throw new ControllerError(ErrorCode.INVALID_REQUEST, `Null value not supported for : ${name}`)
@@ -87,10 +87,13 @@ export function alterConfigs(
   return { records: request.validateOnly ? [] : records, response: createAlterConfigsResponse({ responses }) }
 }
 
-function checkKeysOnce(configs: readonly { readonly name: string }[]): void {
-  const twice = repeated(configs.map(({ name }) => name))
-  if (twice.size === 0) return
-  throw new ControllerError(ErrorCode.INVALID_REQUEST, `Error due to duplicate config keys : ${[...twice].join(',')}`)
+function checkUniqueKeys(configs: readonly { readonly name: string }[]): void {
+  const duplicates = findDuplicates(configs.map(({ name }) => name))
+  if (duplicates.size === 0) return
+  throw new ControllerError(
+    ErrorCode.INVALID_REQUEST,
+    `Error due to duplicate config keys : ${[...duplicates].join(',')}`,
+  )
 }
 
 function eachResource<R extends { readonly resourceType: number; readonly resourceName: string }>(
@@ -100,9 +103,9 @@ function eachResource<R extends { readonly resourceType: number; readonly resour
 ): { records: MetadataRecord[]; results: ResourceResult[] } {
   const records: MetadataRecord[] = []
   const keyOf = (resource: R) => `${resource.resourceType}:${resource.resourceName}`
-  const twice = repeated(resources.map(keyOf))
+  const duplicates = findDuplicates(resources.map(keyOf))
   const unique = new Map(resources.map((resource) => [keyOf(resource), resource]))
-  const refusalOf = configRefusals(access, 'ALTER_CONFIGS', resources)
+  const refusalOf = authorizeConfigResources(access, 'ALTER_CONFIGS', resources)
   const results = [...unique].map(([key, resource]): ResourceResult => {
     const { resourceType, resourceName } = resource
     const result = (errorCode: number, errorMessage: string | null) => ({
@@ -111,10 +114,10 @@ function eachResource<R extends { readonly resourceType: number; readonly resour
       errorCode,
       errorMessage,
     })
-    if (twice.has(key)) return result(ErrorCode.INVALID_REQUEST, 'Each resource must appear at most once.')
+    if (duplicates.has(key)) return result(ErrorCode.INVALID_REQUEST, 'Each resource must appear at most once.')
     const denied = refusalOf(resource)
     if (denied !== ErrorCode.NONE) return result(denied, errorInfo(denied).text)
-    return answered(() => {
+    return catchControllerError(() => {
       records.push(...change(resource))
       return result(ErrorCode.NONE, null)
     }, result)

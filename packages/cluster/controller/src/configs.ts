@@ -71,7 +71,7 @@ export class ConfigControl {
    * rejected.
    */
   incrementalAlter(type: number, name: string, changes: readonly ConfigChange[]): MetadataRecord[] {
-    const after = changes.map((change): [string, string | null] => [change.name, this.#changed(type, name, change)])
+    const after = changes.map((change): [string, string | null] => [change.name, this.#applyChange(type, name, change)])
     return this.#checkedRecords(type, name, after)
   }
 
@@ -92,7 +92,7 @@ export class ConfigControl {
     return [...configs].map(([key, value]) => this.#record(ConfigResourceType.TOPIC, name, key, value))
   }
 
-  #changed(type: number, name: string, change: ConfigChange): string | null {
+  #applyChange(type: number, name: string, change: ConfigChange): string | null {
     const current = this.#state.configs(type, name).get(change.name) ?? null
     switch (change.operation) {
       case ConfigOperation.SET:
@@ -101,13 +101,13 @@ export class ConfigControl {
         return null
       case ConfigOperation.APPEND:
       case ConfigOperation.SUBTRACT:
-        return this.#changedList(type, change, current)
+        return this.#applyListChange(type, change, current)
       default:
         throw new UnknownOperationError(`operation ${change.operation} on ${change.name}`)
     }
   }
 
-  #changedList(type: number, change: ConfigChange, current: string | null): string {
+  #applyListChange(type: number, change: ConfigChange, current: string | null): string {
     const definition = definitionsOf(type).get(change.name)
     const append = change.operation === ConfigOperation.APPEND
     if (definition?.type !== 'list') {
@@ -116,7 +116,7 @@ export class ConfigControl {
         `Can't ${append ? 'APPEND' : 'SUBTRACT'} to key ${change.name} because its type is not LIST.`,
       )
     }
-    const items = partsOf(current ?? definition.defaultValue ?? '')
+    const items = splitList(current ?? definition.defaultValue ?? '')
     const named = (change.value ?? '').split(',')
     const changed = append
       ? [...items, ...named.filter((item) => !items.includes(item))]
@@ -295,6 +295,6 @@ function invalidRequest(message: string): ControllerError {
   return new ControllerError(ErrorCode.INVALID_REQUEST, message)
 }
 
-function partsOf(text: string): string[] {
+function splitList(text: string): string[] {
   return text.split(',').filter((part) => part !== '')
 }

@@ -36,7 +36,7 @@ export interface DelegationTokenSettings {
   readonly checkIntervalMs: number
 }
 
-interface Decided<T> {
+interface ControllerResult<T> {
   readonly records: MetadataRecord[]
   readonly response: T
 }
@@ -64,8 +64,8 @@ export class DelegationTokenControl {
     requester: string,
     owner: string,
     now: number,
-  ): Decided<CreateDelegationTokenResponse> {
-    const { hmacOf, maxLifetimeMs, renewMs } = this.#enabled()
+  ): ControllerResult<CreateDelegationTokenResponse> {
+    const { hmacOf, maxLifetimeMs, renewMs } = this.#requireSettings()
     if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
       throw new ControllerError(ErrorCode.INVALID_PRINCIPAL_TYPE, 'a renewer is not a user')
     }
@@ -79,7 +79,7 @@ export class DelegationTokenControl {
       const message = `${requester} has requested ${MAX_TOKENS} tokens: expire some of them first`
       throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
     }
-    const maxTimestamp = now + atMost(maxLifetimeMs, request.maxLifetimeMs)
+    const maxTimestamp = now + clampPeriod(maxLifetimeMs, request.maxLifetimeMs)
     const token: DelegationToken = {
       tokenId: randomUuid(this.#random),
       owner,
@@ -89,8 +89,8 @@ export class DelegationTokenControl {
       maxTimestamp,
       expirationTimestamp: Math.min(maxTimestamp, now + renewMs),
     }
-    const [ownerType, ownerName] = partsOf(owner)
-    const [requesterType, requesterName] = partsOf(requester)
+    const [ownerType, ownerName] = splitPrincipal(owner)
+    const [requesterType, requesterName] = splitPrincipal(requester)
     const response = createCreateDelegationTokenResponse({
       principalType: ownerType,
       principalName: ownerName,
@@ -105,12 +105,16 @@ export class DelegationTokenControl {
     return { records: [this.#recordOf(token)], response }
   }
 
-  renew(request: RenewDelegationTokenRequest, principal: string, now: number): Decided<RenewDelegationTokenResponse> {
-    const { renewMs } = this.#enabled()
+  renew(
+    request: RenewDelegationTokenRequest,
+    principal: string,
+    now: number,
+  ): ControllerResult<RenewDelegationTokenResponse> {
+    const { renewMs } = this.#requireSettings()
     const token = this.#find(request.hmac)
-    if (hasEnded(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
+    if (isExpired(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
     checkRenewer(token, principal)
-    const expirationTimestamp = Math.min(token.maxTimestamp, now + atMost(renewMs, request.renewPeriodMs))
+    const expirationTimestamp = Math.min(token.maxTimestamp, now + clampPeriod(renewMs, request.renewPeriodMs))
     return {
       records: [this.#recordOf({ ...token, expirationTimestamp })],
       response: createRenewDelegationTokenResponse({ expiryTimestampMs: expirationTimestamp }),
@@ -122,8 +126,8 @@ export class DelegationTokenControl {
     { hmac, expiryTimePeriodMs }: ExpireDelegationTokenRequest,
     principal: string,
     now: number,
-  ): Decided<ExpireDelegationTokenResponse> {
-    this.#enabled()
+  ): ControllerResult<ExpireDelegationTokenResponse> {
+    this.#requireSettings()
     const token = this.#find(hmac)
     checkRenewer(token, principal)
     if (expiryTimePeriodMs < 0) {
@@ -132,7 +136,7 @@ export class DelegationTokenControl {
         response: createExpireDelegationTokenResponse({ expiryTimestampMs: now }),
       }
     }
-    if (hasEnded(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
+    if (isExpired(token, now)) throw new ControllerError(ErrorCode.DELEGATION_TOKEN_EXPIRED, 'the token has expired')
     const expirationTimestamp = Math.min(token.maxTimestamp, now + expiryTimePeriodMs)
     return {
       records: [this.#recordOf({ ...token, expirationTimestamp })],
@@ -142,7 +146,7 @@ export class DelegationTokenControl {
 
   /** Removes expired tokens. */
   sweep(now: number): MetadataRecord[] {
-    const ended = [...this.#state.delegationTokens.values()].filter((token) => hasEnded(token, now))
+    const ended = [...this.#state.delegationTokens.values()].filter((token) => isExpired(token, now))
     return ended.slice(0, MAX_RECORDS).map((token) => this.#removal(token))
   }
 
@@ -153,7 +157,7 @@ export class DelegationTokenControl {
       .map((token) => this.#removal(token))
   }
 
-  #enabled(): DelegationTokenSettings {
+  #requireSettings(): DelegationTokenSettings {
     if (this.#settings === null) {
       throw new ControllerError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, 'delegation.token.secret.key is not set')
     }
@@ -164,9 +168,9 @@ export class DelegationTokenControl {
   }
 
   #find(hmac: Uint8Array): DelegationToken {
-    const wanted = Buffer.from(hmac)
+    const requested = Buffer.from(hmac)
     for (const token of this.#state.delegationTokens.values()) {
-      if (this.#settings!.hmacOf(token.tokenId).equals(wanted)) return token
+      if (this.#settings!.hmacOf(token.tokenId).equals(requested)) return token
     }
     throw new ControllerError(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, 'there is no such token')
   }
@@ -183,11 +187,11 @@ export class DelegationTokenControl {
 }
 
 /** A non-positive period selects the maximum. */
-function atMost(longest: number, asked: number): number {
-  return asked > 0 ? Math.min(longest, asked) : longest
+function clampPeriod(maxMs: number, requestedMs: number): number {
+  return requestedMs > 0 ? Math.min(maxMs, requestedMs) : maxMs
 }
 
-function hasEnded({ maxTimestamp, expirationTimestamp }: DelegationToken, now: number): boolean {
+function isExpired({ maxTimestamp, expirationTimestamp }: DelegationToken, now: number): boolean {
   return Math.min(maxTimestamp, expirationTimestamp) < now
 }
 
@@ -197,7 +201,7 @@ function checkRenewer({ owner, renewers }: DelegationToken, principal: string): 
   throw new ControllerError(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH, 'only the owner and the renewers may do this')
 }
 
-function partsOf(principal: string): [type: string, name: string] {
+function splitPrincipal(principal: string): [type: string, name: string] {
   const colon = principal.indexOf(':')
   return [principal.slice(0, colon), principal.slice(colon + 1)]
 }

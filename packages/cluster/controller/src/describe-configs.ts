@@ -32,7 +32,7 @@ import {
   ErrorCode,
   errorInfo,
 } from '@ottla/protocol'
-import { configRefusals } from './config-access.ts'
+import { authorizeConfigResources } from './config-access.ts'
 import { ControllerError } from './controller-error.ts'
 import { validateTopicName } from './topic-names.ts'
 
@@ -61,11 +61,11 @@ export async function describeConfigs(
   const { resources, includeSynonyms } = request
   const documentationOf = request.includeDocumentation ? await loadConfigDocumentation() : () => null
   // One resource of an unknown type makes the whole request invalid.
-  const isStrange = resources.some(({ resourceType }) => !RESOURCE_TYPES.has(resourceType))
-  const deniedOf = configRefusals(access, 'DESCRIBE_CONFIGS', resources)
+  const hasUnknownType = resources.some(({ resourceType }) => !RESOURCE_TYPES.has(resourceType))
+  const deniedOf = authorizeConfigResources(access, 'DESCRIBE_CONFIGS', resources)
   const results = resources.map((resource) => {
     const { resourceType, resourceName } = resource
-    const found = isStrange
+    const found = hasUnknownType
       ? invalidRequest(errorInfo(ErrorCode.INVALID_REQUEST).text)
       : (denial(deniedOf(resource)) ?? entriesOf(resource, node))
     if ('errorCode' in found) {
@@ -77,17 +77,17 @@ export async function describeConfigs(
   return createDescribeConfigsResponse({ results })
 }
 
-type Found = { readonly entries: readonly ConfigEntry[] } | Refusal
+type LookupResult = { readonly entries: readonly ConfigEntry[] } | Refusal
 
-function entriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): Found {
+function entriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): LookupResult {
   const found = allEntriesOf(resource, node)
   const keys = resource.configurationKeys
   if ('errorCode' in found || keys === null || keys.length === 0) return found
-  const wanted = new Set(keys)
-  return { entries: found.entries.filter(({ name }) => wanted.has(name)) }
+  const requested = new Set(keys)
+  return { entries: found.entries.filter(({ name }) => requested.has(name)) }
 }
 
-function allEntriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): Found {
+function allEntriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, node: ConfiguredNode): LookupResult {
   const { resourceType, resourceName: name } = resource
   const { configs, image } = node
   const own = image.configs.of(resourceType, name)
@@ -96,7 +96,7 @@ function allEntriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, n
       return missingTopic(name, node) ?? { entries: configs.describeTopic(own) }
     case ConfigResourceType.BROKER:
       if (name === '') return { entries: configs.describeDefaultBroker() }
-      return otherBroker(name, node) ?? { entries: configs.describeBroker() }
+      return validateBrokerName(name, node) ?? { entries: configs.describeBroker() }
     case ConfigResourceType.CLIENT_METRICS:
       if (name === '') return invalidRequest('Client metrics subscription name must not be empty')
       return { entries: configs.describeClientMetrics(own) }
@@ -104,11 +104,11 @@ function allEntriesOf(resource: DescribeConfigsRequestDescribeConfigsResource, n
       if (name === '') return invalidRequest('Group name must not be empty')
       return { entries: configs.describeGroup(own) }
     default:
-      return otherLoggers(name, node) ?? loggers(node)
+      return validateLoggerName(name, node) ?? loggers(node)
   }
 }
 
-function loggers({ logLevels }: ConfiguredNode): Found {
+function loggers({ logLevels }: ConfiguredNode): LookupResult {
   if (logLevels === undefined) return invalidRequest('The log levels of this node are not served.')
   const common = {
     source: ConfigSource.DYNAMIC_BROKER_LOGGER,
@@ -131,20 +131,20 @@ function missingTopic(name: string, node: ConfiguredNode): Refusal | null {
   return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: '' }
 }
 
-function otherBroker(name: string, node: ConfiguredNode): Refusal | null {
-  const refusal = noBrokerId(name)
+function validateBrokerName(name: string, node: ConfiguredNode): Refusal | null {
+  const refusal = validateBrokerId(name)
   if (refusal !== null || Number(name) === node.nodeId) return refusal
   return invalidRequest(`Unexpected broker id, expected ${node.nodeId} or empty string, but received ${name}`)
 }
 
-function otherLoggers(name: string, node: ConfiguredNode): Refusal | null {
+function validateLoggerName(name: string, node: ConfiguredNode): Refusal | null {
   if (name === '') return invalidRequest('Broker id must not be empty')
-  const refusal = noBrokerId(name)
+  const refusal = validateBrokerId(name)
   if (refusal !== null || Number(name) === node.nodeId) return refusal
   return invalidRequest(`Unexpected broker id, expected ${node.nodeId} but received ${name}`)
 }
 
-function noBrokerId(name: string): Refusal | null {
+function validateBrokerId(name: string): Refusal | null {
   return /^[+-]?\d+$/.test(name) ? null : invalidRequest(`Broker id must be an integer, but it is: ${name}`)
 }
 

@@ -54,8 +54,8 @@ export class ElectionControl {
     }
     // If the request is for all partitions, the response omits those that need no election.
     const all = request.topicPartitions === null
-    const wanted = request.topicPartitions ?? [...this.#state.topics.values()].map(allPartitionsOf)
-    const replicaElectionResults = wanted.map(({ topic, partitions }) => {
+    const requested = request.topicPartitions ?? [...this.#state.topics.values()].map(allPartitionsOf)
+    const replicaElectionResults = requested.map(({ topic, partitions }) => {
       const results = partitions.map((partition) => this.#elect(topic, partition, electionType, records))
       const partitionResult = results.filter(({ errorCode }) => !all || errorCode !== ErrorCode.ELECTION_NOT_NEEDED)
       return createElectLeadersResponseReplicaElectionResult({ topic, partitionResult })
@@ -143,7 +143,7 @@ export class ElectionControl {
     const partition = topic.partitions.get(partitionIndex)
     if (partition === undefined) return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     const isr = version >= 3 ? wish.newIsrWithEpochs.map(({ brokerId }) => brokerId) : wish.newIsr
-    const error = this.#refusal(sender, partition, wish, isr, version)
+    const error = this.#validateIsrChange(sender, partition, wish, isr, version)
     if (error !== ErrorCode.NONE) return refused(error)
     const record = this.#partitions.change(topic, partitionIndex, {
       election: this.#partitions.electionOf(topic, partition),
@@ -165,7 +165,7 @@ export class ElectionControl {
   }
 
   /** Validates an ISR change in Kafka's order, so that stale metadata is reported first. */
-  #refusal(
+  #validateIsrChange(
     sender: number,
     partition: PartitionRegistration,
     wish: AlterPartitionRequestPartitionData,

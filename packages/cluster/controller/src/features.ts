@@ -64,7 +64,7 @@ export class FeatureControl {
     if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE)
       refuse('The controller does not support the given upgrade type.')
     if (level < 0) refuse('A feature version cannot be less than 0.')
-    const problem = this.#whoLacks(feature, level)
+    const problem = this.#reasonNotSupported(feature, level)
     if (problem !== null) refuse(problem)
     const current = this.#state.features.get(feature) ?? 0
     if (level < current && upgradeType === UPGRADE) {
@@ -77,7 +77,7 @@ export class FeatureControl {
   }
 
   /** Describes a node that does not support the level, or returns null. */
-  #whoLacks(feature: string, level: number): string | null {
+  #reasonNotSupported(feature: string, level: number): string | null {
     const local = supportedFeatures.find(({ listener, name }) => listener === 'controller' && name === feature)
     const nodes: [string, { readonly min: number; readonly max: number } | undefined][] = [
       [`Local controller ${this.#options.nodeId}`, local],

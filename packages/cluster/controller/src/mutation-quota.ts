@@ -5,7 +5,7 @@ import { ControllerError } from './controller-error.ts'
 import type { ControllerState } from './state.ts'
 
 /** Above this number of buckets, unused ones are evicted. */
-const MANY_BUCKETS = 1000
+const EVICTION_THRESHOLD = 1000
 
 /**
  * Limits the rate at which a client creates and deletes partitions (KIP-599, `controller_mutation_rate`). The burst
@@ -39,7 +39,7 @@ export class MutationQuota {
     const rate = { perSecond: limit, burst: limit * this.#burstSeconds }
     let bucket = this.#buckets.get(sharedBy)
     if (bucket === undefined) {
-      if (this.#buckets.size >= MANY_BUCKETS) this.#removeUnused(nowMs)
+      if (this.#buckets.size >= EVICTION_THRESHOLD) this.#removeUnused(nowMs)
       bucket = new TokenBucket(rate)
       this.#buckets.set(sharedBy, bucket)
     }
@@ -67,7 +67,7 @@ class LimitedAllowance implements MutationAllowance {
   readonly #bucket: TokenBucket
   readonly #nowMs: number
   readonly #strict: boolean
-  #isOver = false
+  #isExceeded = false
 
   constructor(bucket: TokenBucket, nowMs: number, strict: boolean) {
     this.#bucket = bucket
@@ -77,14 +77,14 @@ class LimitedAllowance implements MutationAllowance {
 
   take(partitions: number): void {
     if (this.#strict && this.#bucket.available(this.#nowMs) < 0) {
-      this.#isOver = true
+      this.#isExceeded = true
       throw new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, 'The throttling quota has been exceeded.')
     }
     this.#bucket.take(partitions, this.#nowMs)
-    if (!this.#strict && this.#bucket.available(this.#nowMs) < 0) this.#isOver = true
+    if (!this.#strict && this.#bucket.available(this.#nowMs) < 0) this.#isExceeded = true
   }
 
   throttleTimeMs(): number {
-    return this.#isOver ? Math.ceil(this.#bucket.throttleTimeMs(this.#nowMs)) : 0
+    return this.#isExceeded ? Math.ceil(this.#bucket.throttleTimeMs(this.#nowMs)) : 0
   }
 }

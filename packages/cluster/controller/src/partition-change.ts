@@ -54,7 +54,7 @@ export interface PartitionChange {
 /** 3.6-IV0: from this version on, the leader epoch stays the same when the ISR shrinks. */
 const NO_EPOCH_BUMP_ON_SHRINK = 12
 /** 3.7-IV2: from this version on, the records of partitions contain the directories of their replicas. */
-const DIRECTORIES = 17
+const DIRECTORIES_SINCE = 17
 
 /** Returns the necessary change, or null if nothing changes. */
 export function nextPartitionChange(request: PartitionChangeRequest): PartitionChange | null {
@@ -126,7 +126,7 @@ function populateElr(request: PartitionChangeRequest, target: Targets): void {
 
 function elect(request: PartitionChangeRequest, target: Targets, change: PartitionChange): void {
   const { partition } = request
-  const { leader, unclean } = electedLeader(request, target)
+  const { leader, unclean } = chooseLeader(request, target)
   if (leader === partition.leader) return
   if (target.elr.includes(leader)) {
     target.isr = [leader]
@@ -140,7 +140,7 @@ function elect(request: PartitionChangeRequest, target: Targets, change: Partiti
   if (partition.leaderRecoveryState === LEADER_RECOVERED) change.leaderRecoveryState = LEADER_RECOVERING
 }
 
-function electedLeader(request: PartitionChangeRequest, target: Targets): { leader: number; unclean: boolean } {
+function chooseLeader(request: PartitionChangeRequest, target: Targets): { leader: number; unclean: boolean } {
   const { partition, election, isAcceptableLeader } = request
   const isValid = (broker: number) =>
     (target.isr.includes(broker) || (target.isr.length === 0 && target.elr.includes(broker))) &&
@@ -220,7 +220,7 @@ function replaceLastKnownLeader(request: PartitionChangeRequest, target: Targets
 
 function setAssignment(request: PartitionChangeRequest, target: Targets, change: PartitionChange): void {
   const { partition } = request
-  if (request.metadataVersion >= DIRECTORIES) {
+  if (request.metadataVersion >= DIRECTORIES_SINCE) {
     const directories = target.replicas.map((broker) => {
       const target = request.targetDirectories?.get(broker)
       if (target !== undefined) return target

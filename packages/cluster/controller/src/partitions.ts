@@ -29,7 +29,7 @@ export interface BrokerChange {
   readonly uncleanDirectories?: readonly Uuid[]
 }
 
-interface PartitionOf {
+interface PartitionEntry {
   readonly topic: TopicState
   readonly id: number
   readonly partition: PartitionRegistration
@@ -60,8 +60,8 @@ export class PartitionControl {
   changesWithBrokers(change: BrokerChange): MetadataRecord[] {
     return this.#changes(
       ({ partition: { isr, leader, elr } }) =>
-        isr.some((broker) => leaves(broker, change)) ||
-        leaves(leader, change) ||
+        isr.some((broker) => isLeaving(broker, change)) ||
+        isLeaving(leader, change) ||
         (change.unclean !== undefined && elr.includes(change.unclean)),
       change,
     )
@@ -96,7 +96,7 @@ export class PartitionControl {
     const isOnline = (broker: number): boolean => isOnlineDirectory(directory(broker), this.#dirsOf(broker, brokers))
     const change = nextPartitionChange({
       partition,
-      isAcceptableLeader: (broker) => this.#runs(broker, brokers) && isOnline(broker),
+      isAcceptableLeader: (broker) => this.#isActiveAfter(broker, brokers) && isOnline(broker),
       isOnline,
       isIncomplete: (broker) => directory(broker) === DIRECTORY_INCOMPLETE,
       metadataVersion: this.#state.metadataVersion,
@@ -109,7 +109,7 @@ export class PartitionControl {
     const record = createPartitionChangeRecord({ topicId: topic.id, partitionId: id, ...change })
     // Another controller implementation may have left the partition in a state that violates the invariants.
     assert(
-      isSound(changedPartition(partition, record)) || !isSound(partition),
+      satisfiesInvariants(changedPartition(partition, record)) || !satisfiesInvariants(partition),
       'a change preserves the partition invariants',
     )
     return versionedRecord('PartitionChangeRecord', record, this.#state.metadataVersion)
@@ -137,7 +137,7 @@ export class PartitionControl {
     return isUnclean ? 'unclean' : 'online'
   }
 
-  #changes(affected: (partition: PartitionOf) => boolean, brokers: BrokerChange): MetadataRecord[] {
+  #changes(affected: (partition: PartitionEntry) => boolean, brokers: BrokerChange): MetadataRecord[] {
     const records: MetadataRecord[] = []
     for (const candidate of this.#all()) {
       if (!affected(candidate)) continue
@@ -147,7 +147,7 @@ export class PartitionControl {
         id,
         {
           election: this.electionOf(topic, partition),
-          targetIsr: partition.isr.filter((broker) => !leaves(broker, brokers)),
+          targetIsr: partition.isr.filter((broker) => !isLeaving(broker, brokers)),
           uncleanShutdownReplicas: brokers.unclean === undefined ? [] : [brokers.unclean],
         },
         brokers,
@@ -157,14 +157,14 @@ export class PartitionControl {
     return records
   }
 
-  *#all(): IterableIterator<PartitionOf> {
+  *#all(): IterableIterator<PartitionEntry> {
     for (const topic of this.#state.topics.values()) {
       for (const [id, partition] of topic.partitions) yield { topic, id, partition }
     }
   }
 
-  #runs(broker: number, change: BrokerChange): boolean {
-    return !leaves(broker, change) && (broker === change.add || this.#state.isActive(broker))
+  #isActiveAfter(broker: number, change: BrokerChange): boolean {
+    return !isLeaving(broker, change) && (broker === change.add || this.#state.isActive(broker))
   }
 
   #dirsOf(broker: number, { unclean, uncleanDirectories }: BrokerChange): readonly Uuid[] {
@@ -173,12 +173,12 @@ export class PartitionControl {
 }
 
 /** The partition invariants: ISR and ELR are disjoint subsets of the replicas, and the leader is in the ISR. */
-function isSound({ leader, isr, elr, replicas }: PartitionRegistration): boolean {
+function satisfiesInvariants({ leader, isr, elr, replicas }: PartitionRegistration): boolean {
   const members = [...isr, ...elr]
   const areReplicas = new Set(members).size === members.length && members.every((id) => replicas.includes(id))
   return areReplicas && (leader === LEADER_NONE || isr.includes(leader))
 }
 
-function leaves(broker: number, { remove, unclean }: BrokerChange): boolean {
+function isLeaving(broker: number, { remove, unclean }: BrokerChange): boolean {
   return broker === unclean || remove?.includes(broker) === true
 }

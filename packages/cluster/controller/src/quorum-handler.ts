@@ -19,8 +19,8 @@ export function quorumHandler<Q, S extends object>(
     }
     // A request in an envelope has no connection to this node. Its response contains no addresses.
     const listenerName = (call as Partial<BaseCall>).connection?.listenerName ?? ''
-    const asked = { api, body } as unknown as Extract<RaftRequest, { api: Api }>
-    return (await call.quorum.handle(asked, call.apiVersion, listenerName)).body as unknown as S
+    const raftRequest = { api, body } as unknown as Extract<RaftRequest, { api: Api }>
+    return (await call.quorum.handle(raftRequest, call.apiVersion, listenerName)).body as unknown as S
   }
   return controllerHandler({ request, response, handle })
 }

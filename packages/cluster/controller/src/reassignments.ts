@@ -23,7 +23,7 @@ import { ControllerError } from './controller-error.ts'
 import { checkReplicas } from './manual-assignment.ts'
 import type { PartitionControl } from './partitions.ts'
 import type { ControllerState, TopicState } from './state.ts'
-import { answered } from './topic-requests.ts'
+import { catchControllerError } from './topic-requests.ts'
 
 export class ReassignmentControl {
   readonly #state: ControllerState
@@ -48,7 +48,7 @@ export class ReassignmentControl {
             errorCode,
             errorMessage,
           })
-        return answered(() => {
+        return catchControllerError(() => {
           const record = this.#alter(name, partitionIndex, replicas, allowReplicationFactorChange)
           if (record !== null) records.push(record)
           return result(ErrorCode.NONE, null)
@@ -61,15 +61,15 @@ export class ReassignmentControl {
 
   /** Partitions that are not being moved, or do not exist, are omitted. */
   list(request: ListPartitionReassignmentsRequest): ListPartitionReassignmentsResponse {
-    const wanted =
+    const requested =
       request.topics?.map(({ name, partitionIndexes }) => ({
         topic: this.#state.topic(name),
         ids: partitionIndexes,
       })) ?? [...this.#state.topics.values()].map((topic) => ({ topic, ids: [...topic.partitions.keys()] }))
-    const topics = wanted.flatMap(({ topic, ids }) => {
+    const topics = requested.flatMap(({ topic, ids }) => {
       const partitions = ids.flatMap((partitionIndex) => {
         const partition = topic?.partitions.get(partitionIndex)
-        if (partition === undefined || !isMoving(partition)) return []
+        if (partition === undefined || !isReassigning(partition)) return []
         return createListPartitionReassignmentsResponseOngoingPartitionReassignment({
           partitionIndex,
           replicas: [...partition.replicas],
@@ -99,10 +99,10 @@ export class ReassignmentControl {
     }
     if (replicas === null) return this.#cancel(topic, id, partition)
     if (!allowsOtherFactor) checkFactor(partition, replicas)
-    return this.#move(topic, id, partition, replicas)
+    return this.#reassign(topic, id, partition, replicas)
   }
 
-  #move(
+  #reassign(
     topic: TopicState,
     id: number,
     partition: PartitionRegistration,
@@ -126,7 +126,7 @@ export class ReassignmentControl {
 
   /** The partition keeps the replicas that it had before the move. */
   #cancel(topic: TopicState, id: number, partition: PartitionRegistration): MetadataRecord | null {
-    if (!isMoving(partition)) {
+    if (!isReassigning(partition)) {
       throw new ControllerError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, 'No partition reassignment is in progress.')
     }
     const election = this.#partitions.electionOf(topic, partition)
@@ -160,7 +160,7 @@ function checkFactor(partition: PartitionRegistration, target: readonly number[]
   )
 }
 
-function isMoving({ addingReplicas, removingReplicas }: PartitionRegistration): boolean {
+function isReassigning({ addingReplicas, removingReplicas }: PartitionRegistration): boolean {
   return addingReplicas.length > 0 || removingReplicas.length > 0
 }
 

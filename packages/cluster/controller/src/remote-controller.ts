@@ -31,14 +31,14 @@ export interface RemoteControllerOptions {
 const RETRY_MS = 50
 
 /** The connection to the controller that gets the requests now. */
-interface Link {
+interface ControllerConnection {
   readonly nodeId: number
   readonly channel: Channel
 }
 
 export class RemoteController implements ActiveController {
   readonly #options: RemoteControllerOptions
-  #link: Link | null = null
+  #link: ControllerConnection | null = null
   /** Controllers that failed or are not active. Cleared after a successful request. */
   readonly #tried = new Set<number>()
   #closed = false
@@ -107,10 +107,10 @@ export class RemoteController implements ActiveController {
       }
       const link = this.#link ?? this.#connectToNext()
       try {
-        const answer = link === null ? null : await attempt(link.channel, Math.min(left, requestTimeoutMs))
-        if (answer !== null) {
+        const result = link === null ? null : await attempt(link.channel, Math.min(left, requestTimeoutMs))
+        if (result !== null) {
           this.#tried.clear()
-          return answer
+          return result
         }
       } catch (error) {
         if (error instanceof UnsupportedRequestError) {
@@ -128,7 +128,7 @@ export class RemoteController implements ActiveController {
   }
 
   /** Returns null if no controller is known. */
-  #connectToNext(): Link | null {
+  #connectToNext(): ControllerConnection | null {
     const nodeId = this.#next()
     if (nodeId === null) return null
     this.#tried.add(nodeId)

@@ -37,20 +37,20 @@ export function alterScramCredentials(
 ): { readonly records: MetadataRecord[]; readonly response: AlterUserScramCredentialsResponse } {
   const changes = new Map<string, MetadataRecord | Refusal>()
   const put = (user: string, change: () => MetadataRecord | Refusal): void => {
-    changes.set(user, changes.has(user) ? TWICE : change())
+    changes.set(user, changes.has(user) ? DUPLICATE_USER : change())
   }
   for (const { name, mechanism } of deletions) {
     put(name, () => {
-      const refusal = refusalOf(name, mechanism)
+      const refusal = validateCredential(name, mechanism)
       if (refusal !== null) return refusal
-      if (!state.scramUsers.has(scramKey(name, mechanism))) return UNKNOWN
+      if (!state.scramUsers.has(scramKey(name, mechanism))) return UNKNOWN_CREDENTIAL
       const record = createRemoveUserScramCredentialRecord({ name, mechanism })
       return versionedRecord('RemoveUserScramCredentialRecord', record, state.metadataVersion)
     })
   }
   for (const { name, mechanism, iterations, salt, saltedPassword } of upsertions) {
     put(name, () => {
-      const refusal = refusalOf(name, mechanism) ?? iterationsRefusal(iterations)
+      const refusal = validateCredential(name, mechanism) ?? validateIterations(iterations)
       if (refusal !== null) return refusal
       if (cryptography === undefined)
         return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, errorMessage: 'no SCRAM' }
@@ -86,16 +86,16 @@ export function deletedUsers(
   return new Set(last.map(({ name }) => `User:${name}`))
 }
 
-const TWICE: Refusal = {
+const DUPLICATE_USER: Refusal = {
   errorCode: ErrorCode.DUPLICATE_RESOURCE,
   errorMessage: 'A user credential cannot be altered twice in the same request',
 }
-const UNKNOWN: Refusal = {
+const UNKNOWN_CREDENTIAL: Refusal = {
   errorCode: ErrorCode.RESOURCE_NOT_FOUND,
   errorMessage: 'Attempt to delete a user credential that does not exist',
 }
 
-function refusalOf(user: string, mechanism: number): Refusal | null {
+function validateCredential(user: string, mechanism: number): Refusal | null {
   if (user === '') {
     return { errorCode: ErrorCode.UNACCEPTABLE_CREDENTIAL, errorMessage: 'Username must not be empty' }
   }
@@ -103,7 +103,7 @@ function refusalOf(user: string, mechanism: number): Refusal | null {
   return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, errorMessage: 'Unknown SCRAM mechanism' }
 }
 
-function iterationsRefusal(iterations: number): Refusal | null {
+function validateIterations(iterations: number): Refusal | null {
   const errorCode = ErrorCode.UNACCEPTABLE_CREDENTIAL
   if (iterations < MIN_ITERATIONS) return { errorCode, errorMessage: 'Too few iterations' }
   return iterations > MAX_ITERATIONS ? { errorCode, errorMessage: 'Too many iterations' } : null

@@ -82,7 +82,7 @@ import { TopicControl } from './topics.ts'
 
 const PRODUCER_ID_BLOCK_SIZE = 1000
 
-type Decided<T> = Decision<MetadataRecord, T>
+type ControllerResult<T> = Decision<MetadataRecord, T>
 
 /** The part of the runtime that the shard uses. */
 export interface ControllerHost {
@@ -151,16 +151,24 @@ export class ControllerShard implements Shard<MetadataRecord> {
   }
 
   /** Run this operation first, when the log is loaded. It writes the bootstrap records into an empty log. */
-  activate(): Decided<void> {
+  activate(): ControllerResult<void> {
     return { records: activationRecords(this.state, this.#options), reply: undefined }
   }
 
-  createTopics(request: CreateTopicsRequest, context: RequestContext, nowMs: number): Decided<CreateTopicsResponse> {
+  createTopics(
+    request: CreateTopicsRequest,
+    context: RequestContext,
+    nowMs: number,
+  ): ControllerResult<CreateTopicsResponse> {
     const { records, response } = this.#topics.createTopics(request, context, nowMs)
     return { records, reply: response }
   }
 
-  deleteTopics(request: DeleteTopicsRequest, context: RequestContext, nowMs: number): Decided<DeleteTopicsResponse> {
+  deleteTopics(
+    request: DeleteTopicsRequest,
+    context: RequestContext,
+    nowMs: number,
+  ): ControllerResult<DeleteTopicsResponse> {
     const { records, response } = this.#topics.deleteTopics(request, context, nowMs)
     return { records, reply: response }
   }
@@ -169,7 +177,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     request: CreatePartitionsRequest,
     context: RequestContext,
     nowMs: number,
-  ): Decided<CreatePartitionsResponse> {
+  ): ControllerResult<CreatePartitionsResponse> {
     const { records, response } = this.#topics.createPartitions(request, context, nowMs)
     return { records, reply: response }
   }
@@ -177,33 +185,35 @@ export class ControllerShard implements Shard<MetadataRecord> {
   incrementalAlterConfigs(
     request: IncrementalAlterConfigsRequest,
     context: RequestContext,
-  ): Decided<IncrementalAlterConfigsResponse> {
+  ): ControllerResult<IncrementalAlterConfigsResponse> {
     const { records, response } = incrementalAlterConfigs(this.configs, request, context)
     return { records, reply: response }
   }
 
-  alterConfigs(request: AlterConfigsRequest, context: RequestContext): Decided<AlterConfigsResponse> {
+  alterConfigs(request: AlterConfigsRequest, context: RequestContext): ControllerResult<AlterConfigsResponse> {
     const { records, response } = alterConfigs(this.configs, request, context)
     return { records, reply: response }
   }
 
-  createAcls(request: CreateAclsRequest): Decided<CreateAclsResponse> {
+  createAcls(request: CreateAclsRequest): ControllerResult<CreateAclsResponse> {
     const { records, response } = this.#acls.create(request)
     return { records, reply: response }
   }
 
-  deleteAcls(request: DeleteAclsRequest): Decided<DeleteAclsResponse> {
+  deleteAcls(request: DeleteAclsRequest): ControllerResult<DeleteAclsResponse> {
     const { records, response } = this.#acls.delete(request)
     return { records, reply: response }
   }
 
-  alterScramCredentials(request: AlterUserScramCredentialsRequest): Decided<AlterUserScramCredentialsResponse> {
+  alterScramCredentials(
+    request: AlterUserScramCredentialsRequest,
+  ): ControllerResult<AlterUserScramCredentialsResponse> {
     const { records, response } = alterScramCredentials(this.state, this.#options.cryptography, request)
     const tokens = this.#tokens.removeOf(deletedUsers(this.state, request, response))
     return { records: [...records, ...tokens], reply: response }
   }
 
-  alterClientQuotas(request: AlterClientQuotasRequest): Decided<AlterClientQuotasResponse> {
+  alterClientQuotas(request: AlterClientQuotasRequest): ControllerResult<AlterClientQuotasResponse> {
     const { records, response } = alterClientQuotas(this.state, request)
     return { records, reply: response }
   }
@@ -213,7 +223,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     requester: string,
     owner: string,
     now: number,
-  ): Decided<CreateDelegationTokenResponse> {
+  ): ControllerResult<CreateDelegationTokenResponse> {
     const { records, response } = this.#tokens.create(request, requester, owner, now)
     return { records, reply: response }
   }
@@ -222,7 +232,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     request: RenewDelegationTokenRequest,
     principal: string,
     now: number,
-  ): Decided<RenewDelegationTokenResponse> {
+  ): ControllerResult<RenewDelegationTokenResponse> {
     const { records, response } = this.#tokens.renew(request, principal, now)
     return { records, reply: response }
   }
@@ -231,49 +241,51 @@ export class ControllerShard implements Shard<MetadataRecord> {
     request: ExpireDelegationTokenRequest,
     principal: string,
     now: number,
-  ): Decided<ExpireDelegationTokenResponse> {
+  ): ControllerResult<ExpireDelegationTokenResponse> {
     const { records, response } = this.#tokens.expire(request, principal, now)
     return { records, reply: response }
   }
 
-  electLeaders(request: ElectLeadersRequest): Decided<ElectLeadersResponse> {
+  electLeaders(request: ElectLeadersRequest): ControllerResult<ElectLeadersResponse> {
     const { records, response } = this.#elections.electLeaders(request)
     return { records, reply: response }
   }
 
-  updateFeatures(updates: readonly FeatureUpdate[], validateOnly: boolean): Decided<void> {
+  updateFeatures(updates: readonly FeatureUpdate[], validateOnly: boolean): ControllerResult<void> {
     const records = this.#features.update(updates)
     return { records: validateOnly ? [] : records, reply: undefined }
   }
 
-  alterPartition(request: AlterPartitionRequest, apiVersion: number): Decided<AlterPartitionResponse> {
+  alterPartition(request: AlterPartitionRequest, apiVersion: number): ControllerResult<AlterPartitionResponse> {
     const { records, response } = this.#elections.alterPartition(request, apiVersion)
     return { records, reply: response }
   }
 
   alterPartitionReassignments(
     request: AlterPartitionReassignmentsRequest,
-  ): Decided<AlterPartitionReassignmentsResponse> {
+  ): ControllerResult<AlterPartitionReassignmentsResponse> {
     const { records, response } = this.#reassignments.alter(request)
     return { records, reply: response }
   }
 
-  listPartitionReassignments(request: ListPartitionReassignmentsRequest): Decided<ListPartitionReassignmentsResponse> {
+  listPartitionReassignments(
+    request: ListPartitionReassignmentsRequest,
+  ): ControllerResult<ListPartitionReassignmentsResponse> {
     return { records: [], reply: this.#reassignments.list(request) }
   }
 
-  assignReplicasToDirs(request: AssignReplicasToDirsRequest): Decided<AssignReplicasToDirsResponse> {
+  assignReplicasToDirs(request: AssignReplicasToDirsRequest): ControllerResult<AssignReplicasToDirsResponse> {
     const { records, response } = this.#directories.assign(request)
     return { records, reply: response }
   }
 
-  registerBroker(request: BrokerRegistrationRequest): Decided<BrokerRegistrationResponse> {
+  registerBroker(request: BrokerRegistrationRequest): ControllerResult<BrokerRegistrationResponse> {
     const { records, brokerEpoch } = this.#brokers.register(request, this.#host.nextOffset())
     this.#extendSession(request.brokerId, brokerEpoch)
     return { records, reply: createBrokerRegistrationResponse({ brokerEpoch }) }
   }
 
-  brokerHeartbeat(request: BrokerHeartbeatRequest): Decided<BrokerHeartbeatResponse> {
+  brokerHeartbeat(request: BrokerHeartbeatRequest): ControllerResult<BrokerHeartbeatResponse> {
     const decided = this.#brokers.heartbeat(request, this.#host.nextOffset())
     const { records, isCaughtUp, isFenced, shouldShutDown } = decided
     this.#extendSession(request.brokerId)
@@ -281,27 +293,27 @@ export class ControllerShard implements Shard<MetadataRecord> {
     return { records, reply }
   }
 
-  unregisterBroker(request: UnregisterBrokerRequest): Decided<UnregisterBrokerResponse> {
+  unregisterBroker(request: UnregisterBrokerRequest): ControllerResult<UnregisterBrokerResponse> {
     return { records: this.#brokers.unregister(request.brokerId), reply: createUnregisterBrokerResponse() }
   }
 
   /** Moves the leaderships of a broker whose process has died, without waiting for its session to expire. */
-  fenceDeadBroker(brokerId: number, epoch: number): Decided<void> {
+  fenceDeadBroker(brokerId: number, epoch: number): ControllerResult<void> {
     return { records: this.#brokers.fenceDead(brokerId, epoch), reply: undefined }
   }
 
-  registerController(request: ControllerRegistrationRequest): Decided<ControllerRegistrationResponse> {
+  registerController(request: ControllerRegistrationRequest): ControllerResult<ControllerRegistrationResponse> {
     return { records: this.#brokers.registerController(request), reply: createControllerRegistrationResponse() }
   }
 
-  unregisterController(request: UnregisterControllerRequest): Decided<UnregisterControllerResponse> {
+  unregisterController(request: UnregisterControllerRequest): ControllerResult<UnregisterControllerResponse> {
     return {
       records: this.#brokers.unregisterController(request.controllerId),
       reply: createUnregisterControllerResponse(),
     }
   }
 
-  allocateProducerIds(request: AllocateProducerIdsRequest): Decided<AllocateProducerIdsResponse> {
+  allocateProducerIds(request: AllocateProducerIdsRequest): ControllerResult<AllocateProducerIdsResponse> {
     const { brokerId, brokerEpoch } = request
     this.#brokers.checkEpoch(brokerId, brokerEpoch)
     const floor = parseProducerIdFloor(this.state.configs(ConfigResourceType.BROKER, '').get(PRODUCER_ID_FLOOR))

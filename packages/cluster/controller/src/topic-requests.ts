@@ -74,8 +74,8 @@ export class TopicRequests {
     nowMs: number,
   ): { records: MetadataRecord[]; response: CreateTopicsResponse } {
     const records: MetadataRecord[] = []
-    const twice = repeated(request.topics.map(({ name }) => name))
-    const candidates = request.topics.filter(({ name }) => !twice.has(name) && name !== METADATA_TOPIC)
+    const duplicates = findDuplicates(request.topics.map(({ name }) => name))
+    const candidates = request.topics.filter(({ name }) => !duplicates.has(name) && name !== METADATA_TOPIC)
     if (this.#partitionsOf(candidates) > MAX_PARTITIONS_PER_REQUEST) {
       const topics = request.topics.map(({ name }) =>
         refusedTopic(name, ErrorCode.POLICY_VIOLATION, TOO_MANY_PARTITIONS),
@@ -93,8 +93,8 @@ export class TopicRequests {
     const topics = candidates
       .filter(mayCreate)
       .map((topic) => this.#create(topic, describable, allowance, takenNames, records))
-    for (const name of twice) topics.push(refusedTopic(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
-    if (!twice.has(METADATA_TOPIC) && request.topics.some(({ name }) => name === METADATA_TOPIC)) {
+    for (const name of duplicates) topics.push(refusedTopic(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
+    if (!duplicates.has(METADATA_TOPIC) && request.topics.some(({ name }) => name === METADATA_TOPIC)) {
       const message = `Creation of internal topic ${METADATA_TOPIC} is prohibited.`
       topics.push(refusedTopic(METADATA_TOPIC, ErrorCode.INVALID_REQUEST, message))
     }
@@ -116,9 +116,9 @@ export class TopicRequests {
 
   #additionalPartitionsOf(topics: readonly CreatePartitionsRequestCreatePartitionsTopic[]): number {
     let count = 0
-    for (const { name, count: wanted } of topics) {
+    for (const { name, count: requested } of topics) {
       const topic = this.#state.topic(name)
-      if (topic !== undefined) count += Math.max(0, wanted - topic.partitions.size)
+      if (topic !== undefined) count += Math.max(0, requested - topic.partitions.size)
     }
     return count
   }
@@ -131,7 +131,7 @@ export class TopicRequests {
     records: MetadataRecord[],
   ): CreateTopicsResponseCreatableTopicResult {
     const { name } = topic
-    return answered(
+    return catchControllerError(
       () => {
         const made = this.#topics.create(topic)
         takenNames?.checkAvailable(name)
@@ -175,7 +175,7 @@ export class TopicRequests {
       return { records: [], response: refuseAll(request, context, code, 'Topic deletion is disabled.') }
     }
     const records: MetadataRecord[] = []
-    const targets = sorted(targetsOf(request, context))
+    const targets = classifyTargets(targetsOf(request, context))
     const responses = [...targets.refused]
     const accepted = new Map<string, string | null>()
     const denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED
@@ -185,35 +185,35 @@ export class TopicRequests {
     const deletable = mayAll ? new Set(names) : context.authorize('DELETE', 'TOPIC', names)
     for (const id of targets.ids) {
       const { name } = this.#state.topics.get(id) ?? {}
-      if (name === undefined) responses.push(deletion(null, id, ErrorCode.UNKNOWN_TOPIC_ID, UNKNOWN_ID))
+      if (name === undefined) responses.push(deletionResult(null, id, ErrorCode.UNKNOWN_TOPIC_ID, UNKNOWN_ID))
       else if (deletable.has(name)) accepted.set(id, name)
-      else responses.push(deletion(describable.has(name) ? name : null, id, denied, errorInfo(denied).text))
+      else responses.push(deletionResult(describable.has(name) ? name : null, id, denied, errorInfo(denied).text))
     }
-    const doubly = new Set(targets.twiceIds)
+    const ambiguousIds = new Set(targets.duplicateIds)
     for (const name of targets.names) {
       const id = this.#state.topicIds.get(name)
-      if (!describable.has(name)) responses.push(deletion(name, ZERO_UUID, denied, errorInfo(denied).text))
+      if (!describable.has(name)) responses.push(deletionResult(name, ZERO_UUID, denied, errorInfo(denied).text))
       else if (id === undefined) {
-        responses.push(deletion(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME))
-      } else if (!deletable.has(name)) responses.push(deletion(name, id, denied, errorInfo(denied).text))
-      else if (doubly.has(id) || accepted.has(id)) {
+        responses.push(deletionResult(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME))
+      } else if (!deletable.has(name)) responses.push(deletionResult(name, id, denied, errorInfo(denied).text))
+      else if (ambiguousIds.has(id) || accepted.has(id)) {
         // The request also contains the id of this topic. Like Kafka, do not delete the topic, and report an error only
         // for the name.
-        doubly.add(id)
+        ambiguousIds.add(id)
         accepted.delete(id)
         const message = 'The provided topic name maps to an ID that was already supplied.'
-        responses.push(deletion(name, id, ErrorCode.INVALID_REQUEST, message))
+        responses.push(deletionResult(name, id, ErrorCode.INVALID_REQUEST, message))
       } else accepted.set(id, name)
     }
     const allowance = this.#quota.of(context, context.apiVersion >= DELETE_OVER_QUOTA, nowMs)
     for (const [id, name] of accepted) {
-      const result = answered(
+      const result = catchControllerError(
         () => {
           allowance.take(this.#state.topics.get(id)!.partitions.size)
           records.push(this.#topics.delete(id))
           return createDeleteTopicsResponseDeletableTopicResult({ name, topicId: id })
         },
-        (errorCode, errorMessage) => deletion(name, id, errorCode, errorMessage),
+        (errorCode, errorMessage) => deletionResult(name, id, errorCode, errorMessage),
       )
       responses.push(result)
     }
@@ -229,8 +229,8 @@ export class TopicRequests {
     response: CreatePartitionsResponse
   } {
     const records: MetadataRecord[] = []
-    const twice = repeated(request.topics.map(({ name }) => name))
-    const candidates = request.topics.filter(({ name }) => !twice.has(name))
+    const duplicates = findDuplicates(request.topics.map(({ name }) => name))
+    const candidates = request.topics.filter(({ name }) => !duplicates.has(name))
     const resultOf = (name: string, errorCode: number, errorMessage: string | null) =>
       createCreatePartitionsResponseCreatePartitionsTopicResult({ name, errorCode, errorMessage })
     const names = candidates.map(({ name }) => name)
@@ -248,7 +248,7 @@ export class TopicRequests {
       const { name } = topic
       if (!alterable.has(name)) return resultOf(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED, null)
       if (this.#state.topic(name) === undefined) return resultOf(name, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null)
-      return answered(
+      return catchControllerError(
         () => {
           const added = this.#topics.addPartitions(topic)
           allowance.take(topic.count - this.#state.topic(name)!.partitions.size)
@@ -258,7 +258,7 @@ export class TopicRequests {
         (errorCode, errorMessage) => resultOf(name, errorCode, errorMessage),
       )
     })
-    for (const name of twice) results.push(resultOf(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
+    for (const name of duplicates) results.push(resultOf(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
     const response = createCreatePartitionsResponse({ results, throttleTimeMs: allowance.throttleTimeMs() })
     return { records: request.validateOnly ? [] : records, response }
   }
@@ -267,35 +267,38 @@ export class TopicRequests {
 interface DeleteTargets {
   readonly names: readonly string[]
   readonly ids: readonly string[]
-  readonly twiceIds: readonly string[]
+  readonly duplicateIds: readonly string[]
   readonly refused: readonly DeleteTopicsResponseDeletableTopicResult[]
 }
 
 /** Splits a request's topics into names and ids. Rejects duplicates, and entries with neither or both. */
-function sorted(targets: readonly DeleteTopicsRequestDeleteTopicState[]): DeleteTargets {
+function classifyTargets(targets: readonly DeleteTopicsRequestDeleteTopicState[]): DeleteTargets {
   const refused: DeleteTopicsResponseDeletableTopicResult[] = []
   const names: string[] = []
   const ids: string[] = []
   for (const { name, topicId } of targets) {
     if (name === null && topicId === ZERO_UUID) {
-      refused.push(deletion(null, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Neither topic name nor id were specified.'))
+      refused.push(
+        deletionResult(null, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Neither topic name nor id were specified.'),
+      )
     } else if (name === null) ids.push(topicId)
     else if (topicId === ZERO_UUID) names.push(name)
     else {
       const message = 'You may not specify both topic name and topic id.'
-      refused.push(deletion(name, topicId, ErrorCode.INVALID_REQUEST, message))
+      refused.push(deletionResult(name, topicId, ErrorCode.INVALID_REQUEST, message))
     }
   }
-  const twiceNames = repeated(names)
-  const twiceIds = repeated(ids)
+  const twiceNames = findDuplicates(names)
+  const duplicateIds = findDuplicates(ids)
   for (const name of twiceNames) {
-    refused.push(deletion(name, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
+    refused.push(deletionResult(name, ZERO_UUID, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
   }
-  for (const id of twiceIds) refused.push(deletion(null, id, ErrorCode.INVALID_REQUEST, 'Duplicate topic id.'))
+  for (const id of duplicateIds)
+    refused.push(deletionResult(null, id, ErrorCode.INVALID_REQUEST, 'Duplicate topic id.'))
   return {
     names: names.filter((name) => !twiceNames.has(name)),
-    ids: ids.filter((id) => !twiceIds.has(id)),
-    twiceIds: [...twiceIds],
+    ids: ids.filter((id) => !duplicateIds.has(id)),
+    duplicateIds: [...duplicateIds],
     refused,
   }
 }
@@ -309,7 +312,7 @@ function refusedTopic(
 }
 
 /** Returns the result of `run`. If `run` throws a ControllerError, returns the result of `refused`. */
-export function answered<T>(run: () => T, refused: (errorCode: number, message: string) => T): T {
+export function catchControllerError<T>(run: () => T, refused: (errorCode: number, message: string) => T): T {
   try {
     return run()
   } catch (error) {
@@ -319,7 +322,7 @@ export function answered<T>(run: () => T, refused: (errorCode: number, message: 
 }
 
 /** The names that occur more than once. */
-export function repeated(names: readonly string[]): Set<string> {
+export function findDuplicates(names: readonly string[]): Set<string> {
   const seen = new Set<string>()
   return new Set(names.filter((name) => seen.size === seen.add(name).size))
 }
@@ -329,7 +332,7 @@ function targetsOf(request: DeleteTopicsRequest, context: RequestContext): Delet
   return request.topicNames.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
 }
 
-function deletion(
+function deletionResult(
   name: string | null,
   topicId: string,
   errorCode: number,
@@ -344,6 +347,8 @@ function refuseAll(
   errorCode: number,
   message: string,
 ): DeleteTopicsResponse {
-  const responses = targetsOf(request, context).map(({ name, topicId }) => deletion(name, topicId, errorCode, message))
+  const responses = targetsOf(request, context).map(({ name, topicId }) =>
+    deletionResult(name, topicId, errorCode, message),
+  )
   return createDeleteTopicsResponse({ responses })
 }

@@ -65,7 +65,7 @@ export class TopicControl {
     const configs = this.#configsOf(topic)
     // Kafka checks configs before partitions. If both are wrong, the error is about the configs.
     const configRecords = this.#configs.ofNewTopic(name, configs)
-    const placements = topic.assignments.length > 0 ? this.#manual(topic) : this.#automatic(topic)
+    const placements = topic.assignments.length > 0 ? this.#manualPlacements(topic) : this.#automaticPlacements(topic)
     const replicationFactor = placements[0]!.replicas.length
     const topicId = this.#newTopicId()
     const records = [
@@ -90,7 +90,7 @@ export class TopicControl {
     if (!this.#state.topics.has(topicId)) {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.')
     }
-    if (topicId === this.#state.topicIds.get(REMOTE_LOG_METADATA_TOPIC)) this.#keepRemoteMetadata()
+    if (topicId === this.#state.topicIds.get(REMOTE_LOG_METADATA_TOPIC)) this.#protectRemoteMetadataTopic()
     return versionedRecord('RemoveTopicRecord', createRemoveTopicRecord({ topicId }), this.#state.metadataVersion)
   }
 
@@ -100,20 +100,22 @@ export class TopicControl {
     if (topic === undefined) {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.')
     }
-    if (request.name === REMOTE_LOG_METADATA_TOPIC) this.#keepRemoteMetadata()
+    if (request.name === REMOTE_LOG_METADATA_TOPIC) this.#protectRemoteMetadataTopic()
     const count = topic.partitions.size
     this.#checkCount(request, topic)
     const additional = request.count - count
     const replicationFactor = topic.partitions.get(0)!.replicas.length
     const placements =
       request.assignments === null
-        ? this.#placed(additional, replicationFactor, ErrorCode.INVALID_REPLICATION_FACTOR)
-        : request.assignments.map(({ brokerIds }, at) => this.#assigned(brokerIds, replicationFactor, count + at))
+        ? this.#place(additional, replicationFactor, ErrorCode.INVALID_REPLICATION_FACTOR)
+        : request.assignments.map(({ brokerIds }, at) =>
+            this.#validateAssignment(brokerIds, replicationFactor, count + at),
+          )
     return placements.map((placement, at) => this.#partitionRecord(topic.id, count + at, placement))
   }
 
   /** Apache Kafka allows both changes. Its brokers then cannot find the remote segments. */
-  #keepRemoteMetadata(): void {
+  #protectRemoteMetadataTopic(): void {
     for (const name of this.#state.topicIds.keys()) {
       if (!isFlagSet(this.#state.configs(ConfigResourceType.TOPIC, name), 'remote.storage.enable')) continue
       const message = `${REMOTE_LOG_METADATA_TOPIC} cannot be deleted or get partitions while a topic has tiered storage.`
@@ -150,7 +152,7 @@ export class TopicControl {
     return configs
   }
 
-  #manual(topic: CreateTopicsRequestCreatableTopic): Placement[] {
+  #manualPlacements(topic: CreateTopicsRequestCreatableTopic): Placement[] {
     const refuse = (code: number, message: string): never => {
       throw new ControllerError(code, message)
     }
@@ -175,7 +177,7 @@ export class TopicControl {
           `Found multiple manual partition assignments for partition ${partitionIndex}`,
         )
       }
-      byIndex.set(partitionIndex, this.#assigned(brokerIds, replicationFactor, partitionIndex))
+      byIndex.set(partitionIndex, this.#validateAssignment(brokerIds, replicationFactor, partitionIndex))
       replicationFactor = brokerIds.length
     }
     return Array.from({ length: byIndex.size }, (_, index) => {
@@ -185,7 +187,7 @@ export class TopicControl {
     })
   }
 
-  #automatic(topic: CreateTopicsRequestCreatableTopic): Placement[] {
+  #automaticPlacements(topic: CreateTopicsRequestCreatableTopic): Placement[] {
     const { numPartitions, replicationFactor } = topic
     if (replicationFactor < -1 || replicationFactor === 0) {
       throw new ControllerError(
@@ -201,7 +203,7 @@ export class TopicControl {
     }
     const partitions = numPartitions === -1 ? this.#options.defaultPartitions : numPartitions
     const factor = replicationFactor === -1 ? this.#options.defaultReplicationFactor : replicationFactor
-    return this.#placed(partitions, factor, ErrorCode.INVALID_REPLICATION_FACTOR)
+    return this.#place(partitions, factor, ErrorCode.INVALID_REPLICATION_FACTOR)
   }
 
   #checkCount(request: CreatePartitionsRequestCreatePartitionsTopic, topic: TopicState): void {
@@ -231,7 +233,7 @@ export class TopicControl {
     }
   }
 
-  #placed(partitions: number, replicationFactor: number, errorCode: number): Placement[] {
+  #place(partitions: number, replicationFactor: number, errorCode: number): Placement[] {
     if (partitions > MAX_PARTITIONS_PER_OPERATION) {
       throw new ControllerError(
         ErrorCode.POLICY_VIOLATION,
@@ -255,7 +257,7 @@ export class TopicControl {
     })
   }
 
-  #assigned(replicas: readonly number[], replicationFactor: number | null, partition: number): Placement {
+  #validateAssignment(replicas: readonly number[], replicationFactor: number | null, partition: number): Placement {
     checkReplicas(this.#state, replicas)
     const refuse = (message: string): never => {
       throw new ControllerError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)

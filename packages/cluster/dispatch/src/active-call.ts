@@ -34,7 +34,7 @@ export class ActiveCall implements BaseCall {
   readonly apiVersion: number
   readonly clientId: string
   readonly frame: RequestFrame<ConnectionContext>
-  readonly #surroundings: ListenerContext
+  readonly #listenerContext: ListenerContext
   readonly #close: (detail: string) => void
   #releases: (() => void)[] | null = null
   #refused = false
@@ -42,15 +42,15 @@ export class ActiveCall implements BaseCall {
 
   /** `close` closes the connection without a response and gets the reason. */
   constructor(
-    surroundings: ListenerContext,
+    listenerContext: ListenerContext,
     frame: RequestFrame<ConnectionContext>,
     clientId: string,
     close: (detail: string) => void,
   ) {
-    this.node = surroundings.node
-    this.clock = surroundings.clock
-    this.apis = surroundings.apis
-    this.#surroundings = surroundings
+    this.node = listenerContext.node
+    this.clock = listenerContext.clock
+    this.apis = listenerContext.apis
+    this.#listenerContext = listenerContext
     this.connection = frame.connection.context
     this.principal = this.connection.principal
     this.clientHost = this.connection.clientHost
@@ -76,7 +76,7 @@ export class ActiveCall implements BaseCall {
   }
 
   authorize(operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames {
-    const { authorizer, audit } = this.#surroundings
+    const { authorizer, audit } = this.#listenerContext
     const allowed = authorizer.authorize(this, operation, kind, names)
     if (audit !== null) {
       const denied = names.filter((name) => !allowed.has(name))
@@ -90,19 +90,19 @@ export class ActiveCall implements BaseCall {
   }
 
   authorizeAny(operation: Operation, kind: ResourceKind): boolean {
-    return this.#surroundings.authorizer.authorizeAny(this, operation, kind)
+    return this.#listenerContext.authorizer.authorizeAny(this, operation, kind)
   }
 
   notServed(what: NotServed): void {
-    this.#surroundings.events.requestNotServed?.({ ...clientOf(this.connection, this.clientId), ...what })
+    this.#listenerContext.events.requestNotServed?.({ ...clientOf(this.connection, this.clientId), ...what })
   }
 
   createdTopic(name: string): void {
-    this.#surroundings.audit?.createdAutomatically(name, this.principal, this.clientHost)
+    this.#listenerContext.audit?.createdAutomatically(name, this.principal, this.clientHost)
   }
 
   transferred(transfer: Transfer): void {
-    const { audit, authorizer } = this.#surroundings
+    const { audit, authorizer } = this.#listenerContext
     if (audit?.transfers == null) return
     // Writes to the audit topic are excluded, or each event would cause another.
     const isEvent = transfer.api === 'Produce' && transfer.topic === audit.topic

@@ -54,14 +54,14 @@ export interface DispatcherOptions<Services extends object> {
   readonly metrics: Metrics
   readonly events: ClientEvents
   /** Records a request against the client's quotas and returns the throttle time in ms. */
-  readonly delayAfter?: (client: RequestContext, cost: RequestCost) => number
+  readonly recordAndGetThrottleMs?: (client: RequestContext, cost: RequestCost) => number
   /** Returns a reason to close this client's connection instead of serving it, or null. */
   readonly refusal?: (clientId: string) => string | null
   /** `socket.request.max.bytes`, for requests that carry records. */
   readonly maxRequestBytes: number
 }
 
-interface Row<Services> {
+interface ApiRoute<Services> {
   readonly handler: AnyHandler<Services>
   readonly min: number
   readonly max: number
@@ -79,15 +79,15 @@ type Connection = ServerConnection<ConnectionContext>
 export class Dispatcher<Services extends object> implements ConnectionHandler<ConnectionContext> {
   readonly #options: DispatcherOptions<Services>
   readonly #idleWriters: Writer[] = []
-  readonly #rows = new Map<number, Row<Services>>()
-  readonly #surroundings: ListenerContext
+  readonly #routes = new Map<number, ApiRoute<Services>>()
+  readonly #listenerContext: ListenerContext
 
   constructor(options: DispatcherOptions<Services>) {
     this.#options = options
     const { node, clock, authorizer, events } = options
     const apis = offeredApis(options.handlers, options.listenerKind)
-    this.#surroundings = { node, clock, authorizer, events, apis, audit: options.audit ?? null }
-    for (const { apiKey } of apis) this.#rows.set(apiKey, this.#row(apiKey, options.handlers.get(apiKey)!))
+    this.#listenerContext = { node, clock, authorizer, events, apis, audit: options.audit ?? null }
+    for (const { apiKey } of apis) this.#routes.set(apiKey, this.#createRoute(apiKey, options.handlers.get(apiKey)!))
   }
 
   open(connection: Connection): ConnectionContext {
@@ -125,22 +125,22 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       })
       return null
     }
-    const row = this.#rows.get(apiKey)
-    if (row === undefined) {
+    const route = this.#routes.get(apiKey)
+    if (route === undefined) {
       this.#notServed(apiKey, connection.context)
       return null
     }
     // Every version of ApiVersions is accepted, because its response lists the supported versions.
-    const served = (apiVersion >= row.min && apiVersion <= row.max) || apiKey === ApiKey.ApiVersions
+    const served = (apiVersion >= route.min && apiVersion <= route.max) || apiKey === ApiKey.ApiVersions
     if (!served) return null
     return principal === ''
-      ? { ...row.policy, maxBytes: MAX_UNAUTHENTICATED_REQUEST_BYTES, trusted: false }
-      : row.policy
+      ? { ...route.policy, maxBytes: MAX_UNAUTHENTICATED_REQUEST_BYTES, trusted: false }
+      : route.policy
   }
 
   handle(frame: Frame, connection: Connection): void {
-    const row = this.#rows.get(frame.apiKey)!
-    row.requests[Math.max(0, Math.min(frame.apiVersion, row.max))]!.mark(1)
+    const route = this.#routes.get(frame.apiKey)!
+    route.requests[Math.max(0, Math.min(frame.apiVersion, route.max))]!.mark(1)
     let request: never
     let clientId: string
     try {
@@ -148,30 +148,30 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       clientId = readRequestHeader(reader).clientId ?? ''
       // This can only be ApiVersions, because `policy` rejects unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
-      if (frame.apiVersion < row.min || frame.apiVersion > row.max) {
-        this.#answer(row, frame, 0, unsupportedApiVersions(this.#surroundings.apis), null)
+      if (frame.apiVersion < route.min || frame.apiVersion > route.max) {
+        this.#respond(route, frame, 0, unsupportedApiVersions(this.#listenerContext.apis), null)
         return
       }
-      request = row.handler.request.read(reader, frame.apiVersion)
+      request = route.handler.request.read(reader, frame.apiVersion)
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
-      this.#close(frame, connection, 'protocol', `${row.name} v${frame.apiVersion}: ${error.message}`)
+      this.#close(frame, connection, 'protocol', `${route.name} v${frame.apiVersion}: ${error.message}`)
       return
     }
     const refusal = this.#options.refusal?.(clientId) ?? null
     if (refusal !== null) return this.#close(frame, connection, 'shutdown', refusal)
-    this.#announce(connection, clientId, frame.apiKey)
-    const asked = row.handler.asked?.(request)
-    if (asked !== undefined && asked.length - new Set(asked).size > MAX_REPEATS) {
+    this.#reportClient(connection, clientId, frame.apiKey)
+    const names = route.handler.requestedNames?.(request)
+    if (names !== undefined && names.length - new Set(names).size > MAX_REPEATS) {
       this.#close(
         frame,
         connection,
         'refused',
-        `${row.name}: the request contains more than ${MAX_REPEATS} duplicate names`,
+        `${route.name}: the request contains more than ${MAX_REPEATS} duplicate names`,
       )
       return
     }
-    this.#run(row, request, clientId, frame, connection)
+    this.#run(route, request, clientId, frame, connection)
   }
 
   closed(connection: Connection): void {
@@ -180,49 +180,55 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (client !== null) this.#options.events.clientDisconnected?.(client)
   }
 
-  #run(row: Row<Services>, request: never, clientId: string, frame: Frame, connection: Connection): void {
-    const active = new ActiveCall(this.#surroundings, frame, clientId, (detail) =>
-      this.#close(frame, connection, 'refused', `${row.name}: ${detail}`),
+  #run(route: ApiRoute<Services>, request: never, clientId: string, frame: Frame, connection: Connection): void {
+    const active = new ActiveCall(this.#listenerContext, frame, clientId, (detail) =>
+      this.#close(frame, connection, 'refused', `${route.name}: ${detail}`),
     )
     const call: ActiveCall & Services = Object.assign(active, this.#options.services)
-    const { clock, audit } = this.#surroundings
+    const { clock, audit } = this.#listenerContext
     const beganMs = clock.monotonic()
     let busyMs = 0
     const finish = (response: object | null): void => {
       if (audit !== null) auditCall(audit, active, request, response)
       if (active.refused) return active.release()
-      this.#holdBack(active, request, busyMs, response, connection)
-      this.#answer(row, frame, frame.apiVersion, response, active)
+      this.#throttle(active, request, busyMs, response, connection)
+      this.#respond(route, frame, frame.apiVersion, response, active)
     }
     const fail = (error: unknown): void => {
-      this.#unexpected(row, frame, connection, error, active)
+      this.#handleUnexpectedError(route, frame, connection, error, active)
       if (audit !== null) auditCall(audit, active, request, FAILED)
     }
     try {
-      const answered = row.handler.handle(request, call)
+      const result = route.handler.handle(request, call)
       busyMs = clock.monotonic() - beganMs
-      if (!(answered instanceof Promise)) return finish(answered)
-      answered.then(finish).catch(fail)
+      if (!(result instanceof Promise)) return finish(result)
+      result.then(finish).catch(fail)
     } catch (error) {
       fail(error)
     }
   }
 
   /** Sets the throttle time in the response, and mutes the connection, because not every client honors it. */
-  #holdBack(call: ActiveCall, request: object, busyMs: number, response: object | null, connection: Connection): void {
+  #throttle(call: ActiveCall, request: object, busyMs: number, response: object | null, connection: Connection): void {
     const { apiKey, size: bytes } = call.frame
     const isLoggedIn = call.principal !== ''
-    const own = isLoggedIn ? (this.#options.delayAfter?.(call, { apiKey, request, bytes, busyMs }) ?? 0) : 0
-    const answer = response as { throttleTimeMs?: number } | null
+    const own = isLoggedIn ? (this.#options.recordAndGetThrottleMs?.(call, { apiKey, request, bytes, busyMs }) ?? 0) : 0
+    const throttled = response as { throttleTimeMs?: number } | null
     // The handler or the active controller may have set a throttle time too.
-    const delayMs = Math.ceil(Math.max(own, answer?.throttleTimeMs ?? 0))
+    const delayMs = Math.ceil(Math.max(own, throttled?.throttleTimeMs ?? 0))
     if (delayMs === 0) return
-    if (answer?.throttleTimeMs !== undefined) answer.throttleTimeMs = Math.min(delayMs, MAX_THROTTLE_MS)
+    if (throttled?.throttleTimeMs !== undefined) throttled.throttleTimeMs = Math.min(delayMs, MAX_THROTTLE_MS)
     connection.mute(Math.min(delayMs, MAX_THROTTLE_MS))
   }
 
-  #answer(row: Row<Services>, frame: Frame, version: number, response: object | null, call: ActiveCall | null): void {
-    row.totalTimeMs.record(this.#options.clock.monotonic() - frame.receivedAt)
+  #respond(
+    route: ApiRoute<Services>,
+    frame: Frame,
+    version: number,
+    response: object | null,
+    call: ActiveCall | null,
+  ): void {
+    route.totalTimeMs.record(this.#options.clock.monotonic() - frame.receivedAt)
     const sent = call?.holdsMemory === true ? () => call.release() : undefined
     if (response === null) {
       frame.respond(null, sent)
@@ -233,7 +239,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       return
     }
     const writer = call?.holdsMemory === true ? this.#borrowWriter(call) : new Writer()
-    writeResponseFrame(writer, row.handler.response, response, version, frame.correlationId)
+    writeResponseFrame(writer, route.handler.response, response, version, frame.correlationId)
     frame.respond(writer.chunks(), sent)
   }
 
@@ -253,16 +259,22 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     frame.respond(null)
   }
 
-  #unexpected(row: Row<Services>, frame: Frame, connection: Connection, error: unknown, call: ActiveCall): void {
-    row.errors.mark(1)
+  #handleUnexpectedError(
+    route: ApiRoute<Services>,
+    frame: Frame,
+    connection: Connection,
+    error: unknown,
+    call: ActiveCall,
+  ): void {
+    route.errors.mark(1)
     this.#options.logger.log('error', 'a request failed with an unexpected error; its connection is closed', {
-      api: row.name,
+      api: route.name,
       version: frame.apiVersion,
       client: connection.context.clientHost,
       error,
     })
     call.release()
-    connection.close({ kind: 'refused', detail: `${row.name} v${frame.apiVersion} failed; the log says why` })
+    connection.close({ kind: 'refused', detail: `${route.name} v${frame.apiVersion} failed; the log says why` })
     if (frame.answer === null) frame.respond(null)
   }
 
@@ -270,7 +282,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
    * Reports a client at its first request after ApiVersions and its login, because its name, software and user are
    * known then.
    */
-  #announce(connection: Connection, clientId: string, apiKey: number): void {
+  #reportClient(connection: Connection, clientId: string, apiKey: number): void {
     const { context } = connection
     if (context.client !== null || context.principal === '' || apiKey === ApiKey.ApiVersions) return
     context.client = { ...clientOf(context, clientId), principal: context.principal, writes: new Map() }
@@ -284,7 +296,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     this.#options.events.requestNotServed?.({ ...clientOf(client, ''), ...adviceFor(apiKey, name) })
   }
 
-  #row(key: number, entry: AnyHandler<Services>): Row<Services> {
+  #createRoute(key: number, entry: AnyHandler<Services>): ApiRoute<Services> {
     const info = apiInfo(key)!
     const announced = (this.#options.listenerKind === 'broker' ? info.broker : info.controller)!
     const name = key === ApiKey.Fetch ? 'FetchConsumer' : info.name

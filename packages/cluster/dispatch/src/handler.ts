@@ -59,7 +59,7 @@ export interface Handler<Q, S, Services = unknown> {
    * twice. A small request that repeats a name many times would cause a response of gigabytes, so the server closes its
    * connection.
    */
-  readonly asked?: (request: Q) => readonly string[]
+  readonly requestedNames?: (request: Q) => readonly string[]
   handle(request: Q, call: Call<Services>): HandlerResult<S>
 }
 

@@ -87,7 +87,7 @@ export class MetadataLoader {
    * throws the same error.
    */
   loadBatches(batches: Iterable<MetadataBatch>): void {
-    this.#guarded(() => {
+    this.#runOrFail(() => {
       for (const batch of batches) this.#loadBatch(batch)
       if (this.#transaction === null) this.#publish('log')
     })
@@ -95,7 +95,7 @@ export class MetadataLoader {
 
   /** Replaces the whole image by the snapshot. Publishers get the differences. */
   loadSnapshot(snapshot: MetadataSnapshot): void {
-    this.#guarded(() => {
+    this.#runOrFail(() => {
       this.#transaction = null
       const delta = new MetadataDelta(this.#image)
       for (const record of snapshot.records) this.#replay(delta, record, snapshot.lastContainedOffset)
@@ -121,14 +121,14 @@ export class MetadataLoader {
 
   #loadBatch(batch: MetadataBatch): void {
     batch.records.forEach((entry, at) => {
-      this.#take(entry, batch.baseOffset + at)
+      this.#loadRecord(entry, batch.baseOffset + at)
     })
     this.#batches++
     this.#bytes += batch.sizeInBytes
     this.#last = batch
   }
 
-  #take(entry: MetadataRecord, offset: number): void {
+  #loadRecord(entry: MetadataRecord, offset: number): void {
     const transaction = this.#transaction
     if (entry.type === 'BeginTransactionRecord') {
       if (transaction !== null) throw new Error(`offset ${offset} begins a transaction inside another one`)
@@ -182,7 +182,7 @@ export class MetadataLoader {
     for (const publisher of this.#publishers) publisher.onMetadataUpdate(delta, this.#image, manifest)
   }
 
-  #guarded(run: () => void): void {
+  #runOrFail(run: () => void): void {
     if (this.#failure !== null) throw this.#failure
     try {
       run()

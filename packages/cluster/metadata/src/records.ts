@@ -32,15 +32,15 @@ export function versionedRecord<N extends MetadataRecordName>(
 
 function recordVersion(type: MetadataRecordName, record: object, metadataVersion: number): number {
   const level = requireMetadataVersion(metadataVersion)
-  if (type === 'RegisterBrokerRecord') return known(level.registerBroker)
-  if (type === 'PartitionRecord') return known(level.partition)
-  if (type === 'PartitionChangeRecord') return known(level.partitionChange)
+  if (type === 'RegisterBrokerRecord') return requireVersion(level.registerBroker)
+  if (type === 'PartitionRecord') return requireVersion(level.partition)
+  if (type === 'PartitionChangeRecord') return requireVersion(level.partitionChange)
   if (type === 'BrokerRegistrationChangeRecord') return changeVersion(record as BrokerRegistrationChangeRecord)
   return 0
 }
 
 /** For records that exist in all metadata versions since the minimum. */
-function known(version: number | null): number {
+function requireVersion(version: number | null): number {
   assert(version !== null, 'the record exists at every metadata.version')
   return version
 }

@@ -3,7 +3,7 @@ export { NodeDisk } from '@ottla/io-node/disk'
 export { DEV_TIERING, type DevOptions, devProperties } from './config/dev-properties.ts'
 export { replicationAdvice } from './config/replication-advice.ts'
 export {
-  checkServable,
+  checkSupported,
   isLoopback,
   type NodeSettings,
   networksOf,
@@ -13,7 +13,7 @@ export {
 export { KafkaNode } from './kafka-node.ts'
 export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'
 export { ListenError } from './listeners/bound-port.ts'
-export { type OwnListener, ownListener, ownNetwork } from './listeners/own-cluster.ts'
+export { type OwnListener, ownListener, ownNetwork } from './listeners/own-listener.ts'
 export type { Intercept, KafkaNodeOptions, NodeWorld } from './node-options.ts'
 export { escapeControls, lineLogger } from './observability/line-logger.ts'
 export { addProcessMetrics } from './observability/process-metrics.ts'

@@ -17,17 +17,17 @@ import type { AuditLog, SaslServer } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 import type { Tiering } from '@ottla/tiering'
 import { remoteStorageOf } from './config/remote-storage.ts'
-import { checkServable, nodeSettingsOf } from './config/settings.ts'
+import { checkSupported, nodeSettingsOf } from './config/settings.ts'
 import { Closers } from './lifecycle/closers.ts'
+import { logWorldOf, type NodeContext } from './lifecycle/context.ts'
 import { NodeFailure } from './lifecycle/failure.ts'
-import { logWorldOf, type NodeContext } from './lifecycle/parts.ts'
 import { NodeListeners } from './listeners/listeners.ts'
 import type { KafkaNodeOptions } from './node-options.ts'
 import { addControllerMetrics } from './observability/controller-metrics.ts'
 import { NodeBroker } from './roles/broker.ts'
 import { openController } from './roles/controller.ts'
 import { registerController } from './roles/controller-registration.ts'
-import { hangOf, watchForHangs } from './roles/hanging-disk.ts'
+import { describeHang, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
 import { NodeCluster } from './roles/node-cluster.ts'
 import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
@@ -37,17 +37,17 @@ import { refuseIgnoredSecuritySettings, refuseIgnoredStoredConfigs } from './sec
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
 import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
-import { withFewDescriptors } from './storage/open-files.ts'
+import { withDescriptorLimit } from './storage/open-files.ts'
 import { checkStore, hasRemoteSegments } from './storage/remote-storage.ts'
 import { formatIfEmpty, openStorage } from './storage/storage.ts'
 import { refuseUnknownFeatures } from './storage/unknown-features.ts'
 import { WatchedDisk } from './storage/watched-disk.ts'
 
 /** The grace period for in-flight requests at shutdown. */
-const DRAIN_MS = 5_000
+const DRAIN_TIMEOUT_MS = 5_000
 
 /** The components that the node uses after startup. */
-interface Opened {
+interface NodeComponents {
   readonly clusterId: string
   readonly formatted: boolean
   readonly listeners: NodeListeners
@@ -65,12 +65,12 @@ export class KafkaNode {
   /** The users with passwords. null if this node has none. */
   readonly users: NodeUsers | null
   readonly #context: NodeContext
-  readonly #opened: Opened
+  readonly #components: NodeComponents
   #stopping: Promise<void> | null = null
 
-  private constructor(context: NodeContext, opened: Opened) {
+  private constructor(context: NodeContext, opened: NodeComponents) {
     this.#context = context
-    this.#opened = opened
+    this.#components = opened
     this.config = context.options.config
     this.clusterId = opened.clusterId
     this.formatted = opened.formatted
@@ -90,7 +90,7 @@ export class KafkaNode {
     const { config, world } = options
     const settings = nodeSettingsOf(config)
     refuseIgnoredSecuritySettings(config)
-    checkServable(config, settings)
+    checkSupported(config, settings)
     const remoteStorage = config.isBroker ? remoteStorageOf(config) : null
     if (remoteStorage?.url === null && world.objectStore === undefined) {
       throw new ConfigError(
@@ -100,7 +100,7 @@ export class KafkaNode {
     const { logger } = world
     const disk = new WatchedDisk(world.disk, world.clock, settings.diskTimeoutMs)
     const context: NodeContext = {
-      options: { ...options, world: withFewDescriptors({ ...world, disk }) },
+      options: { ...options, world: withDescriptorLimit({ ...world, disk }) },
       disk,
       closers: new Closers(logger),
       failure: new NodeFailure(logger, options.onFatal),
@@ -124,14 +124,14 @@ export class KafkaNode {
 
   /** Throws an error on a controller-only node. */
   get broker(): Broker {
-    const { broker } = this.#opened
+    const { broker } = this.#components
     if (broker === null) throw new Error(`node ${this.nodeId} is not a broker: process.roles=controller`)
     return broker.broker
   }
 
   /** The audit log for clients. null if nobody reads it. */
   get audit(): AuditLog | null {
-    return this.#opened.listeners.audits.get(this.config.isBroker ? 'broker' : 'controller') ?? null
+    return this.#components.listeners.audits.get(this.config.isBroker ? 'broker' : 'controller') ?? null
   }
 
   get nodeId(): number {
@@ -140,17 +140,17 @@ export class KafkaNode {
 
   /** The address of each listener, by its name. */
   get addresses(): ReadonlyMap<string, Address> {
-    return this.#opened.listeners.addresses
+    return this.#components.listeners.addresses
   }
 
   /** True if this node is the quorum leader and its controller serves requests. */
   get isActiveController(): boolean {
-    return this.#opened.metadata.quorum.term !== null
+    return this.#components.metadata.quorum.term !== null
   }
 
   /** The newest committed metadata of the cluster that this node has. */
   get metadataImage(): MetadataImage {
-    return this.#opened.metadata.loader.image
+    return this.#components.metadata.loader.image
   }
 
   /**
@@ -158,7 +158,7 @@ export class KafkaNode {
    * a restart of this node would not help then.
    */
   notHealthy(): string | null {
-    return this.#context.failure.error?.message ?? hangOf(this.#context.disk)
+    return this.#context.failure.error?.message ?? describeHang(this.#context.disk)
   }
 
   /** Returns the reason why new clients should not use this node, or null if they can. For readiness probes. */
@@ -166,14 +166,14 @@ export class KafkaNode {
     if (this.#stopping !== null) return 'stopping'
     const fault = this.notHealthy()
     if (fault !== null) return fault
-    const { broker, metadata } = this.#opened
+    const { broker, metadata } = this.#components
     if (broker === null) return metadata.quorum.leader.leaderId < 0 ? 'no controller is active' : null
     return broker.notReady()
   }
 
   /** For a test that has advanced the clock. Resolves when the uploads and deletions that are due have been tried. */
   async runTiering(): Promise<void> {
-    await (await this.#opened.tiering?.current())?.runNow()
+    await (await this.#components.tiering?.current())?.runNow()
   }
 
   /** Drains requests, transfers leaderships, flushes the logs and closes the node. Idempotent, and safe under load. */
@@ -187,7 +187,7 @@ export class KafkaNode {
   }
 }
 
-function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: Opened): NodeUsers | null {
+function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: NodeComponents): NodeUsers | null {
   if (world.security === undefined) return null
   const image = (): MetadataImage => metadata.loader.image
   const kind = config.isBroker ? 'broker' : 'controller'
@@ -199,7 +199,7 @@ function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: O
     : new NodeUsers(logins, authorizerOf(config, image), listeners.audits.get(kind) ?? null, world)
 }
 
-async function open(context: NodeContext): Promise<Opened> {
+async function open(context: NodeContext): Promise<NodeComponents> {
   const { options, closers, failure } = context
   const { config, world, metrics, events = {}, bindControllerListeners = true } = options
   const listeners = await NodeListeners.bind(config, world, bindControllerListeners)
@@ -223,10 +223,10 @@ async function open(context: NodeContext): Promise<Opened> {
   followSecurity(context, metadata, listeners)
   await metadata.follow()
   const common = { config, world, metrics, events, intercept: options.intercept, image: () => metadata.loader.image }
-  const node = metadata.facts(clusterId)
+  const node = metadata.nodeInfo(clusterId)
   await listeners.serve('controller', { ...common, node, broker: null, controller: controller.services })
   await metadata.quorum.start()
-  if (config.isController) closers.add('wait for stopping brokers', () => cluster.othersStopped())
+  if (config.isController) closers.add('wait for stopping brokers', () => cluster.whenOtherBrokersStopped())
   if (config.isController) registerController(context, cluster, metadata, listeners)
   if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null, tiering: null }
 
@@ -249,11 +249,11 @@ async function open(context: NodeContext): Promise<Opened> {
     refusal: (clientId) => selfFencing.refusal(clientId),
   })
   closers.add('clients', async () => {
-    await broker.handOver()
+    await broker.transferLeaderships()
     // Drain requests while this broker still leads. A producer that got an error would retry, possibly after a restart,
     // when the broker can no longer detect every duplicate.
-    const drained = listeners.drain('broker', DRAIN_MS)
-    broker.broker.answerWaiting()
+    const drained = listeners.drain('broker', DRAIN_TIMEOUT_MS)
+    broker.broker.completeDelayedRequests()
     await drained
   })
   const tiering = tieringOnDemand(context, broker.broker)

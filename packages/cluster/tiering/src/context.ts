@@ -34,7 +34,7 @@ export interface TieringBroker extends ConfigSource {
   readonly random: Random
   readonly metadata: Pick<MetadataView, 'configs' | 'image' | 'isCurrent' | 'newest' | 'topicConfig'>
   readonly replicas: Pick<ReplicaManager, 'all' | 'get'>
-  readonly fetchWaiters: { readonly wake: (partition: Partition) => void }
+  readonly fetchPurgatory: { readonly wake: (partition: Partition) => void }
   readonly shares: { readonly wake: (partition: Partition) => void }
 }
 

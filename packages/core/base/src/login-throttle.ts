@@ -7,14 +7,14 @@ import { LruCache } from './lru-cache.ts'
 export const THROTTLED: unique symbol = Symbol('throttled')
 
 /** The failure count resets after this long without a failure. */
-const FORGET_MS = 60_000
+const FAILURE_EXPIRY_MS = 60_000
 /** The delay doubles at most this many times. */
 const MAX_DOUBLINGS = 6
 /** An attempt that would wait longer, in ms, or behind more attempts, is throttled. */
 const MAX_WAIT_MS = 20_000
 const MAX_WAITING = 100
 /** An address is suspect after failures for more users than this, and a user after failures from more addresses. */
-const FREE_FAILURES = 10
+const SUSPECT_THRESHOLD = 10
 const SUSPECT_DELAY_MS = 2000
 /** After a failure from an address, the minimum interval between its attempts for new users. */
 const NEW_USER_GAP_MS = 50
@@ -38,7 +38,7 @@ export class LoginThrottle {
   /** By user and address, by address, and by user. The last two count a pair only once. */
   readonly #failures = new LruCache<string, { readonly count: number; readonly atMs: number }>({ maxSize: MAX_ENTRIES })
   /** The pairs of user and address that have logged in. */
-  readonly #proven = new LruCache<string, true>({ maxSize: MAX_ENTRIES })
+  readonly #authenticatedPairs = new LruCache<string, true>({ maxSize: MAX_ENTRIES })
   /** Serializes attempts per pair of user and address, and per lane. */
   readonly #queues = new KeyedMutex()
   /** By address, the time from which it may try another new user. */
@@ -64,8 +64,8 @@ export class LoginThrottle {
     const waiting = this.#queues.queueLength(pair)
     if (waiting >= MAX_WAITING && this.#count(pair) > 0) return THROTTLED
     const nowMs = this.#clock.monotonic()
-    const isNew = !this.#proven.has(pair)
-    const isSuspect = isNew && wider.some((key) => this.#count(key) > FREE_FAILURES)
+    const isNew = !this.#authenticatedPairs.has(pair)
+    const isSuspect = isNew && wider.some((key) => this.#count(key) > SUSPECT_THRESHOLD)
     const earliestMs = isSuspect ? nowMs + SUSPECT_DELAY_MS : nowMs
     let delayMs = 0
     const compareNow = async (): Promise<T> => {
@@ -73,11 +73,11 @@ export class LoginThrottle {
       if (isFailure(compared)) {
         if (this.#count(pair) === 0) for (const key of wider) this.#fail(key)
         delayMs = this.#fail(pair)
-      } else this.#proven.set(pair, true)
+      } else this.#authenticatedPairs.set(pair, true)
       return compared
     }
     const result = await this.#queues.runExclusive(pair, async () => {
-      let atMs = Math.max(this.#freeAtMs(pair), earliestMs)
+      let atMs = Math.max(this.#nextAttemptAtMs(pair), earliestMs)
       if (atMs > nowMs + MAX_WAIT_MS) return THROTTLED
       if (isNew && waiting === 0) {
         if (atMs <= nowMs) {
@@ -116,10 +116,10 @@ export class LoginThrottle {
 
   #count(key: string): number {
     const last = this.#failures.get(key)
-    return last === undefined || last.atMs + FORGET_MS < this.#clock.monotonic() ? 0 : last.count
+    return last === undefined || last.atMs + FAILURE_EXPIRY_MS < this.#clock.monotonic() ? 0 : last.count
   }
 
-  #freeAtMs(key: string): number {
+  #nextAttemptAtMs(key: string): number {
     const last = this.#failures.get(key)
     return last === undefined ? 0 : last.atMs + this.#delayMs(last.count)
   }

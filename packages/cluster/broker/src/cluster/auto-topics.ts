@@ -23,7 +23,7 @@ import type { MetadataView } from './metadata-view.ts'
 /** The maximum number of concurrent topic creations. Beyond it, clients must retry. */
 const MAX_IN_FLIGHT = 10_000
 /** The maximum number of topics in one request to the controller. */
-const MAX_AT_ONCE = 100
+const MAX_TOPICS_PER_REQUEST = 100
 const TIMEOUT_MS = 30_000
 /** How long a client's request waits, in ms. The next requests of the same connection wait too. */
 const WAIT_MS = 3000
@@ -35,7 +35,7 @@ const RETRY_MS = 10_000
 type NewTopic = ReturnType<typeof createCreateTopicsRequestCreatableTopic>
 
 /** The request that needs the topics. null for the broker's own topics. */
-type Cause = Pick<BaseCall, 'createdTopic'> | null
+type TriggeringCall = Pick<BaseCall, 'createdTopic'> | null
 
 interface Failure {
   readonly reason: string
@@ -63,7 +63,7 @@ export class AutoTopics {
   }
 
   /** Resolves when clients can see the topics, when creating them has failed, or after WAIT_MS. */
-  async create(names: readonly string[], cause: Cause = null): Promise<void> {
+  async create(names: readonly string[], cause: TriggeringCall = null): Promise<void> {
     this.#start(names, (name) => this.#topic(name), cause)
     await settledWithin(
       this.#options.clock,
@@ -73,15 +73,15 @@ export class AutoTopics {
   }
 
   /** Starts creating the topics without waiting. Returns descriptions of recent failures. */
-  begin(topics: readonly NewTopic[], cause: Cause): string[] {
+  begin(topics: readonly NewTopic[], cause: TriggeringCall): string[] {
     const now = this.#options.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
       const failure = this.#failures.get(name)
       return failure === undefined || now - failure.at > RETRY_MS ? [] : [{ name, reason: failure.reason }]
     })
-    const wanted = new Map(topics.map((topic) => [topic.name, topic]))
-    for (const { name } of failed) wanted.delete(name)
-    this.#start([...wanted.keys()], (name) => wanted.get(name)!, cause)
+    const toCreate = new Map(topics.map((topic) => [topic.name, topic]))
+    for (const { name } of failed) toCreate.delete(name)
+    this.#start([...toCreate.keys()], (name) => toCreate.get(name)!, cause)
     return failed.map(({ name, reason }) => `${name} (${reason})`)
   }
 
@@ -89,22 +89,30 @@ export class AutoTopics {
     return this.#inFlight.has(name)
   }
 
-  #start(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): void {
-    const wanted = names.filter((name) => !this.#inFlight.has(name)).slice(0, MAX_IN_FLIGHT - this.#inFlight.size)
-    if (wanted.length === 0) return
-    const work = Promise.resolve().then(() => this.#makeAll(wanted, describe, cause))
-    for (const name of wanted) this.#inFlight.set(name, work)
+  #start(names: readonly string[], describe: (name: string) => NewTopic, cause: TriggeringCall): void {
+    const toCreate = names.filter((name) => !this.#inFlight.has(name)).slice(0, MAX_IN_FLIGHT - this.#inFlight.size)
+    if (toCreate.length === 0) return
+    const work = Promise.resolve().then(() => this.#createInBatches(toCreate, describe, cause))
+    for (const name of toCreate) this.#inFlight.set(name, work)
   }
 
   /** A small request can name thousands of topics. Batching lets other requests run in between. */
-  async #makeAll(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
-    for (let at = 0; at < names.length; at += MAX_AT_ONCE) {
-      await this.#make(names.slice(at, at + MAX_AT_ONCE), describe, cause)
+  async #createInBatches(
+    names: readonly string[],
+    describe: (name: string) => NewTopic,
+    cause: TriggeringCall,
+  ): Promise<void> {
+    for (let at = 0; at < names.length; at += MAX_TOPICS_PER_REQUEST) {
+      await this.#createBatch(names.slice(at, at + MAX_TOPICS_PER_REQUEST), describe, cause)
     }
   }
 
   /** Never rejects. */
-  async #make(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
+  async #createBatch(
+    names: readonly string[],
+    describe: (name: string) => NewTopic,
+    cause: TriggeringCall,
+  ): Promise<void> {
     const { controller, events, logger } = this.#options
     try {
       const topics = names.map(describe)

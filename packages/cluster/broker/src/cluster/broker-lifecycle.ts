@@ -62,7 +62,7 @@ const SHUTDOWN_TIMEOUT_MS = 10_000
 const QUORUM_CHECK_MS = 250
 
 /** Explanations of registration errors for the operator. */
-const REFUSALS: ReadonlyMap<number, string> = new Map([
+const REGISTRATION_ERROR_HINTS: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.DUPLICATE_BROKER_REGISTRATION,
     'because another broker with this node.id is running, or was until a moment ago',
@@ -74,7 +74,7 @@ const REFUSALS: ReadonlyMap<number, string> = new Map([
 ])
 
 /** Retriable registration errors, with the condition that the broker waits for. */
-const TEMPORARY_REFUSALS: ReadonlyMap<number, string> = new Map([
+const RETRIABLE_ERRORS: ReadonlyMap<number, string> = new Map([
   // The other broker is often an earlier run of this one.
   [ErrorCode.DUPLICATE_BROKER_REGISTRATION, 'the end of its session'],
   [ErrorCode.KAFKA_STORAGE_ERROR, 'room on its disk, or for another controller'],
@@ -105,7 +105,7 @@ export class BrokerLifecycle {
   }
 
   /** When the controller last accepted a heartbeat, in monotonic ms. */
-  get contactAtMs(): number {
+  get lastContactMs(): number {
     return this.#contactAtMs
   }
 
@@ -122,7 +122,7 @@ export class BrokerLifecycle {
     while (broker.metadata.appliedOffset < broker.brokerEpoch && this.#mayWait(deadline))
     if (!this.#closed) await this.#options.registered?.()
     while (!this.#closed) {
-      await this.#beat(false)
+      await this.#sendHeartbeat(false)
       if (!this.#fenced || !this.#mayWait(deadline)) break
       await sleep(broker.clock, RETRY_MS)
     }
@@ -141,7 +141,7 @@ export class BrokerLifecycle {
     this.#stopping = true
     this.#timer?.cancel()
     let hasLeft = false
-    const leaving = this.#leave().then(() => {
+    const leaving = this.#controlledShutdown().then(() => {
       hasLeft = true
     })
     const deadline = broker.clock.monotonic() + SHUTDOWN_TIMEOUT_MS
@@ -166,10 +166,10 @@ export class BrokerLifecycle {
     throw new RegistrationError('the controller does not unfence the broker')
   }
 
-  async #leave(): Promise<void> {
+  async #controlledShutdown(): Promise<void> {
     const { broker } = this.#options
     await this.#heartbeat
-    for (let attempt = 0; !this.#closed && !(await this.#beat(true)); attempt++) {
+    for (let attempt = 0; !this.#closed && !(await this.#sendHeartbeat(true)); attempt++) {
       // The second heartbeat tells the controller that this broker knows the new leaders.
       if (attempt === 0) await broker.metadata.caughtUp()
       else await sleep(broker.clock, RETRY_MS)
@@ -183,22 +183,22 @@ export class BrokerLifecycle {
     for (;;) {
       const response = await broker.controller.send(BrokerRegistrationRequestType, this.#registration())
       if (response.errorCode === ErrorCode.NONE) return response.brokerEpoch
-      const awaited = TEMPORARY_REFUSALS.get(response.errorCode)
+      const awaited = RETRIABLE_ERRORS.get(response.errorCode)
       const isRetriable = awaited !== undefined || response.errorCode === ErrorCode.NOT_CONTROLLER
       if (!isRetriable || broker.clock.monotonic() >= deadline || this.#closed) {
-        throw new RegistrationError(this.#refusalText(response.errorCode))
+        throw new RegistrationError(this.#describeError(response.errorCode))
       }
       if (awaited !== undefined && !warned.has(response.errorCode)) {
         warned.add(response.errorCode)
-        broker.logger.log('warn', `${this.#refusalText(response.errorCode)}. Waiting for ${awaited}`)
+        broker.logger.log('warn', `${this.#describeError(response.errorCode)}. Waiting for ${awaited}`)
       }
       await sleep(broker.clock, RETRY_MS)
     }
   }
 
-  #refusalText(errorCode: number): string {
+  #describeError(errorCode: number): string {
     const { broker } = this.#options
-    const why = REFUSALS.get(errorCode)
+    const why = REGISTRATION_ERROR_HINTS.get(errorCode)
     return `the controller refuses broker ${broker.id}: ${errorInfo(errorCode).name}${why === undefined ? '' : `, ${why}`}`
   }
 
@@ -224,7 +224,7 @@ export class BrokerLifecycle {
     if (this.#stopping || this.#closed) return
     const { broker } = this.#options
     this.#timer = broker.clock.schedule(broker.config.number('broker.heartbeat.interval.ms'), () => {
-      this.#heartbeat = this.#beat(false).then(() => this.#schedule())
+      this.#heartbeat = this.#sendHeartbeat(false).then(() => this.#schedule())
     })
   }
 
@@ -232,7 +232,7 @@ export class BrokerLifecycle {
    * Sends one heartbeat. Returns true if the controller lets the broker stop. Errors are logged, and the next heartbeat
    * retries.
    */
-  async #beat(wantShutDown: boolean): Promise<boolean> {
+  async #sendHeartbeat(wantShutDown: boolean): Promise<boolean> {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options
     const wantFence = this.#options.wantFence?.() ?? false
     try {

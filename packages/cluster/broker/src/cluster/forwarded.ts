@@ -11,7 +11,7 @@ interface ForwardedOptions<S> {
  * Creates a handler that forwards requests to the active controller. With `changesMetadata`, the response is delayed
  * until the change is visible on this broker.
  */
-export function forwarded<Q extends object, S extends object>(
+export function forwardingHandler<Q extends object, S extends object>(
   type: RequestType<Q, S>,
   { changesMetadata, refusal }: ForwardedOptions<S>,
 ): AnyHandler {

@@ -33,14 +33,14 @@ describe('the metadata view', () => {
   it('waits until this node has all records that the quorum leader has committed', async () => {
     const asked: ((offset: number) => void)[] = []
     const { view, begin, isCaughtUp } = await viewOf(() => new Promise((resolve) => asked.push(resolve)))
-    view.show(imageAt(4), [])
+    view.publish(imageAt(4), [])
     const done = begin()
     asked[0]!(8)
     await Promise.resolve()
-    view.show(imageAt(6), [])
+    view.publish(imageAt(6), [])
     await new Promise((resolve) => setImmediate(resolve))
     expect(isCaughtUp()).toBe(false)
-    view.show(imageAt(7), [])
+    view.publish(imageAt(7), [])
     await done
   })
 

@@ -99,7 +99,7 @@ export class MetadataView {
   }
 
   /** Call this when configs have changed. Returns the topics that may still use old configs. */
-  forgetTopicConfigs(): string[] {
+  invalidateTopicConfigs(): string[] {
     const topics = [...this.#topicConfigs.keys()]
     this.#topicConfigs.clear()
     return topics
@@ -112,7 +112,7 @@ export class MetadataView {
   }
 
   /** Call this when this broker's partitions have applied the image. Clients see it from now on. */
-  show(image: MetadataImage, deletedTopics: readonly string[]): void {
+  publish(image: MetadataImage, deletedTopics: readonly string[]): void {
     if (beginsGeneration(this.#image, image)) this.#generation++
     this.#image = image
     for (const topic of deletedTopics) this.#topicConfigs.delete(topic)

@@ -16,7 +16,7 @@ export interface SelfFencingOptions {
   readonly lifecycle: {
     readonly fenced: boolean
     /** When the controller last accepted a heartbeat, in monotonic ms. */
-    readonly contactAtMs: number
+    readonly lastContactMs: number
   }
   /** The reason why this broker's storage does not work, or null. */
   readonly storageFault: () => string | null
@@ -68,7 +68,7 @@ export class SelfFencing {
 
   #hasContact(): boolean {
     const { broker, lifecycle, isMetadataDiskFull } = this.#options
-    return !isMetadataDiskFull() && broker.clock.monotonic() - lifecycle.contactAtMs <= this.#sessionTimeoutMs
+    return !isMetadataDiskFull() && broker.clock.monotonic() - lifecycle.lastContactMs <= this.#sessionTimeoutMs
   }
 
   #schedule(): void {
@@ -134,7 +134,7 @@ export class SelfFencing {
 
 /** The reason to believe that other brokers have taken over, or null. */
 function evidenceOfTakeover(results: readonly ProbeResult[]): string | null {
-  const count = (wanted: ProbeResult): number => results.filter((result) => result === wanted).length
+  const count = (kind: ProbeResult): number => results.filter((result) => result === kind).length
   if (count('fenced') > 0) return 'other brokers know that this one is fenced'
   // This broker counts toward its own side of the network partition.
   return count('silent') >= 1 + count('member') ? `${count('silent')} of the other brokers do not respond` : null

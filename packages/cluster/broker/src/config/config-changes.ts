@@ -9,9 +9,9 @@ import {
   ConfigError,
   ConfigResolver,
   ConfigResourceType,
+  noEffectReason,
   validateDynamicBrokerConfigs,
   validateDynamicSecurityConfigs,
-  withoutEffect,
 } from '@ottla/metadata'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
@@ -42,7 +42,7 @@ export function authorizationRefusal(errorCode: number): Refusal | null {
 }
 
 /** The error message if the name is not the id of this broker. null if it is. */
-export function foreignBroker(broker: Broker, name: string): string | null {
+export function brokerIdError(broker: Broker, name: string): string | null {
   if (!/^[+-]?\d+$/.test(name)) return `Node id must be an integer, but it is: ${name}`
   return Number(name) === broker.id ? null : `Unexpected broker id, expected ${broker.id}, but received ${name}`
 }
@@ -81,7 +81,7 @@ export async function changeResources<R extends ConfigResourceKey>(
 
 /** Checks all configs that a broker would have after the change. The empty name means all brokers. */
 export function brokerRefusal(broker: Broker, name: string, after: ReadonlyMap<string, string>): Refusal | null {
-  const foreign = name === '' ? null : foreignBroker(broker, name)
+  const foreign = name === '' ? null : brokerIdError(broker, name)
   if (foreign !== null) return invalidRequest(foreign)
   try {
     validateDynamicBrokerConfigs(after, name !== '')
@@ -102,7 +102,7 @@ export function brokerRefusal(broker: Broker, name: string, after: ReadonlyMap<s
 function warnOfNoEffect(broker: Broker, name: string, after: ReadonlyMap<string, string>): void {
   const before = broker.metadata.newest.configs.of(ConfigResourceType.BROKER, name)
   for (const [config, value] of after) {
-    const reason = withoutEffect(config)
+    const reason = noEffectReason(config)
     if (reason === null || before.get(config) === value) continue
     broker.logger.log('warn', 'a client sets a broker config that has no effect', { config, reason })
   }
@@ -121,8 +121,8 @@ export function changedBrokerConfigs(
     if (configOperation === ConfigOperation.SET) after.set(key, value)
     const definition = brokerConfigOf(key)
     if (definition?.type !== 'list') continue
-    const items = partsOf(after.get(key) ?? definition.defaultValue ?? '')
-    const named = partsOf(value)
+    const items = splitList(after.get(key) ?? definition.defaultValue ?? '')
+    const named = splitList(value)
     if (configOperation === ConfigOperation.APPEND) after.set(key, [...new Set([...items, ...named])].join(','))
     if (configOperation === ConfigOperation.SUBTRACT) {
       after.set(key, items.filter((item) => !named.includes(item)).join(','))
@@ -135,6 +135,6 @@ function keyOf({ resourceType, resourceName }: ConfigResourceKey): string {
   return `${resourceType}:${resourceName}`
 }
 
-function partsOf(text: string): string[] {
+function splitList(text: string): string[] {
   return text.split(',').filter((part) => part !== '')
 }

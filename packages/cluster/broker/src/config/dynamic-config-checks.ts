@@ -32,7 +32,7 @@ const JMX_REPORTER = 'org.apache.kafka.common.metrics.JmxReporter'
 const MIN_DEDUPE_BYTES_PER_THREAD = 1024 * 1024
 const UNLIMITED = -1
 /** Means that the local retention is equal to the whole retention. */
-const AS_A_WHOLE = -2
+const SAME_AS_TOTAL = -2
 
 /**
  * Throws ConfigError if the change from `before` to `after` is not allowed. The types and ranges of single values were
@@ -47,7 +47,7 @@ export function checkDynamicChange(before: Values, after: Values, logDirs: reado
     const value = changed(name)
     if (value !== null) throw ConfigError.invalid(name, value, 'this broker loads no Java classes.')
   }
-  const reporters = listOf(changed('metric.reporters')).filter((name) => name !== JMX_REPORTER)
+  const reporters = splitList(changed('metric.reporters')).filter((name) => name !== JMX_REPORTER)
   require(reporters.length === 0, `metric.reporters can only name ${JMX_REPORTER}: this broker loads no Java classes`)
   for (const name of THREAD_POOLS) checkPool(name, number(before, name), number(after, name))
   checkCleaner(after)
@@ -56,7 +56,7 @@ export function checkDynamicChange(before: Values, after: Values, logDirs: reado
   checkLocalRetention(after, 'bytes')
   checkConnections(after)
   checkListeners(after, changed)
-  const unknown = listOf(changed('cordoned.log.dirs')).filter((dir) => dir !== '*' && !logDirs.includes(dir))
+  const unknown = splitList(changed('cordoned.log.dirs')).filter((dir) => dir !== '*' && !logDirs.includes(dir))
   require(unknown.length === 0, `cordoned.log.dirs contains ${unknown.join(', ')}, which is not in log.dirs`)
 }
 
@@ -100,34 +100,35 @@ function checkConnections(after: Values): void {
     require(number(after, name) > 0, `${name} must be at least 1`)
   }
   const name = 'max.connections.per.ip.overrides'
-  const overrides = listOf(after.brokerValue(name))
+  const overrides = splitList(after.brokerValue(name))
   require(number(after, 'max.connections.per.ip') > 0 ||
     overrides.length > 0, `max.connections.per.ip can be 0 only if ${name} allows some addresses`)
-  const wrong = overrides.find((pair) => !/:\s*[+-]?\d+$/.test(pair))
-  require(wrong === undefined, `${name} must be a comma-separated list of ADDRESS:NUMBER; invalid entry: ${wrong}`)
+  const invalid = overrides.find((pair) => !/:\s*[+-]?\d+$/.test(pair))
+  require(invalid === undefined, `${name} must be a comma-separated list of ADDRESS:NUMBER; invalid entry: ${invalid}`)
   parseConnectionOverrides(overrides.join(','))
 }
 
 function checkListeners(after: Values, changed: (name: string) => string | null): void {
   const map = 'listener.security.protocol.map'
-  const pair = listOf(changed(map)).find((each) => !each.includes(':'))
+  const pair = splitList(changed(map)).find((each) => !each.includes(':'))
   require(pair === undefined, `${map} must be a comma-separated list of LISTENER:PROTOCOL; invalid entry: ${pair}`)
-  const listeners = listOf(changed('listeners'))
+  const listeners = splitList(changed('listeners'))
   if (listeners.length === 0) return
-  const wrong = listeners.find((listener) => !/^[^:/]+:\/\/\[?[^\]/]*\]?:-?\d+$/.test(listener))
-  require(wrong === undefined, `listeners must be a comma-separated list of NAME://HOST:PORT; invalid entry: ${wrong}`)
+  const invalid = listeners.find((listener) => !/^[^:/]+:\/\/\[?[^\]/]*\]?:-?\d+$/.test(listener))
+  require(invalid ===
+    undefined, `listeners must be a comma-separated list of NAME://HOST:PORT; invalid entry: ${invalid}`)
   const names = listeners.map((listener) => listener.slice(0, listener.indexOf(':')))
-  const missing = listOf(after.brokerValue('controller.listener.names')).filter((name) => !names.includes(name))
+  const missing = splitList(after.brokerValue('controller.listener.names')).filter((name) => !names.includes(name))
   require(missing.length === 0, `listeners must keep ${missing.join(', ')}, which controller.listener.names names`)
 }
 
 /** Like Kafka, allow only small steps, so that a single mistake cannot stop a broker. */
 function checkPool(name: string, before: number, after: number): void {
   if (after === before) return
-  const [least, most] = [Math.max(1, Math.trunc(before / 2)), before * 2]
-  require(after >= least &&
+  const [min, max] = [Math.max(1, Math.trunc(before / 2)), before * 2]
+  require(after >= min &&
     after <=
-      most, `${name} can change from ${before} to ${least} at least and ${most} at most in one step, not to ${after}`)
+      max, `${name} can change from ${before} to ${min} at least and ${max} at most in one step, not to ${after}`)
 }
 
 /** Local retention must not exceed total retention (KIP-405). */
@@ -137,9 +138,9 @@ function checkLocalRetention(after: Values, unit: 'ms' | 'bytes'): void {
   const lagName = `log.remote.copy.lag.${unit}`
   const total = unit === 'ms' ? retentionMs(after) : number(after, totalName)
   const local = number(after, localName)
-  const isWithin = local === AS_A_WHOLE || (local !== UNLIMITED && local <= total)
+  const isWithin = local === SAME_AS_TOTAL || (local !== UNLIMITED && local <= total)
   require(total <= UNLIMITED || isWithin, `${localName} must be at most ${total}, the value of ${totalName}`)
-  const effective = local === AS_A_WHOLE ? total : local
+  const effective = local === SAME_AS_TOTAL ? total : local
   require(effective <= UNLIMITED ||
     number(after, lagName) <= effective, `${lagName} must be at most ${effective}, the effective value of ${localName}`)
 }
@@ -162,12 +163,12 @@ function number(values: Values, name: string): number {
 }
 
 /** Also true if the config is not set. */
-function atLeast(values: Values, name: string, least: number): boolean {
+function atLeast(values: Values, name: string, min: number): boolean {
   const text = values.brokerValue(name)
-  return text === null || Number(text) >= least
+  return text === null || Number(text) >= min
 }
 
-function listOf(text: string | null): string[] {
+function splitList(text: string | null): string[] {
   return (text ?? '').split(',').flatMap((item) => (item.trim() === '' ? [] : [item.trim()]))
 }
 

@@ -3,7 +3,7 @@ import { LogLevels } from '@ottla/base'
 import { ConfigOperation } from '@ottla/controller'
 import { ErrorCode } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
-import { foreignBroker, invalidRequest, type Refusal } from './config-changes.ts'
+import { brokerIdError, invalidRequest, type Refusal } from './config-changes.ts'
 
 interface Change {
   readonly name: string
@@ -19,7 +19,7 @@ export function changeLogLevels(
   validateOnly: boolean,
 ): Refusal | null {
   const { levels } = broker.logger
-  const foreign = foreignBroker(broker, brokerName)
+  const foreign = brokerIdError(broker, brokerName)
   if (foreign !== null) return invalidRequest(foreign)
   if (levels === undefined) return invalidRequest('The log levels of this broker cannot be changed dynamically.')
   for (const change of changes) {

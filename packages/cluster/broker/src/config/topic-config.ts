@@ -42,8 +42,8 @@ export function topicConfigOf(
     },
     minInsyncReplicas: Number(values.get('min.insync.replicas')),
     throttledReplicas: {
-      leader: entriesOf(values.get('leader.replication.throttled.replicas')),
-      follower: entriesOf(values.get('follower.replication.throttled.replicas')),
+      leader: parseReplicaList(values.get('leader.replication.throttled.replicas')),
+      follower: parseReplicaList(values.get('follower.replication.throttled.replicas')),
     },
   }
 }
@@ -52,7 +52,7 @@ function isTrue(text: string | null | undefined): boolean {
   return text?.trim().toLowerCase() === 'true'
 }
 
-function entriesOf(list: string | null | undefined): Set<string> {
+function parseReplicaList(list: string | null | undefined): Set<string> {
   const entries = (list ?? '').split(',').map((entry) => entry.trim())
   return new Set(entries.filter((entry) => entry !== ''))
 }

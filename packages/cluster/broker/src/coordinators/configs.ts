@@ -27,12 +27,12 @@ export function groupConfigOf(config: BrokerConfig, metadata: MetadataView): Gro
     initialRebalanceDelayMs: config.number('group.initial.rebalance.delay.ms'),
     maxSize: config.number('group.max.size'),
     consumer: {
-      settings: memberTimes('consumer', metadata),
+      settings: memberTimeouts('consumer', metadata),
       maxSize: config.number('group.consumer.max.size'),
       migrationPolicy: config.text('group.consumer.migration.policy')!.toLowerCase(),
       assignors: config.list('group.consumer.assignors'),
     },
-    share: { maxSize: config.number('group.share.max.size'), settings: memberTimes('share', metadata) },
+    share: { maxSize: config.number('group.share.max.size'), settings: memberTimeouts('share', metadata) },
     streams: streamsGroupConfig(config, metadata),
     offsetMetadataMaxBytes: config.number('offset.metadata.max.bytes'),
     offsetsRetentionMs: config.number('offsets.retention.minutes') * 60_000,
@@ -41,7 +41,7 @@ export function groupConfigOf(config: BrokerConfig, metadata: MetadataView): Gro
 }
 
 /** Timeouts and intervals of consumer and share groups. Group configs override broker configs. */
-function memberTimes(kind: 'consumer' | 'share', metadata: MetadataView): GroupConfig['share']['settings'] {
+function memberTimeouts(kind: 'consumer' | 'share', metadata: MetadataView): GroupConfig['share']['settings'] {
   return (groupId) => {
     const { configs, newest } = metadata
     const own = newest.configs.of(ConfigResourceType.GROUP, groupId)

@@ -83,12 +83,12 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
       const { key, value } = this.#codec.encode(record)
       builder.append(now, key, value)
     }
-    return this.#take(() => this.#partition.appendAsCoordinator(builder.build()))
+    return this.#appendWith(() => this.#partition.appendAsCoordinator(builder.build()))
   }
 
   /** The marker gets the time of the partition's clock, not `now`. */
   appendMarker(marker: EndTransaction): number {
-    return this.#take(() => this.#partition.appendMarker(marker))
+    return this.#appendWith(() => this.#partition.appendMarker(marker))
   }
 
   subscribe(listener: ReplicatedLogListener): () => void {
@@ -118,7 +118,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
             if (!isCrcValid(chunk, at, batchSizeInBytes(chunk, at))) {
               throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `wrong checksum at offset ${batchBaseOffset(chunk, at)}`)
             }
-            yield batchMagic(chunk, at) < 2 ? this.#decodeOld(chunk, at) : this.#decode(chunk, at, cursor)
+            yield batchMagic(chunk, at) < 2 ? this.#decodeLegacy(chunk, at) : this.#decode(chunk, at, cursor)
           }
         }
       } finally {
@@ -137,7 +137,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   }
 
   /** Appends, and returns the new end of the log. Throws AppendError if the partition rejects. */
-  #take(append: () => AppendResult | number): number {
+  #appendWith(append: () => AppendResult | number): number {
     if (this.#ended !== null) throw this.#ended
     const result = append()
     if (typeof result === 'number')
@@ -155,13 +155,13 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
       if (code === ErrorCode.NONE) {
         for (const listener of this.#listeners) listener.committed(this.committedOffset)
       } else if (losses === this.#losses) {
-        this.#lost(baseOffset, code)
+        this.#reportLoss(baseOffset, code)
       }
     })
   }
 
   /** Reports that all records from `baseOffset` on are lost. Later appends are included and not reported again. */
-  #lost(baseOffset: number, code: number): void {
+  #reportLoss(baseOffset: number, code: number): void {
     this.#losses++
     if (this.#log().endOffset > baseOffset) this.#lostFrom = baseOffset
     const error = new AppendError(code, 'the partition lost records before they were committed')
@@ -198,7 +198,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   }
 
   /** Reads messages of magic 0 and 1 from before Kafka 0.11. Old clusters may still have them. */
-  #decodeOld(chunk: Buffer, at: number): ReadBatch<R> {
+  #decodeLegacy(chunk: Buffer, at: number): ReadBatch<R> {
     const read = readLegacyRecords(chunk, at)
     const lastOffset = lastOffsetOf(chunk, at)
     if (read.error !== null) throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${read.error} at ${lastOffset}`)

@@ -14,7 +14,7 @@ import type { Partition } from '../replication/partition.ts'
 import type { LeadershipListener } from '../replication/replica-manager.ts'
 import { CoordinatorLog } from './coordinator-log.ts'
 
-interface Registered {
+interface RegisteredCoordinator {
   readonly coordinator: Pick<Coordinator<never>, 'onResignation' | 'onMetadataUpdate' | 'close'>
   /** Creates the log of a partition and gives it to the coordinator. */
   readonly elect: (partition: Partition) => { close(): void }
@@ -25,7 +25,7 @@ export class Coordinators implements LeadershipListener {
   readonly transactions: TransactionCoordinator
   readonly shares: ShareCoordinator
   readonly #logger: Logger
-  readonly #byTopic = new Map<string, Registered>()
+  readonly #byTopic = new Map<string, RegisteredCoordinator>()
   /** The logs of all partitions of internal topics that this broker leads. */
   readonly #logs = new Map<Partition, { close(): void }>()
 

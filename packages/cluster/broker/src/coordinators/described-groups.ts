@@ -3,13 +3,13 @@ import { allowedOperations } from '@ottla/dispatch'
 import { ErrorCode } from '@ottla/protocol'
 import type { Call } from '../handler.ts'
 
-interface Described {
+interface DescribedGroup {
   readonly groupId: string
   readonly errorCode: number
   authorizedOperations: number
 }
 
-export interface DescribedKind<G extends Described> {
+export interface GroupDescriber<G extends DescribedGroup> {
   /** False if the cluster's features do not allow such groups. */
   readonly isEnabled: boolean
   readonly describe: (groupIds: readonly string[]) => Promise<G[]>
@@ -22,10 +22,10 @@ export interface DescribedKind<G extends Described> {
  * The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the response for the group is an
  * error.
  */
-export async function describedGroups<G extends Described>(
+export async function describeAuthorizedGroups<G extends DescribedGroup>(
   request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
   call: Call,
-  { isEnabled, describe, refused, topicsOf }: DescribedKind<G>,
+  { isEnabled, describe, refused, topicsOf }: GroupDescriber<G>,
 ): Promise<G[]> {
   const { groupIds, includeAuthorizedOperations } = request
   if (!isEnabled) return groupIds.map((groupId) => refused(groupId, ErrorCode.UNSUPPORTED_VERSION, null))

@@ -21,7 +21,7 @@ export class DelayedFetch<R> implements DelayedOperation {
   #state: 'waiting' | 'reading files' | 'finished' = 'waiting'
   /** True if a partition changed or the timeout expired during a file read. */
   #wokenMeanwhile = false
-  #isOver = false
+  #isExpired = false
   #parked: ParkedOperation | null = null
   #resolve: (response: R | null) => void = () => {}
   #reject: (error: unknown) => void = () => {}
@@ -43,8 +43,8 @@ export class DelayedFetch<R> implements DelayedOperation {
     })
   }
 
-  tryComplete(isOver: boolean): boolean {
-    this.#isOver ||= isOver
+  tryComplete(isExpired: boolean): boolean {
+    this.#isExpired ||= isExpired
     if (this.#state === 'finished') return true
     if (this.#state === 'reading files') {
       this.#wokenMeanwhile = true
@@ -60,7 +60,7 @@ export class DelayedFetch<R> implements DelayedOperation {
     if (!(read instanceof Promise)) return this.#settle(read)
     this.#state = 'reading files'
     read.then(
-      (late) => this.#filesRead(late),
+      (late) => this.#onFilesRead(late),
       (error: unknown) => this.#fail(error),
     )
     return false
@@ -85,7 +85,7 @@ export class DelayedFetch<R> implements DelayedOperation {
     })
   }
 
-  #filesRead(read: FetchRead): void {
+  #onFilesRead(read: FetchRead): void {
     if (this.#state === 'finished') return read.release()
     this.#state = 'waiting'
     const readAgain = this.#wokenMeanwhile
@@ -95,7 +95,7 @@ export class DelayedFetch<R> implements DelayedOperation {
 
   /** Returns true if the request is complete. */
   #settle(read: FetchRead): boolean {
-    if (!this.#isOver && !this.#work.isEnough(read)) {
+    if (!this.#isExpired && !this.#work.isEnough(read)) {
       read.release()
       return false
     }

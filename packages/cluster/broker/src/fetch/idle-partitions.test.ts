@@ -121,7 +121,7 @@ describe("an idle partition in a consumer's session", () => {
     const { node, consumer } = await idleConsumer(2)
     await expireRecords(node)
     await append(node, 'orders', batch(['b']), 1)
-    vi.spyOn(node.broker.clientQuotas, 'maySend').mockReturnValueOnce(100)
+    vi.spyOn(node.broker.clientQuotas, 'recordFetchUnlessThrottled').mockReturnValueOnce(100)
     expect(await consumer.poll()).toEqual([])
     expect(await consumer.poll()).toMatchObject([{ logStartOffset: 1 }, { highWatermark: 1 }])
   })
@@ -150,19 +150,19 @@ describe("an idle partition in a consumer's session", () => {
 
   it('is unsubscribed when it is forgotten, and when its session is evicted or closed', async () => {
     const { node, consumer } = await idleConsumer(3)
-    const { fetchWaiters } = node.broker
+    const { fetchPurgatory } = node.broker
     const { topicId } = partitionOf(node, 'orders')
     await consumer.poll({
       forgottenTopicsData: [protocol.createFetchRequestForgottenTopic({ topicId, partitions: [2] })],
     })
-    expect(fetchWaiters.subscriptionCount).toBe(2)
+    expect(fetchPurgatory.subscriptionCount).toBe(2)
     await node.clock.runFor(121_000)
     const successor = new SessionConsumer(node)
     await successor.drain()
     await expect(consumer.poll()).rejects.toThrow('FETCH_SESSION_ID_NOT_FOUND')
-    expect(fetchWaiters.subscriptionCount).toBe(3)
+    expect(fetchPurgatory.subscriptionCount).toBe(3)
     await successor.poll({ sessionEpoch: -1 })
-    expect(fetchWaiters.subscriptionCount).toBe(0)
+    expect(fetchPurgatory.subscriptionCount).toBe(0)
   })
 
   it.each([1, 2, 3, 4])('agrees with a full fetch after random changes (seed %i)', async (seed) => {

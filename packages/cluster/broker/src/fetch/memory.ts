@@ -1,7 +1,7 @@
 /** The limit on record bytes in unsent responses, across all consumers. */
 const TOTAL_BYTES = 256 * 1024 * 1024
 /** Guaranteed to each pair of principal and address, even when the total is exhausted. */
-const SHARE_BYTES = 8 * 1024 * 1024
+const GUARANTEED_BYTES_PER_CLIENT = 8 * 1024 * 1024
 
 /** One client's view of `FetchMemory`. */
 export interface FetchAccount {
@@ -25,7 +25,7 @@ export class FetchMemory {
     const key = `${clientHost} ${principal}`
     return {
       client: key,
-      left: () => Math.max(0, TOTAL_BYTES - this.#bytes, SHARE_BYTES - (this.#byClient.get(key) ?? 0)),
+      left: () => Math.max(0, TOTAL_BYTES - this.#bytes, GUARANTEED_BYTES_PER_CLIENT - (this.#byClient.get(key) ?? 0)),
       add: (bytes) => {
         this.#bytes += bytes
         const own = (this.#byClient.get(key) ?? 0) + bytes

@@ -80,7 +80,7 @@ export class Purgatory<K extends object> {
     }
     this.#size++
     entry.timer = this.#clock.schedule(delayMs, () => this.#tryComplete(entry, true))
-    return { cancel: () => this.#forget(entry) }
+    return { cancel: () => this.#remove(entry) }
   }
 
   /**
@@ -124,10 +124,10 @@ export class Purgatory<K extends object> {
   }
 
   #tryComplete(entry: Entry<K>, expired: boolean): void {
-    if (entry.waiter?.tryComplete(expired) === true) this.#forget(entry)
+    if (entry.waiter?.tryComplete(expired) === true) this.#remove(entry)
   }
 
-  #forget(entry: Entry<K>): void {
+  #remove(entry: Entry<K>): void {
     if (entry.waiter === null) return
     entry.waiter = null
     this.#size--

@@ -22,7 +22,7 @@ const UNCOMMITTED: FetchLimits = {
   readCommitted: false,
   toLogEnd: false,
   fromFollowers: false,
-  isHeldBack: () => false,
+  isThrottled: () => false,
   preferredReplica: () => null,
 }
 const COMMITTED: FetchLimits = { ...UNCOMMITTED, readCommitted: true }

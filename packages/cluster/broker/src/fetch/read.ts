@@ -50,7 +50,7 @@ export interface FetchLimits {
   /** True for consumers that know that they may read from followers (KIP-392). */
   readonly fromFollowers: boolean
   /** True if the replication quota throttles this partition. */
-  readonly isHeldBack: (partition: Partition) => boolean
+  readonly isThrottled: (partition: Partition) => boolean
   /** The replica from which this client should read the partition. null: this one. */
   readonly preferredReplica: (partition: Partition, fetchOffset: number) => number | null
 }
@@ -74,7 +74,7 @@ export interface PartitionOutcome {
   /** Retained. Call `release` when the bytes are sent or not needed. */
   readonly records: ReadResult | null
   /** True if the records are in remote storage and not cached yet. A retriable error may give the reason. */
-  readonly awaitsStore?: boolean
+  readonly awaitsRemoteRead?: boolean
 }
 
 /** True if the topic or partition does not exist. Kafka checks this before it reads anything. */
@@ -89,7 +89,7 @@ export function isCaughtUp({ fetchOffset }: FetchTarget, outcome: PartitionOutco
 }
 
 /** Finds the partition for a target, or returns an error code. */
-export type Resolve = (target: FetchTarget, index: number) => Partition | number
+export type PartitionResolver = (target: FetchTarget, index: number) => Partition | number
 
 /** The result of reading all partitions once. Its records are retained: call `release` if you do not use it. */
 export class FetchRead {
@@ -101,11 +101,11 @@ export class FetchRead {
   /** The number of unknown partitions. They do not complete the fetch, or the client would retry in a busy loop. */
   absent = 0
   /** True if a partition waits for the object store. */
-  awaitsStore = false
+  awaitsRemoteRead = false
   readonly #memory: FetchAccount | null
   #recordBytes = 0
   /** The bytes that `#memory` has counted for this read. */
-  #heldBytes = 0
+  #reservedBytes = 0
 
   constructor(memory: FetchAccount | null) {
     this.#memory = memory
@@ -120,7 +120,7 @@ export class FetchRead {
     }
     this.reserve(0)
     this.outcomes.push(outcome)
-    if (outcome.awaitsStore === true) this.awaitsStore = true
+    if (outcome.awaitsRemoteRead === true) this.awaitsRemoteRead = true
     else if (isAbsent(outcome.errorCode)) this.absent++
     else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
   }
@@ -132,17 +132,17 @@ export class FetchRead {
 
   /** Accounts for the records read so far, plus `bytes` for a pending file read. */
   reserve(bytes: number): void {
-    this.#hold(this.#recordBytes + bytes)
+    this.#setReserved(this.#recordBytes + bytes)
   }
 
   release(): void {
-    this.#hold(0)
+    this.#setReserved(0)
     for (const { records } of this.outcomes) records?.release()
   }
 
-  #hold(bytes: number): void {
-    if (bytes !== this.#heldBytes) this.#memory?.add(bytes - this.#heldBytes)
-    this.#heldBytes = bytes
+  #setReserved(bytes: number): void {
+    if (bytes !== this.#reservedBytes) this.#memory?.add(bytes - this.#reservedBytes)
+    this.#reservedBytes = bytes
   }
 }
 
@@ -150,13 +150,13 @@ export class FetchRead {
 export function readPartitions(
   targets: readonly FetchTarget[],
   limits: FetchLimits,
-  resolve: Resolve,
+  resolve: PartitionResolver,
 ): FetchRead | Promise<FetchRead> {
   const read = new FetchRead(limits.memory)
   try {
     for (let index = 0; index < targets.length; index++) {
       const outcome = readTarget(targets[index]!, limits, read, resolve)
-      if (outcome instanceof Promise) return finish(read, outcome, targets, index, limits, resolve)
+      if (outcome instanceof Promise) return readRemaining(read, outcome, targets, index, limits, resolve)
       read.add(outcome, targets[index]!, limits)
     }
     return read
@@ -166,13 +166,13 @@ export function readPartitions(
   }
 }
 
-async function finish(
+async function readRemaining(
   read: FetchRead,
   pending: Promise<PartitionOutcome>,
   targets: readonly FetchTarget[],
   from: number,
   limits: FetchLimits,
-  resolve: Resolve,
+  resolve: PartitionResolver,
 ): Promise<FetchRead> {
   try {
     read.add(await pending, targets[from]!, limits)
@@ -192,32 +192,35 @@ function readTarget(
   target: FetchTarget,
   limits: FetchLimits,
   read: FetchRead,
-  resolve: Resolve,
+  resolve: PartitionResolver,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const partition = resolve(target, read.outcomes.length)
-  if (typeof partition === 'number') return failed(partition, null)
+  if (typeof partition === 'number') return errorOutcome(partition, null)
   // In a fetch, any negative epoch means that the client does not know the epoch.
   const epoch = Math.max(target.currentLeaderEpoch, -1)
   const error = limits.fromFollowers ? partition.checkReplica(epoch) : partition.checkLeader(epoch)
-  if (error !== ErrorCode.NONE) return failed(error, partition)
+  if (error !== ErrorCode.NONE) return errorOutcome(error, partition)
   const log = partition.log!
   // A new leader may still be writing records of the last epoch to its file. A follower that has them must not remove
   // them.
   if (limits.toLogEnd && log.writtenOffset < partition.epochStartOffset) {
-    return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, partition)
+    return errorOutcome(ErrorCode.NOT_LEADER_OR_FOLLOWER, partition)
   }
-  if (target.fetchOffset < log.logStartOffset) return failed(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
-  const diverging = divergence(log, target)
-  if (typeof diverging === 'number') return failed(diverging, partition)
-  if (diverging !== null) return served(partition, log, limits, null, diverging)
+  if (target.fetchOffset < log.logStartOffset) return errorOutcome(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
+  const diverging = findDivergingEpoch(log, target)
+  if (typeof diverging === 'number') return errorOutcome(diverging, partition)
+  if (diverging !== null) return successOutcome(partition, log, limits, null, diverging)
   const isRemote = target.fetchOffset < log.localStartOffset
   // Only followers have no memory account. They need the log start from this response.
   if (isRemote && limits.memory === null) {
-    return { ...served(partition, log, limits, null, null), errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE }
+    return {
+      ...successOutcome(partition, log, limits, null, null),
+      errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE,
+    }
   }
   const preferredReplica = limits.preferredReplica(partition, target.fetchOffset)
   if (preferredReplica !== null) {
-    return { ...served(partition, log, limits, null, null), preferredReplica, hasNotice: true }
+    return { ...successOutcome(partition, log, limits, null, null), preferredReplica, hasNotice: true }
   }
   return readRecords(partition, target, limits, read, isRemote)
 }
@@ -232,75 +235,76 @@ function readRecords(
   const log = partition.log!
   const end = limits.toLogEnd ? log.writtenOffset : log.highWatermark
   // Like Kafka, compare with the end of the log: between high watermark and end, the result is empty and not an error.
-  if (target.fetchOffset > log.writtenOffset) return failed(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
-  if (limits.isHeldBack(partition)) return served(partition, log, limits, null, null)
+  if (target.fetchOffset > log.writtenOffset) return errorOutcome(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
+  if (limits.isThrottled(partition)) return successOutcome(partition, log, limits, null, null)
   const limitOffset = limits.readCommitted ? Math.min(end, log.lastStableOffset) : end
   const minOneBatch = read.bytes === 0
-  if (target.fetchOffset >= limitOffset) return served(partition, log, limits, null, null)
+  if (target.fetchOffset >= limitOffset) return successOutcome(partition, log, limits, null, null)
   const maxBytes = Math.min(target.maxBytes, read.left(limits), limits.memory?.left() ?? Infinity)
   // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
-  if (maxBytes < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
-  if (maxBytes === 0 && !minOneBatch) return served(partition, log, limits, null, null)
-  const wanted = { offset: target.fetchOffset, maxBytes, limitOffset, minOneBatch }
-  return isRemote ? fromStore(partition, limits, read, wanted) : fromDisk(partition, limits, read, wanted)
+  if (maxBytes < 0) return errorOutcome(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
+  if (maxBytes === 0 && !minOneBatch) return successOutcome(partition, log, limits, null, null)
+  const params = { offset: target.fetchOffset, maxBytes, limitOffset, minOneBatch }
+  return isRemote ? readRemote(partition, limits, read, params) : readLocal(partition, limits, read, params)
 }
 
-type Wanted = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isAlone'>
+type ReadParams = Omit<RemoteFetch, 'readCommitted' | 'client' | 'isAlone'>
 
-function fromDisk(
+function readLocal(
   partition: Partition,
   limits: FetchLimits,
   read: FetchRead,
-  wanted: Wanted,
+  params: ReadParams,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const log = partition.log!
-  const result = log.read(wanted.offset, wanted.maxBytes, wanted)
-  if (!(result instanceof Promise)) return fromLog(partition, log, limits, result)
-  read.reserve(wanted.maxBytes)
+  const result = log.read(params.offset, params.maxBytes, params)
+  if (!(result instanceof Promise)) return toOutcome(partition, log, limits, result)
+  read.reserve(params.maxBytes)
   return result.then((late) => {
-    const outcome = fromLog(partition, log, limits, late)
-    if (!limits.readCommitted || !log.isTiered || wanted.offset >= log.localStartOffset) return outcome
+    const outcome = toOutcome(partition, log, limits, late)
+    if (!limits.readCommitted || !log.isTiered || params.offset >= log.localStartOffset) return outcome
     // The segment was removed during the read, and with it its aborted transactions.
     outcome.records?.release()
-    return failed(ErrorCode.KAFKA_STORAGE_ERROR, partition)
+    return errorOutcome(ErrorCode.KAFKA_STORAGE_ERROR, partition)
   })
 }
 
-function fromStore(
+function readRemote(
   partition: Partition,
   limits: FetchLimits,
   read: FetchRead,
-  wanted: Wanted,
+  params: ReadParams,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const log = partition.log!
-  if (log.remote === null) return { ...failed(ErrorCode.REPLICA_NOT_AVAILABLE, partition), awaitsStore: true }
+  if (log.remote === null)
+    return { ...errorOutcome(ErrorCode.REPLICA_NOT_AVAILABLE, partition), awaitsRemoteRead: true }
   const { readCommitted, memory } = limits
   const found = log.remote.tryRead({
-    ...wanted,
+    ...params,
     readCommitted,
     client: memory!.client,
     isAlone: limits.hasOnePartition,
   })
-  if (found === null) return { ...served(partition, log, limits, null, null), awaitsStore: true }
+  if (found === null) return { ...successOutcome(partition, log, limits, null, null), awaitsRemoteRead: true }
   const { errorCode, sizeInBytes, nextOffset } = found.records
   if (errorCode !== ErrorCode.NONE) {
-    return { ...failed(errorCode, partition), awaitsStore: errorCode !== ErrorCode.CORRUPT_MESSAGE }
+    return { ...errorOutcome(errorCode, partition), awaitsRemoteRead: errorCode !== ErrorCode.CORRUPT_MESSAGE }
   }
   // A topic that once was compacted has gaps.
   if (sizeInBytes === 0 && nextOffset >= log.localStartOffset) {
-    return fromDisk(partition, limits, read, { ...wanted, offset: nextOffset })
+    return readLocal(partition, limits, read, { ...params, offset: nextOffset })
   }
-  const outcome = served(partition, log, limits, found.records, null)
+  const outcome = successOutcome(partition, log, limits, found.records, null)
   return readCommitted ? { ...outcome, abortedTransactions: found.aborted } : outcome
 }
 
-function fromLog(partition: Partition, log: PartitionLog, limits: FetchLimits, result: ReadResult): PartitionOutcome {
-  if (result.errorCode !== ErrorCode.NONE) return failed(result.errorCode, partition)
+function toOutcome(partition: Partition, log: PartitionLog, limits: FetchLimits, result: ReadResult): PartitionOutcome {
+  if (result.errorCode !== ErrorCode.NONE) return errorOutcome(result.errorCode, partition)
   result.retain()
-  return served(partition, log, limits, result, null)
+  return successOutcome(partition, log, limits, result, null)
 }
 
-function served(
+function successOutcome(
   partition: Partition,
   log: PartitionLog,
   limits: FetchLimits,
@@ -329,7 +333,7 @@ function served(
   }
 }
 
-function failed(errorCode: number, partition: Partition | null): PartitionOutcome {
+function errorOutcome(errorCode: number, partition: Partition | null): PartitionOutcome {
   return {
     partition,
     errorCode,
@@ -350,7 +354,7 @@ function failed(errorCode: number, partition: Partition | null): PartitionOutcom
  * Compares the client's last epoch with the log. If the log already left that epoch at a lower offset, the client must
  * truncate its records. An unknown epoch cannot be compared and is an error.
  */
-function divergence(log: PartitionLog, target: FetchTarget): PartitionOutcome['diverging'] | number {
+function findDivergingEpoch(log: PartitionLog, target: FetchTarget): PartitionOutcome['diverging'] | number {
   if (target.lastFetchedEpoch < 0) return null
   const ours = log.endOffsetForEpoch(target.lastFetchedEpoch)
   if (ours.epoch < 0) return ErrorCode.OFFSET_OUT_OF_RANGE

@@ -41,7 +41,7 @@ describe.each([10, 1000])('with %i partitions', (partitions) => {
     expect(response).toHaveLength(partitions)
     expect(response[7]).toMatchObject({ partitionIndex: 7, highWatermark: 3 })
     expect(visits).toHaveBeenCalledTimes(partitions + 3)
-    expect(node.broker.fetchWaiters.subscriptionCount).toBe(0)
+    expect(node.broker.fetchPurgatory.subscriptionCount).toBe(0)
   })
 
   it('a leader and its follower visit only the partition that changed', async () => {

@@ -79,8 +79,8 @@ class FetchSession {
 
   update({ targets, forgotten, assumptions }: SessionRequest): void {
     for (const target of targets) this.set(target)
-    for (const gone of forgotten) {
-      const entry = this.partitions.delete(this.#topicKey(gone), gone.partition)
+    for (const removed of forgotten) {
+      const entry = this.partitions.delete(this.#topicKey(removed), removed.partition)
       if (entry !== undefined) this.watchlist.delete(entry)
     }
     this.watchlist.assume(assumptions)
@@ -138,7 +138,7 @@ class IncrementalFetchContext implements FetchContext {
   caughtUp(index: number, outcome: PartitionOutcome, onIdleEnd?: (lastFetchMs: number) => void): void {
     const session = this.#session
     const entry = this.#reading[index]!
-    if (!this.#ownsSession() || this.#hasNews(entry.value, outcome)) return
+    if (!this.#ownsSession() || this.#mustRespond(entry.value, outcome)) return
     session.watchlist.markIdle(entry, onIdleEnd === undefined ? null : () => onIdleEnd(session.lastUsedMs))
   }
 
@@ -153,8 +153,8 @@ class IncrementalFetchContext implements FetchContext {
     for (let index = 0; index < outcomes.length; index++) {
       const entry = this.#reading[index]!
       const outcome = outcomes[index]!
-      if (!this.#hasNews(entry.value, outcome)) continue
-      remember(entry.value, outcome)
+      if (!this.#mustRespond(entry.value, outcome)) continue
+      updateCachedOffsets(entry.value, outcome)
       partitions.push({ target: entry.value.target, outcome })
       if (outcome.hasRecords) watchlist.moveToEnd(entry)
     }
@@ -171,10 +171,10 @@ class IncrementalFetchContext implements FetchContext {
   }
 
   /** An error is repeated in every response while it persists. */
-  #hasNews(cached: CachedPartition, outcome: PartitionOutcome): boolean {
+  #mustRespond(cached: CachedPartition, outcome: PartitionOutcome): boolean {
     if (outcome.hasRecords || outcome.hasNotice || outcome.errorCode !== ErrorCode.NONE) return true
     if (cached.highWatermark !== outcome.highWatermark || cached.logStartOffset !== outcome.logStartOffset) return true
-    return this.#session.privileged && startsTooEarly(cached.target, outcome)
+    return this.#session.privileged && hasStaleLogStart(cached.target, outcome)
   }
 }
 
@@ -243,8 +243,8 @@ export class FetchSessionCache {
   #maybeCreate(request: SessionRequest, partitions: readonly FetchedPartition[], now: number): number {
     if (this.#cachedPartitions + request.targets.length > MAX_CACHED_PARTITIONS) return 0
     if (this.#sessions.size >= this.#maxSessions && !this.#evictFor(request, now)) return 0
-    const session = new FetchSession(this.#freshId(), request, this.#purgatory, now)
-    for (const { target, outcome } of partitions) remember(session.set(target), outcome)
+    const session = new FetchSession(this.#newSessionId(), request, this.#purgatory, now)
+    for (const { target, outcome } of partitions) updateCachedOffsets(session.set(target), outcome)
     this.#sessions.set(session.id, session)
     this.#cachedPartitions += session.partitions.size
     return session.id
@@ -259,16 +259,17 @@ export class FetchSessionCache {
     const idle = sessions
       .filter(({ lastUsedMs }) => now - lastUsedMs > EVICTION_AFTER_MS)
       .sort((a, b) => a.lastUsedMs - b.lastUsedMs)
-    const victim = idle[0] ?? sessions.filter((session) => isEvictable(session, request, now)).sort(byWorth)[0]
+    const victim =
+      idle[0] ?? sessions.filter((session) => isEvictable(session, request, now)).sort(compareEvictionKeys)[0]
     if (victim === undefined) return false
     const newcomer = { privileged: request.isFollower, partitions: { size: request.targets.length } }
-    if (idle.length === 0 && byWorth(victim, newcomer) >= 0) return false
+    if (idle.length === 0 && compareEvictionKeys(victim, newcomer) >= 0) return false
     this.#remove(victim)
     this.#evictions.mark(1)
     return true
   }
 
-  #freshId(): number {
+  #newSessionId(): number {
     for (;;) {
       const id = 1 + this.#random.below(0x7ffffffe)
       if (!this.#sessions.has(id)) return id
@@ -301,13 +302,13 @@ function isEvictable(session: FetchSession, { isFollower }: SessionRequest, now:
   return now - session.createdMs > EVICTION_AFTER_MS
 }
 
-interface Worth {
+interface EvictionKey {
   readonly privileged: boolean
   readonly partitions: { readonly size: number }
 }
 
 /** Followers' sessions are more valuable than consumers', and large ones more than small ones. */
-function byWorth(a: Worth, b: Worth): number {
+function compareEvictionKeys(a: EvictionKey, b: EvictionKey): number {
   return Number(a.privileged) - Number(b.privileged) || a.partitions.size - b.partitions.size
 }
 
@@ -315,12 +316,12 @@ function byWorth(a: Worth, b: Worth): number {
  * A follower drops a response if the leader epoch changes meanwhile. It must still learn the log start, because it
  * cannot join the ISR before.
  */
-function startsTooEarly({ logStartOffset }: FetchTarget, outcome: PartitionOutcome): boolean {
+function hasStaleLogStart({ logStartOffset }: FetchTarget, outcome: PartitionOutcome): boolean {
   return logStartOffset >= 0 && logStartOffset < outcome.logStartOffset
 }
 
 /** Records the offsets that the client will know after this response. */
-function remember(cached: CachedPartition, outcome: PartitionOutcome): void {
+function updateCachedOffsets(cached: CachedPartition, outcome: PartitionOutcome): void {
   // Clients ignore the offsets that come with an error or a notice, so the next response repeats them.
   const isIgnored = outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice
   cached.highWatermark = isIgnored ? -1 : outcome.highWatermark

@@ -24,7 +24,7 @@ import {
   nextBatch,
 } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
-import { type StoredRecord, storedRecords } from './stored-records.ts'
+import { readStoredRecords, type StoredRecord } from './stored-records.ts'
 
 const FETCH_BY_ID = 13
 /** From this version on, a new leader withholds its end offset until it knows its high watermark (KIP-207). */
@@ -199,7 +199,7 @@ export class StateTopicReader {
     }
     checkIntact(bytes, position, isCompacted)
     const budget = LoopBudget.of(this.#context.clock)
-    const read = await storedRecords(bytes, position.next, Infinity, budget, data.abortedTransactions ?? [])
+    const read = await readStoredRecords(bytes, position.next, Infinity, budget, data.abortedTransactions ?? [])
     // One warning covers the whole fetch, because a small batch can hold a million invalid records.
     let invalid = read.error === null ? null : { count: 1, offset: read.next - 1, error: read.error }
     for (const record of read.records) {

@@ -3,7 +3,7 @@ import { SimClock } from '@ottla/io-sim'
 import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { batch } from '../replication/partition.test-support.ts'
-import { storedRecords } from './stored-records.ts'
+import { readStoredRecords } from './stored-records.ts'
 
 const LAST_OFFSET_DELTA_POSITION = 23
 
@@ -12,7 +12,7 @@ it('reports a corrupt batch instead of returning its records', async () => {
   builder.append(0, null, Buffer.from('amount 100'))
   const bytes = builder.build()
   bytes.write('9', bytes.indexOf('100'))
-  const read = await storedRecords(bytes, 0, Infinity, LoopBudget.of(new SimClock()))
+  const read = await readStoredRecords(bytes, 0, Infinity, LoopBudget.of(new SimClock()))
   expect(read).toEqual({ records: [], next: 1, error: 'the checksum is wrong' })
 })
 
@@ -21,12 +21,12 @@ it('does not skip intact batches because the last offset of an earlier batch is 
   damaged.writeInt32BE(1000, LAST_OFFSET_DELTA_POSITION)
   const intact = batch(['c'])
   intact.writeBigInt64BE(2n)
-  const read = await storedRecords(Buffer.concat([damaged, intact]), 0, Infinity, LoopBudget.of(new SimClock()))
+  const read = await readStoredRecords(Buffer.concat([damaged, intact]), 0, Infinity, LoopBudget.of(new SimClock()))
   expect(read).toMatchObject({ next: 2, error: 'the checksum is wrong' })
 })
 
 it('skips a corrupt batch in one step if its header is consistent', async () => {
   const damaged = batch(['a', 'b', 'c'])
   damaged.write('x', damaged.lastIndexOf('c'))
-  expect(await storedRecords(damaged, 0, Infinity, LoopBudget.of(new SimClock()))).toMatchObject({ next: 3 })
+  expect(await readStoredRecords(damaged, 0, Infinity, LoopBudget.of(new SimClock()))).toMatchObject({ next: 3 })
 })

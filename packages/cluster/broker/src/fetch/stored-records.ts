@@ -37,7 +37,7 @@ export interface StoredRecords {
 }
 
 /** Returns the first records from the offset `first` to `last` in the batches of `bytes`, without their headers. */
-export async function storedRecords(
+export async function readStoredRecords(
   bytes: Buffer,
   first: number,
   last: number,
@@ -48,13 +48,13 @@ export async function storedRecords(
   const cursor = new RecordCursor()
   const aborted = new AbortedBatches(abortedTransactions)
   let next = first
-  let kept = 0
+  let copiedBytes = 0
   /** Returns false if the record is left for the next call. */
   const add = ({ offset, timestamp, key, value }: StoredRecord): boolean => {
-    if (offset > last || records.length >= MAX_RECORDS || kept >= MAX_BYTES) return false
+    if (offset > last || records.length >= MAX_RECORDS || copiedBytes >= MAX_BYTES) return false
     // A view would keep the whole decompressed batch in memory.
     records.push({ offset, timestamp, key: key && Buffer.from(key), value: value && Buffer.from(value) })
-    kept += (key?.length ?? 0) + (value?.length ?? 0)
+    copiedBytes += (key?.length ?? 0) + (value?.length ?? 0)
     return true
   }
   for (let at = 0, size = nextBatch(bytes, 0); size > 0 && next <= last; at += size, size = nextBatch(bytes, at)) {

@@ -54,10 +54,10 @@ import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import { type AnyHandler, type Call, type HandlerResult, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 
-const FROM_FOLLOWERS = 11
-const BY_ID = 13
-const REPLICA_STATE = 15
-const CURRENT_LEADER = 16
+const FOLLOWER_READS_SINCE = 11
+const TOPIC_IDS_SINCE = 13
+const REPLICA_STATE_SINCE = 15
+const CURRENT_LEADER_SINCE = 16
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 /** `replicaId` of Kafka's debugging consumer. */
@@ -80,8 +80,8 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
     {
       sessionId: request.sessionId,
       sessionEpoch: request.sessionEpoch,
-      usesTopicIds: call.apiVersion >= BY_ID,
-      isFollower: replicaOf(request, call) >= 0,
+      usesTopicIds: call.apiVersion >= TOPIC_IDS_SINCE,
+      isFollower: replicaIdOf(request, call) >= 0,
       principal: connection.principal,
       targets: targetsOf(request, call),
       forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
@@ -94,12 +94,12 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
   )
   if ('errorCode' in context) {
     const { errorCode } = context
-    if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return failedWhole(request, call.apiVersion, errorCode)
+    if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return errorResponse(request, call.apiVersion, errorCode)
     return createFetchResponse({ errorCode })
   }
   const operation = new FetchOperation(request, call, context)
   if (!isIsolationLevel(request.isolationLevel) && operation.hasExistingPartition()) {
-    return failedWhole(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
+    return errorResponse(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
   }
   const wait = new DelayedFetch(operation)
   const response = wait.run()
@@ -113,15 +113,15 @@ function assumptionsOf(request: FetchRequest, call: Call): unknown[] {
     call.apiVersion,
     call.clientHost,
     call.connection.listenerName,
-    replicaOf(request, call),
+    replicaIdOf(request, call),
     request.replicaState.replicaEpoch,
     request.isolationLevel,
     request.rackId,
   ]
 }
 
-function replicaOf(request: FetchRequest, call: Call): number {
-  return call.apiVersion >= REPLICA_STATE ? request.replicaState.replicaId : request.replicaId
+function replicaIdOf(request: FetchRequest, call: Call): number {
+  return call.apiVersion >= REPLICA_STATE_SINCE ? request.replicaState.replicaId : request.replicaId
 }
 
 function isIsolationLevel(level: number): boolean {
@@ -129,9 +129,9 @@ function isIsolationLevel(level: number): boolean {
 }
 
 /** The response for a top-level error. Old clients check only partition errors. */
-function failedWhole(request: FetchRequest, apiVersion: number, errorCode: number): FetchResponse {
+function errorResponse(request: FetchRequest, apiVersion: number, errorCode: number): FetchResponse {
   const response = createFetchResponse({ errorCode, sessionId: request.sessionId })
-  if (apiVersion >= BY_ID) return response
+  if (apiVersion >= TOPIC_IDS_SINCE) return response
   response.responses = request.topics.map(({ topic, partitions }) =>
     createFetchResponseFetchableTopicResponse({
       topic,
@@ -144,32 +144,37 @@ function failedWhole(request: FetchRequest, apiVersion: number, errorCode: numbe
 }
 
 /** Finds the partition of a target, or the error that says why the client cannot read it here. */
-function resolverOf(
+function createResolver(
   request: FetchRequest,
   call: Call,
   readable: ReadableTopics,
 ): (target: FetchTarget) => Partition | number {
   const { broker, apiVersion } = call
-  const replicaId = replicaOf(request, call)
+  const replicaId = replicaIdOf(request, call)
   if (replicaId >= 0) {
     const mayFollow = isAllowedOnCluster(call, 'CLUSTER_ACTION')
-    return (target) => (mayFollow ? followedBy(replicaId, target, call) : ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    return (target) => (mayFollow ? resolveForFollower(replicaId, target, call) : ErrorCode.TOPIC_AUTHORIZATION_FAILED)
   }
   return (target) => {
     if (target.topic === null) return ErrorCode.UNKNOWN_TOPIC_ID
     if (!readable.has(target.topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     const topic = broker.metadata.image.topics.topic(target.topic)
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    if (apiVersion >= BY_ID && topic.id !== target.topicId) return ErrorCode.INCONSISTENT_TOPIC_ID
+    if (apiVersion >= TOPIC_IDS_SINCE && topic.id !== target.topicId) return ErrorCode.INCONSISTENT_TOPIC_ID
     if (!topic.partitions.has(target.partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     return broker.replicas.find(topic.id, target.partition)
   }
 }
 
-function followedBy(replicaId: number, { topic, topicId, partition }: FetchTarget, call: Call): Partition | number {
+function resolveForFollower(
+  replicaId: number,
+  { topic, topicId, partition }: FetchTarget,
+  call: Call,
+): Partition | number {
   const { id, replicas, metadata } = call.broker
   if (topic === null) return ErrorCode.UNKNOWN_TOPIC_ID
-  const found = call.apiVersion >= BY_ID ? replicas.find(topicId, partition) : replicas.findByName(topic, partition)
+  const found =
+    call.apiVersion >= TOPIC_IDS_SINCE ? replicas.find(topicId, partition) : replicas.findByName(topic, partition)
   if (typeof found === 'number') return found
   // Use the newest metadata, because the follower may already know it. This broker may still be applying it.
   const registration = metadata.newest.topics.partition(found.topicId, partition) ?? found.registration
@@ -187,7 +192,7 @@ function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTa
   const targets: FetchTarget[] = []
   const places = new TopicPartitionMap<number>()
   for (const { topic, topicId, partitions } of request.topics) {
-    const byId = apiVersion >= BY_ID
+    const byId = apiVersion >= TOPIC_IDS_SINCE
     const name = byId ? (topics.topicById(topicId)?.name ?? null) : topic
     const key = byId ? topicId : topic
     for (const partition of partitions) {
@@ -216,7 +221,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
   readonly #readable: ReadableTopics
   readonly #resolve: (target: FetchTarget) => Partition | number
   readonly #limits: FetchLimits
-  readonly #beganMs: number
+  readonly #startMs: number
   readonly #replicaId: number
   #maxWaitMs: number
   #isFirstRead = true
@@ -228,10 +233,10 @@ class FetchOperation implements FetchWork<FetchResponse> {
     this.#call = call
     this.#context = context
     this.#readable = new ReadableTopics(call)
-    this.#resolve = resolverOf(request, call, this.#readable)
-    this.#beganMs = call.clock.monotonic()
+    this.#resolve = createResolver(request, call, this.#readable)
+    this.#startMs = call.clock.monotonic()
     this.#maxWaitMs = request.maxWaitMs
-    this.#replicaId = replicaOf(request, call)
+    this.#replicaId = replicaIdOf(request, call)
     this.#limits = {
       maxBytes: Math.min(
         request.maxBytes,
@@ -242,10 +247,10 @@ class FetchOperation implements FetchWork<FetchResponse> {
       hasOnePartition: context.size === 1,
       readCommitted: request.isolationLevel === READ_COMMITTED,
       toLogEnd: this.#replicaId >= 0 || this.#replicaId === DEBUGGING_CONSUMER,
-      fromFollowers: this.#replicaId < 0 && call.apiVersion >= FROM_FOLLOWERS,
-      isHeldBack: (partition) =>
-        this.#replicaId >= 0 && call.broker.replicationQuota.holdsBack(partition, this.#replicaId),
-      preferredReplica: preferenceOf(request, call, this.#replicaId),
+      fromFollowers: this.#replicaId < 0 && call.apiVersion >= FOLLOWER_READS_SINCE,
+      isThrottled: (partition) =>
+        this.#replicaId >= 0 && call.broker.replicationQuota.shouldThrottle(partition, this.#replicaId),
+      preferredReplica: createReplicaSelector(request, call, this.#replicaId),
     }
   }
 
@@ -299,7 +304,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     if (outcome.partition!.checkLeader(Math.max(currentLeaderEpoch, -1)) !== ErrorCode.NONE) return
     const followerId = this.#replicaId
     const { replicaId, replicaEpoch } = this.#request.replicaState
-    leader.followerStartsAt(followerId, logStartOffset)
+    leader.updateFollowerLogStart(followerId, logStartOffset)
     leader.followerFetched(followerId, fetchOffset, replicaId === followerId ? replicaEpoch : -1)
     if (!leader.isFollowerIdle(followerId, fetchOffset)) return
     this.#context.caughtUp(index, outcome, (lastFetchMs) => leader.isr.caughtUpAt(followerId, lastFetchMs))
@@ -308,7 +313,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
   isEnough(read: FetchRead): boolean {
     if (read.urgent) return true
     // Some clients mistake an empty response for the end of the partition.
-    if (read.awaitsStore && read.bytes === 0) {
+    if (read.awaitsRemoteRead && read.bytes === 0) {
       this.#maxWaitMs = Math.max(this.#maxWaitMs, this.#remoteWaitMs())
       return false
     }
@@ -325,14 +330,15 @@ class FetchOperation implements FetchWork<FetchResponse> {
 
   park(waiter: DelayedOperation): ParkedOperation {
     // The time for reading files also counts.
-    const waited = this.#call.clock.monotonic() - this.#beganMs
+    const waited = this.#call.clock.monotonic() - this.#startMs
     const delayMs = Math.max(0, Math.min(this.#maxWaitMs, MAX_WAIT_MS) - waited)
     return this.#context.park(delayMs, waiter)
   }
 
   respond(read: FetchRead): FetchResponse {
     const { clock, broker } = this.#call
-    const throttleTimeMs = this.#replicaId < 0 ? broker.clientQuotas.maySend(this.#call, sizeOf(read)) : 0
+    const throttleTimeMs =
+      this.#replicaId < 0 ? broker.clientQuotas.recordFetchUnlessThrottled(this.#call, sizeOf(read)) : 0
     if (throttleTimeMs > 0) {
       read.release()
       const { errorCode, sessionId } = this.#context.throttle()
@@ -348,9 +354,9 @@ class FetchOperation implements FetchWork<FetchResponse> {
         response.responses.push(topic)
       }
       const data = partitionData(target, outcome)
-      this.#tellLeader(target, data, nodes)
+      this.#addCurrentLeader(target, data, nodes)
       topic.partitions.push(data)
-      if (target.topic !== null) this.#count(target.topic, outcome)
+      if (target.topic !== null) this.#recordMetrics(target.topic, outcome)
       const { partition, records } = outcome
       if (partition === null || records === null) continue
       const { baseOffset: from, nextOffset: to, sizeInBytes: bytes } = records
@@ -363,11 +369,11 @@ class FetchOperation implements FetchWork<FetchResponse> {
     return response
   }
 
-  #tellLeader(target: FetchTarget, data: FetchResponsePartitionData, nodes: Map<number, NodeEndpoint>): void {
+  #addCurrentLeader(target: FetchTarget, data: FetchResponsePartitionData, nodes: Map<number, NodeEndpoint>): void {
     const { broker, apiVersion, connection } = this.#call
     const moved =
       data.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || data.errorCode === ErrorCode.FENCED_LEADER_EPOCH
-    if (apiVersion < CURRENT_LEADER || !moved) return
+    if (apiVersion < CURRENT_LEADER_SINCE || !moved) return
     const registration = broker.metadata.image.topics.partition(target.topicId, target.partition)
     if (registration === undefined) return
     const { leader: leaderId, leaderEpoch } = registration
@@ -377,7 +383,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     if (node !== null) nodes.set(leaderId, node)
   }
 
-  #count(topic: string, outcome: PartitionOutcome): void {
+  #recordMetrics(topic: string, outcome: PartitionOutcome): void {
     const { topicMetrics, metadata } = this.#call.broker
     // Clients can use any name. Only existing topics get their own metrics, so that they cannot fill the memory.
     const known = metadata.image.topics.topic(topic) !== undefined
@@ -396,7 +402,7 @@ function sizeOf({ outcomes }: FetchRead): number {
 }
 
 /** Chooses the replica for a consumer, if `replica.selector.class` is set and the consumer has a rack. */
-function preferenceOf(
+function createReplicaSelector(
   { rackId: rack }: FetchRequest,
   { broker, connection }: Call,
   replicaId: number,

@@ -16,7 +16,7 @@
  * - If clients cannot fetch the record yet, the response is -1 without an error.
  * - If the request names a partition twice, the response contains it once, with INVALID_REQUEST.
  * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too
- *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
+ *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE_SINCE, or LEADER_NOT_AVAILABLE below v5.
  * - v10: a timeout for searches in the object store. The default is `remote.list.offsets.request.timeout.ms`.
  */
 import { DiskError, settledWithin } from '@ottla/base'
@@ -53,8 +53,8 @@ const FIRST_VERSION: ReadonlyMap<bigint, number> = new Map([
   [EARLIEST_PENDING_UPLOAD, 11],
 ])
 
-const LEADER_EPOCH = 4
-const OFFSET_NOT_AVAILABLE = 5
+const LEADER_EPOCH_SINCE = 4
+const OFFSET_NOT_AVAILABLE_SINCE = 5
 const CONSUMER = -1
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
@@ -68,27 +68,27 @@ export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOf
   handle: withOpenLogs(({ topics }) => topics, listOffsets),
 })
 
-type Wanted = ListOffsetsRequestListOffsetsPartition
+type PartitionRequest = ListOffsetsRequestListOffsetsPartition
 type PartitionResponse = ListOffsetsResponseListOffsetsPartitionResponse
 
 function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<ListOffsetsResponse> {
   const { isolationLevel } = request
-  if (isolationLevel !== READ_UNCOMMITTED && isolationLevel !== READ_COMMITTED) return failedWhole(request)
+  if (isolationLevel !== READ_UNCOMMITTED && isolationLevel !== READ_COMMITTED) return errorResponse(request)
   const topics: ListOffsetsResponseListOffsetsTopicResponse[] = []
   const searches: (() => Promise<void>)[] = []
   const wantedTopics = byTopic(request)
   const allowed = call.authorize('DESCRIBE', 'TOPIC', [...wantedTopics.keys()])
-  for (const [name, wanted] of wantedTopics) {
+  for (const [name, requested] of wantedTopics) {
     const topic = createListOffsetsResponseListOffsetsTopicResponse({ name })
     topics.push(topic)
-    for (const [partitionIndex, asked] of wanted) {
-      const answer = createListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex })
-      topic.partitions.push(answer)
+    for (const [partitionIndex, partitionRequest] of requested) {
+      const partitionResponse = createListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex })
+      topic.partitions.push(partitionResponse)
       if (!allowed.has(name)) {
-        answer.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        partitionResponse.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         continue
       }
-      const search = lookUp(name, asked, answer, request, call)
+      const search = lookUp(name, partitionRequest, partitionResponse, request, call)
       if (search !== null) searches.push(search)
     }
   }
@@ -97,7 +97,7 @@ function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<Lis
 }
 
 /** Kafka fails for unknown isolation levels: every partition of the request gets UNKNOWN_SERVER_ERROR. */
-function failedWhole({ topics }: ListOffsetsRequest): ListOffsetsResponse {
+function errorResponse({ topics }: ListOffsetsRequest): ListOffsetsResponse {
   const errorCode = ErrorCode.UNKNOWN_SERVER_ERROR
   return createListOffsetsResponse({
     topics: topics.map(({ name, partitions }) =>
@@ -112,65 +112,67 @@ function failedWhole({ topics }: ListOffsetsRequest): ListOffsetsResponse {
 }
 
 /** The response contains no topics without partitions. A partition is null if the request names it more than once. */
-function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, Wanted | null>> {
-  const found = new Map<string, Map<number, Wanted | null>>()
+function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, PartitionRequest | null>> {
+  const setResult = new Map<string, Map<number, PartitionRequest | null>>()
   for (const { name, partitions } of topics) {
     if (partitions.length === 0) continue
-    let wanted = found.get(name)
-    if (wanted === undefined) found.set(name, (wanted = new Map<number, Wanted | null>()))
+    let requested = setResult.get(name)
+    if (requested === undefined) setResult.set(name, (requested = new Map<number, PartitionRequest | null>()))
     for (const partition of partitions) {
       const { partitionIndex } = partition
-      wanted.set(partitionIndex, wanted.has(partitionIndex) ? null : partition)
+      requested.set(partitionIndex, requested.has(partitionIndex) ? null : partition)
     }
   }
-  return found
+  return setResult
 }
 
 /** Fills in the response. If this needs a search in files, it returns the search, which fills in the response later. */
 function lookUp(
   topic: string,
-  wanted: Wanted | null,
-  answer: PartitionResponse,
+  requested: PartitionRequest | null,
+  partitionResponse: PartitionResponse,
   request: ListOffsetsRequest,
   call: Call,
 ): (() => Promise<void>) | null {
   const { broker, apiVersion } = call
   const refuse = (errorCode: number): null => {
-    answer.errorCode = errorCode
+    partitionResponse.errorCode = errorCode
     return null
   }
-  if (wanted === null) return refuse(ErrorCode.INVALID_REQUEST)
-  const { timestamp, currentLeaderEpoch } = wanted
+  if (requested === null) return refuse(ErrorCode.INVALID_REQUEST)
+  const { timestamp, currentLeaderEpoch } = requested
   if (timestamp < 0n && apiVersion < (FIRST_VERSION.get(timestamp) ?? Infinity)) {
     return refuse(ErrorCode.UNSUPPORTED_VERSION)
   }
-  const partition = broker.replicas.findByName(topic, wanted.partitionIndex)
+  const partition = broker.replicas.findByName(topic, requested.partitionIndex)
   if (typeof partition === 'number') return refuse(partition)
   const error = partition.checkLeader(currentLeaderEpoch)
   if (error !== ErrorCode.NONE) return refuse(error)
   const log = partition.log!
-  const start = startFor(log, timestamp)
+  const start = offsetForSentinel(log, timestamp)
   if (start !== undefined) {
-    if (start >= 0) found(answer, -1, start, log.epochForOffset(start), apiVersion)
+    if (start >= 0) setResult(partitionResponse, -1, start, log.epochForOffset(start), apiVersion)
     return null
   }
-  const unavailable = isBehindItsEpoch(partition, request)
-    ? apiVersion >= OFFSET_NOT_AVAILABLE
+  const unavailable = isHighWatermarkStale(partition, request)
+    ? apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
       ? ErrorCode.OFFSET_NOT_AVAILABLE
       : ErrorCode.LEADER_NOT_AVAILABLE
     : ErrorCode.NONE
   if (timestamp !== LATEST) {
     const searchInto = (into: PartitionResponse): Promise<void> =>
-      search(partition, wanted, into, request, apiVersion, unavailable)
-    return log.isTiered ? withTimeout(searchInto, answer, request, call) : () => searchInto(answer)
+      search(partition, requested, into, request, apiVersion, unavailable)
+    return log.isTiered
+      ? withTimeout(searchInto, partitionResponse, request, call)
+      : () => searchInto(partitionResponse)
   }
   if (unavailable !== ErrorCode.NONE) return refuse(unavailable)
-  found(answer, -1, endFor(log, request), partition.leaderEpoch, apiVersion)
+  setResult(partitionResponse, -1, visibleEndOffset(log, request), partition.leaderEpoch, apiVersion)
   return null
 }
 
 /** The offset for -2 and for -4 to -6, or -1 if there is none. undefined for other timestamps. */
-function startFor(log: PartitionLog, timestamp: bigint): number | undefined {
+function offsetForSentinel(log: PartitionLog, timestamp: bigint): number | undefined {
   if (timestamp === EARLIEST) return log.logStartOffset
   if (timestamp === EARLIEST_LOCAL) return log.localStartOffset
   if (timestamp !== LATEST_TIERED && timestamp !== EARLIEST_PENDING_UPLOAD) return undefined
@@ -181,71 +183,72 @@ function startFor(log: PartitionLog, timestamp: bigint): number | undefined {
 
 /** The timeout starts now, even if the search is queued. */
 function withTimeout(
-  searchInto: (answer: PartitionResponse) => Promise<void>,
-  answer: PartitionResponse,
+  searchInto: (partitionResponse: PartitionResponse) => Promise<void>,
+  partitionResponse: PartitionResponse,
   { timeoutMs }: ListOffsetsRequest,
   { broker, clock }: Call,
 ): () => Promise<void> {
   const limitMs = Number(broker.metadata.configs.brokerValue('remote.list.offsets.request.timeout.ms'))
   const deadline = clock.monotonic() + (timeoutMs > 0 ? timeoutMs : limitMs)
   return async () => {
-    const late = { ...answer }
-    answer.errorCode = ErrorCode.REQUEST_TIMED_OUT
+    const late = { ...partitionResponse }
+    partitionResponse.errorCode = ErrorCode.REQUEST_TIMED_OUT
     if (clock.monotonic() >= deadline) return
-    let isOver = false
-    const searching = searchInto(late).finally(() => (isOver = true))
+    let isDone = false
+    const searching = searchInto(late).finally(() => (isDone = true))
     await settledWithin(clock, deadline - clock.monotonic(), searching)
-    if (!isOver) return
+    if (!isDone) return
     await searching
-    Object.assign(answer, late)
+    Object.assign(partitionResponse, late)
   }
 }
 
 async function search(
   partition: Partition,
-  { timestamp, currentLeaderEpoch }: Wanted,
-  answer: PartitionResponse,
+  { timestamp, currentLeaderEpoch }: PartitionRequest,
+  partitionResponse: PartitionResponse,
   request: ListOffsetsRequest,
   apiVersion: number,
   unavailable: number,
 ): Promise<void> {
   const log = partition.log!
-  const end = endFor(log, request)
+  const end = visibleEndOffset(log, request)
   let hit: TimestampOffset | null = null
   try {
     hit = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(Number(timestamp)))
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof RemoteLogError)) throw error
-    answer.errorCode = error instanceof RemoteLogError ? error.errorCode : ErrorCode.KAFKA_STORAGE_ERROR
+    partitionResponse.errorCode = error instanceof RemoteLogError ? error.errorCode : ErrorCode.KAFKA_STORAGE_ERROR
     return
   }
   // The broker may have lost the partition during the search.
-  answer.errorCode = partition.checkLeader(currentLeaderEpoch)
-  if (answer.errorCode !== ErrorCode.NONE) return
-  if (hit !== null && hit.offset < end) found(answer, hit.timestamp, hit.offset, hit.leaderEpoch, apiVersion)
-  else answer.errorCode = unavailable
+  partitionResponse.errorCode = partition.checkLeader(currentLeaderEpoch)
+  if (partitionResponse.errorCode !== ErrorCode.NONE) return
+  if (hit !== null && hit.offset < end)
+    setResult(partitionResponse, hit.timestamp, hit.offset, hit.leaderEpoch, apiVersion)
+  else partitionResponse.errorCode = unavailable
 }
 
-function found(
-  answer: PartitionResponse,
+function setResult(
+  partitionResponse: PartitionResponse,
   timestamp: number,
   offset: number,
   leaderEpoch: number,
   apiVersion: number,
 ): void {
   // A double cannot hold the largest int64 and becomes 2^63, which does not fit into the field.
-  answer.timestamp = timestamp >= 2 ** 63 ? MAX_TIME : BigInt(timestamp)
-  answer.offset = offset
-  if (apiVersion >= LEADER_EPOCH) answer.leaderEpoch = leaderEpoch
+  partitionResponse.timestamp = timestamp >= 2 ** 63 ? MAX_TIME : BigInt(timestamp)
+  partitionResponse.offset = offset
+  if (apiVersion >= LEADER_EPOCH_SINCE) partitionResponse.leaderEpoch = leaderEpoch
 }
 
 /** Consumers see what they may fetch. Replicas and debugging tools see everything that is written to the file. */
-function endFor(log: PartitionLog, { replicaId, isolationLevel }: ListOffsetsRequest): number {
+function visibleEndOffset(log: PartitionLog, { replicaId, isolationLevel }: ListOffsetsRequest): number {
   if (replicaId !== CONSUMER) return log.writtenOffset
   return isolationLevel === READ_COMMITTED ? log.lastStableOffset : log.highWatermark
 }
 
-function isBehindItsEpoch(partition: Partition, { replicaId }: ListOffsetsRequest): boolean {
+function isHighWatermarkStale(partition: Partition, { replicaId }: ListOffsetsRequest): boolean {
   return replicaId === CONSUMER && partition.highWatermark < partition.epochStartOffset
 }
 

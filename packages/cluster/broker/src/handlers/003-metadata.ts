@@ -44,7 +44,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 const REPORTS_LISTENER_NOT_FOUND = 6
 const CLUSTER_OPERATIONS_SINCE = 8
 const CLUSTER_OPERATIONS_UNTIL = 10
-const TAKES_TOPIC_IDS = 12
+const TOPIC_IDS_SINCE = 12
 const NO_LEADER = -1
 
 export const metadataHandler: AnyHandler = handler<MetadataRequest, MetadataResponse>({
@@ -55,17 +55,17 @@ export const metadataHandler: AnyHandler = handler<MetadataRequest, MetadataResp
 
 function metadata(request: MetadataRequest, call: Call): MetadataResponse | Promise<MetadataResponse> {
   const names = namesToCreate(request, call)
-  if (names.length === 0) return answer(request, call)
-  return call.broker.autoTopics.create(names, call).then(() => answer(request, call))
+  if (names.length === 0) return buildResponse(request, call)
+  return call.broker.autoTopics.create(names, call).then(() => buildResponse(request, call))
 }
 
 /** The missing topics that this request creates. */
 function namesToCreate(request: MetadataRequest, call: Call): string[] {
   const { topics } = call.broker.metadata.image
-  const wanted = request.topics ?? []
-  if (refusalOf(wanted, call.apiVersion) !== ErrorCode.NONE) return []
-  if (!createsTopics(request, call) || wanted.some(({ topicId }) => topicId !== ZERO_UUID)) return []
-  const missing = [...new Set(wanted.map(({ name }) => name!))].filter((name) => topics.topic(name) === undefined)
+  const requested = request.topics ?? []
+  if (requestError(requested, call.apiVersion) !== ErrorCode.NONE) return []
+  if (!createsTopics(request, call) || requested.some(({ topicId }) => topicId !== ZERO_UUID)) return []
+  const missing = [...new Set(requested.map(({ name }) => name!))].filter((name) => topics.topic(name) === undefined)
   if (missing.length === 0) return []
   const allowed = call.authorize('DESCRIBE', 'TOPIC', missing)
   const visible = missing.filter((name) => allowed.has(name))
@@ -80,13 +80,13 @@ function createsTopics(request: MetadataRequest, { broker }: Call): boolean {
   return request.allowAutoTopicCreation && broker.config.boolean('auto.create.topics.enable')
 }
 
-function answer(request: MetadataRequest, call: Call): MetadataResponse {
+function buildResponse(request: MetadataRequest, call: Call): MetadataResponse {
   const { broker, apiVersion, connection } = call
   const { image } = broker.metadata
   const all = request.topics === null || (apiVersion === 0 && request.topics.length === 0)
-  const wanted = request.topics ?? []
-  const refusal = refusalOf(wanted, apiVersion)
-  if (refusal !== ErrorCode.NONE) return refused(wanted, refusal)
+  const requested = request.topics ?? []
+  const refusal = requestError(requested, apiVersion)
+  if (refusal !== ErrorCode.NONE) return errorResponse(requested, refusal)
   const brokers = image.cluster.aliveBrokers().flatMap(({ id }) => {
     const endpoint = endpointOf(broker, id, connection)
     return endpoint === null ? [] : [createMetadataResponseBroker({ nodeId: id, ...endpoint })]
@@ -94,8 +94,8 @@ function answer(request: MetadataRequest, call: Call): MetadataResponse {
   const response = createMetadataResponse({
     brokers,
     clusterId: broker.clusterId,
-    controllerId: randomAlive(call),
-    topics: all ? allTopics(request, call) : wantedTopics(wanted, request, call),
+    controllerId: randomLiveBrokerId(call),
+    topics: all ? allTopics(request, call) : requestedTopics(requested, request, call),
   })
   if (apiVersion >= CLUSTER_OPERATIONS_SINCE && apiVersion <= CLUSTER_OPERATIONS_UNTIL) {
     if (request.includeClusterAuthorizedOperations) response.clusterAuthorizedOperations = clusterOperations(call)
@@ -113,16 +113,16 @@ function allTopics(request: MetadataRequest, call: Call): MetadataResponseTopic[
   const names = topics.names()
   const allowed = call.authorize('DESCRIBE', 'TOPIC', names)
   const visible = names.filter((name) => allowed.has(name)).map((name) => topics.topic(name)!)
-  return described(visible, request, call)
+  return describeTopics(visible, request, call)
 }
 
-function wantedTopics(
-  wanted: readonly MetadataRequestTopic[],
+function requestedTopics(
+  requested: readonly MetadataRequestTopic[],
   request: MetadataRequest,
   call: Call,
 ): MetadataResponseTopic[] {
-  const ids = new Set(wanted.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID))
-  return ids.size > 0 ? topicsById([...ids], request, call) : topicsByName(wanted, request, call)
+  const ids = new Set(requested.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID))
+  return ids.size > 0 ? topicsById([...ids], request, call) : topicsByName(requested, request, call)
 }
 
 function topicsById(ids: readonly Uuid[], request: MetadataRequest, call: Call): MetadataResponseTopic[] {
@@ -137,18 +137,18 @@ function topicsById(ids: readonly Uuid[], request: MetadataRequest, call: Call):
   const nameless = (topicId: Uuid, errorCode: number) => createMetadataResponseTopic({ errorCode, name: null, topicId })
   return [
     ...unknown.map((id) => nameless(id, ErrorCode.UNKNOWN_TOPIC_ID)),
-    ...described(visible, request, call),
+    ...describeTopics(visible, request, call),
     ...denied.map(({ id }) => nameless(id, ErrorCode.TOPIC_AUTHORIZATION_FAILED)),
   ]
 }
 
 function topicsByName(
-  wanted: readonly MetadataRequestTopic[],
+  requested: readonly MetadataRequestTopic[],
   request: MetadataRequest,
   call: Call,
 ): MetadataResponseTopic[] {
   const { topics } = call.broker.metadata.image
-  const names = [...new Set(wanted.map(({ name }) => name!))]
+  const names = [...new Set(requested.map(({ name }) => name!))]
   const allowed = call.authorize('DESCRIBE', 'TOPIC', names)
   const visible = names.filter((name) => allowed.has(name))
   const known = visible.flatMap((name) => topics.topic(name) ?? [])
@@ -160,7 +160,7 @@ function topicsByName(
   const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
   const denied = [...uncreatable, ...names.filter((name) => !allowed.has(name))]
   return [
-    ...described(known, request, call),
+    ...describeTopics(known, request, call),
     ...missing
       .filter((name) => !uncreatable.has(name))
       .map((name) =>
@@ -188,7 +188,7 @@ function topicOperations(names: readonly string[], request: MetadataRequest, cal
     : () => OPERATIONS_NOT_REQUESTED
 }
 
-function described(topics: readonly TopicImage[], request: MetadataRequest, call: Call): MetadataResponseTopic[] {
+function describeTopics(topics: readonly TopicImage[], request: MetadataRequest, call: Call): MetadataResponseTopic[] {
   const names = topics.map(({ name }) => name)
   const operationsOn = topicOperations(names, request, call)
   return topics.map((topic) => describe(call.broker.metadata.image, topic, call, operationsOn(topic.name)))
@@ -216,7 +216,7 @@ function describePartition(
   const isShown = (id: number) => apiVersion > 0 || hasListener(cluster, id, listenerName)
   const replicaNodes = partition.replicas.filter(isShown)
   const isrNodes = partition.isr.filter(isShown)
-  const described = createMetadataResponsePartition({
+  const describeTopics = createMetadataResponsePartition({
     partitionIndex,
     leaderId: leader,
     leaderEpoch,
@@ -226,33 +226,33 @@ function describePartition(
   })
   if (!hasListener(cluster, leader, listenerName)) {
     const lacksListener = cluster.broker(leader) !== undefined && apiVersion >= REPORTS_LISTENER_NOT_FOUND
-    described.errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
-    described.leaderId = NO_LEADER
+    describeTopics.errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
+    describeTopics.leaderId = NO_LEADER
   } else if (replicaNodes.length < partition.replicas.length || isrNodes.length < partition.isr.length) {
-    described.errorCode = ErrorCode.REPLICA_NOT_AVAILABLE
+    describeTopics.errorCode = ErrorCode.REPLICA_NOT_AVAILABLE
   }
-  return described
+  return describeTopics
 }
 
 /** The id of a random live broker. -1 if there is none. */
-export function randomAlive({ broker }: Call): number {
+export function randomLiveBrokerId({ broker }: Call): number {
   const alive = broker.metadata.image.cluster.aliveBrokers()
   return alive.length === 0 ? -1 : alive[broker.random.below(alive.length)]!.id
 }
 
 /** The error of the whole request, or NONE. */
-function refusalOf(wanted: readonly MetadataRequestTopic[], apiVersion: number): number {
-  if (apiVersion < TAKES_TOPIC_IDS) {
-    const isBad = wanted.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID)
+function requestError(requested: readonly MetadataRequestTopic[], apiVersion: number): number {
+  if (apiVersion < TOPIC_IDS_SINCE) {
+    const isBad = requested.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID)
     return isBad ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE
   }
   // Kafka fails with this error if a topic has neither a name nor an id.
-  const usesIds = wanted.some(({ topicId }) => topicId !== ZERO_UUID)
-  return !usesIds && wanted.some(({ name }) => name === null) ? ErrorCode.UNKNOWN_SERVER_ERROR : ErrorCode.NONE
+  const usesIds = requested.some(({ topicId }) => topicId !== ZERO_UUID)
+  return !usesIds && requested.some(({ name }) => name === null) ? ErrorCode.UNKNOWN_SERVER_ERROR : ErrorCode.NONE
 }
 
-function refused(wanted: readonly MetadataRequestTopic[], errorCode: number): MetadataResponse {
-  const topics = wanted.map(({ name, topicId }) =>
+function errorResponse(requested: readonly MetadataRequestTopic[], errorCode: number): MetadataResponse {
+  const topics = requested.map(({ name, topicId }) =>
     createMetadataResponseTopic({ errorCode, name: name ?? '', topicId }),
   )
   return createMetadataResponse({ errorCode, topics })

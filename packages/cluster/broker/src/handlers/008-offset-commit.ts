@@ -27,7 +27,7 @@ import {
 import { groupContext } from '../coordinators/group-context.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
-const BY_ID = 10
+const TOPIC_IDS_SINCE = 10
 
 export const offsetCommitHandler: AnyHandler = handler<OffsetCommitRequest, OffsetCommitResponse>({
   request: OffsetCommitRequestType,
@@ -38,11 +38,11 @@ export const offsetCommitHandler: AnyHandler = handler<OffsetCommitRequest, Offs
 async function offsetCommit(request: OffsetCommitRequest, call: Call): Promise<OffsetCommitResponse> {
   if (!isAllowed(call, 'READ', 'GROUP', request.groupId)) {
     const errorCode = ErrorCode.GROUP_AUTHORIZATION_FAILED
-    return createOffsetCommitResponse({ topics: request.topics.map((topic) => refused(topic, errorCode)) })
+    return createOffsetCommitResponse({ topics: request.topics.map((topic) => errorResult(topic, errorCode)) })
   }
   const { topics } = call.broker.metadata.image
   const nameOf = ({ name, topicId }: OffsetCommitRequestTopic): string | null =>
-    call.apiVersion >= BY_ID ? (topics.topicById(topicId)?.name ?? null) : name
+    call.apiVersion >= TOPIC_IDS_SINCE ? (topics.topicById(topicId)?.name ?? null) : name
   const names = request.topics.flatMap((topic) => nameOf(topic) ?? [])
   const allowed = call.authorize('READ', 'TOPIC', names)
   // An unknown topic id cannot be authorized. The coordinator returns a different error for it.
@@ -50,7 +50,9 @@ async function offsetCommit(request: OffsetCommitRequest, call: Call): Promise<O
     const name = nameOf(topic)
     return name !== null && !allowed.has(name)
   }
-  const denied = request.topics.filter(isDenied).map((topic) => refused(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED))
+  const denied = request.topics
+    .filter(isDenied)
+    .map((topic) => errorResult(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED))
   if (denied.length === 0) return call.broker.coordinators.groups.offsetCommit(request, groupContext(call))
   const rest = { ...request, topics: request.topics.filter((topic) => !isDenied(topic)) }
   if (rest.topics.length === 0) return createOffsetCommitResponse({ topics: denied })
@@ -58,7 +60,7 @@ async function offsetCommit(request: OffsetCommitRequest, call: Call): Promise<O
   return { ...response, topics: [...denied, ...response.topics] }
 }
 
-function refused(
+function errorResult(
   { name, topicId, partitions }: OffsetCommitRequestTopic,
   errorCode: number,
 ): OffsetCommitResponseTopic {

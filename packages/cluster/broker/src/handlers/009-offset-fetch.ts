@@ -23,14 +23,14 @@ import {
 import { groupContext } from '../coordinators/group-context.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
-const WHOLE_ERROR = 2
-const SEVERAL_GROUPS = 8
+const TOP_LEVEL_ERROR_SINCE = 2
+const BATCHED_SINCE = 8
 
 export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, OffsetFetchResponse>({
   request: OffsetFetchRequestType,
   response: OffsetFetchResponseType,
   // A few bytes in the request can lead to kilobytes in the response, because offsets may have metadata.
-  asked: ({ topics, groups }) => [
+  requestedNames: ({ topics, groups }) => [
     ...partitionsOf('', topics),
     ...groups.flatMap((group) => [group.groupId, ...partitionsOf(group.groupId, group.topics)]),
   ],
@@ -42,24 +42,24 @@ export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, Offset
  */
 async function offsetFetch(request: OffsetFetchRequest, call: Call): Promise<OffsetFetchResponse> {
   const response = await call.broker.coordinators.groups.offsetFetch(request, groupContext(call))
-  if (call.apiVersion < SEVERAL_GROUPS) {
-    if (!isAllowed(call, 'DESCRIBE', 'GROUP', request.groupId)) return groupRefused(request, call.apiVersion)
-    return { ...response, topics: visible(response.topics, request.topics === null, call) }
+  if (call.apiVersion < BATCHED_SINCE) {
+    if (!isAllowed(call, 'DESCRIBE', 'GROUP', request.groupId)) return groupDeniedResponse(request, call.apiVersion)
+    return { ...response, topics: filterAuthorized(response.topics, request.topics === null, call) }
   }
   const ids = response.groups.map(({ groupId }) => groupId)
   const allowed = call.authorize('DESCRIBE', 'GROUP', ids)
   const groups = response.groups.map((group, at) => {
     const { groupId } = group
     if (allowed.has(groupId))
-      return { ...group, topics: visible(group.topics, request.groups[at]!.topics === null, call) }
+      return { ...group, topics: filterAuthorized(group.topics, request.groups[at]!.topics === null, call) }
     return createOffsetFetchResponseGroup({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED })
   })
   return { ...response, groups }
 }
 
-function groupRefused({ topics }: OffsetFetchRequest, apiVersion: number): OffsetFetchResponse {
+function groupDeniedResponse({ topics }: OffsetFetchRequest, apiVersion: number): OffsetFetchResponse {
   const errorCode = ErrorCode.GROUP_AUTHORIZATION_FAILED
-  if (apiVersion >= WHOLE_ERROR) return createOffsetFetchResponse({ errorCode })
+  if (apiVersion >= TOP_LEVEL_ERROR_SINCE) return createOffsetFetchResponse({ errorCode })
   return createOffsetFetchResponse({
     topics: (topics ?? []).map(({ name, partitionIndexes }) =>
       createOffsetFetchResponseTopic({
@@ -72,7 +72,7 @@ function groupRefused({ topics }: OffsetFetchRequest, apiVersion: number): Offse
   })
 }
 
-interface AnsweredTopic {
+interface TopicResponse {
   readonly name: string
   readonly topicId?: string
   readonly partitions: {
@@ -87,14 +87,14 @@ interface AnsweredTopic {
  * If the client requested all topics, topics without permission are omitted. If it requested them by name, their
  * partitions get an error.
  */
-function visible<T extends AnsweredTopic>(answered: T[], all: boolean, call: Call): T[] {
+function filterAuthorized<T extends TopicResponse>(topicResponses: T[], all: boolean, call: Call): T[] {
   const { topics } = call.broker.metadata.image
   const nameOf = ({ name, topicId }: T): string =>
     name === '' && topicId !== undefined ? (topics.topicById(topicId)?.name ?? '') : name
-  const allowed = call.authorize('DESCRIBE', 'TOPIC', answered.map(nameOf))
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', topicResponses.map(nameOf))
   const isVisible = (topic: T): boolean => nameOf(topic) === '' || allowed.has(nameOf(topic))
-  if (all) return answered.filter(isVisible)
-  for (const topic of answered) {
+  if (all) return topicResponses.filter(isVisible)
+  for (const topic of topicResponses) {
     if (isVisible(topic)) continue
     for (const partition of topic.partitions) {
       partition.committedOffset = -1n
@@ -103,7 +103,7 @@ function visible<T extends AnsweredTopic>(answered: T[], all: boolean, call: Cal
       partition.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
     }
   }
-  return answered
+  return topicResponses
 }
 
 type Topics = readonly {

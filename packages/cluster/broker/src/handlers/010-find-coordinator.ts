@@ -39,7 +39,7 @@ const TRANSACTION = 1
 const SHARE = 2
 
 /** How long a request waits in ms until the coordinator has loaded its groups. */
-const LOADING_LIMIT_MS = 3000
+const LOAD_TIMEOUT_MS = 3000
 
 export const findCoordinatorHandler: AnyHandler = handler<FindCoordinatorRequest, FindCoordinatorResponse>({
   request: FindCoordinatorRequestType,
@@ -72,23 +72,23 @@ function kindOf(keyType: number, { broker }: Call) {
 /** Waits until the coordinators are ready. If all keys are rejected, it neither waits nor creates the topic. */
 async function coordinatorsReady(keyType: number, keys: readonly string[], call: Call): Promise<void> {
   const kind = kindOf(keyType, call)
-  const accepted = keys.filter((key) => refusalOf(keyType, key, call) === ErrorCode.NONE)
+  const accepted = keys.filter((key) => keyError(keyType, key, call) === ErrorCode.NONE)
   if (kind === undefined || accepted.length === 0) return
   const { topic, coordinator } = kind
   const { metadata, autoTopics, clock } = call.broker
   if (metadata.image.topics.topic(topic) === undefined) await autoTopics.create([topic])
-  await settledWithin(clock, LOADING_LIMIT_MS, Promise.all(accepted.map((key) => coordinator.whenLoaded(key))))
+  await settledWithin(clock, LOAD_TIMEOUT_MS, Promise.all(accepted.map((key) => coordinator.whenLoaded(key))))
 }
 
 function find(keyType: number, key: string, call: Call): FindCoordinatorResponseCoordinator {
   const kind = kindOf(keyType, call)
-  if (kind === undefined) return none(key, ErrorCode.INVALID_REQUEST, textOf(ErrorCode.INVALID_REQUEST))
-  const refusal = refusalOf(keyType, key, call)
-  if (refusal !== ErrorCode.NONE) return none(key, refusal)
+  if (kind === undefined) return errorResult(key, ErrorCode.INVALID_REQUEST, textOf(ErrorCode.INVALID_REQUEST))
+  const refusal = keyError(keyType, key, call)
+  if (refusal !== ErrorCode.NONE) return errorResult(key, refusal)
   return leaderOf(kind.topic, kind.coordinator.partitionFor(key), key, call)
 }
 
-function refusalOf(keyType: number, key: string, call: Call): number {
+function keyError(keyType: number, key: string, call: Call): number {
   switch (keyType) {
     case GROUP:
       return isAllowed(call, 'DESCRIBE', 'GROUP', key) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED
@@ -113,12 +113,12 @@ function leaderOf(
 ): FindCoordinatorResponseCoordinator {
   const partition = broker.metadata.image.topics.topic(topic)?.partitions.get(index)
   const endpoint = partition === undefined ? null : endpointOf(broker, partition.leader, connection)
-  if (endpoint === null) return none(key, ErrorCode.COORDINATOR_NOT_AVAILABLE)
+  if (endpoint === null) return errorResult(key, ErrorCode.COORDINATOR_NOT_AVAILABLE)
   const { host, port } = endpoint
   return createFindCoordinatorResponseCoordinator({ key, nodeId: partition!.leader, host, port })
 }
 
-function none(key: string, errorCode: number, errorMessage = ''): FindCoordinatorResponseCoordinator {
+function errorResult(key: string, errorCode: number, errorMessage = ''): FindCoordinatorResponseCoordinator {
   return createFindCoordinatorResponseCoordinator({ key, nodeId: -1, host: '', port: -1, errorCode, errorMessage })
 }
 

@@ -20,7 +20,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 export const describeGroupsHandler: AnyHandler = handler<DescribeGroupsRequest, DescribeGroupsResponse>({
   request: DescribeGroupsRequestType,
   response: DescribeGroupsResponseType,
-  asked: ({ groups }) => groups,
+  requestedNames: ({ groups }) => groups,
   handle: describeGroups,
 })
 

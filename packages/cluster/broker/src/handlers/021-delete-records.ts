@@ -64,27 +64,27 @@ async function deleteTo(
   offset: number,
   timeoutMs: number,
 ): Promise<DeleteRecordsResponseDeleteRecordsPartitionResult> {
-  const answer = (errorCode: number, lowWatermark = -1): DeleteRecordsResponseDeleteRecordsPartitionResult =>
+  const toResult = (errorCode: number, lowWatermark = -1): DeleteRecordsResponseDeleteRecordsPartitionResult =>
     createDeleteRecordsResponseDeleteRecordsPartitionResult({ partitionIndex, lowWatermark, errorCode })
   const partition = broker.replicas.findByName(topic, partitionIndex)
-  if (partition === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return answer(partition)
-  if (INTERNAL_TOPICS.has(topic)) return answer(ErrorCode.INVALID_TOPIC_EXCEPTION)
-  if (typeof partition === 'number') return answer(partition)
+  if (partition === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return toResult(partition)
+  if (INTERNAL_TOPICS.has(topic)) return toResult(ErrorCode.INVALID_TOPIC_EXCEPTION)
+  if (typeof partition === 'number') return toResult(partition)
   const error = partition.checkLeader(-1)
-  if (error !== ErrorCode.NONE) return answer(error)
+  if (error !== ErrorCode.NONE) return toResult(error)
   const log = partition.log!
-  const isKept = partition.isReadOnly || (log.config.cleanupCompact && !log.config.cleanupDelete)
+  const forbidsDeletion = partition.isReadOnly || (log.config.cleanupCompact && !log.config.cleanupDelete)
   // A restore uses this request to set the original log start offset.
-  if (isKept && partition.restoreId === null) return answer(ErrorCode.POLICY_VIOLATION)
+  if (forbidsDeletion && partition.restoreId === null) return toResult(ErrorCode.POLICY_VIOLATION)
   const outcome = await partition.deleteRecordsTo(offset)
-  if (outcome !== ErrorCode.NONE) return answer(outcome)
+  if (outcome !== ErrorCode.NONE) return toResult(outcome)
   const required = offset < 0 ? log.logStartOffset : offset
-  const followed = await whenFollowed(broker, partition, required, timeoutMs)
-  return answer(followed, partition.leaderRole?.lowWatermark ?? -1)
+  const followed = await awaitLowWatermark(broker, partition, required, timeoutMs)
+  return toResult(followed, partition.leaderRole?.lowWatermark ?? -1)
 }
 
 /** Resolves to NONE once the low watermark reaches `offset`, or to an error code. */
-function whenFollowed(broker: Broker, partition: Partition, offset: number, timeoutMs: number): Promise<number> {
+function awaitLowWatermark(broker: Broker, partition: Partition, offset: number, timeoutMs: number): Promise<number> {
   return new Promise((resolve) => {
     const tryComplete = (expired: boolean): boolean => {
       const error = partition.checkLeader(-1)
@@ -94,6 +94,6 @@ function whenFollowed(broker: Broker, partition: Partition, offset: number, time
       else return false
       return true
     }
-    if (!tryComplete(false)) broker.deleteWaiters.park([partition], Math.max(0, timeoutMs), { tryComplete })
+    if (!tryComplete(false)) broker.deleteRecordsPurgatory.park([partition], Math.max(0, timeoutMs), { tryComplete })
   })
 }

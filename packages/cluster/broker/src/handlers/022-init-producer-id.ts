@@ -22,8 +22,8 @@ import {
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { fencedError } from '../transactions/errors.ts'
 
-const NONE_GIVEN = -1
-const FENCED_ERROR = 4
+const UNSET = -1
+const PRODUCER_FENCED_SINCE = 4
 
 export const initProducerIdHandler: AnyHandler = handler<InitProducerIdRequest, InitProducerIdResponse>({
   request: InitProducerIdRequestType,
@@ -33,14 +33,14 @@ export const initProducerIdHandler: AnyHandler = handler<InitProducerIdRequest, 
 
 async function initProducerId(request: InitProducerIdRequest, call: Call): Promise<InitProducerIdResponse> {
   const { transactionalId, producerId, producerEpoch } = request
-  if ((producerId === NONE_GIVEN) !== (producerEpoch === NONE_GIVEN)) return failed(ErrorCode.INVALID_REQUEST)
-  if (transactionalId === '') return failed(ErrorCode.INVALID_REQUEST)
+  if ((producerId === UNSET) !== (producerEpoch === UNSET)) return errorResponse(ErrorCode.INVALID_REQUEST)
+  if (transactionalId === '') return errorResponse(ErrorCode.INVALID_REQUEST)
   if (transactionalId !== null) return await initTransactions(transactionalId, request, call)
   if (!isAllowedOnCluster(call, 'IDEMPOTENT_WRITE') && !call.authorizeAny('WRITE', 'TOPIC')) {
-    return failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+    return errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
   }
   const next = await call.broker.producerIds.next()
-  if ('errorCode' in next) return failed(next.errorCode)
+  if ('errorCode' in next) return errorResponse(next.errorCode)
   return createInitProducerIdResponse({ producerId: next.producerId, producerEpoch: 0 })
 }
 
@@ -50,16 +50,16 @@ async function initTransactions(
   call: Call,
 ): Promise<InitProducerIdResponse> {
   if (!isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', transactionalId) || request.enable2Pc) {
-    return failed(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+    return errorResponse(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   }
   const { transactionTimeoutMs, producerId, producerEpoch } = request
-  const expected = producerId === NONE_GIVEN ? null : { producerId, producerEpoch }
+  const expected = producerId === UNSET ? null : { producerId, producerEpoch }
   const { transactions } = call.broker.coordinators
   const result = await transactions.initProducerId(transactionalId, transactionTimeoutMs, expected)
-  const errorCode = fencedError(result.errorCode, call.apiVersion >= FENCED_ERROR)
+  const errorCode = fencedError(result.errorCode, call.apiVersion >= PRODUCER_FENCED_SINCE)
   return createInitProducerIdResponse({ ...result, errorCode })
 }
 
-function failed(errorCode: number): InitProducerIdResponse {
+function errorResponse(errorCode: number): InitProducerIdResponse {
   return createInitProducerIdResponse({ errorCode, producerId: -1, producerEpoch: -1 })
 }

@@ -28,8 +28,8 @@ import {
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { fencedError } from '../transactions/errors.ts'
 
-const FOR_BROKERS = 4
-const FENCED_ERROR = 2
+const INTER_BROKER_SINCE = 4
+const PRODUCER_FENCED_SINCE = 2
 
 type Topics = readonly AddPartitionsToTxnRequestAddPartitionsToTxnTopic[]
 type Results = AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult[]
@@ -38,16 +38,16 @@ export const addPartitionsToTxnHandler: AnyHandler = handler<AddPartitionsToTxnR
   request: AddPartitionsToTxnRequestType,
   response: AddPartitionsToTxnResponseType,
   handle: async (request, call) =>
-    call.apiVersion < FOR_BROKERS ? await fromProducer(request, call) : await fromBroker(request, call),
+    call.apiVersion < INTER_BROKER_SINCE ? await fromProducer(request, call) : await fromBroker(request, call),
 })
 
 async function fromProducer(request: AddPartitionsToTxnRequest, call: Call): Promise<AddPartitionsToTxnResponse> {
   const transactionalId = request.v3AndBelowTransactionalId
   const topics = request.v3AndBelowTopics
-  const answer = (errorOf: (topic: string, index: number) => number): AddPartitionsToTxnResponse =>
+  const buildResponse = (errorOf: (topic: string, index: number) => number): AddPartitionsToTxnResponse =>
     createAddPartitionsToTxnResponse({ resultsByTopicV3AndBelow: results(topics, errorOf) })
   if (!isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
-    return answer(() => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+    return buildResponse(() => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   }
   const names = topics.map(({ name }) => name)
   const allowed = call.authorize('WRITE', 'TOPIC', names)
@@ -61,15 +61,15 @@ async function fromProducer(request: AddPartitionsToTxnRequest, call: Call): Pro
   const isRefused = topics.some(({ name, partitions }) =>
     partitions.some((index) => refusal(name, index) !== ErrorCode.NONE),
   )
-  if (isRefused) return answer((topic, index) => refusal(topic, index) || ErrorCode.OPERATION_NOT_ATTEMPTED)
-  if (transactionalId === '') return answer(() => ErrorCode.INVALID_REQUEST)
+  if (isRefused) return buildResponse((topic, index) => refusal(topic, index) || ErrorCode.OPERATION_NOT_ATTEMPTED)
+  if (transactionalId === '') return buildResponse(() => ErrorCode.INVALID_REQUEST)
   const producer = {
     producerId: request.v3AndBelowProducerId,
     producerEpoch: request.v3AndBelowProducerEpoch,
   }
   const { transactions } = broker.coordinators
   const error = await transactions.addPartitions(transactionalId, producer, partitionsOf(topics), 0)
-  return answer(() => fencedError(error, call.apiVersion >= FENCED_ERROR))
+  return buildResponse(() => fencedError(error, call.apiVersion >= PRODUCER_FENCED_SINCE))
 }
 
 async function fromBroker(request: AddPartitionsToTxnRequest, call: Call): Promise<AddPartitionsToTxnResponse> {

@@ -18,7 +18,7 @@ import {
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { fencedError } from '../transactions/errors.ts'
 
-const FENCED_ERROR = 2
+const PRODUCER_FENCED_SINCE = 2
 
 export const addOffsetsToTxnHandler: AnyHandler = handler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>({
   request: AddOffsetsToTxnRequestType,
@@ -40,5 +40,5 @@ async function addOffsets(request: AddOffsetsToTxnRequest, call: Call): Promise<
   if (partition < 0) return ErrorCode.COORDINATOR_NOT_AVAILABLE
   const partitions = new Map([[GROUP_TOPIC, [partition]]])
   const error = await transactions.addPartitions(transactionalId, request, partitions, 0)
-  return fencedError(error, call.apiVersion >= FENCED_ERROR)
+  return fencedError(error, call.apiVersion >= PRODUCER_FENCED_SINCE)
 }

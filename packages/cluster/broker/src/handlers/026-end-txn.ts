@@ -19,8 +19,8 @@ import {
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { fencedError } from '../transactions/errors.ts'
 
-const FENCED_ERROR = 2
-const NEW_EPOCH = 5
+const PRODUCER_FENCED_SINCE = 2
+const EPOCH_BUMP_SINCE = 5
 
 export const endTxnHandler: AnyHandler = handler<EndTxnRequest, EndTxnResponse>({
   request: EndTxnRequestType,
@@ -35,8 +35,8 @@ async function endTxn(request: EndTxnRequest, call: Call): Promise<EndTxnRespons
   }
   if (transactionalId === '') return createEndTxnResponse({ errorCode: ErrorCode.INVALID_REQUEST })
   const { transactions } = call.broker.coordinators
-  const clientVersion = call.apiVersion >= NEW_EPOCH ? 2 : 0
+  const clientVersion = call.apiVersion >= EPOCH_BUMP_SINCE ? 2 : 0
   const result = await transactions.endTransaction(transactionalId, request, committed, clientVersion)
-  const errorCode = fencedError(result.errorCode, call.apiVersion >= FENCED_ERROR)
+  const errorCode = fencedError(result.errorCode, call.apiVersion >= PRODUCER_FENCED_SINCE)
   return createEndTxnResponse({ ...result, errorCode })
 }

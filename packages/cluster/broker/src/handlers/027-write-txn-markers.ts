@@ -35,11 +35,11 @@ async function writeTxnMarkers({ markers }: WriteTxnMarkersRequest, call: Call):
   return createWriteTxnMarkersResponse({
     markers: isAllowed
       ? await Promise.all(markers.map(async (marker) => await writeMarker(local, marker)))
-      : markers.map(refused),
+      : markers.map(deniedResult),
   })
 }
 
-function refused({
+function deniedResult({
   producerId,
   topics,
 }: WriteTxnMarkersRequestWritableTxnMarker): WriteTxnMarkersResponseWritableTxnMarkerResult {

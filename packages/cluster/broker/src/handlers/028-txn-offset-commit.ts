@@ -26,8 +26,8 @@ import { groupContext } from '../coordinators/group-context.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { txnOffsetCommitError } from '../transactions/errors.ts'
 
-const BY_ID = 6
-const ADDS_THE_GROUP = 5
+const TOPIC_IDS_SINCE = 6
+const IMPLICIT_ADD_SINCE = 5
 
 export const txnOffsetCommitHandler: AnyHandler = handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>({
   request: TxnOffsetCommitRequestType,
@@ -37,7 +37,7 @@ export const txnOffsetCommitHandler: AnyHandler = handler<TxnOffsetCommitRequest
 
 async function txnOffsetCommit(request: TxnOffsetCommitRequest, call: Call): Promise<TxnOffsetCommitResponse> {
   const refuseAll = (errorCode: number): TxnOffsetCommitResponse =>
-    createTxnOffsetCommitResponse({ topics: request.topics.map((topic) => refused(topic, errorCode)) })
+    createTxnOffsetCommitResponse({ topics: request.topics.map((topic) => errorResult(topic, errorCode)) })
   if (!isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', request.transactionalId)) {
     return refuseAll(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   }
@@ -45,7 +45,7 @@ async function txnOffsetCommit(request: TxnOffsetCommitRequest, call: Call): Pro
   const { broker } = call
   const { topics } = broker.metadata.image
   const nameOf = ({ name, topicId }: TxnOffsetCommitRequestTopic): string | null =>
-    call.apiVersion >= BY_ID ? (topics.topicById(topicId)?.name ?? null) : name
+    call.apiVersion >= TOPIC_IDS_SINCE ? (topics.topicById(topicId)?.name ?? null) : name
   const allowed = call.authorize(
     'READ',
     'TOPIC',
@@ -55,15 +55,17 @@ async function txnOffsetCommit(request: TxnOffsetCommitRequest, call: Call): Pro
     const name = nameOf(topic)
     return name !== null && !allowed.has(name)
   }
-  const denied = request.topics.filter(isDenied).map((topic) => refused(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED))
+  const denied = request.topics
+    .filter(isDenied)
+    .map((topic) => errorResult(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED))
   const rest = { ...request, topics: request.topics.filter((topic) => !isDenied(topic)) }
   if (rest.topics.length === 0) return createTxnOffsetCommitResponse({ topics: denied })
-  const joined = await joinTransaction(request, call)
+  const joined = await verifyTransaction(request, call)
   const error = joined()
   const response =
     error === ErrorCode.NONE
       ? await broker.coordinators.groups.txnOffsetCommit(rest, groupContext(call))
-      : { topics: rest.topics.map((topic) => refused(topic, error)) }
+      : { topics: rest.topics.map((topic) => errorResult(topic, error)) }
   return createTxnOffsetCommitResponse({ topics: [...denied, ...response.topics] })
 }
 
@@ -71,16 +73,16 @@ async function txnOffsetCommit(request: TxnOffsetCommitRequest, call: Call): Pro
  * Makes sure that the group's partition belongs to the transaction. Call the returned function directly before the
  * commit. It returns NONE or an error code.
  */
-async function joinTransaction(request: TxnOffsetCommitRequest, { broker, apiVersion }: Call): Promise<() => number> {
+async function verifyTransaction(request: TxnOffsetCommitRequest, { broker, apiVersion }: Call): Promise<() => number> {
   const { transactionalId, groupId, producerId, producerEpoch } = request
   const index = broker.coordinators.groups.partitionFor(groupId)
   const partition = broker.replicas.findByName(GROUP_TOPIC, index)
   if (typeof partition === 'number' || partition.log === null) return () => ErrorCode.NOT_COORDINATOR
   if (partition.log.hasOpenTransaction(producerId, producerEpoch)) return () => ErrorCode.NONE
   const producer = { producerId, producerEpoch }
-  const adds = apiVersion >= ADDS_THE_GROUP
-  const isStillOpen = partition.joins.begin(producer, adds)
-  const errorOf = await broker.transactionGate.join({
+  const adds = apiVersion >= IMPLICIT_ADD_SINCE
+  const isStillOpen = partition.verificationGuards.begin(producer, adds)
+  const errorOf = await broker.addPartitionsToTxnManager.join({
     transactionalId,
     producer,
     partitions: new Map([[GROUP_TOPIC, [index]]]),
@@ -90,7 +92,7 @@ async function joinTransaction(request: TxnOffsetCommitRequest, { broker, apiVer
   return () => txnOffsetCommitError(isStillOpen() ? error : error || ErrorCode.INVALID_TXN_STATE, apiVersion)
 }
 
-function refused(
+function errorResult(
   { name, topicId, partitions }: TxnOffsetCommitRequestTopic,
   errorCode: number,
 ): TxnOffsetCommitResponseTopic {

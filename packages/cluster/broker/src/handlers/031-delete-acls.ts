@@ -1,6 +1,6 @@
 /** DeleteAcls, versions 1-3. Forwarded to the controller. */
 import { DeleteAclsRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-export const deleteAclsHandler: AnyHandler = forwarded(DeleteAclsRequestType, { changesMetadata: true })
+export const deleteAclsHandler: AnyHandler = forwardingHandler(DeleteAclsRequestType, { changesMetadata: true })

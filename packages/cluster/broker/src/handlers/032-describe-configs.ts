@@ -11,7 +11,8 @@ import { type AnyHandler, handler } from '../handler.ts'
 export const describeConfigsHandler: AnyHandler = handler<DescribeConfigsRequest, DescribeConfigsResponse>({
   request: DescribeConfigsRequestType,
   response: DescribeConfigsResponseType,
-  asked: ({ resources }) => resources.map(({ resourceType, resourceName }) => `${resourceType}:${resourceName}`),
+  requestedNames: ({ resources }) =>
+    resources.map(({ resourceType, resourceName }) => `${resourceType}:${resourceName}`),
   handle: (request, call) => {
     const { id: nodeId, metadata, logger } = call.broker
     return describeConfigs(request, call, {

@@ -4,7 +4,7 @@
  *
  * A client must send a broker's configs to that broker. The empty name means all brokers.
  */
-import { configRefusals } from '@ottla/controller'
+import { authorizeConfigResources } from '@ottla/controller'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   type AlterConfigsRequest,
@@ -33,7 +33,7 @@ export const alterConfigsHandler: AnyHandler = handler<AlterConfigsRequest, Alte
 
 async function alterConfigs(request: AlterConfigsRequest, call: Call): Promise<AlterConfigsResponse> {
   const { broker } = call
-  const deniedOf = configRefusals(call, 'ALTER_CONFIGS', request.resources)
+  const deniedOf = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
   const results = await changeResources(
     request.resources,
     (resource) => authorizationRefusal(deniedOf(resource)) ?? refusalOf(broker, resource),

@@ -34,8 +34,8 @@ export const alterReplicaLogDirsHandler: AnyHandler = handler<AlterReplicaLogDir
 function alterReplicaLogDirs(request: AlterReplicaLogDirsRequest, call: Call): AlterReplicaLogDirsResponse {
   const isAllowed = isAllowedOnCluster(call, 'ALTER')
   const topics = new Map<string, Map<number, string>>()
-  for (const { path, topics: wanted } of request.dirs) {
-    for (const { name, partitions } of wanted) {
+  for (const { path, topics: requested } of request.dirs) {
+    for (const { name, partitions } of requested) {
       const paths = topics.get(name) ?? new Map<number, string>()
       for (const partition of partitions) paths.set(partition, path)
       if (paths.size > 0) topics.set(name, paths)
@@ -48,7 +48,7 @@ function alterReplicaLogDirs(request: AlterReplicaLogDirsRequest, call: Call): A
         createAlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult({
           partitionIndex,
           errorCode: isAllowed
-            ? place(call.broker, topicName, partitionIndex, path)
+            ? moveReplica(call.broker, topicName, partitionIndex, path)
             : ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
         }),
       ),
@@ -58,11 +58,11 @@ function alterReplicaLogDirs(request: AlterReplicaLogDirsRequest, call: Call): A
 }
 
 /** The name of a copy is the name of the partition and `.<32 hex>-future`. */
-const COPY_SUFFIX_LENGTH = 40
+const FUTURE_SUFFIX_LENGTH = 40
 const MAX_NAME_LENGTH = 255
 
-function place({ replicas }: Broker, topic: string, partition: number, path: string): number {
-  if (`${topic}-${partition}`.length + COPY_SUFFIX_LENGTH > MAX_NAME_LENGTH) return ErrorCode.INVALID_TOPIC_EXCEPTION
+function moveReplica({ replicas }: Broker, topic: string, partition: number, path: string): number {
+  if (`${topic}-${partition}`.length + FUTURE_SUFFIX_LENGTH > MAX_NAME_LENGTH) return ErrorCode.INVALID_TOPIC_EXCEPTION
   if (replicas.logs.caseCollisionOf(topic, partition) !== null) return ErrorCode.INVALID_TOPIC_EXCEPTION
   const dir = replicas.logs.dirs.find((one) => one.path === path)
   if (dir === undefined) return ErrorCode.LOG_DIR_NOT_FOUND

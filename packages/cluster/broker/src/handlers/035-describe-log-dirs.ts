@@ -41,7 +41,7 @@ async function describeLogDirs(request: DescribeLogDirsRequest, call: Call): Pro
     return createDescribeLogDirsResponse({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED })
   }
   const { broker } = call
-  const byDir = topicsByDir(broker, wantedOf(request))
+  const byDir = topicsByDir(broker, requestedPartitions(request))
   const results = await Promise.all(broker.replicas.logs.dirs.map((dir) => describe(broker, dir, byDir.get(dir))))
   return createDescribeLogDirsResponse({ results })
 }
@@ -72,15 +72,15 @@ async function describe(
 }
 
 /** The requested partitions by topic. null means all partitions. */
-function wantedOf({ topics }: DescribeLogDirsRequest): ReadonlyMap<string, ReadonlySet<number>> | null {
+function requestedPartitions({ topics }: DescribeLogDirsRequest): ReadonlyMap<string, ReadonlySet<number>> | null {
   if (topics === null) return null
-  const wanted = new Map<string, Set<number>>()
+  const requested = new Map<string, Set<number>>()
   for (const { topic, partitions } of topics) {
-    const known = wanted.get(topic)
-    if (known === undefined) wanted.set(topic, new Set(partitions))
+    const known = requested.get(topic)
+    if (known === undefined) requested.set(topic, new Set(partitions))
     else for (const partition of partitions) known.add(partition)
   }
-  return wanted
+  return requested
 }
 
 type DescribedPartition = DescribeLogDirsResponseDescribeLogDirsTopic['partitions'][number]
@@ -88,11 +88,11 @@ type TopicsByDir = Map<LogDir, Map<string, DescribeLogDirsResponseDescribeLogDir
 
 function topicsByDir(
   { replicas: { logs } }: Broker,
-  wanted: ReadonlyMap<string, ReadonlySet<number>> | null,
+  requested: ReadonlyMap<string, ReadonlySet<number>> | null,
 ): TopicsByDir {
   const byDir: TopicsByDir = new Map()
   const add = (dir: LogDir, name: string, described: DescribedPartition): void => {
-    if (wanted !== null && wanted.get(name)?.has(described.partitionIndex) !== true) return
+    if (requested !== null && requested.get(name)?.has(described.partitionIndex) !== true) return
     let topics = byDir.get(dir)
     if (topics === undefined) byDir.set(dir, (topics = new Map<string, DescribeLogDirsResponseDescribeLogDirsTopic>()))
     let topic = topics.get(name)

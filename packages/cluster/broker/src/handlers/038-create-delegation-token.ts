@@ -9,11 +9,11 @@ import {
   createCreateDelegationTokenResponse,
   ErrorCode,
 } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
 /** As in Apache Kafka, the response contains the client's principal and no timestamps. */
-function refused({ principal, apiVersion }: Call): CreateDelegationTokenResponse {
+function notAllowedResponse({ principal, apiVersion }: Call): CreateDelegationTokenResponse {
   const [type, name] = principal.split(/:(.*)/s) as [string, string]
   return createCreateDelegationTokenResponse({
     errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
@@ -26,7 +26,7 @@ function refused({ principal, apiVersion }: Call): CreateDelegationTokenResponse
   })
 }
 
-export const createDelegationTokenHandler: AnyHandler = forwarded(CreateDelegationTokenRequestType, {
+export const createDelegationTokenHandler: AnyHandler = forwardingHandler(CreateDelegationTokenRequestType, {
   changesMetadata: true,
-  refusal: (call) => (mayManageTokens(call) ? null : refused(call)),
+  refusal: (call) => (mayManageTokens(call) ? null : notAllowedResponse(call)),
 })

@@ -4,12 +4,12 @@
  */
 import { mayManageTokens } from '@ottla/dispatch'
 import { createRenewDelegationTokenResponse, ErrorCode, RenewDelegationTokenRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
 const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
 
-export const renewDelegationTokenHandler: AnyHandler = forwarded(RenewDelegationTokenRequestType, {
+export const renewDelegationTokenHandler: AnyHandler = forwardingHandler(RenewDelegationTokenRequestType, {
   changesMetadata: true,
   refusal: (call) =>
     mayManageTokens(call) ? null : createRenewDelegationTokenResponse({ errorCode, expiryTimestampMs: -1 }),

@@ -4,12 +4,12 @@
  */
 import { mayManageTokens } from '@ottla/dispatch'
 import { createExpireDelegationTokenResponse, ErrorCode, ExpireDelegationTokenRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
 const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
 
-export const expireDelegationTokenHandler: AnyHandler = forwarded(ExpireDelegationTokenRequestType, {
+export const expireDelegationTokenHandler: AnyHandler = forwardingHandler(ExpireDelegationTokenRequestType, {
   changesMetadata: true,
   refusal: (call) =>
     mayManageTokens(call) ? null : createExpireDelegationTokenResponse({ errorCode, expiryTimestampMs: -1 }),

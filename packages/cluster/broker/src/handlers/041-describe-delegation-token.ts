@@ -32,14 +32,15 @@ function describe({ owners }: DescribeDelegationTokenRequest, call: Call): Descr
   if (!mayManageTokens(call)) return refused(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)
   const { tokenHmac, metadata } = call.broker
   if (tokenHmac === null) return refused(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED)
-  const asked = owners?.map(({ principalType, principalName }) => `${principalType}:${principalName}`) ?? null
+  const requestedOwners = owners?.map(({ principalType, principalName }) => `${principalType}:${principalName}`) ?? null
   const tokens = [...metadata.image.delegationTokens.tokens.values()].filter(
-    (token) => (asked === null || asked.some((user) => isOf(token, user))) && isVisible(token, call),
+    (token) =>
+      (requestedOwners === null || requestedOwners.some((user) => involvesUser(token, user))) && isVisible(token, call),
   )
   return createDescribeDelegationTokenResponse({
     tokens: tokens.map((token) => {
-      const [principalType, principalName] = partsOf(token.owner)
-      const [tokenRequesterPrincipalType, tokenRequesterPrincipalName] = partsOf(token.requester)
+      const [principalType, principalName] = splitPrincipal(token.owner)
+      const [tokenRequesterPrincipalType, tokenRequesterPrincipalName] = splitPrincipal(token.requester)
       return createDescribeDelegationTokenResponseDescribedDelegationToken({
         principalType,
         principalName,
@@ -50,7 +51,7 @@ function describe({ owners }: DescribeDelegationTokenRequest, call: Call): Descr
         tokenId: token.tokenId,
         hmac: tokenHmac(token.tokenId),
         renewers: token.renewers.map((renewer) => {
-          const [type, name] = partsOf(renewer)
+          const [type, name] = splitPrincipal(renewer)
           return createDescribeDelegationTokenResponseDescribedDelegationTokenRenewer({
             principalType: type,
             principalName: name,
@@ -61,19 +62,19 @@ function describe({ owners }: DescribeDelegationTokenRequest, call: Call): Descr
   })
 }
 
-function isOf({ owner, requester, renewers }: DelegationToken, user: string): boolean {
+function involvesUser({ owner, requester, renewers }: DelegationToken, user: string): boolean {
   return owner === user || requester === user || renewers.includes(user)
 }
 
 function isVisible(token: DelegationToken, call: Call): boolean {
   return (
-    isOf(token, call.principal) ||
+    involvesUser(token, call.principal) ||
     isAllowed(call, 'DESCRIBE', 'DELEGATION_TOKEN', token.tokenId) ||
     isAllowed(call, 'DESCRIBE_TOKENS', 'USER', token.owner)
   )
 }
 
-function partsOf(principal: string): [type: string, name: string] {
+function splitPrincipal(principal: string): [type: string, name: string] {
   const colon = principal.indexOf(':')
   return [principal.slice(0, colon), principal.slice(colon + 1)]
 }

@@ -7,7 +7,7 @@
  *   controller checks the configs of the other resources.
  * - The broker changes its log levels (broker loggers) itself, and does not store them.
  */
-import { ConfigOperation, configRefusals } from '@ottla/controller'
+import { authorizeConfigResources, ConfigOperation } from '@ottla/controller'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   createIncrementalAlterConfigsResponse,
@@ -47,7 +47,7 @@ async function incrementalAlterConfigs(
   call: Call,
 ): Promise<IncrementalAlterConfigsResponse> {
   const { broker } = call
-  const deniedOf = configRefusals(call, 'ALTER_CONFIGS', request.resources)
+  const deniedOf = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
   const results = await changeResources(
     request.resources,
     (resource) => authorizationRefusal(deniedOf(resource)) ?? refusalOf(broker, resource),

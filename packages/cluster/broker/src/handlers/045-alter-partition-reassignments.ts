@@ -1,8 +1,11 @@
 /** AlterPartitionReassignments, versions 0-1. Forwarded to the controller. */
 import { AlterPartitionReassignmentsRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-export const alterPartitionReassignmentsHandler: AnyHandler = forwarded(AlterPartitionReassignmentsRequestType, {
-  changesMetadata: true,
-})
+export const alterPartitionReassignmentsHandler: AnyHandler = forwardingHandler(
+  AlterPartitionReassignmentsRequestType,
+  {
+    changesMetadata: true,
+  },
+)

@@ -1,8 +1,8 @@
 /** ListPartitionReassignments, version 0. Forwarded to the controller. */
 import { ListPartitionReassignmentsRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-export const listPartitionReassignmentsHandler: AnyHandler = forwarded(ListPartitionReassignmentsRequestType, {
+export const listPartitionReassignmentsHandler: AnyHandler = forwardingHandler(ListPartitionReassignmentsRequestType, {
   changesMetadata: false,
 })

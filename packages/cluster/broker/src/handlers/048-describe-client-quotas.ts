@@ -50,7 +50,7 @@ function describe({ components, strict }: DescribeClientQuotasRequest, call: Cal
       return refused(ErrorCode.INVALID_REQUEST, `Entity type ${entityType} cannot appear more than once in the filter.`)
     }
     types.add(entityType)
-    const problem = problemOf(component)
+    const problem = componentError(component)
     if (problem !== null) return refused(...problem)
   }
   if (types.has('ip') && types.size > 1) {
@@ -72,7 +72,7 @@ function describe({ components, strict }: DescribeClientQuotasRequest, call: Cal
   return createDescribeClientQuotasResponse({ entries })
 }
 
-function problemOf({
+function componentError({
   entityType,
   matchType,
   match,

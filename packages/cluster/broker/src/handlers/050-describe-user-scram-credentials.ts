@@ -34,10 +34,11 @@ function describe({ users }: DescribeUserScramCredentialsRequest, call: Call): D
     return createDescribeUserScramCredentialsResponse({ ...refusal, results })
   }
   const { mechanisms } = call.broker.metadata.image.scram
-  const asked = users?.map(({ name }) => name) ?? []
-  const names = asked.length > 0 ? asked : [...mechanisms.values()].flatMap((credentials) => [...credentials.keys()])
+  const requested = users?.map(({ name }) => name) ?? []
+  const names =
+    requested.length > 0 ? requested : [...mechanisms.values()].flatMap((credentials) => [...credentials.keys()])
   const seen = new Set<string>()
-  const repeated = new Set(asked.filter((user) => seen.size === seen.add(user).size))
+  const repeated = new Set(requested.filter((user) => seen.size === seen.add(user).size))
   const results = Array.from(new Set(names), (user) => {
     if (repeated.has(user)) {
       const text = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`

@@ -19,7 +19,7 @@ import {
 } from '@ottla/protocol'
 import { addressOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
-import { randomAlive } from './003-metadata.ts'
+import { randomLiveBrokerId } from './003-metadata.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2
@@ -58,7 +58,7 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
   return createDescribeClusterResponse({
     endpointType: BROKERS,
     clusterId: broker.clusterId,
-    controllerId: randomAlive(call),
+    controllerId: randomLiveBrokerId(call),
     brokers,
     clusterAuthorizedOperations: includeClusterAuthorizedOperations ? operationsOn(call) : OPERATIONS_NOT_REQUESTED,
   })

@@ -19,7 +19,7 @@ export const describeTransactionsHandler: AnyHandler = handler<
 >({
   request: DescribeTransactionsRequestType,
   response: DescribeTransactionsResponseType,
-  asked: ({ transactionalIds }) => transactionalIds,
+  requestedNames: ({ transactionalIds }) => transactionalIds,
   handle: describeTransactions,
 })
 

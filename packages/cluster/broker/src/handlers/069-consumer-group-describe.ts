@@ -14,7 +14,7 @@ import {
   createConsumerGroupDescribeResponse,
   createConsumerGroupDescribeResponseDescribedGroup,
 } from '@ottla/protocol'
-import { describedGroups } from '../coordinators/described-groups.ts'
+import { describeAuthorizedGroups } from '../coordinators/described-groups.ts'
 import { type AnyHandler, handler } from '../handler.ts'
 import { hasConsumerGroups } from './068-consumer-group-heartbeat.ts'
 
@@ -24,9 +24,9 @@ export const consumerGroupDescribeHandler: AnyHandler = handler<
 >({
   request: ConsumerGroupDescribeRequestType,
   response: ConsumerGroupDescribeResponseType,
-  asked: ({ groupIds }) => groupIds,
+  requestedNames: ({ groupIds }) => groupIds,
   handle: async (request, call) => {
-    const groups = await describedGroups(request, call, {
+    const groups = await describeAuthorizedGroups(request, call, {
       isEnabled: hasConsumerGroups(call),
       describe: (groupIds) => call.broker.coordinators.groups.describeConsumerGroups(groupIds),
       refused: (groupId, errorCode, errorMessage) =>

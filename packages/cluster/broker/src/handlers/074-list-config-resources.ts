@@ -40,12 +40,12 @@ function listConfigResources(request: ListConfigResourcesRequest, call: Call): L
     return createListConfigResourcesResponse({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED })
   }
   const supported = call.apiVersion === 0 ? [ConfigResourceType.CLIENT_METRICS] : ALL_TYPES
-  const asked = call.apiVersion === 0 || request.resourceTypes.length === 0 ? supported : request.resourceTypes
-  if (asked.some((type) => !supported.includes(type))) {
+  const requested = call.apiVersion === 0 || request.resourceTypes.length === 0 ? supported : request.resourceTypes
+  if (requested.some((type) => !supported.includes(type))) {
     return createListConfigResourcesResponse({ errorCode: ErrorCode.UNSUPPORTED_VERSION })
   }
   const configResources = supported
-    .filter((type) => asked.includes(type))
+    .filter((type) => requested.includes(type))
     .flatMap((resourceType) => namesOf(resourceType, call).map((resourceName) => ({ resourceName, resourceType })))
     .map((resource) => createListConfigResourcesResponseConfigResource(resource))
   return createListConfigResourcesResponse({ configResources })

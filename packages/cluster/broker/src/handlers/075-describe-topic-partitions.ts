@@ -46,11 +46,12 @@ function describeTopicPartitions(request: DescribeTopicPartitionsRequest, call: 
   const { topics } = call.broker.metadata.image
   const { cursor } = request
   const all = request.topics.length === 0
-  const asked = all ? topics.names() : [...new Set(request.topics.map(({ name }) => name))].sort()
-  const isStray = cursor !== null && !all && !asked.includes(cursor.topicName)
-  if (isStray || (cursor !== null && cursor.partitionIndex < 0)) return refused(request, ErrorCode.INVALID_REQUEST)
-  const fromCursor = cursor === null ? asked : asked.filter((name) => name >= cursor.topicName)
-  if (cursor === null && fromCursor.includes('')) return refused(request, ErrorCode.UNKNOWN_SERVER_ERROR)
+  const requested = all ? topics.names() : [...new Set(request.topics.map(({ name }) => name))].sort()
+  const isStray = cursor !== null && !all && !requested.includes(cursor.topicName)
+  if (isStray || (cursor !== null && cursor.partitionIndex < 0))
+    return errorResponse(request, ErrorCode.INVALID_REQUEST)
+  const fromCursor = cursor === null ? requested : requested.filter((name) => name >= cursor.topicName)
+  if (cursor === null && fromCursor.includes('')) return errorResponse(request, ErrorCode.UNKNOWN_SERVER_ERROR)
   const allowed = call.authorize('DESCRIBE', 'TOPIC', fromCursor)
   const names = fromCursor.filter((name) => allowed.has(name))
   const operationsOn = allowedOperations(call, 'TOPIC', names)
@@ -82,8 +83,8 @@ function describeTopicPartitions(request: DescribeTopicPartitionsRequest, call: 
 }
 
 function limitOf(request: DescribeTopicPartitionsRequest, { broker }: Call): number {
-  const most = broker.config.number('max.request.partition.size.limit')
-  return Math.max(1, Math.min(most, request.responsePartitionLimit))
+  const brokerLimit = broker.config.number('max.request.partition.size.limit')
+  return Math.max(1, Math.min(brokerLimit, request.responsePartitionLimit))
 }
 
 function describe(
@@ -129,7 +130,7 @@ function describePartition(
   })
 }
 
-function refused(request: DescribeTopicPartitionsRequest, errorCode: number): DescribeTopicPartitionsResponse {
+function errorResponse(request: DescribeTopicPartitionsRequest, errorCode: number): DescribeTopicPartitionsResponse {
   const topics = request.topics.map(({ name }) => createDescribeTopicPartitionsResponseTopic({ name, errorCode }))
   return createDescribeTopicPartitionsResponse({ topics })
 }

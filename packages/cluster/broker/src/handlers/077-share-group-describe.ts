@@ -13,16 +13,16 @@ import {
   type ShareGroupDescribeResponse,
   ShareGroupDescribeResponseType,
 } from '@ottla/protocol'
-import { describedGroups } from '../coordinators/described-groups.ts'
+import { describeAuthorizedGroups } from '../coordinators/described-groups.ts'
 import { type AnyHandler, handler } from '../handler.ts'
 import { hasShareGroups } from './076-share-group-heartbeat.ts'
 
 export const shareGroupDescribeHandler: AnyHandler = handler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>({
   request: ShareGroupDescribeRequestType,
   response: ShareGroupDescribeResponseType,
-  asked: ({ groupIds }) => groupIds,
+  requestedNames: ({ groupIds }) => groupIds,
   handle: async (request, call) => {
-    const groups = await describedGroups(request, call, {
+    const groups = await describeAuthorizedGroups(request, call, {
       isEnabled: hasShareGroups(call),
       describe: (groupIds) => call.broker.coordinators.groups.shares.describe(groupIds),
       refused: (groupId, errorCode, errorMessage) =>

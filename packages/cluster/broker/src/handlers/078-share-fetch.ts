@@ -32,9 +32,9 @@ import {
 import { DelayedFetch } from '../fetch/delayed-fetch.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
-import { type Acknowledged, acknowledgeAll } from '../share/acknowledging.ts'
+import { type AcknowledgeResult, acknowledgeAll } from '../share/acknowledging.ts'
 import { CurrentLeaders, checkMember, type FindPartition, findPartitionFor } from '../share/member-request.ts'
-import { MAX_WAIT_MS, type SharedRecords, ShareFetching } from '../share/share-fetching.ts'
+import { MAX_WAIT_MS, ShareFetchOperation, type ShareFetchResult } from '../share/share-fetch-operation.ts'
 import { changePartitions, FINAL_EPOCH, INITIAL_EPOCH, type ShareSession } from '../share/share-sessions.ts'
 
 export const shareFetchHandler: AnyHandler = handler<ShareFetchRequest, ShareFetchResponse>({
@@ -59,10 +59,10 @@ async function shareFetch(request: ShareFetchRequest, call: Call): Promise<Share
   const isLast = request.shareSessionEpoch === FINAL_EPOCH
   const [acknowledged, records] = await Promise.all([
     acknowledgeAll(call.broker, request.topics, member, find),
-    isLast || request.isRenewAck ? [] : recordsFor(request, session, find, call),
+    isLast || request.isRenewAck ? [] : acquireRecords(request, session, find, call),
   ])
   if (isLast) void shares.end(session)
-  return records === null ? null : responseOf(session, records, acknowledged, call)
+  return records === null ? null : buildResponse(session, records, acknowledged, call)
 }
 
 /** Returns the member's session, or the error for the whole request. */
@@ -95,21 +95,21 @@ function sessionFor(request: ShareFetchRequest, call: Call): ShareSession | numb
 }
 
 /** Resolves to null if the client has disconnected. */
-async function recordsFor(
+async function acquireRecords(
   request: ShareFetchRequest,
   session: ShareSession,
   find: FindPartition,
   call: Call,
-): Promise<readonly SharedRecords[] | null> {
-  const wait = new DelayedFetch(new ShareFetching(request, call, session, find))
+): Promise<readonly ShareFetchResult[] | null> {
+  const wait = new DelayedFetch(new ShareFetchOperation(request, call, session, find))
   return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
 }
 
 /** The response contains only partitions with records, errors or acknowledgements. */
-function responseOf(
+function buildResponse(
   { groupId }: ShareSession,
-  records: readonly SharedRecords[],
-  acknowledged: readonly Acknowledged[],
+  records: readonly ShareFetchResult[],
+  acknowledged: readonly AcknowledgeResult[],
   call: Call,
 ): ShareFetchResponse {
   const { lockDurationMs } = call.broker.shares.partitions.settingsOf(groupId)

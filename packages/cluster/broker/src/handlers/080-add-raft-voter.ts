@@ -1,6 +1,6 @@
 /** AddRaftVoter, versions 0-1. Forwarded to the controller. */
 import { AddRaftVoterRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-export const addRaftVoterHandler: AnyHandler = forwarded(AddRaftVoterRequestType, { changesMetadata: false })
+export const addRaftVoterHandler: AnyHandler = forwardingHandler(AddRaftVoterRequestType, { changesMetadata: false })

@@ -1,6 +1,8 @@
 /** RemoveRaftVoter, version 0. Forwarded to the controller. */
 import { RemoveRaftVoterRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-export const removeRaftVoterHandler: AnyHandler = forwarded(RemoveRaftVoterRequestType, { changesMetadata: false })
+export const removeRaftVoterHandler: AnyHandler = forwardingHandler(RemoveRaftVoterRequestType, {
+  changesMetadata: false,
+})

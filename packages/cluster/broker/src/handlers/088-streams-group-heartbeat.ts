@@ -41,7 +41,7 @@ export const streamsGroupHeartbeatHandler: AnyHandler = handler<
   },
 })
 
-const SWITCHED_OFF = {
+const PROTOCOL_DISABLED = {
   wanted: 'the streams group protocol',
   advice:
     'The cluster was formatted without it. Run `kafka-features.sh upgrade --feature streams.version=1`, or set group.protocol=classic in the Streams application.',
@@ -58,7 +58,7 @@ function refusal(
   const refused = (errorCode: number, errorMessage: string | null = null): StreamsGroupHeartbeatResponse =>
     createStreamsGroupHeartbeatResponse({ errorCode, errorMessage })
   if (!hasStreamsGroups(call)) {
-    call.notServed(SWITCHED_OFF)
+    call.notServed(PROTOCOL_DISABLED)
     return refused(ErrorCode.UNSUPPORTED_VERSION)
   }
   if (!isAllowed(call, 'READ', 'GROUP', groupId)) return refused(ErrorCode.GROUP_AUTHORIZATION_FAILED)

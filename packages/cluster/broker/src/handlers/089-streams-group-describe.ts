@@ -16,7 +16,7 @@ import {
   type StreamsGroupDescribeResponse,
   StreamsGroupDescribeResponseType,
 } from '@ottla/protocol'
-import { describedGroups } from '../coordinators/described-groups.ts'
+import { describeAuthorizedGroups } from '../coordinators/described-groups.ts'
 import { type AnyHandler, handler } from '../handler.ts'
 import { hasStreamsGroups } from './088-streams-group-heartbeat.ts'
 
@@ -28,9 +28,9 @@ export const streamsGroupDescribeHandler: AnyHandler = handler<
 >({
   request: StreamsGroupDescribeRequestType,
   response: StreamsGroupDescribeResponseType,
-  asked: ({ groupIds }) => groupIds,
+  requestedNames: ({ groupIds }) => groupIds,
   handle: async (request, call) => {
-    const groups = await describedGroups(request, call, {
+    const groups = await describeAuthorizedGroups(request, call, {
       isEnabled: hasStreamsGroups(call),
       describe: (groupIds) => call.broker.coordinators.groups.describeStreamsGroups(groupIds),
       refused: (groupId, errorCode, errorMessage) =>

@@ -28,7 +28,7 @@ export const describeShareGroupOffsetsHandler: AnyHandler = handler<
 >({
   request: DescribeShareGroupOffsetsRequestType,
   response: DescribeShareGroupOffsetsResponseType,
-  asked: ({ groups }) =>
+  requestedNames: ({ groups }) =>
     groups.flatMap(({ groupId, topics }) => [
       groupId,
       ...(topics ?? []).flatMap(({ topicName, partitions }) =>

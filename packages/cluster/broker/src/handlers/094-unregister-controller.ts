@@ -1,8 +1,8 @@
 /** UnregisterController, version 0. Forwarded to the controller. */
 import { UnregisterControllerRequestType } from '@ottla/protocol'
-import { forwarded } from '../cluster/forwarded.ts'
+import { forwardingHandler } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-export const unregisterControllerHandler: AnyHandler = forwarded(UnregisterControllerRequestType, {
+export const unregisterControllerHandler: AnyHandler = forwardingHandler(UnregisterControllerRequestType, {
   changesMetadata: true,
 })

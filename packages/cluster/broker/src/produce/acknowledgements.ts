@@ -3,7 +3,7 @@ import type { Clock, Timer } from '@ottla/base'
 import { ErrorCode, type ProduceResponsePartitionProduceResponse } from '@ottla/protocol'
 import { ACKS_NONE, type Partition } from '../replication/partition.ts'
 
-interface Appended {
+interface PendingAppend {
   readonly partition: Partition
   readonly lastOffset: number
   readonly response: ProduceResponsePartitionProduceResponse
@@ -11,7 +11,7 @@ interface Appended {
 }
 
 export class Acknowledgements {
-  readonly #waiting: Appended[] = []
+  readonly #waiting: PendingAppend[] = []
 
   get isEmpty(): boolean {
     return this.#waiting.length === 0
@@ -41,7 +41,7 @@ export class Acknowledgements {
     return new Promise((resolve) => {
       let timer: Timer | null = null
       let open = this.#waiting.length
-      const settle = (appended: Appended, errorCode: number): void => {
+      const settle = (appended: PendingAppend, errorCode: number): void => {
         // This partition already got its result or a timeout.
         if (appended.isSettled) return
         appended.isSettled = true

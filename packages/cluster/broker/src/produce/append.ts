@@ -27,11 +27,11 @@ import { ACKS_ALL, ACKS_NONE } from '../replication/partition.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import { recordsError } from './checks.ts'
 import { mergeRepeatedPartitions, mergeRepeatedTopics } from './repeated-partitions.ts'
-import { endedError } from './transaction.ts'
-import { BY_ID, type JoinedTransaction, type ProduceWork } from './work.ts'
+import { transactionEndedError } from './transaction.ts'
+import { type ProduceWork, TOPIC_IDS_SINCE, type TransactionVerification } from './work.ts'
 
 /** First version whose response has the new leader of a partition (KIP-951). */
-const CURRENT_LEADER = 10
+const CURRENT_LEADER_SINCE = 10
 /** The errors for which Kafka returns -1 instead of the actual log start offset. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -68,34 +68,34 @@ class Appends {
   failure: string | null = null
   readonly #work: ProduceWork
   /** Returns the transaction verification error of a partition. */
-  readonly #transactionError: ReturnType<JoinedTransaction> | null
+  readonly #transactionError: ReturnType<TransactionVerification> | null
   readonly #topics: ProduceResponseTopicProduceResponse[] = []
   /** The endpoints of the new leaders, for partitions that have moved. */
   readonly #leaders = new Map<number, NodeEndpoint>()
 
   constructor(work: ProduceWork) {
     this.#work = work
-    this.#transactionError = work.joined?.() ?? null
+    this.#transactionError = work.verification?.() ?? null
   }
 
   appendAll(): void {
     const { request, call, problem, summaries } = this.#work
     const { topicData } = request
-    for (const topic of mergeRepeatedTopics(topicData, call.apiVersion >= BY_ID)) {
+    for (const topic of mergeRepeatedTopics(topicData, call.apiVersion >= TOPIC_IDS_SINCE)) {
       if (topic.partitionData.length === 0) continue
       const { name, topicId, partitionData } = topic
       const response = createProduceResponseTopicProduceResponse({ name, topicId })
       this.#topics.push(response)
       const known = this.#work.knownTopic(topic)
       const appendTo = (data: ProduceRequestPartitionProduceData): ProduceResponsePartitionProduceResponse =>
-        typeof known === 'number' ? failed(data.index, known) : this.#appendOne(known, data, summaries?.get(data))
-      for (const { answered, silent } of mergeRepeatedPartitions(partitionData, call.apiVersion)) {
-        if (silent !== null && problem === null) appendTo(silent)
+        typeof known === 'number' ? errorResult(data.index, known) : this.#appendOne(known, data, summaries?.get(data))
+      for (const { reported, unreported } of mergeRepeatedPartitions(partitionData, call.apiVersion)) {
+        if (unreported !== null && problem === null) appendTo(unreported)
         const result =
-          problem === null ? appendTo(answered) : failed(answered.index, problem.errorCode, problem.errorMessage)
+          problem === null ? appendTo(reported) : errorResult(reported.index, problem.errorCode, problem.errorMessage)
         response.partitionResponses.push(result)
         if (result.errorCode !== ErrorCode.NONE) {
-          this.failure ??= `partition ${name}-${answered.index}: error ${result.errorCode}`
+          this.failure ??= `partition ${name}-${reported.index}: error ${result.errorCode}`
         }
       }
     }
@@ -115,27 +115,27 @@ class Appends {
   ): ProduceResponsePartitionProduceResponse {
     const { broker, clientId } = this.#work.call
     const readOnly = broker.metadata.mirrorRefusal(topic.name)
-    if (readOnly !== null) return failed(index, ErrorCode.POLICY_VIOLATION, readOnly)
+    if (readOnly !== null) return errorResult(index, ErrorCode.POLICY_VIOLATION, readOnly)
     if (topic.name === MIRROR_STATUS_TOPIC && !isAllowedOnCluster(this.#work.call, 'CLUSTER_ACTION')) {
-      return failed(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Only brokers write the status of mirrors.')
+      return errorResult(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Only brokers write the status of mirrors.')
     }
     const invalid = this.#batchError(topic, index, records)
     if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       // In Kafka this error comes from the log, so the response contains the start of the log.
       const logStartOffset = broker.replicas.get(topic.id, index)?.log?.logStartOffset ?? -1
-      return { ...failed(index, invalid), logStartOffset }
+      return { ...errorResult(index, invalid), logStartOffset }
     }
-    if (invalid !== ErrorCode.NONE) return failed(index, invalid)
+    if (invalid !== ErrorCode.NONE) return errorResult(index, invalid)
     const { topicMetrics } = broker
     topicMetrics.mark(topic.name, 'TotalProduceRequestsPerSec', 1)
     if (INTERNAL_TOPICS.has(topic.name) && clientId !== ADMIN_CLIENT) {
-      return failed(index, ErrorCode.INVALID_TOPIC_EXCEPTION)
+      return errorResult(index, ErrorCode.INVALID_TOPIC_EXCEPTION)
     }
     const refusal = this.#work.refusals?.get(records!)
     if (refusal !== undefined) {
       topicMetrics.mark(topic.name, 'FailedProduceRequestsPerSec', 1)
       topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records!.length)
-      return refused(index, refusal)
+      return ruleViolationResult(index, refusal)
     }
     return this.#appendToLog(topic, index, records!, summary)
   }
@@ -149,7 +149,8 @@ class Appends {
     const { broker, frame } = this.#work.call
     const { topicMetrics } = broker
     const partition = broker.replicas.get(topic.id, index)
-    if (partition === undefined) return this.#movedAway(failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER), topic.id)
+    if (partition === undefined)
+      return this.#notLeaderResult(errorResult(index, ErrorCode.NOT_LEADER_OR_FOLLOWER), topic.id)
     const result = partition.append(records, this.#work.request.acks, frame.buffer, summary)
     const errorCode = typeof result === 'number' ? result : result.errorCode
     if (errorCode !== ErrorCode.NONE) {
@@ -157,11 +158,11 @@ class Appends {
       topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records.length)
     }
     if (typeof result === 'number') {
-      const response = failed(index, errorCode)
+      const response = errorResult(index, errorCode)
       if (!WITHOUT_LOG_START.has(errorCode)) response.logStartOffset = partition.log?.logStartOffset ?? -1
-      return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? this.#movedAway(response, topic.id) : response
+      return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? this.#notLeaderResult(response, topic.id) : response
     }
-    const response = appended(index, result)
+    const response = toPartitionResponse(index, result)
     if (errorCode !== ErrorCode.NONE) return response
     if (!result.duplicate) {
       this.#recordAppend(topic, index, records.length, result)
@@ -201,18 +202,18 @@ class Appends {
     if (this.#work.request.transactionalId === null) return ErrorCode.NONE
     return (
       this.#transactionError?.(topic.name, index) ??
-      endedError(call.broker.replicas.get(topic.id, index), records, call)
+      transactionEndedError(call.broker.replicas.get(topic.id, index), records, call)
     )
   }
 
   /** Adds the new leader to the response, so that the client does not have to ask for it. */
-  #movedAway(
+  #notLeaderResult(
     response: ProduceResponsePartitionProduceResponse,
     topicId: string,
   ): ProduceResponsePartitionProduceResponse {
     const { broker, apiVersion, connection } = this.#work.call
     const registration = broker.metadata.image.topics.partition(topicId, response.index)
-    if (apiVersion < CURRENT_LEADER || registration === undefined) return response
+    if (apiVersion < CURRENT_LEADER_SINCE || registration === undefined) return response
     const { leader: leaderId, leaderEpoch } = registration
     response.currentLeader = createProduceResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
     const node = endpointOf(broker, leaderId, connection)
@@ -221,7 +222,7 @@ class Appends {
   }
 }
 
-function appended(index: number, result: AppendResult): ProduceResponsePartitionProduceResponse {
+function toPartitionResponse(index: number, result: AppendResult): ProduceResponsePartitionProduceResponse {
   const { errorCode, errorMessage, recordErrors } = result
   // A literal, because copying from an initializer is slow on this path.
   return {
@@ -238,9 +239,9 @@ function appended(index: number, result: AppendResult): ProduceResponsePartition
   }
 }
 
-function refused(index: number, refusal: Refusal): ProduceResponsePartitionProduceResponse {
+function ruleViolationResult(index: number, refusal: Refusal): ProduceResponsePartitionProduceResponse {
   const { errorCode, errorMessage, recordErrors } = refusal
-  return { ...failed(index, errorCode, errorMessage), recordErrors: recordErrorsOf(recordErrors) }
+  return { ...errorResult(index, errorCode, errorMessage), recordErrors: recordErrorsOf(recordErrors) }
 }
 
 function recordErrorsOf(errors: readonly RecordError[]): ProduceResponseBatchIndexAndErrorMessage[] {
@@ -249,7 +250,7 @@ function recordErrorsOf(errors: readonly RecordError[]): ProduceResponseBatchInd
   )
 }
 
-function failed(
+function errorResult(
   index: number,
   errorCode: number,
   errorMessage: string | null = null,

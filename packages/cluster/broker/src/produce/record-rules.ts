@@ -4,7 +4,7 @@ import type { ProduceWork, Stage } from './work.ts'
 
 export const checkRecordRules: Stage = (work) => {
   const { recordChecks } = work.call.broker
-  if (work.problem !== null || !recordChecks.isInDoubt(() => batchesOf(work))) return null
+  if (work.problem !== null || !recordChecks.needsAsyncCheck(() => batchesOf(work))) return null
   return (next) =>
     recordChecks
       .refusals(batchesOf(work))

@@ -28,9 +28,9 @@ export function mergeRepeatedTopics(
 
 export interface MergedPartition {
   /** The entry whose result appears in the response. */
-  readonly answered: ProduceRequestPartitionProduceData
+  readonly reported: ProduceRequestPartitionProduceData
   /** These records are stored first, without a result in the response. */
-  readonly silent: ProduceRequestPartitionProduceData | null
+  readonly unreported: ProduceRequestPartitionProduceData | null
 }
 
 /** Returns each partition once, in order of first occurrence. */
@@ -39,14 +39,14 @@ export function mergeRepeatedPartitions(
   apiVersion: number,
 ): readonly MergedPartition[] {
   const isUnique = partitions.length === 1 || new Set(partitions.map(({ index }) => index)).size === partitions.length
-  if (isUnique) return partitions.map((answered) => ({ answered, silent: null }))
+  if (isUnique) return partitions.map((reported) => ({ reported, unreported: null }))
   const byIndex = Map.groupBy(partitions, ({ index }) => index)
   return [...byIndex.values()].map((all) => {
-    if (all.length === 1) return { answered: all[0]!, silent: null }
+    if (all.length === 1) return { reported: all[0]!, unreported: null }
     const isReadable = ({ records }: ProduceRequestPartitionProduceData): boolean =>
       records !== null && recordsError(records, apiVersion) === ErrorCode.NONE
     const unreadable = all.findLast((data) => !isReadable(data))
-    if (unreadable === undefined) return { answered: all.at(-1)!, silent: null }
-    return { answered: unreadable, silent: all.findLast(isReadable) ?? null }
+    if (unreadable === undefined) return { reported: all.at(-1)!, unreported: null }
+    return { reported: unreadable, unreported: all.findLast(isReadable) ?? null }
   })
 }

@@ -23,14 +23,14 @@ import type { Call } from '../handler.ts'
 import { ACKS_ALL, type Partition } from '../replication/partition.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 
-type Problem = readonly [errorCode: number, message: string | null]
+type RestoreError = readonly [errorCode: number, message: string | null]
 
-export async function restore(request: ProduceRequest, order: Buffer, call: Call): Promise<ProduceResponse> {
+export async function restore(request: ProduceRequest, restoreTag: Buffer, call: Call): Promise<ProduceResponse> {
   const [topic] = request.topicData
   const [data] = topic?.partitionData ?? []
   const result = createProduceResponsePartitionProduceResponse({ index: data?.index ?? 0, baseOffset: -1 })
-  const partition = partitionOf(request, order, call)
-  const problem = 'topic' in partition ? appendTo(partition, data!.records!, readInt64(order, 0)) : partition
+  const partition = partitionOf(request, restoreTag, call)
+  const problem = 'topic' in partition ? appendTo(partition, data!.records!, readInt64(restoreTag, 0)) : partition
   if (problem !== null) [result.errorCode, result.errorMessage] = problem
   else if ('topic' in partition) {
     const acknowledgements = new Acknowledgements()
@@ -41,10 +41,10 @@ export async function restore(request: ProduceRequest, order: Buffer, call: Call
   return createProduceResponse({ responses: [response] })
 }
 
-function partitionOf({ topicData, acks }: ProduceRequest, order: Buffer, call: Call): Partition | Problem {
+function partitionOf({ topicData, acks }: ProduceRequest, restoreTag: Buffer, call: Call): Partition | RestoreError {
   const [topic] = topicData
   const isOne = topicData.length === 1 && topic!.partitionData.length === 1 && topic!.partitionData[0]!.records !== null
-  if (!isOne || acks !== ACKS_ALL || order.length < 8) {
+  if (!isOne || acks !== ACKS_ALL || restoreTag.length < 8) {
     return [ErrorCode.INVALID_REQUEST, 'A restore request must have records for exactly one partition, and acks=all.']
   }
   if (!isAllowedOnCluster(call, 'ALTER')) return [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null]
@@ -53,11 +53,11 @@ function partitionOf({ topicData, acks }: ProduceRequest, order: Buffer, call: C
   if (typeof partition === 'number') return [partition, null]
   const errorCode = partition.checkLeader(-1)
   if (errorCode !== ErrorCode.NONE) return [errorCode, null]
-  if (partition.restoreId === order.toString('utf8', 8)) return partition
+  if (partition.restoreId === restoreTag.toString('utf8', 8)) return partition
   return [ErrorCode.POLICY_VIOLATION, `Topic ${topic!.name} is not a part of this restore.`]
 }
 
-function appendTo(partition: Partition, records: Buffer, requiredEnd: number): Problem | null {
+function appendTo(partition: Partition, records: Buffer, requiredEnd: number): RestoreError | null {
   const { endOffset } = partition.log!
   if (endOffset < requiredEnd) {
     return [

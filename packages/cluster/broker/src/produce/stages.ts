@@ -5,13 +5,13 @@ import { append } from './append.ts'
 import { summarizeInOrder } from './order.ts'
 import { checkRecordRules } from './record-rules.ts'
 import { restore } from './restore.ts'
-import { joinTransaction } from './transaction.ts'
+import { verifyTransaction } from './transaction.ts'
 import { ProduceWork, type Stage } from './work.ts'
 
 /** A request is authorized (`ProduceWork`), passes these stages in order, and is then appended (`append`). */
 const STAGES: readonly Stage[] = [
   openLogs,
-  joinTransaction,
+  verifyTransaction,
   checkRecordRules,
   // Must be last: it releases the connection's next request, which could overtake a later stage.
   summarizeInOrder,

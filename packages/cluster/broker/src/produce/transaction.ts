@@ -13,12 +13,12 @@ import type { Call } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 import { produceError } from '../transactions/errors.ts'
 import { recordsError } from './checks.ts'
-import type { JoinedTransaction, Stage } from './work.ts'
+import type { Stage, TransactionVerification } from './work.ts'
 
 /** First version whose clients let the broker add partitions to the transaction (KIP-890). */
-const ADDS_PARTITIONS = 12
+const IMPLICIT_ADD_SINCE = 12
 
-interface Beginning {
+interface FirstBatch {
   readonly topic: string
   readonly partition: Partition
   readonly producer: ProducerIdentity
@@ -26,16 +26,16 @@ interface Beginning {
 }
 
 /** Waits only if a transaction begins in a partition with this request. */
-export const joinTransaction: Stage = (work) => {
+export const verifyTransaction: Stage = (work) => {
   const { request, call } = work
   const { transactionalId } = request
   if (work.problem !== null || transactionalId === null) return null
-  const beginnings = request.topicData.flatMap((topic) => beginningsIn(topic, work.knownTopic(topic), call))
-  const first = beginnings[0]
+  const firstBatches = request.topicData.flatMap((topic) => findFirstBatches(topic, work.knownTopic(topic), call))
+  const first = firstBatches[0]
   if (first === undefined) return null
   return (next) =>
-    join(transactionalId, first.producer, beginnings, call)
-      .then((joined) => void (work.joined = joined))
+    verifyWithCoordinator(transactionalId, first.producer, firstBatches, call)
+      .then((verification) => void (work.verification = verification))
       .then(next)
 }
 
@@ -43,8 +43,10 @@ export const joinTransaction: Stage = (work) => {
  * Call this directly before appending a batch that needed no verification. Its transaction was open on arrival, but a
  * marker may have ended it since. The records would then join the next transaction, or never get a marker.
  */
-export function endedError(partition: Partition | undefined, records: Buffer, call: Call): number {
-  return beginsTransaction(partition, records) && asksCoordinator(call) ? ErrorCode.INVALID_TXN_STATE : ErrorCode.NONE
+export function transactionEndedError(partition: Partition | undefined, records: Buffer, call: Call): number {
+  return beginsTransaction(partition, records) && requiresVerification(call)
+    ? ErrorCode.INVALID_TXN_STATE
+    : ErrorCode.NONE
 }
 
 function beginsTransaction(partition: Partition | undefined, records: Buffer): partition is Partition {
@@ -52,12 +54,12 @@ function beginsTransaction(partition: Partition | undefined, records: Buffer): p
   return partition.log?.hasOpenTransaction(batchProducerId(records, 0), batchProducerEpoch(records, 0)) === false
 }
 
-function asksCoordinator({ broker, apiVersion }: Call): boolean {
-  if (apiVersion >= ADDS_PARTITIONS) return true
+function requiresVerification({ broker, apiVersion }: Call): boolean {
+  if (apiVersion >= IMPLICIT_ADD_SINCE) return true
   return broker.metadata.configs.brokerValue('transaction.partition.verification.enable') === 'true'
 }
 
-function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | number, call: Call): Beginning[] {
+function findFirstBatches(data: ProduceRequestTopicProduceData, topic: TopicImage | number, call: Call): FirstBatch[] {
   if (typeof topic === 'number' || call.broker.metadata.mirrorRefusal(topic.name) !== null) return []
   return data.partitionData.flatMap(({ index, records }) => {
     if (records === null || recordsError(records, call.apiVersion) !== ErrorCode.NONE) return []
@@ -68,33 +70,33 @@ function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | 
   })
 }
 
-async function join(
+async function verifyWithCoordinator(
   transactionalId: string,
   producer: ProducerIdentity,
-  beginnings: readonly Beginning[],
+  firstBatches: readonly FirstBatch[],
   call: Call,
-): Promise<JoinedTransaction> {
-  if (!asksCoordinator(call)) return () => () => ErrorCode.NONE
+): Promise<TransactionVerification> {
+  if (!requiresVerification(call)) return () => () => ErrorCode.NONE
   const { broker, apiVersion } = call
-  const adds = apiVersion >= ADDS_PARTITIONS
-  const isSameProducer = beginnings.every(({ producer: { producerId } }) => producerId === producer.producerId)
+  const adds = apiVersion >= IMPLICIT_ADD_SINCE
+  const isSameProducer = firstBatches.every(({ producer: { producerId } }) => producerId === producer.producerId)
   if (!isSameProducer) return () => () => ErrorCode.INVALID_PRODUCER_ID_MAPPING
   const partitions = new Map<string, number[]>()
-  const joins = beginnings.map((beginning) => {
-    const { topic, partition } = beginning
+  const verificationGuards = firstBatches.map((firstBatch) => {
+    const { topic, partition } = firstBatch
     partitions.set(topic, [...(partitions.get(topic) ?? []), partition.index])
-    return { beginning, isStillOpen: partition.joins.begin(producer, adds) }
+    return { beginning: firstBatch, isStillOpen: partition.verificationGuards.begin(producer, adds) }
   })
-  const result = await broker.transactionGate.join({ transactionalId, producer, partitions, adds })
+  const result = await broker.addPartitionsToTxnManager.join({ transactionalId, producer, partitions, adds })
   return () => {
     const errors = new Map<string, number>()
-    for (const { beginning, isStillOpen } of joins) {
-      const { topic, partition } = beginning
+    for (const { beginning: firstBatch, isStillOpen } of verificationGuards) {
+      const { topic, partition } = firstBatch
       const { index } = partition
       const hasEnded = !isStillOpen()
       const error = result(topic, index)
       const code = error === ErrorCode.NONE && hasEnded ? ErrorCode.INVALID_TXN_STATE : error
-      errors.set(`${index}:${topic}`, inOrder(beginning, adds, produceError(code, apiVersion)))
+      errors.set(`${index}:${topic}`, checkSequenceOrder(firstBatch, adds, produceError(code, apiVersion)))
     }
     return (topic, index) => errors.get(`${index}:${topic}`)
   }
@@ -104,13 +106,17 @@ async function join(
  * Keeps a pipelined batch from overtaking a first batch that must be retried. The log accepts any sequence from an
  * unknown producer, and would then reject the first batch forever. Returns `error` or OUT_OF_ORDER_SEQUENCE_NUMBER.
  */
-function inOrder({ partition, producer, sequence }: Beginning, hasOwnEpoch: boolean, error: number): number {
+function checkSequenceOrder(
+  { partition, producer, sequence }: FirstBatch,
+  hasOwnEpoch: boolean,
+  error: number,
+): number {
   if (partition.log?.knowsProducer(producer.producerId) !== false) return error
   if (error === ErrorCode.NONE) {
     // A transaction with its own epoch always starts at sequence 0.
-    const isEarly = hasOwnEpoch ? sequence !== 0 : partition.joins.overtakes(producer, sequence)
+    const isEarly = hasOwnEpoch ? sequence !== 0 : partition.verificationGuards.overtakes(producer, sequence)
     return isEarly ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : error
   }
-  if (error === ErrorCode.NOT_ENOUGH_REPLICAS) partition.joins.postpone(producer, sequence)
+  if (error === ErrorCode.NOT_ENOUGH_REPLICAS) partition.verificationGuards.postpone(producer, sequence)
   return error
 }

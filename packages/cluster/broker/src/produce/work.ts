@@ -9,10 +9,10 @@ import {
 } from '@ottla/protocol'
 import type { Call } from '../handler.ts'
 import type { Refusals } from '../record-rules/record-checks.ts'
-import { type ProduceProblem, requestProblem } from './checks.ts'
+import { type ProduceError, validateRequest } from './checks.ts'
 
 /** First version that names topics by id. */
-export const BY_ID = 13
+export const TOPIC_IDS_SINCE = 13
 
 /**
  * Returns null if the request can proceed immediately. A stage must not retain the request's `records`, which may be in
@@ -27,17 +27,17 @@ type Wait = <T>(next: () => T | Promise<T>) => Promise<T>
  * Call this once, directly before the appends. Yields each partition's error code, or undefined if this request does
  * not start the transaction in that partition.
  */
-export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
+export type TransactionVerification = () => (topic: string, index: number) => number | undefined
 
 /** An authorized Produce request, with the results of its stages. */
 export class ProduceWork {
   readonly request: ProduceRequest
   readonly call: Call
   /** The error that fails the whole request. */
-  readonly problem: ProduceProblem | null
+  readonly problem: ProduceError | null
   /** True if the memory of the records is valid until the response. */
   ownsRecords: boolean
-  joined: JoinedTransaction | null = null
+  verification: TransactionVerification | null = null
   /** The batches with records that break a rule of their topic. */
   refusals: Refusals | null = null
   /** The summaries of the compressed batches. */
@@ -48,7 +48,7 @@ export class ProduceWork {
     this.request = request
     this.call = call
     this.ownsRecords = call.frame.buffer !== null
-    this.problem = requestProblem(request, call.apiVersion, (id) => isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', id))
+    this.problem = validateRequest(request, call.apiVersion, (id) => isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', id))
     const names = request.topicData.map((topic) => this.#topicOf(topic)?.name ?? topic.name)
     this.#allowed = call.authorize('WRITE', 'TOPIC', names)
   }
@@ -56,13 +56,13 @@ export class ProduceWork {
   /** The topic, or the error for all its partitions. */
   knownTopic(topic: ProduceRequestTopicProduceData): TopicImage | number {
     const known = this.#topicOf(topic)
-    if (known === undefined && this.call.apiVersion >= BY_ID) return ErrorCode.UNKNOWN_TOPIC_ID
+    if (known === undefined && this.call.apiVersion >= TOPIC_IDS_SINCE) return ErrorCode.UNKNOWN_TOPIC_ID
     if (!this.#allowed.has(known?.name ?? topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     return known ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
 
   #topicOf({ name, topicId }: ProduceRequestTopicProduceData): TopicImage | undefined {
     const { topics } = this.call.broker.metadata.image
-    return this.call.apiVersion >= BY_ID ? topics.topicById(topicId) : topics.topic(name)
+    return this.call.apiVersion >= TOPIC_IDS_SINCE ? topics.topicById(topicId) : topics.topic(name)
   }
 }

@@ -37,7 +37,7 @@ export class ClientQuotas {
   }
 
   /** Records a completed request and returns the throttle time in ms. */
-  answered(client: QuotaClient, { apiKey, request, bytes, busyMs }: RequestCost): number {
+  recordRequest(client: QuotaClient, { apiKey, request, bytes, busyMs }: RequestCost): number {
     const forBytes = apiKey === ApiKey.Produce ? this.#produce.count(client, bytes) : 0
     if (isFromBroker(apiKey, request)) return forBytes
     // 100 % is the whole process. A request is throttled for at most one window, so that heartbeats stay on time.
@@ -47,7 +47,7 @@ export class ClientQuotas {
 
   /** The size limit of one fetch response. A larger response would always exceed the quota. */
   maxFetchBytes(client: QuotaClient): number {
-    return this.#fetch.most(client)
+    return this.#fetch.maxPerWindow(client)
   }
 
   /** Records bytes sent to a consumer and returns the throttle time in ms. */
@@ -56,14 +56,14 @@ export class ClientQuotas {
   }
 
   /** Like `sent`, but does not record the bytes if the consumer is throttled, because they are withheld. */
-  maySend(client: QuotaClient, bytes: number): number {
+  recordFetchUnlessThrottled(client: QuotaClient, bytes: number): number {
     const delayMs = this.sent(client, bytes)
     if (delayMs > 0) this.sent(client, -bytes)
     return delayMs
   }
 }
 
-const APIS_OF_BROKERS: ReadonlySet<number> = new Set([
+const INTER_BROKER_APIS: ReadonlySet<number> = new Set([
   ApiKey.WriteTxnMarkers,
   ApiKey.InitializeShareGroupState,
   ApiKey.ReadShareGroupState,
@@ -73,13 +73,13 @@ const APIS_OF_BROKERS: ReadonlySet<number> = new Set([
 ])
 
 function isFromBroker(apiKey: number, request: object): boolean {
-  if (apiKey !== ApiKey.Fetch) return APIS_OF_BROKERS.has(apiKey)
+  if (apiKey !== ApiKey.Fetch) return INTER_BROKER_APIS.has(apiKey)
   const { replicaId, replicaState } = request as FetchRequest
   return Math.max(replicaId, replicaState.replicaId) >= 0
 }
 
 /** Above this number of clients, idle ones are evicted. */
-const MANY_CLIENTS = 1000
+const EVICTION_THRESHOLD = 1000
 
 class RateQuota {
   readonly windowMs: number
@@ -88,7 +88,7 @@ class RateQuota {
   readonly #windows: number
   readonly #rates = new Map<string, WindowedRate>()
   /** The resolved limits, valid while `#image` is current. */
-  readonly #limits = new LruCache<string, ClientLimit | null>({ maxSize: MANY_CLIENTS })
+  readonly #limits = new LruCache<string, ClientLimit | null>({ maxSize: EVICTION_THRESHOLD })
   #image = ClientQuotasImage.EMPTY
 
   constructor(key: QuotaKey, options: Options) {
@@ -105,7 +105,7 @@ class RateQuota {
     const nowMs = this.#options.clock.monotonic()
     let rate = this.#rates.get(found.sharedBy)
     if (rate === undefined) {
-      if (this.#rates.size >= MANY_CLIENTS) this.#forgetIdle(nowMs)
+      if (this.#rates.size >= EVICTION_THRESHOLD) this.#evictIdle(nowMs)
       rate = new WindowedRate(this.#windows, this.windowMs)
       this.#rates.set(found.sharedBy, rate)
     }
@@ -113,7 +113,7 @@ class RateQuota {
     return rate.delayMs(found.limit, nowMs)
   }
 
-  most(client: QuotaClient): number {
+  maxPerWindow(client: QuotaClient): number {
     const found = this.#limitOf(client)
     return found === null ? Infinity : (found.limit * (this.#windows - 1) * this.windowMs) / 1000
   }
@@ -132,7 +132,7 @@ class RateQuota {
     return found
   }
 
-  #forgetIdle(nowMs: number): void {
+  #evictIdle(nowMs: number): void {
     for (const [key, rate] of this.#rates) if (rate.isIdle(nowMs)) this.#rates.delete(key)
   }
 }

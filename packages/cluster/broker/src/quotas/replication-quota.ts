@@ -23,7 +23,7 @@ export class ReplicationQuota {
   }
 
   /** True if the follower has to wait before it gets more records of this partition. */
-  holdsBack(partition: Partition, followerId: number): boolean {
+  shouldThrottle(partition: Partition, followerId: number): boolean {
     return (
       this.#isLimited(partition, followerId) && this.#currentBucket().available(this.#options.clock.monotonic()) < 0
     )

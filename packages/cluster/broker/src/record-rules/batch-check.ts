@@ -7,7 +7,7 @@ import type { BatchCheck } from './rules.ts'
 /** The maximum number of record errors reported per batch. */
 const MAX_ERRORS = 100
 /** A message may quote the schema or the record. */
-const MAX_MESSAGE = 2000
+const MAX_MESSAGE_LENGTH = 2000
 /** Checking a record takes as long as decompressing its size times this factor, plus `RECORD_WORK_BYTES`. */
 const CHECK_COST = 8
 const RECORD_WORK_BYTES = 256
@@ -19,7 +19,7 @@ export interface Refusal {
 }
 
 /** Limits how often a check may yield, because other batches queue behind it. The producer then splits the batch. */
-const MAX_TURNS = 200
+const MAX_YIELDS = 200
 const TOO_SLOW: Refusal = {
   errorCode: ErrorCode.MESSAGE_TOO_LARGE,
   errorMessage: 'Checking this batch against its schema takes too long. Send smaller batches',
@@ -42,9 +42,9 @@ export function* checkBatch(
   cursor.open(batch, 0, produceLimits(batch.length, maxRecordBytes))
   budget.spend(cursor.work)
   const errors: RecordError[] = []
-  let queue = 0
+  let yields = 0
   while (errors.length < MAX_ERRORS && cursor.next()) {
-    if (budget.isSpent && ++queue > MAX_TURNS) return TOO_SLOW
+    if (budget.isSpent && ++yields > MAX_YIELDS) return TOO_SLOW
     while (budget.isSpent) yield
     const batchIndex = cursor.recordsRead - 1
     const message = budget.timed(() =>
@@ -62,6 +62,6 @@ export function* checkBatch(
 export function refusalOf(errors: readonly RecordError[] | null): Refusal | null {
   if (errors === null) return TOO_SLOW
   if (errors.length === 0) return null
-  const recordErrors = errors.map((one) => ({ ...one, message: abridgedString(one.message!, MAX_MESSAGE) }))
+  const recordErrors = errors.map((one) => ({ ...one, message: abridgedString(one.message!, MAX_MESSAGE_LENGTH) }))
   return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: recordErrors[0]!.message, recordErrors }
 }

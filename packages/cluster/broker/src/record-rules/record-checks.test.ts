@@ -13,14 +13,14 @@ it('a broker that has never read the rules rejects all records with a retriable 
   builder.append(0, null, Buffer.from('a'), [])
   const batches = [{ topic: 'orders', records: builder.build(), principal: 'User:a', mayConfigure: () => true }]
   checks.onMetadataUpdate()
-  expect(checks.isInDoubt(() => batches)).toBe(false)
+  expect(checks.needsAsyncCheck(() => batches)).toBe(false)
 
   await makeTopic(node, 'rules', { leader: 7 })
   checks.onMetadataUpdate()
-  expect(checks.isInDoubt(() => batches)).toBe(true)
+  expect(checks.needsAsyncCheck(() => batches)).toBe(true)
   const refusals = await node.clock.drive(checks.refusals(batches))
   expect([...refusals.values()]).toMatchObject([{ errorCode: ErrorCode.REQUEST_TIMED_OUT }])
   expect(node.warnings).toMatchObject([{ topic: 'rules' }])
-  expect(checks.isInDoubt(() => batches)).toBe(true)
+  expect(checks.needsAsyncCheck(() => batches)).toBe(true)
   checks.close()
 })

@@ -21,7 +21,7 @@ import { FairQueue } from './fair-queue.ts'
 import type { BatchCheck, RecordRules, RecordRulesSource } from './rules.ts'
 
 /** How long writes wait for the rules at startup. */
-const FIRST_READ_MS = 5_000
+const INITIAL_LOAD_TIMEOUT_MS = 5_000
 const CATCH_UP_MS = 5_000
 /** The long-poll timeout for the schema topic. */
 const MAX_WAIT_MS = 5_000
@@ -38,14 +38,14 @@ export interface WrittenBatch {
 export type Refusals = ReadonlyMap<Buffer, Refusal>
 
 /** A retriable error. */
-const TRY_AGAIN: Refusal = {
+const RULES_UNAVAILABLE: Refusal = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
   errorMessage: 'This broker cannot read the newest schemas now, so it cannot check the records. Try again',
   recordErrors: [],
 }
 
 const CHECK_FAILED: Refusal = {
-  ...TRY_AGAIN,
+  ...RULES_UNAVAILABLE,
   errorMessage: 'This broker has failed to check the records against their contract. Its log says why. Try again',
 }
 
@@ -70,10 +70,10 @@ export class RecordChecks {
   #topicId: string | null = null
   #isClosed = false
   /** False until a new or recreated topic has been read to its last stable offset. */
-  #isKnown = true
+  #isLoaded = true
   /** null: records no longer wait for the rules. */
-  #firstRead: Promise<void> | null = null
-  #firstReadDone: () => void = () => {}
+  #initialLoad: Promise<void> | null = null
+  #initialLoadDone: () => void = () => {}
   #progress: (() => void)[] = []
 
   constructor(options: RecordChecksOptions, source: RecordRulesSource | null, checked: CheckedTopics | null) {
@@ -94,7 +94,7 @@ export class RecordChecks {
       this.#activate(null)
       this.#wake()
     } else if (topic.id !== this.#topicId) {
-      this.#holdRecords()
+      this.#delayWrites()
       this.#replay(topic, null)
     }
     this.#topicId = topic?.id ?? null
@@ -102,9 +102,9 @@ export class RecordChecks {
   }
 
   /** The synchronous fast path: false if all batches are accepted. Otherwise call `refusals`. */
-  isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
+  needsAsyncCheck(batches: () => readonly WrittenBatch[]): boolean {
     if (this.#reader === null) return false
-    if (this.#firstRead !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
+    if (this.#initialLoad !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
     return batches().some((batch) => {
       if (this.#mustWait(batch)) return true
       const check = this.#checkOf(batch)
@@ -115,13 +115,13 @@ export class RecordChecks {
 
   /** Resolves to the rejected batches, with their errors. */
   async refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
-    if (this.#firstRead !== null) await this.#firstRead
-    if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))
+    if (this.#initialLoad !== null) await this.#initialLoad
+    if (this.#isClosed) return new Map(batches.map(({ records }) => [records, RULES_UNAVAILABLE]))
     const rules = this.#rules
     const position = this.#reader?.position(0)
-    const wasKnown = this.#isKnown
+    const wasKnown = this.#isLoaded
     const refused = await this.#refusals(batches)
-    if (refused.size === 0 || !this.#isKnown) return refused
+    if (refused.size === 0 || !this.#isLoaded) return refused
     const { clock, logger } = this.#options
     let isCurrent = false
     const catchUp = this.#catchUp().then(
@@ -131,7 +131,7 @@ export class RecordChecks {
       (error: unknown) => logger.log('debug', 'the newest schemas cannot be read', { error }),
     )
     await settledWithin(clock, CATCH_UP_MS, catchUp)
-    if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
+    if (!isCurrent) return new Map([...refused.keys()].map((records) => [records, RULES_UNAVAILABLE]))
     const isUnchanged = wasKnown && this.#rules === rules && this.#reader?.position(0) === position
     return isUnchanged ? refused : await this.#refusals(batches)
   }
@@ -139,7 +139,7 @@ export class RecordChecks {
   close(): void {
     this.#isClosed = true
     this.#reader?.close()
-    this.#firstReadDone()
+    this.#initialLoadDone()
     this.#wake()
   }
 
@@ -150,13 +150,13 @@ export class RecordChecks {
   async #refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()
     for (const batch of batches) {
-      if (this.#mustWait(batch)) refusals.set(batch.records, TRY_AGAIN)
+      if (this.#mustWait(batch)) refusals.set(batch.records, RULES_UNAVAILABLE)
       const check = this.#checkOf(batch)
       if (check === null) continue
       const isProvisional = batch.topic === this.#source?.topic && this.#mayHaveUnreadRules()
       const path = [check.rest === null ? 'loop' : 'thread', batch.principal, batch.topic]
       const refusal = await this.#fairQueue.run(path, () => this.#refusalOf(batch, check))
-      if (refusal !== null) refusals.set(batch.records, isProvisional ? TRY_AGAIN : refusal)
+      if (refusal !== null) refusals.set(batch.records, isProvisional ? RULES_UNAVAILABLE : refusal)
     }
     return refusals
   }
@@ -175,7 +175,7 @@ export class RecordChecks {
   }
 
   #mustWait({ topic }: WrittenBatch): boolean {
-    return !this.#isKnown && topic !== this.#source?.topic && this.#checked?.mayHave(topic) !== false
+    return !this.#isLoaded && topic !== this.#source?.topic && this.#checked?.mayHave(topic) !== false
   }
 
   /** A rule can stop all producers of a topic, so WRITE for the topic of the registry is not enough to change one. */
@@ -208,7 +208,7 @@ export class RecordChecks {
   #mayHaveUnreadRules(): boolean {
     const partition = this.#options.replicas.findByName(this.#source!.topic, 0)
     const log = typeof partition === 'number' ? null : partition.log
-    return !this.#isKnown || (log !== null && log.lastStableOffset < log.highWatermark)
+    return !this.#isLoaded || (log !== null && log.lastStableOffset < log.highWatermark)
   }
 
   async #catchUp(): Promise<void> {
@@ -226,21 +226,21 @@ export class RecordChecks {
     for (const resolve of this.#progress.splice(0)) resolve()
   }
 
-  /** Delays all records until the rules are known, or for `FIRST_READ_MS`. */
-  #holdRecords(): void {
-    this.#isKnown = false
-    if (this.#firstRead !== null) return
+  /** Delays all records until the rules are known, or for `INITIAL_LOAD_TIMEOUT_MS`. */
+  #delayWrites(): void {
+    this.#isLoaded = false
+    if (this.#initialLoad !== null) return
     const { clock, logger } = this.#options
     const read = new Promise<void>((resolve) => {
-      this.#firstReadDone = resolve
+      this.#initialLoadDone = resolve
     })
-    const firstRead: Promise<void> = settledWithin(clock, FIRST_READ_MS, read).then(() => {
-      if (this.#firstRead !== firstRead || this.#isClosed) return
-      this.#firstRead = null
+    const firstRead: Promise<void> = settledWithin(clock, INITIAL_LOAD_TIMEOUT_MS, read).then(() => {
+      if (this.#initialLoad !== firstRead || this.#isClosed) return
+      this.#initialLoad = null
       const message = 'the topic of the schemas cannot be read, so topics that may have a check refuse records'
       logger.log('warn', message, { topic: this.#source!.topic })
     })
-    this.#firstRead = firstRead
+    this.#initialLoad = firstRead
   }
 
   /**
@@ -280,8 +280,8 @@ export class RecordChecks {
 
   #activate(rules: RecordRules | null): void {
     this.#rules = rules
-    this.#isKnown = true
-    this.#firstRead = null
-    this.#firstReadDone()
+    this.#isLoaded = true
+    this.#initialLoad = null
+    this.#initialLoadDone()
   }
 }

@@ -26,7 +26,7 @@ export class ControllerReport {
   }
 
   /** Resolves when the controller has accepted the report, or after `close`. Never rejects. */
-  async tell(partitions: readonly LocalPartition[]): Promise<void> {
+  async report(partitions: readonly LocalPartition[]): Promise<void> {
     const { broker, subject, send } = this.#options
     if (partitions.length === 0) return
     // The logs of new partitions exist only after the image is applied.
@@ -63,6 +63,6 @@ export class ControllerReport {
       })
       this.#retries.set(timer, wake)
     })
-    await this.tell(partitions)
+    await this.report(partitions)
   }
 }

@@ -30,11 +30,11 @@ import { ReplicaRepairs } from './replica-repairs.ts'
 /** 3.7-IV2: partition records contain directories. */
 const DIRECTORY_ASSIGNMENTS = 17
 
-type Uses = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'betweenImages'>
+type Dependencies = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'betweenImages'>
 
 export class DirectoryAssignments implements MetadataPublisher {
   readonly name = 'directory-assignments'
-  readonly #broker: Uses
+  readonly #broker: Dependencies
   readonly #idOf: (dir: LogDir) => Uuid
   readonly #report: ControllerReport
   readonly #repairs: ReplicaRepairs
@@ -43,7 +43,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   #isRegistered = false
 
   /** `missing` are the partitions (`topic-partition`) whose logs should have existed at startup. */
-  constructor(broker: Uses, idOf: (dir: LogDir) => Uuid, missing: readonly string[] = []) {
+  constructor(broker: Dependencies, idOf: (dir: LogDir) => Uuid, missing: readonly string[] = []) {
     this.#broker = broker
     this.#idOf = idOf
     this.#missing = new Set(missing)
@@ -63,22 +63,24 @@ export class DirectoryAssignments implements MetadataPublisher {
     const { replicas } = this.#broker
     replicas.logs.reportAnomalies()
     this.#isRegistered = true
-    await this.#report.tell([...this.#broker.replicas.all()].map(localOf))
+    await this.#report.report([...this.#broker.replicas.all()].map(toLocalPartition))
     // A replica that was incomplete before can still look eligible, until the metadata shows the new report.
-    const waiting = new Set([...replicas.all()].filter((replica) => this.#looksJoined(replica)).map(nameOf))
+    const waiting = new Set(
+      [...replicas.all()].filter((replica) => this.#isIncompleteButElectable(replica)).map(nameOf),
+    )
     for (const name of this.#missing) if (!waiting.has(name)) this.#missing.delete(name)
   }
 
   onMetadataUpdate(delta: MetadataDelta): void {
     if (delta.topics === null || !this.#isRegistered) return
     const { leaders, followers } = delta.topics.localChanges(this.#broker.id)
-    void this.#report.tell([...leaders, ...followers])
+    void this.#report.report([...leaders, ...followers])
   }
 
   /** Call this when a log has moved to another directory, or its condition has changed. */
   changed({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
     const replica = this.#broker.replicas.findByName(topic, partition)
-    if (typeof replica !== 'number' && this.#isRegistered) void this.#report.tell([localOf(replica)])
+    if (typeof replica !== 'number' && this.#isRegistered) void this.#report.report([toLocalPartition(replica)])
   }
 
   close(): void {
@@ -91,7 +93,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     const byDirectory = new Map<Uuid, Partition[]>()
     for (const local of partitions) {
       const replica = replicas.get(local.topicId, local.partition)
-      const directory = replica === undefined ? null : this.#news(replica)
+      const directory = replica === undefined ? null : this.#directoryToReport(replica)
       if (replica === undefined || directory === null) continue
       const list = byDirectory.get(directory) ?? []
       byDirectory.set(directory, list)
@@ -101,31 +103,31 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 
   /** Returns the directory to report, or null if the controller already knows it or the replica has no log. */
-  #news(replica: Partition): Uuid | null {
+  #directoryToReport(replica: Partition): Uuid | null {
     const { id, replicas } = this.#broker
     const { topic, index, registration, log } = replica
     const dir = replicas.logs.dirOf(topic, index)
     if (log === null || dir === null || !dir.online) return null
     const known = directoryOf(registration, id)
-    const looksJoined = this.#looksJoined(replica)
-    if (known === DIRECTORY_INCOMPLETE && !looksJoined) this.#missing.delete(nameOf(replica))
-    const health = healthOf(this.#factsOf(replica, log))
-    this.#repairs.see(replica, health, () => this.changed({ topic, partition: index }))
-    const wanted = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[health]
+    const isIncompleteButElectable = this.#isIncompleteButElectable(replica)
+    if (known === DIRECTORY_INCOMPLETE && !isIncompleteButElectable) this.#missing.delete(nameOf(replica))
+    const health = healthOf(this.#describeReplica(replica, log))
+    this.#repairs.onHealth(replica, health, () => this.changed({ topic, partition: index }))
+    const target = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[health]
     // The leader may have added the replica to the ISR again, before it knew the report.
     const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
-    const isLostAgain = looksJoined && this.#missing.has(nameOf(replica))
-    return wanted !== known || isBackInIsr || isLostAgain ? wanted : null
+    const isLostAgain = isIncompleteButElectable && this.#missing.has(nameOf(replica))
+    return target !== known || isBackInIsr || isLostAgain ? target : null
   }
 
   /** True if the metadata lists the replica as incomplete, yet electable once it is online. */
-  #looksJoined({ registration }: Partition): boolean {
+  #isIncompleteButElectable({ registration }: Partition): boolean {
     const { id, metadata } = this.#broker
     if (directoryOf(registration, id) !== DIRECTORY_INCOMPLETE || !metadata.image.features.isElrEnabled) return false
     return registration.isr.includes(id) || registration.elr.includes(id)
   }
 
-  #factsOf(replica: Partition, log: PartitionLog): LocalReplica {
+  #describeReplica(replica: Partition, log: PartitionLog): LocalReplica {
     const { topic, registration } = replica
     const { id, metadata } = this.#broker
     return {
@@ -168,6 +170,6 @@ function nameOf({ topic, index }: Partition): string {
   return `${topic}-${index}`
 }
 
-function localOf({ topic, topicId, index, registration }: Partition): LocalPartition {
+function toLocalPartition({ topic, topicId, index, registration }: Partition): LocalPartition {
   return { topic, topicId, partition: index, registration }
 }

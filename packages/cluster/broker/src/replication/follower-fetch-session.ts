@@ -13,7 +13,7 @@ import { INITIAL_EPOCH, nextEpoch } from '../fetch/session.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 
 /** The fields of a partition in a fetch request. */
-export interface WantedPartition {
+export interface PartitionFetchState {
   readonly topicId: Uuid
   readonly partition: number
   readonly currentLeaderEpoch: number
@@ -22,9 +22,9 @@ export interface WantedPartition {
   readonly logStartOffset: number
 }
 
-type SessionPart = Pick<FetchRequest, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
+type SessionFields = Pick<FetchRequest, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
 
-export class FollowerFetchSession<P extends WantedPartition> {
+export class FollowerFetchSession<P extends PartitionFetchState> {
   #id = 0
   #epoch = INITIAL_EPOCH
   readonly #partitions = new TopicPartitionMap<P>()
@@ -45,25 +45,25 @@ export class FollowerFetchSession<P extends WantedPartition> {
     return this.#partitions.get(topicId, partition)
   }
 
-  set(wanted: P): void {
-    const { topicId, partition } = wanted
-    if (!isSame(this.#partitions.get(topicId, partition), wanted)) this.#changed.set(topicId, partition, wanted)
-    this.#partitions.set(topicId, partition, wanted)
+  set(state: P): void {
+    const { topicId, partition } = state
+    if (!isSame(this.#partitions.get(topicId, partition), state)) this.#changed.set(topicId, partition, state)
+    this.#partitions.set(topicId, partition, state)
     this.#forgotten.delete(topicId, partition)
   }
 
-  delete(wanted: P): void {
-    const { topicId, partition } = wanted
+  delete(state: P): void {
+    const { topicId, partition } = state
     this.#partitions.delete(topicId, partition)
     this.#changed.delete(topicId, partition)
-    this.#forgotten.set(topicId, partition, wanted)
+    this.#forgotten.set(topicId, partition, state)
   }
 
   /** Builds the next request. */
-  request(): SessionPart {
+  request(): SessionFields {
     const isFull = this.#epoch === INITIAL_EPOCH
     const changed = (isFull ? this.#partitions : this.#changed).byTopic()
-    const gone = isFull ? [] : this.#forgotten.byTopic()
+    const removed = isFull ? [] : this.#forgotten.byTopic()
     this.#changed.clear()
     this.#forgotten.clear()
     return {
@@ -84,14 +84,14 @@ export class FollowerFetchSession<P extends WantedPartition> {
           ),
         }),
       ),
-      forgottenTopicsData: gone.map(([topicId, partitions]) =>
+      forgottenTopicsData: removed.map(([topicId, partitions]) =>
         createFetchRequestForgottenTopic({ topicId, partitions: partitions.map(({ partition }) => partition) }),
       ),
     }
   }
 
   /** Call this after a successful response. `sessionId` is 0 if the leader's session cache is full. */
-  answered(sessionId: number): void {
+  onResponse(sessionId: number): void {
     this.#id = sessionId
     this.#epoch = sessionId === 0 ? INITIAL_EPOCH : nextEpoch(this.#epoch)
   }
@@ -105,12 +105,12 @@ export class FollowerFetchSession<P extends WantedPartition> {
   }
 }
 
-function isSame(known: WantedPartition | undefined, wanted: WantedPartition): boolean {
+function isSame(known: PartitionFetchState | undefined, state: PartitionFetchState): boolean {
   return (
     known !== undefined &&
-    known.fetchOffset === wanted.fetchOffset &&
-    known.currentLeaderEpoch === wanted.currentLeaderEpoch &&
-    known.lastFetchedEpoch === wanted.lastFetchedEpoch &&
-    known.logStartOffset === wanted.logStartOffset
+    known.fetchOffset === state.fetchOffset &&
+    known.currentLeaderEpoch === state.currentLeaderEpoch &&
+    known.lastFetchedEpoch === state.lastFetchedEpoch &&
+    known.logStartOffset === state.logStartOffset
   )
 }

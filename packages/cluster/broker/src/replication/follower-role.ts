@@ -7,7 +7,7 @@ import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
 
 /** The offset range that a truncation removed, and the path of its saved copy. */
-export interface KeptRecords {
+export interface SavedRecords {
   readonly from: number
   readonly to: number
   /** This replica knew that some of them were committed. */
@@ -81,7 +81,7 @@ export class FollowerRole {
    * leader's last epoch that is not above the follower's epoch, and the end of this epoch in the leader's log. If older
    * records differ too, the next response says so.
    */
-  truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<KeptRecords | null> {
+  truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<SavedRecords | null> {
     const ours = this.#log.endOffsetForEpoch(diverging.epoch)
     return this.truncateTo(Math.min(ours.endOffset, diverging.endOffset))
   }
@@ -90,20 +90,20 @@ export class FollowerRole {
    * Removes the records from `offset` on. A log that starts later is empty afterwards. Records that may have been
    * committed are copied first. If that fails, this throws DiskError and removes nothing.
    */
-  async truncateTo(offset: number): Promise<KeptRecords | null> {
+  async truncateTo(offset: number): Promise<SavedRecords | null> {
     const log = this.#log
-    let kept: KeptRecords | null = null
+    let saved: SavedRecords | null = null
     await this.#exclusively(async () => {
       const [from, to] = [Math.max(log.logStartOffset, offset), log.endOffset]
       const wereCommitted = from < log.highWatermark
       // The checkpointed high watermark lags by seconds, so also save a copy when the whole log is truncated.
       if (from < to && (wereCommitted || this.#distrustsLeader || from === log.logStartOffset)) {
         const first = Math.max(from, log.localStartOffset)
-        if (first < to) kept = { from: first, to, wereCommitted, path: await log.preserveFrom(first) }
+        if (first < to) saved = { from: first, to, wereCommitted, path: await log.preserveFrom(first) }
       }
       await log.truncateTo(from)
     })
-    return kept
+    return saved
   }
 
   /** The leader has deleted the next records, or has them only in the object store. Removes all records here. */
@@ -116,7 +116,7 @@ export class FollowerRole {
    * has only records that the leader has deleted, must then start again at the first offset of this batch. Otherwise it
    * would reject the batch forever. `followLogStart` hides the deleted records afterwards.
    */
-  mustStartAgainFor(records: Buffer, leaderLogStart: number): boolean {
+  needsFullTruncation(records: Buffer, leaderLogStart: number): boolean {
     const { logStartOffset, endOffset } = this.#log
     const isExpendable = endOffset <= Math.max(logStartOffset, leaderLogStart)
     return isExpendable && records.length >= 8 && batchBaseOffset(records, 0) < endOffset

@@ -37,8 +37,8 @@ export class LeaderRole {
   readonly #log: PartitionLog
   #registration: PartitionRegistration
   #epochStartOffset = 0
-  readonly #atFlush = new DeferredQueue()
-  readonly #atWatermark = new DeferredQueue()
+  readonly #awaitingFlush = new DeferredQueue()
+  readonly #awaitingCommit = new DeferredQueue()
   /** The highest offset that a request waits for. */
   #awaitedEnd = 0
   /** Each follower's log start offset, from its last fetch. */
@@ -118,7 +118,7 @@ export class LeaderRole {
     return start >= 0 && start < this.#log.logStartOffset
   }
 
-  followerStartsAt(brokerId: number, logStartOffset: number): void {
+  updateFollowerLogStart(brokerId: number, logStartOffset: number): void {
     if (this.#followerStarts.get(brokerId) === logStartOffset) return
     this.#followerStarts.set(brokerId, logStartOffset)
     this.#options.moved()
@@ -172,7 +172,7 @@ export class LeaderRole {
    */
   whenAcknowledged(lastOffset: number, acks: number, done: (errorCode: number) => void): void {
     if (acks !== ACKS_ALL) {
-      this.#wait(this.#atFlush, this.#log.flushedOffset, lastOffset, done)
+      this.#wait(this.#awaitingFlush, this.#log.flushedOffset, lastOffset, done)
       return
     }
     this.whenCommitted(lastOffset, (errorCode) => {
@@ -183,7 +183,7 @@ export class LeaderRole {
 
   /** Calls `done` with NONE when the records up to and including `lastOffset` are below the high watermark. */
   whenCommitted(lastOffset: number, done: (errorCode: number) => void): void {
-    this.#wait(this.#atWatermark, this.#log.highWatermark, lastOffset, done)
+    this.#wait(this.#awaitingCommit, this.#log.highWatermark, lastOffset, done)
   }
 
   /** This broker is no longer the leader, or the partition is deleted. */
@@ -227,7 +227,7 @@ export class LeaderRole {
       this.#options.moved()
       return
     }
-    this.#atFlush.completeTo(log.flushedOffset - 1)
+    this.#awaitingFlush.completeTo(log.flushedOffset - 1)
     // A full disk or a truncation removed records that a request waits for.
     if (log.endOffset < this.#awaitedEnd) {
       this.#awaitedEnd = log.endOffset
@@ -237,14 +237,14 @@ export class LeaderRole {
     if (this.#hasEnoughReplicas()) {
       log.updateHighWatermark(this.isr.highWatermarkCandidate(log.flushedOffset, log.writtenOffset))
     }
-    this.#atWatermark.completeTo(log.highWatermark - 1)
+    this.#awaitingCommit.completeTo(log.highWatermark - 1)
     if (log.highWatermark !== before) this.#options.moved()
   }
 
   #fail(fromOffset: number, errorCode: number): void {
-    const error = new LostError(errorCode)
-    this.#atFlush.failFrom(fromOffset, error)
-    this.#atWatermark.failFrom(fromOffset, error)
+    const error = new WaitAbortedError(errorCode)
+    this.#awaitingFlush.failFrom(fromOffset, error)
+    this.#awaitingCommit.failFrom(fromOffset, error)
   }
 }
 
@@ -253,7 +253,7 @@ export function isServing(log: PartitionLog): boolean {
   return log.state === 'online' || log.state === 'full'
 }
 
-class LostError extends Error {
+class WaitAbortedError extends Error {
   readonly errorCode: number
   constructor(errorCode: number) {
     super(`the partition ended all waiting requests with error ${errorCode}`)
@@ -262,5 +262,5 @@ class LostError extends Error {
 }
 
 function codeOf(error: Error): number {
-  return error instanceof LostError ? error.errorCode : ErrorCode.KAFKA_STORAGE_ERROR
+  return error instanceof WaitAbortedError ? error.errorCode : ErrorCode.KAFKA_STORAGE_ERROR
 }

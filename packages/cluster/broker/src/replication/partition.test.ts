@@ -114,10 +114,10 @@ describe('a partition that leads', () => {
     await clock.settle()
     await clock.drive(partition.deleteRecordsTo(start))
     const role = partition.leaderRole!
-    role.followerStartsAt(2, 0)
+    role.updateFollowerLogStart(2, 0)
     role.followerFetched(2, 2)
     expect(role.isr.proposed).toBeNull()
-    role.followerStartsAt(2, start)
+    role.updateFollowerLogStart(2, start)
     role.followerFetched(2, 2)
     expect(role.isr.proposed).toEqual([BROKER, 2])
   })

@@ -61,7 +61,7 @@ export class Partition {
   /** null if the log could not be created or opened. */
   readonly log: PartitionLog | null
   /** Guards for transactions that are being verified with their coordinator. */
-  readonly joins: VerificationGuards = new VerificationGuards()
+  readonly verificationGuards: VerificationGuards = new VerificationGuards()
   readonly #options: PartitionOptions
   #registration: PartitionRegistration
   #leader: LeaderRole | null = null
@@ -149,7 +149,7 @@ export class Partition {
 
   becomeFollower(registration: PartitionRegistration): void {
     this.#register(registration)
-    this.#endLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    this.#resign(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (this.log !== null) this.#follower ??= new FollowerRole(this.log, () => this.#options.listener.moved(this))
     if (registration.leaderRecoveryState === LEADER_RECOVERING) this.#follower?.sawUncleanElection()
     this.#options.listener.moved(this)
@@ -157,7 +157,7 @@ export class Partition {
 
   /** Call this when the topic is deleted or the broker stops. Waiting requests get `errorCode`. Idempotent. */
   close(errorCode: number): void {
-    this.#endLeading(errorCode)
+    this.#resign(errorCode)
     void this.#follower?.end()
     this.#follower = null
     this.#options.listener.moved(this)
@@ -193,7 +193,7 @@ export class Partition {
     if (error !== ErrorCode.NONE) return error
     const mirror = this.#options.mirror?.() ?? null
     if (mirror?.isReadOnly === true) return ErrorCode.POLICY_VIOLATION
-    if (mirror !== null) this.#forgetForeign(batchProducerId(batch, 0), mirror)
+    if (mirror !== null) this.#removeMirroredProducer(batchProducerId(batch, 0), mirror)
     return this.#leader!.append(batch, 'client', acks, retainer, summary)
   }
 
@@ -205,11 +205,11 @@ export class Partition {
 
   /** Appends the marker that ends a producer's transaction, with the rules of acks=all. */
   appendMarker(marker: EndTransaction): AppendResult | number {
-    this.joins.ended(marker)
+    this.verificationGuards.ended(marker)
     const error = this.checkLeader(ANY_EPOCH)
     if (error !== ErrorCode.NONE) return error
     const mirror = this.#options.mirror?.() ?? null
-    if (mirror?.isReadOnly === false) this.#forgetForeign(marker.producerId, mirror)
+    if (mirror?.isReadOnly === false) this.#removeMirroredProducer(marker.producerId, mirror)
     return this.#leader!.appendMarker(marker)
   }
 
@@ -238,7 +238,7 @@ export class Partition {
    * A local producer can have the id of one in the mirrored batches. Its first batch would look like a duplicate, and
    * would be acknowledged without being written.
    */
-  #forgetForeign(producerId: number, mirror: TopicMirror & { isReadOnly: false }): void {
+  #removeMirroredProducer(producerId: number, mirror: TopicMirror & { isReadOnly: false }): void {
     if (producerId >= mirror.producerIdFloor) return
     const log = this.log!
     const { lastStableOffset } = log
@@ -265,7 +265,7 @@ export class Partition {
     this.#registration = next
   }
 
-  #endLeading(errorCode: number): void {
+  #resign(errorCode: number): void {
     const leader = this.#leader
     // Clear the role before completing requests, because their callbacks may inspect the partition.
     this.#leader = null

@@ -19,14 +19,14 @@ import { ControllerReport, type Reporter } from './controller-report.ts'
 const RECOVERED = 0
 const RECOVERING = 1
 
-type Uses = Reporter & Pick<Broker, 'id' | 'controller' | 'replicas'>
+type Dependencies = Reporter & Pick<Broker, 'id' | 'controller' | 'replicas'>
 
 export class RecoveredPartitions implements MetadataPublisher {
   readonly name = 'recovered-partitions'
-  readonly #broker: Uses
+  readonly #broker: Dependencies
   readonly #report: ControllerReport
 
-  constructor(broker: Uses) {
+  constructor(broker: Dependencies) {
     this.#broker = broker
     this.#report = new ControllerReport({
       broker,
@@ -38,7 +38,7 @@ export class RecoveredPartitions implements MetadataPublisher {
   onMetadataUpdate(delta: MetadataDelta): void {
     if (delta.topics === null) return
     const { leaders } = delta.topics.localChanges(this.#broker.id)
-    void this.#report.tell(leaders.filter(({ registration }) => registration.leaderRecoveryState === RECOVERING))
+    void this.#report.report(leaders.filter(({ registration }) => registration.leaderRecoveryState === RECOVERING))
   }
 
   close(): void {

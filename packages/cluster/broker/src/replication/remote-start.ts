@@ -42,14 +42,14 @@ async function endOfEpoch(
   { channel, brokerId, currentLeaderEpoch }: Leader,
   leaderEpoch: number,
 ): Promise<number> {
-  const wanted = createOffsetForLeaderEpochRequestOffsetForLeaderPartition({
+  const requested = createOffsetForLeaderEpochRequestOffsetForLeaderPartition({
     partition,
     currentLeaderEpoch,
     leaderEpoch,
   })
-  const topics = [createOffsetForLeaderEpochRequestOffsetForLeaderTopic({ topic, partitions: [wanted] })]
+  const topics = [createOffsetForLeaderEpochRequestOffsetForLeaderTopic({ topic, partitions: [requested] })]
   const request = createOffsetForLeaderEpochRequest({ replicaId: brokerId, topics })
-  const answer = (await channel.request(OffsetForLeaderEpochRequestType, request)).topics[0]!.partitions[0]!
-  if (answer.errorCode !== ErrorCode.NONE) throw new Error(errorInfo(answer.errorCode).name)
-  return answer.leaderEpoch === leaderEpoch ? answer.endOffset : -1
+  const response = (await channel.request(OffsetForLeaderEpochRequestType, request)).topics[0]!.partitions[0]!
+  if (response.errorCode !== ErrorCode.NONE) throw new Error(errorInfo(response.errorCode).name)
+  return response.leaderEpoch === leaderEpoch ? response.endOffset : -1
 }

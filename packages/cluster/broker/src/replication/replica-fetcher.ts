@@ -38,8 +38,8 @@ import {
 } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationQuota } from '../quotas/replication-quota.ts'
-import { FollowerFetchSession, type WantedPartition } from './follower-fetch-session.ts'
-import type { FollowerRole, KeptRecords } from './follower-role.ts'
+import { FollowerFetchSession, type PartitionFetchState } from './follower-fetch-session.ts'
+import type { FollowerRole, SavedRecords } from './follower-role.ts'
 import type { Partition } from './partition.ts'
 import { findRemoteStart } from './remote-start.ts'
 
@@ -57,16 +57,16 @@ export interface ReplicaFetcherOptions {
 }
 
 /** The first version that has topic ids. Older leaders are not supported. */
-const BY_ID = 13
+const TOPIC_IDS_SINCE = 13
 /** The first version that contains the epoch of the follower's broker (KIP-903). */
-const REPLICA_STATE = 15
+const REPLICA_STATE_SINCE = 15
 const LATEST = -1n
 const EARLIEST = -2n
 const EARLIEST_LOCAL = -4n
 /** Doubles with each consecutive error, up to `replica.fetch.backoff.ms`. */
 const FIRST_BACKOFF_MS = 50
 
-interface Followed {
+interface FollowedPartition {
   readonly partition: Partition
   /** Stops listening to the log. */
   readonly unsubscribe: (() => void) | undefined
@@ -76,16 +76,16 @@ interface Followed {
 }
 
 /** A partition in a fetch request. */
-interface Asked extends WantedPartition {
-  readonly followed: Followed
+interface RequestedPartition extends PartitionFetchState {
+  readonly followed: FollowedPartition
   readonly role: FollowerRole
 }
 
 export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions
   readonly #channel: Channel
-  readonly #session: FollowerFetchSession<Asked>
-  readonly #followed = new Map<Partition, Followed>()
+  readonly #session: FollowerFetchSession<RequestedPartition>
+  readonly #followed = new Map<Partition, FollowedPartition>()
   /** The partitions whose entry in the session may be out of date. The next request examines only these. */
   readonly #stale = new Set<Partition>()
   #metadataGeneration = -1
@@ -174,13 +174,13 @@ export class ReplicaFetcher {
   }
 
   #removeFromSession(partition: Partition): void {
-    const asked = this.#session.get(partition.topicId, partition.index)
+    const requested = this.#session.get(partition.topicId, partition.index)
     // After a repair, the entry may already belong to the replica that replaces this one.
-    if (asked?.followed.partition === partition) this.#session.delete(asked)
+    if (requested?.followed.partition === partition) this.#session.delete(requested)
   }
 
   /** Null if the partition must not be fetched now. */
-  #fetchPosition(followed: Followed, now: number): Asked | null {
+  #fetchPosition(followed: FollowedPartition, now: number): RequestedPartition | null {
     const { quota, brokerId, brokerEpoch, metadata } = this.#options
     const self = metadata.image.cluster.broker(brokerId)
     // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR
@@ -194,7 +194,7 @@ export class ReplicaFetcher {
     if (directory !== DIRECTORY_INCOMPLETE && !isOnlineDirectory(directory, self.directories)) return null
     // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not
     // count them.
-    if (log.flushedOffset < log.endOffset || quota.holdsBack(partition, brokerId)) return null
+    if (log.flushedOffset < log.endOffset || quota.shouldThrottle(partition, brokerId)) return null
     return {
       followed,
       role,
@@ -221,24 +221,25 @@ export class ReplicaFetcher {
       return
     }
     this.#failures = 0
-    this.#session.answered(response.sessionId)
+    this.#session.onResponse(response.sessionId)
     const storing: Promise<void>[] = []
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
-        const asked = this.#session.get(topicId, data.partitionIndex)
-        if (asked === undefined) continue
-        this.#stale.add(asked.followed.partition)
-        storing.push(this.#take(asked, data))
+        const requested = this.#session.get(topicId, data.partitionIndex)
+        if (requested === undefined) continue
+        this.#stale.add(requested.followed.partition)
+        storing.push(this.#handlePartitionResponse(requested, data))
       }
     }
     await Promise.all(storing)
   }
 
   #request(version: number): FetchRequest {
-    if (version < BY_ID) throw new Error('the leader is older than Kafka 3.1; this broker cannot copy its partitions')
+    if (version < TOPIC_IDS_SINCE)
+      throw new Error('the leader is older than Kafka 3.1; this broker cannot copy its partitions')
     const { brokerId, brokerEpoch, config } = this.#options
     return createFetchRequest({
-      ...(version < REPLICA_STATE
+      ...(version < REPLICA_STATE_SINCE
         ? { replicaId: brokerId }
         : { replicaState: createFetchRequestReplicaState({ replicaId: brokerId, replicaEpoch: brokerEpoch() }) }),
       maxWaitMs: config.number('replica.fetch.wait.max.ms'),
@@ -249,34 +250,34 @@ export class ReplicaFetcher {
   }
 
   /** Never rejects. */
-  async #take(asked: Asked, data: FetchResponsePartitionData): Promise<void> {
-    const { followed, role } = asked
+  async #handlePartitionResponse(requested: RequestedPartition, data: FetchResponsePartitionData): Promise<void> {
+    const { followed, role } = requested
     const { partition } = followed
     // The partition may have a new leader by now. Then do not append the records of its previous leader.
-    if (role.ended || partition.leaderEpoch !== asked.currentLeaderEpoch || !this.#followed.has(partition)) return
-    if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) return void this.#startFromStore(asked)
+    if (role.ended || partition.leaderEpoch !== requested.currentLeaderEpoch || !this.#followed.has(partition)) return
+    if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) return void this.#startFromStore(requested)
     try {
-      const code = await this.#follow(asked, data)
+      const code = await this.#processPartitionData(requested, data)
       if (code === ErrorCode.NONE) followed.failures = 0
-      else this.#failed(followed, errorInfo(code).name)
+      else this.#backOff(followed, errorInfo(code).name)
     } catch (error) {
-      this.#failed(followed, (error as Error).message)
+      this.#backOff(followed, (error as Error).message)
     }
   }
 
-  async #follow(asked: Asked, data: FetchResponsePartitionData): Promise<number> {
-    const { role, currentLeaderEpoch } = asked
+  async #processPartitionData(requested: RequestedPartition, data: FetchResponsePartitionData): Promise<number> {
+    const { role, currentLeaderEpoch } = requested
     const { errorCode, divergingEpoch, records, highWatermark, logStartOffset } = data
-    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#startAgain(asked)
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#handleOutOfRange(requested)
     if (errorCode !== ErrorCode.NONE) return errorCode
     if (divergingEpoch.epoch >= 0) {
       const diverging = { epoch: divergingEpoch.epoch, endOffset: Number(divergingEpoch.endOffset) }
-      this.#tellOf(await role.truncate(diverging), asked.followed)
+      this.#logTruncation(await role.truncate(diverging), requested.followed)
       return ErrorCode.NONE
     }
     const bytes = records === null ? EMPTY_BYTES : inOnePiece(records)
-    this.#options.quota.copied(asked.followed.partition, this.#options.brokerId, bytes.length)
-    if (role.mustStartAgainFor(bytes, logStartOffset)) await role.startAt(batchBaseOffset(bytes, 0))
+    this.#options.quota.copied(requested.followed.partition, this.#options.brokerId, bytes.length)
+    if (role.needsFullTruncation(bytes, logStartOffset)) await role.startAt(batchBaseOffset(bytes, 0))
     const appended = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appended !== ErrorCode.NONE) return appended
     await role.stored()
@@ -288,10 +289,10 @@ export class ReplicaFetcher {
    * Handles OFFSET_OUT_OF_RANGE: the leader has deleted the next records, or has a shorter log, as after an unclean
    * election.
    */
-  async #startAgain(asked: Asked): Promise<number> {
-    const { followed, role, fetchOffset } = asked
-    const end = await this.#askLeader(asked, LATEST)
-    const start = await this.#askLeader(asked, EARLIEST)
+  async #handleOutOfRange(requested: RequestedPartition): Promise<number> {
+    const { followed, role, fetchOffset } = requested
+    const end = await this.#fetchLeaderOffset(requested, LATEST)
+    const start = await this.#fetchLeaderOffset(requested, EARLIEST)
     const errorCode = end.errorCode === ErrorCode.NONE ? start.errorCode : end.errorCode
     if (errorCode !== ErrorCode.NONE) return errorCode
     if (end.offset >= fetchOffset && start.offset <= fetchOffset) return ErrorCode.OFFSET_OUT_OF_RANGE
@@ -302,7 +303,7 @@ export class ReplicaFetcher {
       leaderEnd: end.offset,
     })
     if (start.offset > fetchOffset) await role.startAt(start.offset)
-    else this.#tellOf(await role.truncateTo(end.offset), followed)
+    else this.#logTruncation(await role.truncateTo(end.offset), followed)
     return ErrorCode.NONE
   }
 
@@ -310,13 +311,16 @@ export class ReplicaFetcher {
    * The next records are only in the object store, so this replica begins after them. The other partitions of this
    * fetcher do not wait for the store. Never rejects.
    */
-  async #startFromStore(asked: Asked): Promise<void> {
-    const { followed, role, currentLeaderEpoch, fetchOffset } = asked
+  async #startFromStore(requested: RequestedPartition): Promise<void> {
+    const { followed, role, currentLeaderEpoch, fetchOffset } = requested
     const { partition } = followed
     const { brokerId, metadata, logger } = this.#options
     followed.notBeforeMs = Infinity
     try {
-      const [start, local] = [await this.#askLeader(asked, EARLIEST), await this.#askLeader(asked, EARLIEST_LOCAL)]
+      const [start, local] = [
+        await this.#fetchLeaderOffset(requested, EARLIEST),
+        await this.#fetchLeaderOffset(requested, EARLIEST_LOCAL),
+      ]
       const errorCode = start.errorCode === ErrorCode.NONE ? local.errorCode : start.errorCode
       if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
       if (local.offset <= Math.max(start.offset, fetchOffset))
@@ -332,11 +336,11 @@ export class ReplicaFetcher {
       logger.log('info', 'this replica begins after the records in the object store', fields)
       followed.notBeforeMs = 0
     } catch (error) {
-      this.#failed(followed, (error as Error).message)
+      this.#backOff(followed, (error as Error).message)
     }
   }
 
-  #tellOf(kept: KeptRecords | null, { partition }: Followed): void {
+  #logTruncation(kept: SavedRecords | null, { partition }: FollowedPartition): void {
     if (kept === null) return
     const { from, to, wereCommitted, path } = kept
     const what = wereCommitted ? 'committed records' : 'records that may have been committed'
@@ -353,28 +357,28 @@ export class ReplicaFetcher {
     )
   }
 
-  async #askLeader(
-    { followed, currentLeaderEpoch }: Asked,
+  async #fetchLeaderOffset(
+    { followed, currentLeaderEpoch }: RequestedPartition,
     timestamp: bigint,
   ): Promise<{ readonly errorCode: number; readonly offset: number }> {
     const { topic, index: partitionIndex } = followed.partition
-    const wanted = { partitionIndex, currentLeaderEpoch, timestamp }
-    const answer = await this.#channel.request(
+    const query = { partitionIndex, currentLeaderEpoch, timestamp }
+    const offsetsResponse = await this.#channel.request(
       ListOffsetsRequestType,
       createListOffsetsRequest({
         replicaId: this.#options.brokerId,
         topics: [
           createListOffsetsRequestListOffsetsTopic({
             name: topic,
-            partitions: [createListOffsetsRequestListOffsetsPartition(wanted)],
+            partitions: [createListOffsetsRequestListOffsetsPartition(query)],
           }),
         ],
       }),
     )
-    return answer.topics[0]!.partitions[0]!
+    return offsetsResponse.topics[0]!.partitions[0]!
   }
 
-  #failed(followed: Followed, error: string): void {
+  #backOff(followed: FollowedPartition, error: string): void {
     const { clock, logger } = this.#options
     const { partition } = followed
     followed.notBeforeMs = clock.monotonic() + this.#backoffMs(followed.failures++)

@@ -44,7 +44,7 @@ export function healthOf(replica: LocalReplica): ReplicaHealth {
   if (isIncomplete(replica)) return 'incomplete'
   if (condition === 'good') return 'online'
   if (condition === 'unreadable') return 'lost'
-  if (registration.leader === LEADER_NONE) return isNeeded(replica) ? 'online' : 'lost'
+  if (registration.leader === LEADER_NONE) return isLastResortLeader(replica) ? 'online' : 'lost'
   if (!registration.isr.includes(brokerId)) return 'lost'
   const peers = registration.isr.filter((id) => id !== brokerId && !isReportedOffline(registration, id)).length
   // A follower with one corrupt batch still stores new records, so it stays online while writes depend on it.
@@ -71,8 +71,8 @@ function isIncomplete(replica: LocalReplica): boolean {
   if (leader !== LEADER_NONE) return !isr.includes(brokerId)
   if (hasRejoinedIsr(replica)) return false
   // If all replicas have lost their records, there is nothing to wait for.
-  const isAllGone = replicas.every((id) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE)
-  return !(isAllGone && [...isr, ...elr, ...lastKnownElr].includes(brokerId))
+  const areAllIncomplete = replicas.every((id) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE)
+  return !(areAllIncomplete && [...isr, ...elr, ...lastKnownElr].includes(brokerId))
 }
 
 /**
@@ -99,7 +99,7 @@ function hasLostLastLeader(registration: PartitionRegistration): boolean {
 }
 
 /** For a leaderless partition: true if this replica should be elected although it is degraded. */
-function isNeeded({ brokerId, registration, condition }: LocalReplica): boolean {
+function isLastResortLeader({ brokerId, registration, condition }: LocalReplica): boolean {
   // A replica on a full disk has all its records, and serves reads.
   if (condition === 'full') return true
   const { isr, elr } = registration

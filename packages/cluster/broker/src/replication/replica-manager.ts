@@ -63,7 +63,7 @@ export class ReplicaManager {
     const found = this.get(topicId, partition)
     if (found !== undefined) return found
     void this.waiting.openTopic(topicId)
-    return this.#errorOfAbsent(topicId, partition)
+    return this.#missingReplicaError(topicId, partition)
   }
 
   /** Like `find`, by topic name. Returns UNKNOWN_TOPIC_OR_PARTITION if clients cannot see the partition. */
@@ -80,30 +80,32 @@ export class ReplicaManager {
   async apply(delta: TopicsDelta): Promise<void> {
     const { deletes, leaders, followers } = delta.localChanges(this.#options.brokerId)
     await this.#delete(deletes)
-    await Promise.all(leaders.filter((local) => !this.#waits(local)).map((local) => this.#lead(local)))
-    await Promise.all(followers.filter((local) => !this.#waits(local)).map((local) => this.#follow(local)))
+    await Promise.all(leaders.filter((local) => !this.#deferOpening(local)).map((local) => this.#makeLeader(local)))
+    await Promise.all(followers.filter((local) => !this.#deferOpening(local)).map((local) => this.#makeFollower(local)))
   }
 
   /** Call this after configs have changed. Must not run during `apply`. */
   async applyConfigs(): Promise<void> {
-    await Promise.all([...this.waiting.all()].filter((local) => !this.#waits(local)).map((local) => this.#open(local)))
+    await Promise.all(
+      [...this.waiting.all()].filter((local) => !this.#deferOpening(local)).map((local) => this.#open(local)),
+    )
   }
 
   /**
    * Quarantines a follower's log and replicates into a new one. Resolves to the path of the old files, or to null if
    * the broker stops. Must not run during `apply`. Throws DiskError.
    */
-  async copyAgain(old: Partition): Promise<string | null> {
+  async rebuildFromLeader(old: Partition): Promise<string | null> {
     const { topic, topicId, index, registration, log } = old
     if (this.#closing !== null || log === null) return null
     await this.#end(old, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     try {
-      const kept = await this.logs.setAside(log)
+      const quarantinePath = await this.logs.setAside(log)
       await this.logs.create(topic, index, topicId)
-      return kept
+      return quarantinePath
     } finally {
       this.#byTopicId.get(topicId)?.delete(index)
-      if (this.#closing === null) await this.#follow({ topic, topicId, partition: index, registration })
+      if (this.#closing === null) await this.#makeFollower({ topic, topicId, partition: index, registration })
     }
   }
 
@@ -119,7 +121,7 @@ export class ReplicaManager {
     try {
       await truncate(log)
     } finally {
-      if (this.#closing === null) await this.#lead({ topic, topicId, partition: index, registration })
+      if (this.#closing === null) await this.#makeLeader({ topic, topicId, partition: index, registration })
     }
   }
 
@@ -139,13 +141,13 @@ export class ReplicaManager {
     await this.#closing
   }
 
-  #errorOfAbsent(topicId: Uuid, partition: number): number {
+  #missingReplicaError(topicId: Uuid, partition: number): number {
     const exists = this.#options.metadata.newest.topics.partition(topicId, partition) !== undefined
     return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
 
   /** Adds the replica to `waiting` or removes it. Tiered and mirror topics need their logs even without requests. */
-  #waits(local: LocalPartition): boolean {
+  #deferOpening(local: LocalPartition): boolean {
     const { topic, topicId, partition, registration } = local
     if (!this.logs.isUnopened(topic, partition)) return false
     const { log, mirror } = this.#options.metadata.topicConfig(topic)
@@ -156,14 +158,14 @@ export class ReplicaManager {
   }
 
   async #open(local: LocalPartition): Promise<void> {
-    await this.#partitionOf(local)
+    await this.#getOrCreatePartition(local)
     if (this.#closing !== null) return
-    await (local.registration.leader === this.#options.brokerId ? this.#lead(local) : this.#follow(local))
+    await (local.registration.leader === this.#options.brokerId ? this.#makeLeader(local) : this.#makeFollower(local))
     this.logs.announce(local)
   }
 
-  async #lead(local: LocalPartition): Promise<void> {
-    const partition = await this.#partitionOf(local)
+  async #makeLeader(local: LocalPartition): Promise<void> {
+    const partition = await this.#getOrCreatePartition(local)
     const { listener, fetchers } = this.#options
     fetchers.forget(partition)
     await partition.followerRole?.end()
@@ -174,8 +176,8 @@ export class ReplicaManager {
     if (local.registration.replicas.length > 1) this.#lagCheck ??= this.#scheduleLagCheck()
   }
 
-  async #follow(local: LocalPartition): Promise<void> {
-    const partition = await this.#partitionOf(local)
+  async #makeFollower(local: LocalPartition): Promise<void> {
+    const partition = await this.#getOrCreatePartition(local)
     if (partition.isLeader) this.#options.listener.resigned(partition)
     partition.becomeFollower(local.registration)
     this.#options.fetchers.follow(partition)
@@ -202,7 +204,7 @@ export class ReplicaManager {
     })
   }
 
-  async #partitionOf({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {
+  async #getOrCreatePartition({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {
     const known = this.get(topicId, index)
     if (known !== undefined) return known
     const { brokerId, listener, metadata, rules } = this.#options
@@ -267,27 +269,27 @@ export class ReplicaManager {
 
   async #delete(deletes: readonly { topic: string; topicId: Uuid; partition: number }[]): Promise<void> {
     const { logs, logger } = this.#options
-    const forgotten = await Promise.all(
-      deletes.map(({ topic, topicId, partition }) => this.#forget(topic, topicId, partition)),
+    const hasLog = await Promise.all(
+      deletes.map(({ topic, topicId, partition }) => this.#removePartition(topic, topicId, partition)),
     )
-    const gone = deletes.filter((_, index) => forgotten[index])
-    if (gone.length === 0) return
+    const logsToDelete = deletes.filter((_, index) => hasLog[index])
+    if (logsToDelete.length === 0) return
     try {
-      await logs.delete(gone)
+      await logs.delete(logsToDelete)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       logger.log('error', 'the directories of deleted partitions cannot be removed', {
-        partitions: gone.map(({ topic, partition }) => `${topic}-${partition}`).join(','),
+        partitions: logsToDelete.map(({ topic, partition }) => `${topic}-${partition}`).join(','),
         error: error.message,
       })
     }
   }
 
   /** Removes the partition, so that no request finds it. Resolves to true if it has a log to delete. */
-  async #forget(topic: string, topicId: Uuid, index: number): Promise<boolean> {
+  async #removePartition(topic: string, topicId: Uuid, index: number): Promise<boolean> {
     const waiting = this.waiting.take(topicId, index)
     // Only an open log knows its topic id, and so whether its records may be deleted.
-    if (waiting !== undefined) await this.#partitionOf(waiting)
+    if (waiting !== undefined) await this.#getOrCreatePartition(waiting)
     const siblings = this.#byTopicId.get(topicId)
     const partition = siblings?.get(index)
     if (siblings === undefined || partition === undefined) return false
@@ -297,14 +299,14 @@ export class ReplicaManager {
       this.#options.metrics.remove({ topic })
     }
     // After a reassignment, the records of waiting requests may be in the log of the next leader.
-    await this.#end(partition, this.#errorOfAbsent(topicId, index))
+    await this.#end(partition, this.#missingReplicaError(topicId, index))
     return partition.log !== null
   }
 
   #registerGauges(): void {
     const { metadata, brokerId } = this.#options
     /** How many in-sync replicas may still fail. */
-    const sparesOf = ({ topic, registration }: Partition): number =>
+    const isrMargin = ({ topic, registration }: Partition): number =>
       registration.isr.length - metadata.topicConfig(topic).minInsyncReplicas
     const count = (test: (partition: Partition) => boolean): number => {
       let n = 0
@@ -331,8 +333,8 @@ export class ReplicaManager {
       ({ registration }) => registration.leader === brokerId,
     )
     gauge('UnderReplicatedPartitions', (partition) => partition.isUnderReplicated)
-    gauge('UnderMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) < 0)
-    gauge('AtMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) === 0)
+    gauge('UnderMinIsrPartitionCount', (partition) => partition.isLeader && isrMargin(partition) < 0)
+    gauge('AtMinIsrPartitionCount', (partition) => partition.isLeader && isrMargin(partition) === 0)
     gauge('OfflineReplicaCount', ({ log }) => log === null || log.state === 'corrupt')
   }
 }

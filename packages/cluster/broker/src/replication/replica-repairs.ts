@@ -8,16 +8,16 @@ import type { Broker } from '../broker.ts'
 import type { Partition } from './partition.ts'
 import { isReportedOffline, type ReplicaHealth } from './replica-health.ts'
 
-type Uses = Pick<Broker, 'id' | 'logger' | 'metrics' | 'replicas' | 'betweenImages'>
+type Dependencies = Pick<Broker, 'id' | 'logger' | 'metrics' | 'replicas' | 'betweenImages'>
 
 export class ReplicaRepairs {
-  readonly #broker: Uses
+  readonly #broker: Dependencies
   readonly #started: Meter
   readonly #completed: Meter
   /** The last health of each replica that is not online, so that each change is logged once. */
-  readonly #standings = new WeakMap<Partition, ReplicaHealth>()
+  readonly #lastHealth = new WeakMap<Partition, ReplicaHealth>()
 
-  constructor(broker: Uses) {
+  constructor(broker: Dependencies) {
     const { metrics, replicas, id } = broker
     const group = { group: 'ottla', type: 'Repair' }
     const count = (test: (replica: Partition) => boolean) => () => [...replicas.all()].filter(test).length
@@ -35,13 +35,13 @@ export class ReplicaRepairs {
   }
 
   /** Call this whenever a replica's health is evaluated. `replaced` runs once the replica has a new log. */
-  see(replica: Partition, health: ReplicaHealth, replaced: () => void): void {
-    this.#explain(replica, health)
+  onHealth(replica: Partition, health: ReplicaHealth, replaced: () => void): void {
+    this.#logHealthChange(replica, health)
     if (health === 'online' || !this.#isDue(replica)) return
     const { replicas, logger } = this.#broker
     this.#broker.betweenImages(async () => {
       if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isDue(replica)) return
-      const kept = await replicas.copyAgain(replica)
+      const kept = await replicas.rebuildFromLeader(replica)
       if (kept === null) return
       this.#started.mark(1)
       const message = 'a damaged replica is copied again from its leader. Remove the kept files when it is back in sync'
@@ -56,10 +56,10 @@ export class ReplicaRepairs {
     return isReportedOffline(registration, id) && !registration.isr.includes(id)
   }
 
-  #explain(replica: Partition, health: ReplicaHealth): void {
-    const before = this.#standings.get(replica) ?? 'online'
+  #logHealthChange(replica: Partition, health: ReplicaHealth): void {
+    const before = this.#lastHealth.get(replica) ?? 'online'
     if (health === before) return
-    this.#standings.set(replica, health)
+    this.#lastHealth.set(replica, health)
     const { logger } = this.#broker
     const fields = { partition: `${replica.topic}-${replica.index}` }
     if (health === 'lost') {

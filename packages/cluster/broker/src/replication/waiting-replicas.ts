@@ -6,7 +6,7 @@ import type { Uuid } from '@ottla/base'
 import type { LocalPartition, PartitionRegistration } from '@ottla/metadata'
 
 /** The number of logs opened per step. Metadata changes and other requests run between steps. */
-const STEP = 16
+const LOGS_PER_STEP = 16
 const RECOVERED = 0
 
 /**
@@ -85,7 +85,7 @@ export class WaitingReplicas {
       await betweenImages(async () => {
         const step: Promise<void>[] = []
         for (const index of this.#byTopic.get(topicId)?.keys() ?? []) {
-          if (step.push(open(this.take(topicId, index)!)) === STEP) break
+          if (step.push(open(this.take(topicId, index)!)) === LOGS_PER_STEP) break
         }
         for (const result of await Promise.allSettled(step)) if (result.status === 'rejected') throw result.reason
       })

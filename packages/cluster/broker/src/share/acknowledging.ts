@@ -11,7 +11,7 @@ interface AcknowledgementBatch {
   readonly acknowledgeTypes: readonly number[]
 }
 
-interface AskedTopic {
+interface RequestTopic {
   readonly topicId: string
   readonly partitions: readonly {
     readonly partitionIndex: number
@@ -19,7 +19,7 @@ interface AskedTopic {
   }[]
 }
 
-export interface Acknowledged extends SessionPartition {
+export interface AcknowledgeResult extends SessionPartition {
   readonly errorCode: number
 }
 
@@ -33,10 +33,10 @@ export interface AcknowledgingMember {
 /** Resolves when everything is stored, with a result for each partition that has acknowledgements. */
 export function acknowledgeAll(
   { shares }: Broker,
-  topics: readonly AskedTopic[],
+  topics: readonly RequestTopic[],
   { groupId, memberId, mayRenew }: AcknowledgingMember,
   find: FindPartition,
-): Promise<Acknowledged[]> {
+): Promise<AcknowledgeResult[]> {
   const acknowledge = async (
     partition: SessionPartition,
     batches: readonly AcknowledgementBatch[],

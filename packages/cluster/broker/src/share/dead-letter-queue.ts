@@ -20,7 +20,7 @@ import {
 } from '@ottla/protocol'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 import type { Partition } from '../replication/partition.ts'
-import { type Original, type Originals, originalsOf } from './originals.ts'
+import { type Original, type Originals, readOriginals } from './originals.ts'
 import type { StateBatch } from './share-partition-state.ts'
 import type { ShareSettings } from './share-settings.ts'
 
@@ -80,17 +80,17 @@ export class DeadLetterQueue {
     const configs = Object.entries({ [ENABLED]: 'true', 'message.timestamp.type': 'CreateTime' }).map(([name, value]) =>
       createCreateTopicsRequestCreatableTopicConfig({ name, value }),
     )
-    const wanted = createCreateTopicsRequestCreatableTopic({
+    const requested = createCreateTopicsRequestCreatableTopic({
       name: topic,
       numPartitions: -1,
       replicationFactor: -1,
       configs,
     })
-    const request = createCreateTopicsRequest({ topics: [wanted], timeoutMs: CREATE_TIMEOUT_MS })
+    const request = createCreateTopicsRequest({ topics: [requested], timeoutMs: CREATE_TIMEOUT_MS })
     const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
     await metadata.caughtUp()
-    const isThere = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
-    return isThere ? null : `the topic ${topic} cannot be created: ${errorMessage ?? errorInfo(errorCode).text}`
+    const exists = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
+    return exists ? null : `the topic ${topic} cannot be created: ${errorMessage ?? errorInfo(errorCode).text}`
   }
 
   async #copy(
@@ -121,7 +121,7 @@ export class DeadLetterQueue {
     }
     const omissions = new Set<string>()
     for (let offset = first; offset <= last; ) {
-      const originals = copiesDeadLetters ? await originalsOf(source.log!, offset, last, LoopBudget.of(clock)) : null
+      const originals = copiesDeadLetters ? await readOriginals(source.log!, offset, last, LoopBudget.of(clock)) : null
       for (const end = originals?.end ?? last; offset <= end; offset++) {
         const headers = headersOf(offset)
         const { key, value, omitted } = payloadOf(originals, offset, headers, maxMessageBytes / 2)

@@ -11,7 +11,7 @@ export interface Deliveries {
   readonly waiting: number
 }
 
-export function deliveriesOf(ranges: readonly InFlightRange[]): Deliveries[] {
+export function countDeliveries(ranges: readonly InFlightRange[]): Deliveries[] {
   const found = new Map<number, { deliveryCount: number; acquired: number; waiting: number }>()
   for (const { first, last, state, deliveryCount } of ranges) {
     if (deliveryCount === 0 || (state !== RecordState.ACQUIRED && state !== RecordState.AVAILABLE)) continue

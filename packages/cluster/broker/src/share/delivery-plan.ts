@@ -17,18 +17,18 @@ export class DeliveryPlan {
   /** How many times records must have failed before they are delivered in smaller groups. */
   readonly #failures: number
   /** The number of records that the member can still get. */
-  #left: number
+  #remaining: number
   /** The number of records that can be locked for the first time. */
-  #room: number
+  #availableLocks: number
   #isEmpty = true
   #isSmallGroup = false
 
-  constructor(request: AcquireRequest, { maxDeliveryCount }: ShareLimits, room: number) {
+  constructor(request: AcquireRequest, { maxDeliveryCount }: ShareLimits, availableLocks: number) {
     this.#request = request
     this.#maxDeliveryCount = maxDeliveryCount
     this.#failures = Math.max(MIN_FAILURES, Math.ceil(maxDeliveryCount / 2))
-    this.#left = request.maxRecords
-    this.#room = room
+    this.#remaining = request.maxRecords
+    this.#availableLocks = availableLocks
   }
 
   /**
@@ -37,13 +37,13 @@ export class DeliveryPlan {
    */
   next(known: InFlightRange | null, offset: number, limit: number): number | null {
     if (known !== null && known.deliveryCount >= this.#failures && !this.#beginSmallGroup(known)) return null
-    const wanted = known === null ? Math.min(this.#left, this.#room) : this.#left
-    if (wanted <= 0 || (known === null && this.#isSmallGroup)) return null
+    const requested = known === null ? Math.min(this.#remaining, this.#availableLocks) : this.#remaining
+    if (requested <= 0 || (known === null && this.#isSmallGroup)) return null
     const isExact = this.#request.isExact || this.#isSmallGroup
-    const end = Math.min(limit, isExact ? offset + wanted - 1 : this.#wholeBatches(offset, wanted))
+    const end = Math.min(limit, isExact ? offset + requested - 1 : this.#wholeBatches(offset, requested))
     const length = end - offset + 1
-    this.#left -= length
-    if (known === null) this.#room -= length
+    this.#remaining -= length
+    if (known === null) this.#availableLocks -= length
     this.#isEmpty = false
     return end
   }
@@ -55,14 +55,14 @@ export class DeliveryPlan {
     if (!this.#isEmpty) return false
     this.#isSmallGroup = true
     const size = isLastAttempt ? 1 : Math.max(1, deliveredWith >> (deliveryCount - this.#failures + 1))
-    this.#left = Math.min(this.#left, size)
+    this.#remaining = Math.min(this.#remaining, size)
     return true
   }
 
   /** The end of the batch with the last wanted record. But a range ends earlier if it has `batchSize` records. */
-  #wholeBatches(offset: number, wanted: number): number {
+  #wholeBatches(offset: number, requested: number): number {
     const { batches, batchSize } = this.#request
-    const lastWanted = offset + wanted - 1
+    const lastWanted = offset + requested - 1
     const end = batches.find(({ first, last }) => first <= lastWanted && last >= lastWanted)?.last ?? lastWanted
     const next = batches.find(({ first }) => first - offset >= Math.max(1, batchSize))
     return next === undefined ? end : Math.min(end, next.first - 1)

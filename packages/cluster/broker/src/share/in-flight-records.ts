@@ -10,7 +10,7 @@ export interface OffsetRange {
 }
 
 /** A state transition that awaits the share coordinator. It blocks other changes to its records. */
-export interface Pending {
+export interface PendingTransition {
   /** Identifies the operation. */
   readonly change: object
   readonly state: RecordState
@@ -27,7 +27,7 @@ export interface InFlightRange {
   lockedUntil: number
   /** The number of records that were delivered together with these for the first time. */
   deliveredWith: number
-  pending: Pending | null
+  pending: PendingTransition | null
 }
 
 export class InFlightRecords {
@@ -82,11 +82,11 @@ export class InFlightRecords {
   }
 
   /** Forgets all records below the offset. */
-  forgetBelow(offset: number): void {
+  removeBelow(offset: number): void {
     if (offset <= this.#start) return
     this.#splitBefore(offset)
-    const kept = this.#ranges.findIndex(({ first }) => first >= offset)
-    this.#ranges.splice(0, kept < 0 ? this.#ranges.length : kept)
+    const firstRetained = this.#ranges.findIndex(({ first }) => first >= offset)
+    this.#ranges.splice(0, firstRetained < 0 ? this.#ranges.length : firstRetained)
     this.#start = offset
     this.#end = Math.max(this.#end, offset)
   }

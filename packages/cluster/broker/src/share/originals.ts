@@ -1,7 +1,7 @@
 import type { LoopBudget } from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'
 import { copyBatches } from '../fetch/copy-batches.ts'
-import { storedRecords } from '../fetch/stored-records.ts'
+import { readStoredRecords } from '../fetch/stored-records.ts'
 
 const MAX_BYTES = 1 << 20
 const DELETED = 'the record was deleted'
@@ -20,7 +20,7 @@ export interface Originals {
 }
 
 /** Reads the records from `first` to `last`, or as many of them as fit into memory. */
-export async function originalsOf(
+export async function readOriginals(
   log: PartitionLog,
   first: number,
   last: number,
@@ -33,7 +33,7 @@ export async function originalsOf(
   // The extent of the damage is unknown, and later batches may be intact. The in-flight limit bounds the attempts.
   if (bytes === null) return { records: new Map(), end: first, missingReason: 'the log cannot be read' }
   if (bytes.length === 0) return { records: new Map(), end: last, missingReason: DELETED }
-  const { records, next, error } = await storedRecords(bytes, first, last, budget)
+  const { records, next, error } = await readStoredRecords(bytes, first, last, budget)
   return {
     records: new Map(records.map((record) => [record.offset, record])),
     end: Math.min(last, next - 1),

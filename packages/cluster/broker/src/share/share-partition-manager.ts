@@ -79,6 +79,6 @@ export class SharePartitionManager {
         if (typeof found !== 'number') await this.partitions.find(groupId, found)?.release(memberId)
       }),
     )
-    if (!this.sessions.hasMembers(groupId)) this.partitions.forgetGroup(groupId)
+    if (!this.sessions.hasMembers(groupId)) this.partitions.evictGroup(groupId)
   }
 }

@@ -7,7 +7,7 @@
  */
 import { ErrorCode } from '@ottla/protocol'
 import { type AcquireRequest, acquire } from './acquire.ts'
-import { type Deliveries, deliveriesOf } from './deliveries.ts'
+import { countDeliveries, type Deliveries } from './deliveries.ts'
 import { type InFlightRange, InFlightRecords, type OffsetRange } from './in-flight-records.ts'
 import { AcknowledgeType, isTerminal, RecordState } from './record-state.ts'
 
@@ -52,7 +52,7 @@ export class SharePartitionState {
       if (first > this.#records.end) this.#records.extend(first - 1, RecordState.AVAILABLE, 0)
       if (last >= this.#records.end) this.#records.extend(last, state, deliveryCount)
     }
-    this.#forgetFinished()
+    this.#advanceStartOffset()
   }
 
   /** The first offset that the group has not finished. */
@@ -74,7 +74,7 @@ export class SharePartitionState {
   }
 
   get deliveries(): Deliveries[] {
-    return deliveriesOf(this.#records.ranges)
+    return countDeliveries(this.#records.ranges)
   }
 
   get inFlightBatches(): number {
@@ -102,7 +102,7 @@ export class SharePartitionState {
   /** Locks records for a member. */
   acquire(request: AcquireRequest, now: number): StateBatch[] {
     const acquired = acquire(this.#records, request, this.#limits(), now)
-    this.#forgetFinished()
+    this.#advanceStartOffset()
     return acquired.map(batchOf)
   }
 
@@ -122,7 +122,7 @@ export class SharePartitionState {
   release(memberId: string): Change {
     const change = { batches: [] }
     for (const range of this.#records.ranges) {
-      if (isLocked(range) && range.memberId === memberId) this.#begin(range, RecordState.AVAILABLE, change)
+      if (isLocked(range) && range.memberId === memberId) this.#beginTransition(range, RecordState.AVAILABLE, change)
     }
     return change
   }
@@ -134,7 +134,7 @@ export class SharePartitionState {
       if (isStored) moveTo(range, range.pending.state)
       range.pending = null
     }
-    this.#forgetFinished()
+    this.#advanceStartOffset()
   }
 
   /** Releases expired locks, with immediate effect. The result must be persisted, but not settled. */
@@ -142,7 +142,7 @@ export class SharePartitionState {
     const expired = this.#records.ranges.filter((range) => isLocked(range) && range.lockedUntil <= now)
     for (const range of expired) moveTo(range, this.#afterRelease(range))
     const batches = expired.map(batchOf)
-    this.#forgetFinished()
+    this.#advanceStartOffset()
     return batches
   }
 
@@ -154,18 +154,18 @@ export class SharePartitionState {
     const change = { batches: [] }
     for (const range of this.#records.ranges) {
       const isDead = range.state === RecordState.ARCHIVING && range.pending === null
-      if (isDead) this.#begin(range, RecordState.ARCHIVED, change)
+      if (isDead) this.#beginTransition(range, RecordState.ARCHIVED, change)
     }
     return change
   }
 
   /** The log has deleted all records below the offset. */
   logStartMoved(offset: number): void {
-    this.#records.forgetBelow(offset)
-    this.#forgetFinished()
+    this.#records.removeBelow(offset)
+    this.#advanceStartOffset()
   }
 
-  #acknowledge(memberId: string, { first, last, types }: Acknowledgement, change: Building, now: number): number {
+  #acknowledge(memberId: string, { first, last, types }: Acknowledgement, change: MutableChange, now: number): number {
     const records = this.#records
     if (last < records.start) return ErrorCode.NONE
     if (records.ranges.length === 0) return ErrorCode.INVALID_RECORD_STATE
@@ -179,41 +179,45 @@ export class SharePartitionState {
       const limit = Math.min(last, range.last)
       let end = offset
       while (end < limit && typeAt(end + 1) === type) end++
-      const answered = records.isolate(offset, end)
+      const acknowledged = records.isolate(offset, end)
       if (type === AcknowledgeType.RENEW) {
         const { allowsRenewal, lockDurationMs } = this.#limits()
         if (!allowsRenewal) return ErrorCode.INVALID_RECORD_STATE
-        answered.lockedUntil = now + lockDurationMs
+        acknowledged.lockedUntil = now + lockDurationMs
       } else {
-        this.#begin(answered, type === AcknowledgeType.REJECT ? this.#givenUp() : STATE_AFTER.get(type)!, change)
+        this.#beginTransition(
+          acknowledged,
+          type === AcknowledgeType.REJECT ? this.#undeliverableState() : STATE_AFTER.get(type)!,
+          change,
+        )
       }
       offset = end + 1
     }
     return ErrorCode.NONE
   }
 
-  #begin(range: InFlightRange, wanted: RecordState, change: Building): void {
-    const state = wanted === RecordState.AVAILABLE ? this.#afterRelease(range) : wanted
+  #beginTransition(range: InFlightRange, targetState: RecordState, change: MutableChange): void {
+    const state = targetState === RecordState.AVAILABLE ? this.#afterRelease(range) : targetState
     range.pending = { change, state }
     change.batches.push({ ...batchOf(range), state })
   }
 
   /** A record that was delivered too often is not delivered again. */
   #afterRelease({ deliveryCount }: InFlightRange): RecordState {
-    return deliveryCount >= this.#limits().maxDeliveryCount ? this.#givenUp() : RecordState.AVAILABLE
+    return deliveryCount >= this.#limits().maxDeliveryCount ? this.#undeliverableState() : RecordState.AVAILABLE
   }
 
-  #givenUp(): RecordState {
+  #undeliverableState(): RecordState {
     return this.#limits().usesDeadLetters ? RecordState.ARCHIVING : RecordState.ARCHIVED
   }
 
-  #forgetFinished(): void {
+  #advanceStartOffset(): void {
     const first = this.#records.ranges.find(({ state }) => !isTerminal(state))
-    this.#records.forgetBelow(first?.first ?? this.#records.end)
+    this.#records.removeBelow(first?.first ?? this.#records.end)
   }
 }
 
-interface Building {
+interface MutableChange {
   readonly batches: StateBatch[]
 }
 

@@ -25,13 +25,13 @@ export interface SharePartitionOptions {
 }
 
 /** These errors invalidate the in-memory state. The next fetch reloads it. */
-const ENDING: ReadonlySet<number> = new Set([
+const FATAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.GROUP_ID_NOT_FOUND,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ])
 
-const NOTHING: Change = { batches: [] }
+const NO_CHANGE: Change = { batches: [] }
 
 export class SharePartition {
   readonly groupId: string
@@ -153,7 +153,7 @@ export class SharePartition {
   /** Records are archived only after they are copied, so that the next leader resumes after a crash. */
   #archiveDeadLetters(): void {
     const state = this.#state
-    const change = state?.archiveDeadLetters() ?? NOTHING
+    const change = state?.archiveDeadLetters() ?? NO_CHANGE
     if (state === null || change.batches.length === 0) return
     const { groupId, partition, deadLetters, settings, moved } = this.#options
     void deadLetters.add(groupId, partition, change.batches, settings()).then(async () => {
@@ -168,7 +168,7 @@ export class SharePartition {
     if (state === null) return changes.map(() => this.#errorCode)
     const { startOffset, deliveryCompleteCount } = state
     const errorCode = await this.#store.write(this.#stateEpoch, startOffset, deliveryCompleteCount, changes.flat())
-    if (ENDING.has(errorCode)) this.end(errorCode)
+    if (FATAL_ERRORS.has(errorCode)) this.end(errorCode)
     return changes.map(() => errorCode)
   }
 

@@ -80,7 +80,7 @@ export class SharePartitions {
   }
 
   /** Evicts a group without connected members, because an administrator may now reset its offsets. */
-  forgetGroup(groupId: string): void {
+  evictGroup(groupId: string): void {
     for (const groups of this.#byPartition.values()) {
       const shared = groups.get(groupId)
       if (shared !== undefined) this.forget(shared)

@@ -19,8 +19,8 @@ export type AnyRequest = ShareStateRequest<{ readonly partition: number }>
 export interface ShareStateApi<Q extends AnyRequest, P extends FailedPartition, S extends object> {
   readonly type: protocol.RequestType<Q, S>
   /** Calls this broker's own coordinator. */
-  readonly ask: (coordinator: ShareCoordinator, request: Q) => Promise<S>
-  readonly answer: ShareStateResponse<P, S>
+  readonly callLocal: (coordinator: ShareCoordinator, request: Q) => Promise<S>
+  readonly buildResponse: ShareStateResponse<P, S>
 }
 
 export const initializeShareState: ShareStateApi<
@@ -29,8 +29,8 @@ export const initializeShareState: ShareStateApi<
   protocol.InitializeShareGroupStateResponse
 > = {
   type: protocol.InitializeShareGroupStateRequestType,
-  ask: (coordinator, request) => coordinator.initialize(request),
-  answer: initializeResponse,
+  callLocal: (coordinator, request) => coordinator.initialize(request),
+  buildResponse: initializeResponse,
 }
 
 export const readShareState: ShareStateApi<
@@ -39,8 +39,8 @@ export const readShareState: ShareStateApi<
   protocol.ReadShareGroupStateResponse
 > = {
   type: protocol.ReadShareGroupStateRequestType,
-  ask: (coordinator, request) => coordinator.read(request),
-  answer: readResponse,
+  callLocal: (coordinator, request) => coordinator.read(request),
+  buildResponse: readResponse,
 }
 
 export const writeShareState: ShareStateApi<
@@ -49,8 +49,8 @@ export const writeShareState: ShareStateApi<
   protocol.WriteShareGroupStateResponse
 > = {
   type: protocol.WriteShareGroupStateRequestType,
-  ask: (coordinator, request) => coordinator.write(request),
-  answer: writeResponse,
+  callLocal: (coordinator, request) => coordinator.write(request),
+  buildResponse: writeResponse,
 }
 
 export const deleteShareState: ShareStateApi<
@@ -59,8 +59,8 @@ export const deleteShareState: ShareStateApi<
   protocol.DeleteShareGroupStateResponse
 > = {
   type: protocol.DeleteShareGroupStateRequestType,
-  ask: (coordinator, request) => coordinator.delete(request),
-  answer: deleteResponse,
+  callLocal: (coordinator, request) => coordinator.delete(request),
+  buildResponse: deleteResponse,
 }
 
 export const summarizeShareState: ShareStateApi<
@@ -69,8 +69,8 @@ export const summarizeShareState: ShareStateApi<
   protocol.ReadShareGroupStateSummaryResponse
 > = {
   type: protocol.ReadShareGroupStateSummaryRequestType,
-  ask: (coordinator, request) => coordinator.summary(request),
-  answer: summaryResponse,
+  callLocal: (coordinator, request) => coordinator.summary(request),
+  buildResponse: summaryResponse,
 }
 
 /** The results if no partition of the request can be served. */

@@ -7,21 +7,21 @@ import { type AnyRequest, failed, type ShareStateApi } from './share-state-apis.
 /** The client needs CLUSTER_ACTION on the cluster. */
 export function shareStateHandler<Q extends AnyRequest, P extends FailedPartition, S extends object>({
   type,
-  ask,
-  answer,
+  callLocal,
+  buildResponse,
 }: ShareStateApi<Q, P, S>): AnyHandler {
   return handler<Q, S>({
     request: type,
     response: type.response,
     handle: async (request, call) => {
       if (!isAllowedOnCluster(call, 'CLUSTER_ACTION')) {
-        return answer(failed(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED))
+        return buildResponse(failed(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED))
       }
       const { coordinators, metadata } = call.broker
       // This broker may not know a new topic yet.
       const isNew = request.topics.some(({ topicId }) => metadata.image.topics.topicById(topicId) === undefined)
       if (isNew) await metadata.caughtUp()
-      return await ask(coordinators.shares, request)
+      return await callLocal(coordinators.shares, request)
     },
   })
 }

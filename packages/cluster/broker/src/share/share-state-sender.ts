@@ -76,7 +76,7 @@ export class ShareStateSender implements ShareStatePersister {
   }
 
   async #attempt<Q extends AnyRequest, P extends FailedPartition, S extends AnyResponse>(
-    { type, ask, answer }: ShareStateApi<Q, P, S>,
+    { type, callLocal, buildResponse }: ShareStateApi<Q, P, S>,
     request: Q,
   ): Promise<S> {
     const { id, shareCoordinator, metadata, autoTopics, peers, logger } = this.#options
@@ -85,13 +85,13 @@ export class ShareStateSender implements ShareStatePersister {
     if (metadata.image.topics.topic(SHARE_STATE_TOPIC) === undefined) await autoTopics.create([SHARE_STATE_TOPIC])
     const index = shareCoordinator.partitionFor(key)
     const leader = metadata.image.topics.topic(SHARE_STATE_TOPIC)?.partitions.get(index)?.leader ?? -1
-    if (leader === id) return await ask(shareCoordinator, request)
+    if (leader === id) return await callLocal(shareCoordinator, request)
     try {
       if (leader >= 0) return await peers.request(leader, type, request, 0)
     } catch (error) {
       // This includes authentication failures. Some requests are not awaited, so throwing would crash the broker.
       logger.log('debug', 'the coordinator of a share group does not respond', { broker: leader, error })
     }
-    return answer(failed(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))
+    return buildResponse(failed(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))
   }
 }

@@ -56,7 +56,7 @@ export class StateStore {
     )
     const found = results[0]?.partitions[0]
     if (found === undefined) return ErrorCode.UNKNOWN_SERVER_ERROR
-    if (found.errorCode !== ErrorCode.NONE) return forMembers(found.errorCode)
+    if (found.errorCode !== ErrorCode.NONE) return toClientError(found.errorCode)
     const { stateEpoch, startOffset, stateBatches } = found
     const batches = stateBatches.map(({ firstOffset, lastOffset, deliveryState, deliveryCount }) => ({
       first: firstOffset,
@@ -93,12 +93,12 @@ export class StateStore {
     const { results } = await this.#persister.write(
       createWriteShareGroupStateRequest({ groupId: this.#groupId, topics: [topic] }),
     )
-    return forMembers(results[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)
+    return toClientError(results[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR)
   }
 }
 
 /** Maps share coordinator errors to those that share consumers understand. */
-function forMembers(errorCode: number): number {
+function toClientError(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.NONE:
     case ErrorCode.GROUP_ID_NOT_FOUND:

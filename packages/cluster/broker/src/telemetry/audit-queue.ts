@@ -1,19 +1,19 @@
 /** Buffers events for the audit topic, with a byte limit per sender. */
 import { type AuditEvent, senderOf } from '@ottla/dispatch'
 
-const SHARE_BYTES = 8 * 1024 * 1024
-/** Above this total, each sender is limited to `SMALL_SHARE_BYTES`. */
+const SENDER_QUOTA_BYTES = 8 * 1024 * 1024
+/** Above this total, each sender is limited to `REDUCED_QUOTA_BYTES`. */
 const QUEUE_BYTES = 32 * 1024 * 1024
-const SMALL_SHARE_BYTES = 64 * 1024
+const REDUCED_QUOTA_BYTES = 64 * 1024
 
-export interface Waiting {
+export interface QueuedEvent {
   readonly time: number
   readonly sender: string
   readonly value: Buffer
 }
 
 export class AuditQueue {
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: QueuedEvent[] = []
   /** By sender. */
   readonly #bytes = new Map<string, number>()
   /** For each sender over its limit, the event that reports the dropped events. */
@@ -26,7 +26,7 @@ export class AuditQueue {
 
   add(event: AuditEvent): void {
     const sender = senderOf(event)
-    const limit = this.#allBytes < QUEUE_BYTES ? SHARE_BYTES : SMALL_SHARE_BYTES
+    const limit = this.#allBytes < QUEUE_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES
     if ((this.#bytes.get(sender) ?? 0) < limit) return this.#push(sender, event)
     const principal = sender === event.principal ? sender : ''
     const count = (this.#dropped.get(sender)?.count ?? 0) + event.count
@@ -35,7 +35,7 @@ export class AuditQueue {
   }
 
   /** Dequeues the oldest events until their size reaches `maxBytes`. */
-  take(maxBytes: number): Waiting[] {
+  take(maxBytes: number): QueuedEvent[] {
     let [count, bytes] = [0, 0]
     while (count < this.#waiting.length && bytes < maxBytes) bytes += this.#waiting[count++]!.value.length
     const taken = this.#waiting.splice(0, count)

@@ -64,12 +64,12 @@ export class AuditTopic {
   async #createTopic(): Promise<void> {
     const { metadata, controller } = this.#options
     if (metadata.image.topics.topic(this.name) !== undefined) return
-    const wanted = createCreateTopicsRequestCreatableTopic({
+    const newTopic = createCreateTopicsRequestCreatableTopic({
       name: this.name,
       numPartitions: -1,
       replicationFactor: -1,
     })
-    const request = createCreateTopicsRequest({ topics: [wanted], timeoutMs: CREATE_TIMEOUT_MS })
+    const request = createCreateTopicsRequest({ topics: [newTopic], timeoutMs: CREATE_TIMEOUT_MS })
     const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) {
       throw new Error(errorMessage ?? errorInfo(errorCode).text)

@@ -3,7 +3,7 @@ import { type Clock, type Metrics, type Timer, type Uuid, ZERO_UUID } from '@ott
 import { type CompressionError, decompress, decompressionLimit, ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { type ClientMetric, readClientMetrics, TelemetryError } from './otlp.ts'
-import { type ClientProperties, isWanted, type Subscription, subscriptionOf } from './subscription.ts'
+import { type ClientProperties, isSubscribed, type Subscription, subscriptionOf } from './subscription.ts'
 
 interface Options {
   readonly clock: Clock
@@ -19,11 +19,11 @@ export interface TelemetryClient {
 
 interface Instance {
   subscription: Subscription
-  askedAtMs: number
+  subscribedAtMs: number
   pushedAtMs: number
   isTerminating: boolean
   /** True after an error that makes the client refetch its subscription immediately. */
-  mayAskAgain: boolean
+  mayResubscribe: boolean
   readonly series: Map<string, { value: number }>
   /** Expires an idle client. */
   timer: Timer | null
@@ -61,11 +61,12 @@ export class ClientTelemetry {
   subscribe(client: TelemetryClient): Subscription | number {
     const instance = this.#instance(client)
     const nowMs = this.#options.clock.monotonic()
-    const idleMs = nowMs - Math.max(instance.askedAtMs, instance.pushedAtMs)
-    if (idleMs < instance.subscription.intervalMs && !instance.mayAskAgain) return ErrorCode.THROTTLING_QUOTA_EXCEEDED
+    const idleMs = nowMs - Math.max(instance.subscribedAtMs, instance.pushedAtMs)
+    if (idleMs < instance.subscription.intervalMs && !instance.mayResubscribe)
+      return ErrorCode.THROTTLING_QUOTA_EXCEEDED
     instance.subscription = this.#subscriptionOf(client)
-    instance.askedAtMs = nowMs
-    instance.mayAskAgain = false
+    instance.subscribedAtMs = nowMs
+    instance.mayResubscribe = false
     this.#expireLater(client.instanceId, instance)
     return instance.subscription
   }
@@ -77,13 +78,13 @@ export class ClientTelemetry {
     if (instance.isTerminating) return ErrorCode.INVALID_REQUEST
     const nowMs = this.#options.clock.monotonic()
     const isEarly =
-      instance.askedAtMs <= instance.pushedAtMs && nowMs - instance.pushedAtMs < instance.subscription.intervalMs
+      instance.subscribedAtMs <= instance.pushedAtMs && nowMs - instance.pushedAtMs < instance.subscription.intervalMs
     if (isEarly && !report.terminating) return ErrorCode.THROTTLING_QUOTA_EXCEEDED
     instance.pushedAtMs = nowMs
     instance.isTerminating = report.terminating
     this.#expireLater(client.instanceId, instance)
-    const errorCode = this.#take(client, instance, report)
-    instance.mayAskAgain =
+    const errorCode = this.#ingest(client, instance, report)
+    instance.mayResubscribe =
       errorCode === ErrorCode.UNKNOWN_SUBSCRIPTION_ID || errorCode === ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
     return errorCode
   }
@@ -93,7 +94,7 @@ export class ClientTelemetry {
     this.#instances.clear()
   }
 
-  #take(client: TelemetryClient, instance: Instance, { subscriptionId, compressionType, metrics }: Report): number {
+  #ingest(client: TelemetryClient, instance: Instance, { subscriptionId, compressionType, metrics }: Report): number {
     const subscription = this.#subscriptionOf(client)
     if (subscriptionId !== subscription.id) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID
     if (compressionType < 0 || compressionType > HIGHEST_CODEC) return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
@@ -105,7 +106,7 @@ export class ClientTelemetry {
         Math.min(decompressionLimit(metrics.length), 10 * this.maxBytes),
       )
       for (const metric of readClientMetrics(data)) {
-        if (isWanted(subscription, metric.name)) this.#show(client, instance, metric)
+        if (isSubscribed(subscription, metric.name)) this.#exportMetric(client, instance, metric)
       }
       return ErrorCode.NONE
     } catch (error) {
@@ -115,9 +116,9 @@ export class ClientTelemetry {
     }
   }
 
-  #show({ instanceId, properties }: TelemetryClient, instance: Instance, metric: ClientMetric): void {
+  #exportMetric({ instanceId, properties }: TelemetryClient, instance: Instance, metric: ClientMetric): void {
     const { value, isDelta } = metric
-    const name = shownName(metric.name)
+    const name = exportedName(metric.name)
     const labels = Object.fromEntries(Object.entries(metric.labels).map(([label, text]) => [safeName(label), text]))
     for (const label of ['', '__name__']) {
       if (label in labels) throw new TelemetryError(`Prometheus does not accept the label "${label}"`)
@@ -141,13 +142,13 @@ export class ClientTelemetry {
   #instance(client: TelemetryClient): Instance {
     let instance = this.#instances.get(client.instanceId)
     if (instance !== undefined) return instance
-    if (this.#instances.size >= MAX_INSTANCES) this.#forget(this.#instances.keys().next().value!)
+    if (this.#instances.size >= MAX_INSTANCES) this.#evict(this.#instances.keys().next().value!)
     instance = {
       subscription: this.#subscriptionOf(client),
-      askedAtMs: NEVER,
+      subscribedAtMs: NEVER,
       pushedAtMs: NEVER,
       isTerminating: false,
-      mayAskAgain: false,
+      mayResubscribe: false,
       series: new Map(),
       timer: null,
     }
@@ -163,10 +164,10 @@ export class ClientTelemetry {
 
   #expireLater(id: Uuid, instance: Instance): void {
     instance.timer?.cancel()
-    instance.timer = this.#options.clock.schedule(3 * instance.subscription.intervalMs, () => this.#forget(id))
+    instance.timer = this.#options.clock.schedule(3 * instance.subscription.intervalMs, () => this.#evict(id))
   }
 
-  #forget(id: Uuid): void {
+  #evict(id: Uuid): void {
     const { timer, series } = this.#instances.get(id)!
     timer?.cancel()
     this.#instances.delete(id)
@@ -177,7 +178,7 @@ export class ClientTelemetry {
 }
 
 /** Kafka client metrics start with `org`. Others get a prefix, so that they cannot collide with broker metrics. */
-function shownName(name: string): string {
+function exportedName(name: string): string {
   return safeName(name.startsWith('org.') ? name : `client.${name}`).toLowerCase()
 }
 

@@ -12,12 +12,12 @@ import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 const REFRESH_MS = 5000
 /** Polling stops after this long without a scrape. Prometheus scrapes at least once a minute. */
-const UNREAD_MS = 90_000
+const IDLE_TIMEOUT_MS = 90_000
 /** OffsetFetch supports several groups from v8, and topic names up to v9. */
 const FIRST_VERSION = 8
 const BY_NAME = { ...OffsetFetchRequestType, maxVersion: 9 }
 
-interface Committed {
+interface CommittedOffset {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
@@ -66,14 +66,14 @@ export class ConsumerLag {
       this.#samples = []
       logger.log('debug', 'the lag of consumer groups is unknown for now', { error })
     }
-    const isRead = clock.monotonic() - this.#readAt < UNREAD_MS
+    const isRead = clock.monotonic() - this.#readAt < IDLE_TIMEOUT_MS
     this.#timer = isRead && !this.#closed ? clock.schedule(REFRESH_MS, () => void this.#refresh()) : null
   }
 
   async #measure(): Promise<MetricSample[]> {
     const { metadata, replicas, clock } = this.#options
     const live = [...metadata.image.cluster.brokers.values()].filter(({ fenced }) => !fenced)
-    const committed = (await Promise.all(live.map(({ id }) => this.#committedAt(id)))).flat()
+    const committed = (await Promise.all(live.map(({ id }) => this.#fetchCommittedOffsets(id)))).flat()
     const samples: MetricSample[] = []
     for (const { groupId, topic, partition, offset } of committed) {
       const replica = replicas.findByName(topic, partition)
@@ -95,7 +95,7 @@ export class ConsumerLag {
   }
 
   /** The committed offsets of all groups that the broker coordinates. */
-  async #committedAt(brokerId: number): Promise<Committed[]> {
+  async #fetchCommittedOffsets(brokerId: number): Promise<CommittedOffset[]> {
     const { peers } = this.#options
     const listed = await peers.request(brokerId, ListGroupsRequestType, ListGroupsRequestType.create(), 0)
     const groups = listed.groups

@@ -46,7 +46,7 @@ function addMetric(metric: Buffer, shared: readonly Attribute[], found: ClientMe
   const gauges = messages(metric, 5)
   const sums = messages(metric, 7)
   for (const data of [...gauges, ...sums]) {
-    const temporality = fieldsOf(data).find(({ number, type }) => number === 2 && type === VARINT)?.value
+    const temporality = parseFields(data).find(({ number, type }) => number === 2 && type === VARINT)?.value
     const isDelta = sums.includes(data) && temporality === DELTA
     for (const point of messages(data, 1)) {
       const value = numberOf(point)
@@ -57,7 +57,7 @@ function addMetric(metric: Buffer, shared: readonly Attribute[], found: ClientMe
 }
 
 function numberOf(point: Buffer): number | null {
-  for (const { number, type, bytes } of fieldsOf(point)) {
+  for (const { number, type, bytes } of parseFields(point)) {
     if (type !== FIXED64) continue
     if (number === 4) return bytes.readDoubleLE()
     if (number === 6) return bytes.readInt32LE(4) * 2 ** 32 + bytes.readUInt32LE(0)
@@ -71,18 +71,20 @@ function attributesOf(message: Buffer, number: number): Attribute[] {
   return messages(message, number).map((pair) => {
     const [name] = messages(pair, 1)
     const [any] = messages(pair, 2)
-    const value = any === undefined ? undefined : fieldsOf(any)[0]
+    const value = any === undefined ? undefined : parseFields(any)[0]
     const text = value === undefined ? '' : value.type === BYTES ? value.bytes.toString() : String(value.value)
     return [name?.toString() ?? '', text]
   })
 }
 
 /** The payloads of all length-delimited fields with this number. */
-function messages(message: Buffer, wanted: number): Buffer[] {
-  return fieldsOf(message).flatMap(({ number, type, bytes }) => (number === wanted && type === BYTES ? bytes : []))
+function messages(message: Buffer, fieldNumber: number): Buffer[] {
+  return parseFields(message).flatMap(({ number, type, bytes }) =>
+    number === fieldNumber && type === BYTES ? bytes : [],
+  )
 }
 
-function fieldsOf(message: Buffer): Field[] {
+function parseFields(message: Buffer): Field[] {
   const fields: Field[] = []
   let position = 0
   const varint = (): number => {
@@ -104,7 +106,7 @@ function fieldsOf(message: Buffer): Field[] {
     const tag = varint()
     const type = tag % 8
     const number = Math.floor(tag / 8)
-    if (type === VARINT) fields.push({ number, type, bytes: NOTHING, value: varint() })
+    if (type === VARINT) fields.push({ number, type, bytes: EMPTY, value: varint() })
     else if (type === FIXED64) fields.push({ number, type, bytes: take(8), value: 0 })
     else if (type === BYTES) fields.push({ number, type, bytes: take(varint()), value: 0 })
     else if (type === FIXED32) fields.push({ number, type, bytes: take(4), value: 0 })
@@ -113,4 +115,4 @@ function fieldsOf(message: Buffer): Field[] {
   return fields
 }
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY = Buffer.alloc(0)

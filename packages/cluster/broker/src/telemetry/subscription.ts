@@ -34,9 +34,9 @@ export function subscriptionOf(
   for (const { resource, data } of image.configs.resources.values()) {
     if (resource.type !== ConfigResourceType.CLIENT_METRICS) continue
     const values = new Map(configs.describeClientMetrics(data).map(({ name, value }) => [name, value ?? '']))
-    const wanted = listOf(values.get('metrics'))
-    if (wanted.length === 0 || !listOf(values.get('match')).every((pattern) => matches(pattern, client))) continue
-    for (const metric of wanted) metrics.add(metric)
+    const requested = splitList(values.get('metrics'))
+    if (requested.length === 0 || !splitList(values.get('match')).every((pattern) => matches(pattern, client))) continue
+    for (const metric of requested) metrics.add(metric)
     intervalMs = Math.min(intervalMs, Number(values.get('interval.ms')))
   }
   const names = metrics.has(ALL) ? [ALL] : [...metrics].sort()
@@ -45,7 +45,7 @@ export function subscriptionOf(
 }
 
 /** True if the client should send this metric. */
-export function isWanted({ metrics }: Subscription, name: string): boolean {
+export function isSubscribed({ metrics }: Subscription, name: string): boolean {
   return metrics.some((prefix) => prefix === ALL || name.startsWith(prefix))
 }
 
@@ -61,7 +61,7 @@ function matches(pattern: string, client: ClientProperties): boolean {
   }
 }
 
-function listOf(text = ''): string[] {
+function splitList(text = ''): string[] {
   return text
     .split(',')
     .map((part) => part.trim())

@@ -33,11 +33,11 @@ export interface VerificationRequest {
 /** The result for each partition: NONE or an error code. */
 export type VerificationResult = (topic: string, index: number) => number
 
-type Asked = AddPartitionsToTxnRequestAddPartitionsToTxnTransaction
+type TransactionRequest = AddPartitionsToTxnRequestAddPartitionsToTxnTransaction
 type TransactionResult = AddPartitionsToTxnResponseAddPartitionsToTxnResult
 
 /** Brokers use AddPartitionsToTxn from this version on. */
-const FOR_BROKERS = 4
+const INTER_BROKER_SINCE = 4
 /** The transaction version of clients that let the leader add their partitions. */
 const WITH_IMPLICIT_PARTITIONS = 2
 
@@ -52,7 +52,7 @@ export interface AddPartitionsToTxnManagerOptions {
 
 export class AddPartitionsToTxnManager {
   readonly #options: AddPartitionsToTxnManagerOptions
-  readonly #byCoordinator = new Map<number, RequestBatcher<Asked, TransactionResult | null>>()
+  readonly #byCoordinator = new Map<number, RequestBatcher<TransactionRequest, TransactionResult | null>>()
 
   constructor(options: AddPartitionsToTxnManagerOptions) {
     this.#options = options
@@ -64,15 +64,15 @@ export class AddPartitionsToTxnManager {
     const index = transactions.partitionFor(transactionalId)
     const coordinator = metadata.image.topics.topic(TRANSACTION_TOPIC)?.partitions.get(index)?.leader ?? -1
     if (coordinator < 0) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE
-    return coordinator === id ? await this.#askHere(request) : await this.#askUntilReady(coordinator, request)
+    return coordinator === id ? await this.#verifyLocally(request) : await this.#verifyWithRetries(coordinator, request)
   }
 
   /** Retries while the producer's previous transaction is completing, which usually takes a few milliseconds. */
-  async #askUntilReady(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
+  async #verifyWithRetries(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
     const { clock, config } = this.#options
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
     for (;;) {
-      const result = await this.#askAt(coordinator, request)
+      const result = await this.#verifyRemotely(coordinator, request)
       const isBusy = Array.from(request.partitions).some(([topic, indexes]) =>
         indexes.some((index) => result(topic, index) === ErrorCode.CONCURRENT_TRANSACTIONS),
       )
@@ -81,7 +81,12 @@ export class AddPartitionsToTxnManager {
     }
   }
 
-  async #askHere({ transactionalId, producer, partitions, adds }: VerificationRequest): Promise<VerificationResult> {
+  async #verifyLocally({
+    transactionalId,
+    producer,
+    partitions,
+    adds,
+  }: VerificationRequest): Promise<VerificationResult> {
     const { transactions } = this.#options
     if (adds) {
       const error = await transactions.addPartitions(transactionalId, producer, partitions, WITH_IMPLICIT_PARTITIONS)
@@ -92,9 +97,9 @@ export class AddPartitionsToTxnManager {
     return (topic, index) => (contains(result, topic, index) ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE)
   }
 
-  async #askAt(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
+  async #verifyRemotely(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
     const { transactionalId, producer, partitions, adds } = request
-    const asked = createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction({
+    const transaction = createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction({
       transactionalId,
       ...producer,
       verifyOnly: !adds,
@@ -103,7 +108,7 @@ export class AddPartitionsToTxnManager {
       ),
     })
     try {
-      const response = await this.#batchedFor(coordinator).add(asked)
+      const response = await this.#batcherFor(coordinator).add(transaction)
       if (response === null) return () => ErrorCode.NETWORK_EXCEPTION
       return (topic, index) =>
         response.topicResults
@@ -117,7 +122,7 @@ export class AddPartitionsToTxnManager {
     }
   }
 
-  #batchedFor(coordinator: number): RequestBatcher<Asked, TransactionResult | null> {
+  #batcherFor(coordinator: number): RequestBatcher<TransactionRequest, TransactionResult | null> {
     let batched = this.#byCoordinator.get(coordinator)
     if (batched === undefined) {
       batched = new RequestBatcher(async (transactions) => await this.#send(coordinator, transactions))
@@ -127,16 +132,17 @@ export class AddPartitionsToTxnManager {
   }
 
   /** A request may contain each transactional id once. Duplicates resolve to null, and the caller must retry. */
-  async #send(coordinator: number, transactions: readonly Asked[]): Promise<(TransactionResult | null)[]> {
-    const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
-    const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })
+  async #send(coordinator: number, transactions: readonly TransactionRequest[]): Promise<(TransactionResult | null)[]> {
+    const unique = new Map(transactions.toReversed().map((transaction) => [transaction.transactionalId, transaction]))
+    const request = createAddPartitionsToTxnRequest({ transactions: [...unique.values()] })
     const { peers } = this.#options
-    const response = await peers.request(coordinator, AddPartitionsToTxnRequestType, request, FOR_BROKERS)
+    const response = await peers.request(coordinator, AddPartitionsToTxnRequestType, request, INTER_BROKER_SINCE)
     if (response.errorCode !== ErrorCode.NONE) return transactions.map(() => null)
-    return transactions.map((asked) =>
-      once.get(asked.transactionalId) === asked
-        ? (response.resultsByTransaction.find(({ transactionalId }) => transactionalId === asked.transactionalId) ??
-          null)
+    return transactions.map((transaction) =>
+      unique.get(transaction.transactionalId) === transaction
+        ? (response.resultsByTransaction.find(
+            ({ transactionalId }) => transactionalId === transaction.transactionalId,
+          ) ?? null)
         : null,
     )
   }

@@ -60,7 +60,7 @@ export async function writeMarker(local: LocalPartitions, marker: Marker): Promi
 async function writeTo(local: LocalPartitions, topic: string, index: number, end: EndTransaction): Promise<number> {
   const partition = local.replicas.findByName(topic, index)
   if (typeof partition === 'number') return partition
-  if (topic === GROUP_TOPIC) return forPartitions(await local.groups.endTransaction(index, end))
+  if (topic === GROUP_TOPIC) return toPartitionError(await local.groups.endTransaction(index, end))
   // The topic has become a mirror since the transaction began. A marker would take the offset of a mirrored record.
   if (partition.isReadOnly) return ErrorCode.NONE
   const result = partition.appendMarker(end)
@@ -70,7 +70,7 @@ async function writeTo(local: LocalPartitions, topic: string, index: number, end
 }
 
 /** Kafka's transaction coordinators expect the errors of a partition, not of a group coordinator. */
-function forPartitions(errorCode: number): number {
+function toPartitionError(errorCode: number): number {
   switch (errorCode) {
     case ErrorCode.NOT_COORDINATOR:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
@@ -101,7 +101,7 @@ export class MarkerSender {
     const { leaders, left } = await this.#leadersOf(partitions)
     await Promise.all(
       Array.from(leaders, async ([leader, topics]) => {
-        for (const [topic, index] of await this.#writeAt(leader, end, topics)) add(left, topic, index)
+        for (const [topic, index] of await this.#sendToLeader(leader, end, topics)) add(left, topic, index)
       }),
     )
     return left
@@ -131,7 +131,7 @@ export class MarkerSender {
   }
 
   /** Resolves to the partitions that must be retried. */
-  async #writeAt(leader: number, end: EndTransaction, topics: TopicPartitions): Promise<[string, number][]> {
+  async #sendToLeader(leader: number, end: EndTransaction, topics: TopicPartitions): Promise<[string, number][]> {
     const marker = createWriteTxnMarkersRequestWritableTxnMarker({
       producerId: end.producerId,
       producerEpoch: end.producerEpoch,
@@ -145,7 +145,7 @@ export class MarkerSender {
     try {
       const result = await (leader === this.#options.id
         ? writeMarker(this.#options, marker)
-        : this.#batchedFor(leader).add(marker))
+        : this.#batcherFor(leader).add(marker))
       return result.topics.flatMap(({ name, partitions }) =>
         partitions
           .filter(({ errorCode }) => !this.#isDone(errorCode, name, end))
@@ -176,7 +176,7 @@ export class MarkerSender {
     return true
   }
 
-  #batchedFor(leader: number): RequestBatcher<Marker, MarkerResult> {
+  #batcherFor(leader: number): RequestBatcher<Marker, MarkerResult> {
     let batched = this.#byLeader.get(leader)
     if (batched === undefined) {
       batched = new RequestBatcher(async (markers) => {

@@ -5,18 +5,22 @@ const producer = { producerId: 7, producerEpoch: 2 }
 
 describe('a first batch that the producer has to send again', () => {
   it('holds back the later batches of its epoch, even if these were postponed too', () => {
-    const joins = new VerificationGuards()
-    joins.postpone(producer, 10)
-    joins.postpone(producer, 20)
-    expect([10, 20, 30].map((sequence) => joins.overtakes(producer, sequence))).toEqual([false, true, true])
-    expect(joins.overtakes({ ...producer, producerEpoch: 3 }, 20)).toBe(false)
-    expect(joins.overtakes({ ...producer, producerId: 8 }, 20)).toBe(false)
+    const verificationGuards = new VerificationGuards()
+    verificationGuards.postpone(producer, 10)
+    verificationGuards.postpone(producer, 20)
+    expect([10, 20, 30].map((sequence) => verificationGuards.overtakes(producer, sequence))).toEqual([
+      false,
+      true,
+      true,
+    ])
+    expect(verificationGuards.overtakes({ ...producer, producerEpoch: 3 }, 20)).toBe(false)
+    expect(verificationGuards.overtakes({ ...producer, producerId: 8 }, 20)).toBe(false)
   })
 
   it('is forgotten at the end of the transaction', () => {
-    const joins = new VerificationGuards()
-    joins.postpone(producer, 10)
-    joins.ended(producer)
-    expect(joins.overtakes(producer, 20)).toBe(false)
+    const verificationGuards = new VerificationGuards()
+    verificationGuards.postpone(producer, 10)
+    verificationGuards.ended(producer)
+    expect(verificationGuards.overtakes(producer, 20)).toBe(false)
   })
 })

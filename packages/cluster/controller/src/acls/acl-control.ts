@@ -48,11 +48,11 @@ export class AclControl {
     const known = new Set(Array.from(this.#state.acls.values(), keyOf))
     const records: MetadataRecord[] = []
     const results = creations.map((creation) => {
-      const errorMessage = refusalOf(creation)
+      const errorMessage = validateCreation(creation)
       if (errorMessage !== null) {
         return createCreateAclsResponseAclCreationResult({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage })
       }
-      const wrongHost = hostRefusal(creation.host, this.#state)
+      const wrongHost = validateHost(creation.host, this.#state)
       if (wrongHost !== null) return createCreateAclsResponseAclCreationResult(wrongHost)
       const acl = aclOf(creation)
       if (!known.has(keyOf(acl))) {
@@ -113,7 +113,7 @@ function keyOf(acl: StandardAcl): string {
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permissionType])
 }
 
-function refusalOf(creation: CreateAclsRequestAclCreation): string | null {
+function validateCreation(creation: CreateAclsRequestAclCreation): string | null {
   const { resourceType, resourceName, resourcePatternType, principal, operation, permissionType } = creation
   if (resourceType === ResourceType.CLUSTER && resourceName !== CLUSTER_NAME) {
     return `The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`
@@ -135,7 +135,7 @@ function refusalOf(creation: CreateAclsRequestAclCreation): string | null {
   return `Could not parse principal from \`${principal}\` (no colon is present separating the principal type from the principal name)`
 }
 
-function hostRefusal(host: string, state: ControllerState): { errorCode: number; errorMessage: string } | null {
+function validateHost(host: string, state: ControllerState): { errorCode: number; errorMessage: string } | null {
   if (host === '') return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'The host is empty: write * for all' }
   if (!host.includes('/')) return null
   const old = [...state.brokers.values(), ...state.controllers.values()].find(

@@ -15,7 +15,8 @@ export const describeConfigsHandler: AnyHandler<ControllerServices> = controller
 >({
   request: DescribeConfigsRequestType,
   response: DescribeConfigsResponseType,
-  asked: ({ resources }) => resources.map(({ resourceType, resourceName }) => `${resourceType}:${resourceName}`),
+  requestedNames: ({ resources }) =>
+    resources.map(({ resourceType, resourceName }) => `${resourceType}:${resourceName}`),
   handle: (request, call) => {
     const { nodeId, configs } = call
     return describeConfigs(request, call, { nodeId, configs, image: call.image() })

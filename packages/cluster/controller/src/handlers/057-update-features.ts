@@ -30,7 +30,7 @@ export const updateFeaturesHandler: AnyHandler<ControllerServices> = controllerH
 >({ request: UpdateFeaturesRequestType, response: UpdateFeaturesResponseType, handle: updateFeatures })
 
 async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCall): Promise<UpdateFeaturesResponse> {
-  const answer = (errorCode: number, errorMessage: string | null): UpdateFeaturesResponse =>
+  const buildResponse = (errorCode: number, errorMessage: string | null): UpdateFeaturesResponse =>
     createUpdateFeaturesResponse({
       errorCode,
       errorMessage,
@@ -38,7 +38,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
         createUpdateFeaturesResponseUpdatableFeatureResult({ feature, errorCode, errorMessage }),
       ),
     })
-  const refused = (errorCode: number): UpdateFeaturesResponse => answer(errorCode, errorInfo(errorCode).text)
+  const refused = (errorCode: number): UpdateFeaturesResponse => buildResponse(errorCode, errorInfo(errorCode).text)
   if (!isAllowedOnCluster(call, 'ALTER')) return refused(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
   const controller = call.activeController()
   if (controller === null) return refused(ErrorCode.NOT_CONTROLLER)
@@ -51,10 +51,10 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
   const kraft = updates.find(({ feature }) => feature === KRAFT_VERSION)
   const others = updates.filter((update) => update !== kraft)
   const failed = (errorCode: number, message: string): UpdateFeaturesResponse =>
-    answer(errorCode, `The update failed for all features since the following feature had an error: ${message}`)
+    buildResponse(errorCode, `The update failed for all features since the following feature had an error: ${message}`)
   const upgradeKRaft = async (onlyCheck: boolean): Promise<string | null> => {
     if (kraft === undefined) return null
-    const refusal = refusalOfKRaftVersion(kraft, call.nodeId)
+    const refusal = validateKRaftUpgrade(kraft, call.nodeId)
     if (refusal !== null) return `Invalid update version ${kraft.level} for feature ${KRAFT_VERSION}. ${refusal}`
     return await call.quorum.upgradeKRaftVersion(kraft.level, onlyCheck)
   }
@@ -64,7 +64,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
     if (problem !== null) return failed(ErrorCode.INVALID_UPDATE_VERSION, problem)
     await controller.run((shard) => shard.updateFeatures(others, validateOnly))
     const late = validateOnly ? null : await upgradeKRaft(false)
-    return late === null ? answer(ErrorCode.NONE, null) : failed(ErrorCode.INVALID_UPDATE_VERSION, late)
+    return late === null ? buildResponse(ErrorCode.NONE, null) : failed(ErrorCode.INVALID_UPDATE_VERSION, late)
   } catch (error) {
     if (!(error instanceof OperationError)) throw error
     return error.errorCode === ErrorCode.NOT_CONTROLLER
@@ -74,7 +74,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
 }
 
 /** The quorum checks the other voters. */
-function refusalOfKRaftVersion(
+function validateKRaftUpgrade(
   { level, upgradeType }: { readonly level: number; readonly upgradeType: number },
   nodeId: number,
 ): string | null {

@@ -12,11 +12,11 @@ import { Transfers } from './transfers.ts'
 
 /** At the end of each window, repeated and dropped events are reported and the quotas reset. */
 const WINDOW_MS = 60_000
-const SHARE_BYTES = 256 * 1024
+const SENDER_QUOTA_BYTES = 256 * 1024
 /** Above this total per window, each sender gets only the reduced quota. */
 const WINDOW_BYTES = 16 * 1024 * 1024
-const SMALL_SHARE_BYTES = 4096
-const MAX_NAME = 1000
+const REDUCED_QUOTA_BYTES = 4096
+const MAX_NAME_LENGTH = 1000
 /** Beyond this many pairs of user and topic, the oldest is evicted, and its next access is logged again. */
 const MAX_ACCESSES = 100_000
 
@@ -46,7 +46,7 @@ export interface AuditOptions {
   readonly topic?: string | undefined
 }
 
-interface Share {
+interface SenderQuota {
   readonly first: Pick<AuditEventInit, 'event' | 'principal' | 'host'>
   bytes: number
   dropped: number
@@ -63,7 +63,7 @@ export class AuditLog {
   readonly transfers: Transfers | null
   readonly topic: string | undefined
   readonly #options: AuditOptions
-  readonly #shares = new Map<string, Share>()
+  readonly #quotas = new Map<string, SenderQuota>()
   readonly #repeats = new Map<string, Repeats>()
   readonly #accesses = new LruCache<string, true>({ maxSize: MAX_ACCESSES })
   #windowBytes = 0
@@ -81,9 +81,9 @@ export class AuditLog {
   changed(audited: AuditedRequest): void {
     const { apiKey, api, principal, host } = audited
     for (const outcome of changeOutcomes(audited, this.#options.topicName ?? (() => undefined))) {
-      const facts = { principal, host, api, ...outcome }
-      if (isCommit(apiKey) && hasChanged(facts)) this.#committed(this.#eventOf(facts))
-      else this.record(facts)
+      const init = { principal, host, api, ...outcome }
+      if (isCommit(apiKey) && hasChanged(init)) this.#recordCommit(this.#createEvent(init))
+      else this.record(init)
     }
   }
 
@@ -129,16 +129,16 @@ export class AuditLog {
   }
 
   /** Returns false if the event is dropped. */
-  record(facts: AuditEventInit): boolean {
-    if (hasChanged(facts) || (facts.event === 'export' && facts.errors.length === 0))
-      return this.#emit(this.#eventOf(facts))
-    const share = this.#shareOf(facts)
+  record(init: AuditEventInit): boolean {
+    if (hasChanged(init) || (init.event === 'export' && init.errors.length === 0))
+      return this.#emit(this.#createEvent(init))
+    const quota = this.#quotaFor(init)
     // This comes first, so that a request with thousands of names costs little.
-    if (this.#isFull(share)) {
-      share.dropped++
+    if (this.#isFull(quota)) {
+      quota.dropped++
       return false
     }
-    const event = this.#eventOf(facts)
+    const event = this.#createEvent(init)
     const key = JSON.stringify({ ...event, time: 0 })
     const before = this.#repeats.get(key)
     if (before !== undefined) {
@@ -146,7 +146,7 @@ export class AuditLog {
       before.count++
       return true
     }
-    this.#use(share, Buffer.byteLength(key))
+    this.#charge(quota, Buffer.byteLength(key))
     // Clients repeat rejected requests many times a second, and some log in for each request.
     if (event.event === 'refused' || event.event === 'login') this.#repeats.set(key, { last: event, count: 0 })
     return this.#emit(event)
@@ -157,14 +157,14 @@ export class AuditLog {
     this.#timer?.cancel()
     this.#timer = null
     for (const repeats of this.#repeats.values()) this.#report(repeats)
-    for (const { first, dropped: count } of this.#shares.values()) {
+    for (const { first, dropped: count } of this.#quotas.values()) {
       if (count === 0) continue
       const principal = senderOf(first) === first.principal ? first.principal : ''
-      const facts = { principal, host: first.host, api: '', resource: null, errors: [], details: { of: first.event } }
-      this.#emit({ ...this.#eventOf({ event: 'dropped', ...facts }), count })
+      const init = { principal, host: first.host, api: '', resource: null, errors: [], details: { of: first.event } }
+      this.#emit({ ...this.#createEvent({ event: 'dropped', ...init }), count })
     }
     this.#repeats.clear()
-    this.#shares.clear()
+    this.#quotas.clear()
     this.#windowBytes = 0
   }
 
@@ -172,23 +172,23 @@ export class AuditLog {
    * A consumer with manual assignment commits like an offset reset tool, but continuously. After its first commit in a
    * window, only a rewind is reported immediately.
    */
-  #committed(event: AuditEvent): void {
-    const key = JSON.stringify({ ...event, time: 0 }, (name, value: unknown) => (VARYING.has(name) ? 0 : value))
+  #recordCommit(event: AuditEvent): void {
+    const key = JSON.stringify({ ...event, time: 0 }, (name, value: unknown) => (OFFSET_FIELDS.has(name) ? 0 : value))
     const before = this.#repeats.get(key)
     if (before === undefined) {
-      const share = this.#shareOf(event)
-      if (!this.#isFull(share)) this.#repeats.set(key, { last: event, count: 0 })
-      this.#use(share, Buffer.byteLength(key))
+      const quota = this.#quotaFor(event)
+      if (!this.#isFull(quota)) this.#repeats.set(key, { last: event, count: 0 })
+      this.#charge(quota, Buffer.byteLength(key))
       this.#emit(event)
       return
     }
     const earlier = offsetsOf(before.last)
     // A long partition list is truncated, which could hide a rewind.
-    const mayGoBack = offsetsOf(event).some((offset, at) => offset === undefined || offset < earlier[at]!)
-    if (mayGoBack) this.#report(before)
+    const mayRewind = offsetsOf(event).some((offset, at) => offset === undefined || offset < earlier[at]!)
+    if (mayRewind) this.#report(before)
     before.last = event
     before.count++
-    if (mayGoBack) this.#report(before)
+    if (mayRewind) this.#report(before)
   }
 
   #report(repeats: Repeats): void {
@@ -196,31 +196,32 @@ export class AuditLog {
     repeats.count = 0
   }
 
-  #shareOf({ event, principal, host }: AuditEventInit): Share {
+  #quotaFor({ event, principal, host }: AuditEventInit): SenderQuota {
     const first = { event, principal, host }
     const key = `${event} ${senderOf(first)}`
-    if (!this.#shares.has(key)) this.#shares.set(key, { first, bytes: 0, dropped: 0 })
+    if (!this.#quotas.has(key)) this.#quotas.set(key, { first, bytes: 0, dropped: 0 })
     this.#timer ??= this.#options.clock.schedule(WINDOW_MS, () => this.flush())
-    return this.#shares.get(key)!
+    return this.#quotas.get(key)!
   }
 
-  #isFull({ bytes }: Share): boolean {
-    return bytes >= (this.#windowBytes < WINDOW_BYTES ? SHARE_BYTES : SMALL_SHARE_BYTES)
+  #isFull({ bytes }: SenderQuota): boolean {
+    return bytes >= (this.#windowBytes < WINDOW_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES)
   }
 
-  #use(share: Share, bytes: number): void {
-    share.bytes += bytes
+  #charge(quota: SenderQuota, bytes: number): void {
+    quota.bytes += bytes
     this.#windowBytes += bytes
   }
 
-  #eventOf({ event, principal, host, api, resource, errors, details }: AuditEventInit): AuditEvent {
+  #createEvent({ event, principal, host, api, resource, errors, details }: AuditEventInit): AuditEvent {
     return {
       time: this.#options.clock.now(),
       event,
-      principal: abridgedString(principal, MAX_NAME),
+      principal: abridgedString(principal, MAX_NAME_LENGTH),
       host,
-      api: abridgedString(api, MAX_NAME),
-      resource: resource === null ? null : { type: resource.type, name: abridgedString(resource.name, MAX_NAME) },
+      api: abridgedString(api, MAX_NAME_LENGTH),
+      resource:
+        resource === null ? null : { type: resource.type, name: abridgedString(resource.name, MAX_NAME_LENGTH) },
       errors,
       details: abridged(withoutSecrets(details)),
       count: 1,
@@ -240,7 +241,7 @@ export class AuditLog {
   }
 }
 
-const VARYING: ReadonlySet<string> = new Set(['committedOffset', 'committedLeaderEpoch'])
+const OFFSET_FIELDS: ReadonlySet<string> = new Set(['committedOffset', 'committedLeaderEpoch'])
 
 function offsetsOf({ details }: AuditEvent): (number | undefined)[] {
   const { partitions = [] } = details as { readonly partitions?: readonly { readonly committedOffset?: number }[] }

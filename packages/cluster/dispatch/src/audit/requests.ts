@@ -24,13 +24,13 @@ export interface AuditedRequest {
 
 type Outcome = Pick<AuditEventInit, 'event' | 'resource' | 'errors' | 'details'>
 
-interface Missing {
+interface MissingPermission {
   readonly operation: Operation
   readonly kind: ResourceKind
   readonly name: string
 }
 
-const REFUSALS: Readonly<Record<ResourceKind, number>> = {
+const AUTHORIZATION_ERRORS: Readonly<Record<ResourceKind, number>> = {
   TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
   CLUSTER: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -38,11 +38,11 @@ const REFUSALS: Readonly<Record<ResourceKind, number>> = {
   DELEGATION_TOKEN: ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
   USER: ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
 }
-const REFUSAL_CODES: ReadonlySet<number> = new Set(Object.values(REFUSALS))
+const AUTHORIZATION_ERROR_CODES: ReadonlySet<number> = new Set(Object.values(AUTHORIZATION_ERRORS))
 /** The fields that name a resource in responses. */
-const NAMES = ['name', 'topic', 'topicName', 'groupId', 'resourceName', 'transactionalId', 'key']
+const NAME_FIELDS = ['name', 'topic', 'topicName', 'groupId', 'resourceName', 'transactionalId', 'key']
 /** Redacted fields. Bytes may be keys, config values may be passwords, and offset metadata is private. */
-const HIDDEN: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'unknownTags', 'timeoutMs'])
+const REDACTED_FIELDS: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'unknownTags', 'timeoutMs'])
 
 /** The outcomes of a mutating request. */
 export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): Outcome[] {
@@ -50,7 +50,7 @@ export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): O
   const missing = missingByResource(denials)
   return changesOf(apiKey, request as Fields, response as Fields, topicName).map(({ resource, errorCode, details }) => {
     const errors = errorCode === ErrorCode.NONE ? [] : [errorInfo(errorCode).name]
-    if (!REFUSAL_CODES.has(errorCode)) return { event: 'change', resource, errors, details }
+    if (!AUTHORIZATION_ERROR_CODES.has(errorCode)) return { event: 'change', resource, errors, details }
     const own = missing.get(`${resource.type} ${resource.name}`) ?? missing.get(`TOPIC ${String(details['topic'])}`)
     return { event: 'refused', resource, errors, details: own ?? details }
   })
@@ -59,15 +59,15 @@ export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): O
 /** The outcomes of other requests. Many checks only filter a response, so a denial counts only with an error. */
 export function refusalOutcomes({ request, response, denials }: AuditedRequest): Outcome[] {
   const refusedNames = new Map<string, boolean>()
-  const codes = response === null ? REFUSAL_CODES : refusalsIn(response, refusedNames)
+  const codes = response === null ? AUTHORIZATION_ERROR_CODES : findAuthorizationErrors(response, refusedNames)
   const outcomes: Outcome[] = []
   for (const details of missingByResource(denials).values()) {
     const { kind, name } = details[0]!
-    if (!codes.has(REFUSALS[kind]) || refusedNames.get(name) === false) continue
+    if (!codes.has(AUTHORIZATION_ERRORS[kind]) || refusedNames.get(name) === false) continue
     outcomes.push({
       event: 'refused',
       resource: { type: kind, name },
-      errors: [errorInfo(REFUSALS[kind]).name],
+      errors: [errorInfo(AUTHORIZATION_ERRORS[kind]).name],
       details,
     })
   }
@@ -77,8 +77,8 @@ export function refusalOutcomes({ request, response, denials }: AuditedRequest):
   ]
 }
 
-function missingByResource(denials: readonly Denial[]): Map<string, Missing[]> {
-  const missing = new Map<string, Missing[]>()
+function missingByResource(denials: readonly Denial[]): Map<string, MissingPermission[]> {
+  const missing = new Map<string, MissingPermission[]>()
   for (const { operation, kind, names } of denials) {
     for (const name of names) {
       const own = missing.get(`${kind} ${name}`) ?? []
@@ -90,15 +90,15 @@ function missingByResource(denials: readonly Denial[]): Map<string, Missing[]> {
 }
 
 /** Returns the authorization error codes in a response, and records in `byName` which resources have one. */
-function refusalsIn(response: object, byName: Map<string, boolean>): Set<number> {
+function findAuthorizationErrors(response: object, byName: Map<string, boolean>): Set<number> {
   const codes = new Set<number>()
   const visit = (value: unknown): boolean => {
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
     const { errorCode } = value as { readonly errorCode?: number }
-    let isRefused = errorCode !== undefined && REFUSAL_CODES.has(errorCode)
+    let isRefused = errorCode !== undefined && AUTHORIZATION_ERROR_CODES.has(errorCode)
     if (isRefused) codes.add(errorCode!)
     for (const field of Object.values(value)) if (visit(field)) isRefused = true
-    const name = NAMES.map((field) => (value as Fields)[field]).find((one) => typeof one === 'string')
+    const name = NAME_FIELDS.map((field) => (value as Fields)[field]).find((one) => typeof one === 'string')
     if (name !== undefined) byName.set(name, isRefused || byName.get(name) === true)
     return isRefused
   }
@@ -110,8 +110,8 @@ export function withoutSecrets(value: unknown): unknown {
   if (typeof value === 'bigint') return Number(value)
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(withoutSecrets)
-  const kept = Object.entries(value).filter(
-    ([key, field]) => field !== null && field !== undefined && !ArrayBuffer.isView(field) && !HIDDEN.has(key),
+  const visible = Object.entries(value).filter(
+    ([key, field]) => field !== null && field !== undefined && !ArrayBuffer.isView(field) && !REDACTED_FIELDS.has(key),
   )
-  return Object.fromEntries(kept.map(([key, field]) => [key, withoutSecrets(field)]))
+  return Object.fromEntries(visible.map(([key, field]) => [key, withoutSecrets(field)]))
 }

@@ -3,10 +3,10 @@ import { abridgedString, type Clock, type Timer } from '@ottla/base'
 import { type AuditEvent, senderOf } from './event.ts'
 
 /** Clients choose their ids, so beyond this many aggregates per sender, the rest use the client id `*`. */
-const SENDER_SUMS = 1000
+const MAX_AGGREGATES_PER_SENDER = 1000
 /** At this number of ranges, the interval is flushed early. Nothing is dropped. */
 const MAX_RANGES = 200_000
-const MAX_NAME = 200
+const MAX_NAME_LENGTH = 200
 
 /** Records that a client produced or fetched. `to` is exclusive. */
 export interface Transfer {
@@ -24,7 +24,7 @@ interface Client {
   readonly clientId: string
 }
 
-interface Sum {
+interface Aggregate {
   readonly first: Client & Pick<Transfer, 'api' | 'topic'>
   readonly firstTime: number
   readonly ranges: Map<number, { readonly partition: number; from: number; to: number }>
@@ -36,7 +36,7 @@ export class Transfers {
   readonly #clock: Clock
   readonly #intervalMs: number
   readonly #emit: (event: AuditEvent) => void
-  readonly #sums = new Map<string, Sum>()
+  readonly #aggregates = new Map<string, Aggregate>()
   readonly #bySender = new Map<string, number>()
   #ranges = 0
   #timer: Timer | null = null
@@ -49,12 +49,12 @@ export class Transfers {
 
   add(client: Client, transfer: Transfer): void {
     const { partition, from, to, bytes } = transfer
-    const sum = this.#sumOf(client, transfer, abridgedString(client.clientId, MAX_NAME))
-    sum.lastTime = this.#clock.now()
-    sum.bytes += bytes
-    const range = sum.ranges.get(partition)
+    const aggregate = this.#aggregateFor(client, transfer, abridgedString(client.clientId, MAX_NAME_LENGTH))
+    aggregate.lastTime = this.#clock.now()
+    aggregate.bytes += bytes
+    const range = aggregate.ranges.get(partition)
     if (range === undefined) {
-      sum.ranges.set(partition, { partition, from, to })
+      aggregate.ranges.set(partition, { partition, from, to })
       if (++this.#ranges >= MAX_RANGES) this.flush()
       return
     }
@@ -65,7 +65,7 @@ export class Transfers {
   flush(): void {
     this.#timer?.cancel()
     this.#timer = null
-    for (const { first, firstTime, lastTime: time, bytes, ranges } of this.#sums.values()) {
+    for (const { first, firstTime, lastTime: time, bytes, ranges } of this.#aggregates.values()) {
       const { api, topic: name, principal, clientHost: host, clientId } = first
       const details = { clientId, firstTime, bytes, partitions: [...ranges.values()] }
       const event = api === 'Produce' ? 'produced' : 'consumed'
@@ -81,26 +81,26 @@ export class Transfers {
         count: 1,
       })
     }
-    this.#sums.clear()
+    this.#aggregates.clear()
     this.#bySender.clear()
     this.#ranges = 0
   }
 
-  #sumOf(client: Client, transfer: Transfer, clientId: string): Sum {
+  #aggregateFor(client: Client, transfer: Transfer, clientId: string): Aggregate {
     const { principal, clientHost } = client
     const { api, topic } = transfer
     const key = `${api} ${topic} ${clientHost} ${principal.length} ${principal}${clientId}`
-    const known = this.#sums.get(key)
+    const known = this.#aggregates.get(key)
     if (known !== undefined) return known
     const sender = senderOf({ event: 'consumed', principal, host: clientHost })
     const count = this.#bySender.get(sender) ?? 0
-    if (count >= SENDER_SUMS && clientId !== '*') return this.#sumOf(client, transfer, '*')
+    if (count >= MAX_AGGREGATES_PER_SENDER && clientId !== '*') return this.#aggregateFor(client, transfer, '*')
     this.#bySender.set(sender, count + 1)
     this.#timer ??= this.#clock.schedule(this.#intervalMs, () => this.flush())
     const firstTime = this.#clock.now()
     const first = { api, topic, principal, clientHost, clientId }
-    const sum: Sum = { first, firstTime, lastTime: firstTime, bytes: 0, ranges: new Map() }
-    this.#sums.set(key, sum)
-    return sum
+    const aggregate: Aggregate = { first, firstTime, lastTime: firstTime, bytes: 0, ranges: new Map() }
+    this.#aggregates.set(key, aggregate)
+    return aggregate
   }
 }

@@ -43,8 +43,8 @@ export function scramKeys(
 const ITERATIONS = 4096
 const SALT_BYTES = 24
 
-const FIRST = /^(n,(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)((?:,[a-z]+=[^,]+)*))$/i
-const FINAL = /^(c=([^,]+),r=([^,]+)),p=([^,]+)$/
+const CLIENT_FIRST = /^(n,(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)((?:,[a-z]+=[^,]+)*))$/i
+const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([^,]+)$/
 
 export function scramMechanism(options: ScramOptions): SaslMechanism {
   // Unknown users get a plausible salt, to prevent user enumeration. All brokers derive it from the same stored secret.
@@ -80,7 +80,8 @@ class ScramExchange implements SaslExchange {
 
   async evaluate(message: Buffer): Promise<SaslResponse> {
     const text = message.toString()
-    const result = this.#state === null ? await this.#first(text) : this.#final(text, this.#state)
+    const result =
+      this.#state === null ? await this.#handleClientFirst(text) : this.#handleClientFinal(text, this.#state)
     if (result !== null) return result
     const { user = null, token = null, credential = null } = this.#state ?? {}
     throw new SaslError(
@@ -89,8 +90,8 @@ class ScramExchange implements SaslExchange {
     )
   }
 
-  async #first(message: string): Promise<SaslResponse | null> {
-    const match = FIRST.exec(message)
+  async #handleClientFirst(message: string): Promise<SaslResponse | null> {
+    const match = CLIENT_FIRST.exec(message)
     if (match === null) return null
     const [, header, authorizationId = '', bare, name, clientNonce, extensions = ''] = match
     const user = name!.replaceAll('=2C', ',').replaceAll('=3D', '=')
@@ -112,8 +113,8 @@ class ScramExchange implements SaslExchange {
     return { challenge: Buffer.from(challenge), user: null }
   }
 
-  #final(message: string, state: FirstExchange): SaslResponse | null {
-    const match = FINAL.exec(message)
+  #handleClientFinal(message: string, state: FirstExchange): SaslResponse | null {
+    const match = CLIENT_FINAL.exec(message)
     const { credential, user, token, header, nonce, messages } = state
     if (match === null || credential === null) return null
     const [, withoutProof, binding, sentNonce, sentProof] = match

@@ -30,7 +30,7 @@ export class SaslSession {
   #exchange: SaslExchange | null = null
   #mechanism = ''
   #user: string | null = null
-  #endsAtMs = Infinity
+  #expiresAtMs = Infinity
   #renewableAtMs = Infinity
   #isByToken = false
   #failedUser: string | null = null
@@ -69,7 +69,7 @@ export class SaslSession {
   admits(apiKey: number): boolean {
     if (this.#exchange !== null) return apiKey === ApiKey.SaslAuthenticate
     if (this.#user === null) return BEFORE_LOGIN.has(apiKey)
-    return apiKey === ApiKey.SaslHandshake || this.#server.clock.monotonic() < this.#endsAtMs
+    return apiKey === ApiKey.SaslHandshake || this.#server.clock.monotonic() < this.#expiresAtMs
   }
 
   /** True if the client may log in now. With limited sessions it may do so again (KIP-368). */
@@ -134,7 +134,7 @@ export class SaslSession {
     ]
     if (limits.length === 0) return 0
     const sessionMs = Math.min(...limits)
-    this.#endsAtMs = clock.monotonic() + sessionMs
+    this.#expiresAtMs = clock.monotonic() + sessionMs
     this.#renewableAtMs = clock.monotonic() + MIN_REAUTH_INTERVAL_MS
     return sessionMs
   }

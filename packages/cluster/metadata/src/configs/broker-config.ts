@@ -1,7 +1,6 @@
 import type { ConfigDefinition, ConfigValue } from './definition.ts'
 import { ConfigError } from './definition.ts'
 import { brokerConfigOf, brokerConfigs } from './definitions.ts'
-import { isJvmOnly, refusalOf } from './foreign-keys.ts'
 import {
   type HostPort,
   type ListenerConfig,
@@ -11,10 +10,11 @@ import {
   parseQuorumVoters,
   type QuorumVoter,
 } from './listeners.ts'
+import { isJvmOnly, unsupportedKeyError } from './unsupported-keys.ts'
 import { parseConfigValue } from './value.ts'
 
 /** Configs of plugins and of Ottla. They get no warning about unknown keys. */
-const FREE_PREFIXES = ['ottla.', 'rsm.config.', 'rlmm.config.', 'listener.name.', 'config.providers.']
+const EXTENSION_PREFIXES = ['ottla.', 'rsm.config.', 'rlmm.config.', 'listener.name.', 'config.providers.']
 /** Only the authorizer reads these keys. */
 export const AUTHORIZER_KEYS: readonly string[] = ['super.users', 'allow.everyone.if.no.acl.found']
 
@@ -76,7 +76,7 @@ export class BrokerConfig {
     this.logDirs = logDirs.length > 0 ? logDirs : this.list('log.dir')
     this.metadataLogDir = this.text('metadata.log.dir') ?? this.logDirs[0]!
     this.describedProperties = withImplied(this.properties)
-    checkTogether(this)
+    checkConsistency(this)
   }
 
   /** True if ACLs decide what clients may do. */
@@ -203,25 +203,27 @@ export class BrokerConfig {
 /** True if server.properties may contain this key without a warning. */
 export function isBrokerKey(key: string): boolean {
   return (
-    brokerConfigs.has(key) || AUTHORIZER_KEYS.includes(key) || FREE_PREFIXES.some((prefix) => key.startsWith(prefix))
+    brokerConfigs.has(key) ||
+    AUTHORIZER_KEYS.includes(key) ||
+    EXTENSION_PREFIXES.some((prefix) => key.startsWith(prefix))
   )
 }
 
 function checkKeys(properties: ReadonlyMap<string, string>): string[] {
   const unknown: string[] = []
   for (const [key, value] of properties) {
-    const refusal = refusalOf(key, value)
+    const refusal = unsupportedKeyError(key, value)
     if (refusal !== null) throw new ConfigError(refusal)
     if (!isBrokerKey(key)) unknown.push(key)
   }
   return unknown
 }
 
-function checkTogether(config: BrokerConfig): void {
+function checkConsistency(config: BrokerConfig): void {
   checkIds(config)
   checkListeners(config)
   checkQuorum(config)
-  for (const [lower, upper] of ORDERED) {
+  for (const [lower, upper] of ORDERED_PAIRS) {
     if (config.number(lower) > config.number(upper)) {
       throw new ConfigError(
         `${lower} (${config.text(lower)}) must not be greater than ${upper} (${config.text(upper)})`,
@@ -315,7 +317,7 @@ function checkQuorum(config: BrokerConfig): void {
 }
 
 /** In each pair the first value must not be greater than the second. */
-const ORDERED: readonly (readonly [string, string])[] = [
+const ORDERED_PAIRS: readonly (readonly [string, string])[] = [
   ['replica.fetch.wait.max.ms', 'replica.lag.time.max.ms'],
   ['group.min.session.timeout.ms', 'group.max.session.timeout.ms'],
   ...['consumer', 'share', 'streams'].flatMap((kind) =>

@@ -44,10 +44,10 @@ export class ConfigError extends Error {
 
   /** The form of all messages about a single value. */
   static invalid(name: string, value: ConfigValue, reason: string): ConfigError {
-    return new ConfigError(invalidValueMessage(name, shown(value), reason))
+    return new ConfigError(invalidValueMessage(name, formatValue(value), reason))
   }
 }
 
-function shown(value: ConfigValue): string {
+function formatValue(value: ConfigValue): string {
   return typeof value === 'object' && value !== null ? `[${value.join(', ')}]` : String(value)
 }

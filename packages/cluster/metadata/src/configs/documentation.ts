@@ -1,5 +1,5 @@
 import { brokerConfigOf, dynamicBrokerConfigs, groupConfigs, topicConfigs } from './definitions.ts'
-import { withoutEffect } from './without-effect.ts'
+import { noEffectReason } from './without-effect.ts'
 
 /** Resolves to a function that returns the documentation of a config. The texts are loaded at the first call. */
 export async function loadConfigDocumentation(): Promise<(name: string) => string> {
@@ -16,6 +16,6 @@ export async function loadConfigDocumentation(): Promise<(name: string) => strin
 }
 
 function effectOf(name: string): string {
-  const reason = dynamicBrokerConfigs.has(name) ? withoutEffect(name) : null
+  const reason = dynamicBrokerConfigs.has(name) ? noEffectReason(name) : null
   return reason === null ? '' : ` It has no effect here: ${reason}.`
 }

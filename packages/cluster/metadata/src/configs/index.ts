@@ -50,4 +50,4 @@ export {
   validateTopicConfigs,
 } from './validation.ts'
 export { canonicalText, javaDouble, parseConfigText, parseConfigValue } from './value.ts'
-export { withoutEffect } from './without-effect.ts'
+export { noEffectReason } from './without-effect.ts'

@@ -6,7 +6,7 @@ import type { ConfigResolver } from './resolver.ts'
 const ENABLE = 'remote.storage.enable'
 const UNLIMITED = -1
 /** The local retention equals the total retention. */
-const AS_A_WHOLE = -2
+const SAME_AS_TOTAL = -2
 
 type Configs = ReadonlyMap<string, string>
 
@@ -45,7 +45,7 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
     const [totalName, localName, lagName] = [`retention.${unit}`, `local.retention.${unit}`, `remote.copy.lag.${unit}`]
     const value = (name: string): number => Number(resolver.topicValue(after, name))
     const total = value(totalName)
-    const local = value(localName) === AS_A_WHOLE ? total : value(localName)
+    const local = value(localName) === SAME_AS_TOTAL ? total : value(localName)
     if (total > UNLIMITED && (local === UNLIMITED || local > total)) {
       throw ConfigError.invalid(localName, local, `Value must not be more than ${totalName}, which is ${total}.`)
     }

@@ -101,7 +101,7 @@ export class ConfigResolver {
    */
   createdTopicEntries(own: ReadonlyMap<string, string>): ConfigEntry[] {
     const layers = this.#layers()
-    return shown(topicConfigs.values()).map((definition) => {
+    return publicDefinitions(topicConfigs.values()).map((definition) => {
       const { value, source } = this.#effective(definition, own, ConfigSource.DYNAMIC_TOPIC, layers)
       return entryOf(definition, own.get(definition.name) ?? value, source, [])
     })
@@ -128,7 +128,7 @@ export class ConfigResolver {
 
   /** DescribeConfigs of a client-metrics resource. */
   describeClientMetrics(own: ReadonlyMap<string, string>): ConfigEntry[] {
-    return shown(clientMetricsConfigs.values()).map((definition) => {
+    return publicDefinitions(clientMetricsConfigs.values()).map((definition) => {
       const set = own.get(definition.name)
       const source = set === undefined ? ConfigSource.DEFAULT : ConfigSource.DYNAMIC_CLIENT_METRICS
       const value = set === undefined ? (definition.defaultValue ?? null) : canonicalText(definition.type, set)
@@ -140,7 +140,7 @@ export class ConfigResolver {
   /** DescribeConfigs of this broker: all defined configs, and all unknown configs that are set. */
   describeBroker(): ConfigEntry[] {
     const { staticBroker, dynamicBroker, dynamicDefault } = this.#layers()
-    const names = new Set(shown(brokerConfigs.values()).map((definition) => definition.name))
+    const names = new Set(publicDefinitions(brokerConfigs.values()).map((definition) => definition.name))
     for (const layer of [staticBroker, dynamicDefault, dynamicBroker]) for (const name of layer.keys()) names.add(name)
     return [...names].sort().map((name) => this.#describeBrokerConfig(name, false))
   }
@@ -186,7 +186,7 @@ export class ConfigResolver {
     ownSource: number,
   ): ConfigEntry[] {
     const layers = this.#layers()
-    return shown(definitions).map((definition) => {
+    return publicDefinitions(definitions).map((definition) => {
       const { value } = this.#effective(definition, own, ownSource, layers)
       const first = definition.synonyms[0]
       const synonyms = first === undefined ? [] : this.#brokerSynonyms(first.name, definition.type === 'password')
@@ -234,7 +234,7 @@ export class ConfigResolver {
     for (const [layer, source] of order) {
       for (const synonym of definition.synonyms) {
         const value = layer.get(synonym.name)
-        if (value !== undefined) return { value: scaled(definition, value, synonym.factor), source }
+        if (value !== undefined) return { value: convertUnit(definition, value, synonym.factor), source }
       }
     }
     return { value: definition.defaultValue ?? firstOfDefault(definition), source: ConfigSource.DEFAULT }
@@ -247,7 +247,7 @@ function withoutUrlCredentials(name: string, value: string): string {
 }
 
 /** Converts a synonym's value to the unit of the config, for example hours to milliseconds. */
-function scaled(definition: ConfigDefinition, text: string, factor: number): string | null {
+function convertUnit(definition: ConfigDefinition, text: string, factor: number): string | null {
   if (isFirstOfList(definition)) return firstOf(text)
   if (factor === 1) return canonicalText(definition.type, text)
   const value = Number(parseConfigText(definition.name, 'int', text).value)
@@ -269,7 +269,7 @@ function firstOf(list: string): string | null {
   return list.split(',')[0]?.trim() || null
 }
 
-function shown(definitions: Iterable<ConfigDefinition>): ConfigDefinition[] {
+function publicDefinitions(definitions: Iterable<ConfigDefinition>): ConfigDefinition[] {
   return [...definitions].filter((definition) => !definition.internal)
 }
 

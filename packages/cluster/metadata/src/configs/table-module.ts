@@ -11,14 +11,14 @@ export function configTableModule(tables: readonly ConfigTable[]): string {
   for (const table of tables) {
     const [, ...rows] = table.text.trimEnd().split('\n')
     lines.push('', `export const ${table.name}: readonly (readonly string[])[] = [`)
-    for (const row of rows) lines.push(`  ${wordsOf(row)},`)
+    for (const row of rows) lines.push(`  ${formatRow(row)},`)
     lines.push(']')
   }
   return `${lines.join('\n')}\n`
 }
 
 /** Matches the formatter: one line if it fits into 120 columns, otherwise one line per cell. */
-function wordsOf(row: string): string {
+function formatRow(row: string): string {
   const words = row.split('\t').map((word) => `'${word.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`)
   const line = `[${words.join(', ')}]`
   return line.length + 3 <= 120 ? line : `[\n${words.map((word) => `    ${word},\n`).join('')}  ]`

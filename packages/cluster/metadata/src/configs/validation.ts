@@ -62,16 +62,16 @@ export function validateClientMetricsConfigs(
   if (interval !== undefined && (Number(interval) < 100 || Number(interval) > 3_600_000)) {
     throw refused(`Invalid value ${interval} for interval.ms, interval must be between 100 and 3600000 (1 hour)`)
   }
-  for (const pattern of listOf(configs.get('match'))) {
+  for (const pattern of splitList(configs.get('match'))) {
     const [name = '', expression, ...more] = pattern.split('=')
     const isPair = expression !== undefined && more.length === 0
-    if (!isPair || !CLIENT_MATCHES.has(name.trim()) || !isExpression(expression.trim())) {
+    if (!isPair || !CLIENT_MATCHES.has(name.trim()) || !isValidPattern(expression.trim())) {
       throw new ConfigError(`Illegal client matching pattern: ${pattern}`)
     }
   }
 }
 
-function isExpression(text: string): boolean {
+function isValidPattern(text: string): boolean {
   try {
     Pattern.ofConfig(text)
     return true
@@ -96,18 +96,18 @@ const CLIENT_MATCHES: ReadonlySet<string> = new Set([
  */
 export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string>, perBroker: boolean): void {
   const names = [...configs.keys()]
-  const complain = (refused: string[], why: string) => {
+  const rejectKeys = (refused: string[], why: string) => {
     if (refused.length > 0) throw new ConfigError(`${why}: [${refused.join(', ')}]`)
   }
   const definitions = names.map((name) => ({ name, definition: brokerConfigOf(name) }))
   const isStatic = ({ definition }: { definition: ConfigDefinition | undefined }) =>
     definition !== undefined && !dynamicBrokerConfigs.has(definition.name)
-  complain(
+  rejectKeys(
     definitions.filter(isStatic).map(({ name }) => name),
     'Cannot update these configs dynamically',
   )
   if (!perBroker) {
-    complain(
+    rejectKeys(
       definitions
         .filter(({ name, definition }) =>
           name.startsWith('listener.name.')
@@ -118,7 +118,7 @@ export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string
       'Cannot update these configs at default cluster level, broker id must be specified',
     )
   }
-  complain(
+  rejectKeys(
     names.filter((name) => LISTENER_ONLY.has(name)),
     'These security configs can be dynamically updated only per-listener using the listener prefix',
   )
@@ -153,6 +153,6 @@ function validateAll(definitions: ConfigDefinitions, configs: ReadonlyMap<string
   for (const [name, text] of configs) parseConfigValue(definitions.get(name)!, text)
 }
 
-function listOf(text: string | undefined): string[] {
+function splitList(text: string | undefined): string[] {
   return text === undefined || text.trim() === '' ? [] : text.trim().split(/\s*,\s*/)
 }

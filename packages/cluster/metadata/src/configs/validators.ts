@@ -9,7 +9,7 @@ export function validatorOf(valid: string): ConfigValidator {
   if (range !== null) return nonNull(between(Number(range[1]), Number(range[2] ?? Infinity)), Number)
   const list = /^(?:\(list\)|\[(.*)\]) no duplicates(, not empty)?(, or null)?$/.exec(valid)
   if (list !== null) {
-    return listOf(list[1]?.split(', ') ?? [], {
+    return listValidator(list[1]?.split(', ') ?? [], {
       emptyAllowed: list[2] === undefined,
       nullAllowed: list[3] !== undefined,
     })
@@ -19,7 +19,7 @@ export function validatorOf(valid: string): ConfigValidator {
   throw new Error(`there is no validator for "${valid}"`)
 }
 
-const anything: ConfigValidator = () => {}
+const acceptAny: ConfigValidator = () => {}
 
 function nonNull<T>(validate: Validator<T>, convert: (value: ConfigValue) => T): ConfigValidator {
   return (name, value) => {
@@ -28,11 +28,11 @@ function nonNull<T>(validate: Validator<T>, convert: (value: ConfigValue) => T):
   }
 }
 
-function listOf(
+function listValidator(
   words: readonly string[],
   rule: { readonly emptyAllowed: boolean; readonly nullAllowed: boolean },
 ): ConfigValidator {
-  const known = words.length === 0 ? anything : nonNull(oneOf(words), String)
+  const known = words.length === 0 ? acceptAny : nonNull(oneOf(words), String)
   return (name, value) => {
     if (value === null) {
       if (rule.nullAllowed) return
@@ -99,12 +99,12 @@ const nonNullString: ConfigValidator = (name, value) => {
 }
 
 const NAMED: ReadonlyMap<string, ConfigValidator> = new Map([
-  ['-', anything],
+  ['-', acceptAny],
   ['[1,...,9] or -1', gzipLevel],
   ['[partitionId]:[brokerId],[partitionId]:[brokerId],...', throttledReplicas],
   ['[latest, earliest, by_duration:PnDTnHnMn.nS]', shareOffsetReset],
   ['non-empty string', nonEmptyString],
   ['non-null string', nonNullString],
   // For the addresses of the quorum. Their parser checks the form, and an empty list is the default.
-  ['non-empty list', anything],
+  ['non-empty list', acceptAny],
 ])

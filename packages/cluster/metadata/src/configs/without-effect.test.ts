@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { dynamicBrokerConfigs } from './definitions.ts'
-import { withoutEffect } from './without-effect.ts'
+import { noEffectReason } from './without-effect.ts'
 
 /** The dynamic broker configs that the broker follows while it runs. */
 const FOLLOWED = [
@@ -68,8 +68,8 @@ const FOLLOWED = [
 ]
 
 it('every dynamic broker config is either applied or documented as having no effect', () => {
-  const followed = [...dynamicBrokerConfigs.keys()].filter((name) => withoutEffect(name) === null)
+  const followed = [...dynamicBrokerConfigs.keys()].filter((name) => noEffectReason(name) === null)
   expect(followed.sort()).toEqual(FOLLOWED)
-  expect(withoutEffect('listener.name.internal.ssl.cipher.suites')).toContain('server.properties')
-  expect(withoutEffect('listener.name.internal.max.connections')).toBe(null)
+  expect(noEffectReason('listener.name.internal.ssl.cipher.suites')).toContain('server.properties')
+  expect(noEffectReason('listener.name.internal.max.connections')).toBe(null)
 })

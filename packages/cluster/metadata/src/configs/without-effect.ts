@@ -24,7 +24,7 @@ const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
 ]
 
 /** Why a dynamic broker config has no effect, or null if it is applied. The name may have a listener prefix. */
-export function withoutEffect(name: string): string | null {
+export function noEffectReason(name: string): string | null {
   const own = brokerConfigOf(name)?.name ?? name
   return REASONS.find(([, names]) => names.test(own))?.[0] ?? null
 }

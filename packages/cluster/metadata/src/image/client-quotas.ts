@@ -60,12 +60,12 @@ export class ClientQuotasDelta {
 
   setQuota(record: ClientQuotaRecord): void {
     const entity = new Map(record.entity.map(({ entityType, entityName }) => [entityType, entityName]))
-    this.#of(entity).changes.set(record.key, record.remove ? null : record.value)
+    this.#getOrCreate(entity).changes.set(record.key, record.remove ? null : record.value)
   }
 
   finishSnapshot(): void {
     for (const { entity, quotas } of this.image.entities.values()) {
-      const { changes } = this.#of(entity)
+      const { changes } = this.#getOrCreate(entity)
       for (const key of quotas.keys()) if (!changes.has(key)) changes.set(key, null)
     }
   }
@@ -79,7 +79,7 @@ export class ClientQuotasDelta {
     return new ClientQuotasImage(entities)
   }
 
-  #of(entity: ClientQuotaEntity): ClientQuotaDelta {
+  #getOrCreate(entity: ClientQuotaEntity): ClientQuotaDelta {
     const key = clientQuotaKey(entity)
     let delta = this.changes.get(key)
     if (delta === undefined) {

@@ -83,9 +83,9 @@ export class ClusterImage {
 }
 
 /** 3.7-IV2: registrations have directories. */
-const DIRECTORIES = 17
+const DIRECTORIES_SINCE = 17
 /** 4.3-IV0: registrations have cordoned directories. */
-const CORDONED_DIRECTORIES = 30
+const CORDONED_DIRECTORIES_SINCE = 30
 
 /** Converts a record to a registration. */
 export function brokerRegistrationOf(record: RegisterBrokerRecord): BrokerRegistration {
@@ -142,9 +142,9 @@ export function registerBrokerRecordOf(broker: BrokerRegistration, metadataVersi
     rack: broker.rack,
     fenced: broker.fenced,
     inControlledShutdown: broker.inControlledShutdown,
-    logDirs: metadataVersion >= DIRECTORIES ? [...broker.directories] : [],
+    logDirs: metadataVersion >= DIRECTORIES_SINCE ? [...broker.directories] : [],
     cordonedLogDirs:
-      metadataVersion >= CORDONED_DIRECTORIES && broker.cordonedDirectories !== null
+      metadataVersion >= CORDONED_DIRECTORIES_SINCE && broker.cordonedDirectories !== null
         ? [...broker.cordonedDirectories]
         : null,
   })
@@ -220,15 +220,15 @@ export class ClusterDelta {
   }
 
   fenceBroker(record: FenceBrokerRecord): void {
-    this.changedBrokers.set(record.id, { ...this.#registered(record.id, record.epoch), fenced: true })
+    this.changedBrokers.set(record.id, { ...this.#requireBroker(record.id, record.epoch), fenced: true })
   }
 
   unfenceBroker(record: UnfenceBrokerRecord): void {
-    this.changedBrokers.set(record.id, { ...this.#registered(record.id, record.epoch), fenced: false })
+    this.changedBrokers.set(record.id, { ...this.#requireBroker(record.id, record.epoch), fenced: false })
   }
 
   changeBroker(record: BrokerRegistrationChangeRecord): void {
-    const before = this.#registered(record.brokerId, record.brokerEpoch)
+    const before = this.#requireBroker(record.brokerId, record.brokerEpoch)
     this.changedBrokers.set(record.brokerId, changedBrokerRegistration(before, record))
   }
 
@@ -255,7 +255,7 @@ export class ClusterDelta {
     )
   }
 
-  #registered(id: number, epoch: number): BrokerRegistration {
+  #requireBroker(id: number, epoch: number): BrokerRegistration {
     const broker = this.broker(id)
     if (broker === null) throw new Error(`a record changes broker ${id}, which is not registered`)
     if (broker.epoch !== epoch) {

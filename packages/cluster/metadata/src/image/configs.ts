@@ -24,7 +24,7 @@ export interface ConfigurationImage {
   readonly data: ReadonlyMap<string, string>
 }
 
-const NOTHING: ReadonlyMap<string, string> = new Map()
+const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
 
 /** The dynamic configs of all resources. */
 export class ConfigurationsImage {
@@ -38,7 +38,7 @@ export class ConfigurationsImage {
 
   /** The configs that are set on a resource. Empty if there are none. */
   of(type: number, name: string): ReadonlyMap<string, string> {
-    return this.resources.get(configResourceKey(type, name))?.data ?? NOTHING
+    return this.resources.get(configResourceKey(type, name))?.data ?? NO_CONFIGS
   }
 }
 
@@ -71,7 +71,7 @@ export class ConfigurationsDelta {
   }
 
   setConfig(record: ConfigRecord): void {
-    this.#of({ type: record.resourceType, name: record.resourceName }).changes.set(record.name, record.value)
+    this.#getOrCreate({ type: record.resourceType, name: record.resourceName }).changes.set(record.name, record.value)
   }
 
   /** Deleting a topic deletes its configs too. There are no records for that. */
@@ -81,7 +81,7 @@ export class ConfigurationsDelta {
 
   finishSnapshot(): void {
     for (const { resource, data } of this.image.resources.values()) {
-      const { changes } = this.#of(resource)
+      const { changes } = this.#getOrCreate(resource)
       for (const name of data.keys()) if (!changes.has(name)) changes.set(name, null)
     }
   }
@@ -89,19 +89,19 @@ export class ConfigurationsDelta {
   apply(): ConfigurationsImage {
     let { resources } = this.image
     for (const [key, { resource, changes }] of this.changes) {
-      const data = sortedByKey(resources.get(key)?.data ?? NOTHING, changes)
+      const data = sortedByKey(resources.get(key)?.data ?? NO_CONFIGS, changes)
       resources = data.size === 0 ? resources.delete(key) : resources.set(key, { resource, data })
     }
     return new ConfigurationsImage(resources)
   }
 
   #removeAll(resource: ConfigResource): void {
-    const { changes } = this.#of(resource)
+    const { changes } = this.#getOrCreate(resource)
     for (const name of changes.keys()) changes.set(name, null)
     for (const name of this.image.of(resource.type, resource.name).keys()) changes.set(name, null)
   }
 
-  #of(resource: ConfigResource): ConfigurationDelta {
+  #getOrCreate(resource: ConfigResource): ConfigurationDelta {
     const key = configResourceKey(resource.type, resource.name)
     let delta = this.changes.get(key)
     if (delta === undefined) {

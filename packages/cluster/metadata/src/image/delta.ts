@@ -107,7 +107,7 @@ export class MetadataDelta {
   }
 }
 
-const nothing = (): void => {}
+const ignore = (): void => {}
 
 const HANDLERS: { readonly [N in MetadataRecordName]: (delta: MetadataDelta, record: MetadataRecords[N]) => void } = {
   RegisterBrokerRecord: (delta, record) => delta.getOrCreateCluster().registerBroker(record),
@@ -135,9 +135,9 @@ const HANDLERS: { readonly [N in MetadataRecordName]: (delta: MetadataDelta, rec
   RemoveUserScramCredentialRecord: (delta, record) => delta.getOrCreateScram().remove(record),
   DelegationTokenRecord: (delta, record) => delta.getOrCreateDelegationTokens().set(record),
   RemoveDelegationTokenRecord: (delta, record) => delta.getOrCreateDelegationTokens().remove(record),
-  NoOpRecord: nothing,
-  ZkMigrationStateRecord: nothing,
-  BeginTransactionRecord: nothing,
-  EndTransactionRecord: nothing,
-  AbortTransactionRecord: nothing,
+  NoOpRecord: ignore,
+  ZkMigrationStateRecord: ignore,
+  BeginTransactionRecord: ignore,
+  EndTransactionRecord: ignore,
+  AbortTransactionRecord: ignore,
 }

@@ -50,16 +50,16 @@ export class ScramDelta {
       serverKey: Buffer.from(record.serverKey),
       iterations: record.iterations,
     }
-    this.#of(record.mechanism).set(record.name, credential)
+    this.#getOrCreate(record.mechanism).set(record.name, credential)
   }
 
   remove(record: RemoveUserScramCredentialRecord): void {
-    this.#of(record.mechanism).set(record.name, null)
+    this.#getOrCreate(record.mechanism).set(record.name, null)
   }
 
   finishSnapshot(): void {
     for (const [mechanism, users] of this.image.mechanisms) {
-      const changes = this.#of(mechanism)
+      const changes = this.#getOrCreate(mechanism)
       for (const user of users.keys()) if (!changes.has(user)) changes.set(user, null)
     }
   }
@@ -73,7 +73,7 @@ export class ScramDelta {
     return new ScramImage(sortedById(this.image.mechanisms, changed))
   }
 
-  #of(mechanism: ScramMechanism): Map<string, ScramCredential | null> {
+  #getOrCreate(mechanism: ScramMechanism): Map<string, ScramCredential | null> {
     let users = this.changes.get(mechanism)
     if (users === undefined) {
       users = new Map()

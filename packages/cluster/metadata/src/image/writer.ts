@@ -27,7 +27,7 @@ export function sortedById<V>(
   before: ReadonlyMap<number, V>,
   changes: ReadonlyMap<number, V | null>,
 ): ReadonlyMap<number, V> {
-  return sorted(before, changes, (a, b) => a - b)
+  return applySorted(before, changes, (a, b) => a - b)
 }
 
 /** Like `sortedById`, for string keys in code unit order. */
@@ -35,10 +35,10 @@ export function sortedByKey<V>(
   before: ReadonlyMap<string, V>,
   changes: ReadonlyMap<string, V | null>,
 ): ReadonlyMap<string, V> {
-  return sorted(before, changes, (a, b) => (a < b ? -1 : 1))
+  return applySorted(before, changes, (a, b) => (a < b ? -1 : 1))
 }
 
-function sorted<K, V>(
+function applySorted<K, V>(
   before: ReadonlyMap<K, V>,
   changes: ReadonlyMap<K, V | null>,
   compare: (a: K, b: K) => number,

@@ -26,7 +26,7 @@ const code = globSync(
 
 /** The code builds some names from parts. Each line has such names, and the texts that the code must have for them. */
 const BUILT: readonly (readonly [names: RegExp, ...texts: string[]])[] = [
-  [/^(consumer|share)\.(.*)$/, "memberTimes('$1'", "value('$2')"],
+  [/^(consumer|share)\.(.*)$/, "memberTimeouts('$1'", "value('$2')"],
   [/^streams\.(.*)$/, "('$1')"],
   [/^(sasl\.jaas\.config)$/, '()}.$1`'],
   [/^(leader|follower)\.(replication\.throttled\.rate)$/, '{side}.$2'],
@@ -95,5 +95,5 @@ it('the list of ignored configs contains no applied or unknown config', () => {
 it('a config that is dynamic in Kafka is dynamic here, or documented and logged as static', () => {
   const listed = [...ignored, ...listedUnder('Keys that count only at the start')]
   const dynamic = [...metadata.dynamicBrokerConfigs.keys()]
-  expect(dynamic.filter((name) => isIn(listed, name) !== (metadata.withoutEffect(name) !== null)).join(' ')).toBe('')
+  expect(dynamic.filter((name) => isIn(listed, name) !== (metadata.noEffectReason(name) !== null)).join(' ')).toBe('')
 })

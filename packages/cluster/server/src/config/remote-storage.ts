@@ -44,12 +44,12 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
       `${key}=${name} names a Java class that Ottla cannot run. It reads and writes the objects of ${known}: see docs/tiered-storage.md`,
     )
   }
-  const plugin = new Keys(config, config.text('remote.log.storage.manager.impl.prefix')!)
+  const plugin = new PrefixedProperties(config, config.text('remote.log.storage.manager.impl.prefix')!)
   const { url, keyPrefix, options } = storeOf(own, plugin)
   const settings: TieringSettings = {
     keyPrefix,
     chunkBytes: plugin.number('chunk.size', 1) ?? 4 * MIB,
-    cacheBytes: new Keys(config, '').number(REMOTE_CACHE, 16 * MIB) ?? 256 * MIB,
+    cacheBytes: new PrefixedProperties(config, '').number(REMOTE_CACHE, 16 * MIB) ?? 256 * MIB,
     uploadBytesPerSecond: plugin.number('upload.rate.limit.bytes.per.second', 1) ?? Infinity,
     metadataTopic: metadataTopicOf(config),
   }
@@ -64,7 +64,10 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
   throw new ConfigError(`Ottla does not support ${plugin.prefix}${unknown}: remove it, or see docs/tiered-storage.md`)
 }
 
-function storeOf(own: string | undefined, plugin: Keys): Omit<RemoteStorage, 'settings'> & { keyPrefix: string } {
+function storeOf(
+  own: string | undefined,
+  plugin: PrefixedProperties,
+): Omit<RemoteStorage, 'settings'> & { keyPrefix: string } {
   const backend = plugin.text('storage.backend.class')
   if (own !== undefined && backend !== undefined) {
     throw new ConfigError(`${REMOTE_STORAGE} and ${plugin.prefix}storage.backend.class both name a store: remove one`)
@@ -97,7 +100,10 @@ function storeOf(own: string | undefined, plugin: Keys): Omit<RemoteStorage, 'se
 
 /** Defaults to the replication of the offsets topic, so a single broker needs no settings. */
 function metadataTopicOf(config: BrokerConfig): TieringSettings['metadataTopic'] {
-  const keys = new Keys(config, `${config.text('remote.log.metadata.manager.impl.prefix')!}remote.log.metadata.topic.`)
+  const keys = new PrefixedProperties(
+    config,
+    `${config.text('remote.log.metadata.manager.impl.prefix')!}remote.log.metadata.topic.`,
+  )
   const replicationFactor = keys.number('replication.factor', 1) ?? config.number('offsets.topic.replication.factor')
   const topic = {
     partitions: keys.number('num.partitions', 1) ?? config.number('offsets.topic.num.partitions'),
@@ -111,7 +117,7 @@ function metadataTopicOf(config: BrokerConfig): TieringSettings['metadataTopic']
 }
 
 /** Reads the properties with a prefix, and tracks which were used. */
-class Keys {
+class PrefixedProperties {
   readonly prefix: string
   readonly #values: Map<string, string>
 
@@ -133,11 +139,11 @@ class Keys {
     return value
   }
 
-  number(key: string, least: number): number | undefined {
+  number(key: string, min: number): number | undefined {
     const value = this.text(key)
     if (value === undefined) return undefined
-    if (/^-?\d+$/.test(value) && Number(value) >= least) return Number(value)
-    throw ConfigError.invalid(this.prefix + key, value, `expected an integer of at least ${least}`)
+    if (/^-?\d+$/.test(value) && Number(value) >= min) return Number(value)
+    throw ConfigError.invalid(this.prefix + key, value, `expected an integer of at least ${min}`)
   }
 
   flag(key: string): boolean | undefined {

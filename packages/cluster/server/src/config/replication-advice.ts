@@ -46,15 +46,15 @@ export function replicationAdvice(config: BrokerConfig, image: MetadataImage): s
   const brokers = count === 1 ? '1 broker' : `${count} brokers`
   const advice: string[] = []
   for (const { topic, users, replicationFactor, minInsyncReplicas, feature } of INTERNAL_TOPICS) {
-    const wanted = config.number(replicationFactor)
-    const isThere = image.topics.topic(topic) !== undefined
-    if (wanted <= count || isThere || (feature !== null && !image.features.finalized.has(feature))) continue
+    const required = config.number(replicationFactor)
+    const exists = image.topics.topic(topic) !== undefined
+    if (required <= count || exists || (feature !== null && !image.features.finalized.has(feature))) continue
     const lines = [`${replicationFactor}=${count}`]
     if (minInsyncReplicas !== null && config.number(minInsyncReplicas) > count) {
       lines.push(`${minInsyncReplicas}=${count}`)
     }
     advice.push(
-      `${users} wait until ${wanted} brokers run, because ${replicationFactor} is ${wanted}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
+      `${users} wait until ${required} brokers run, because ${replicationFactor} is ${required}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
     )
   }
   return advice

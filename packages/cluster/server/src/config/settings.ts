@@ -9,7 +9,7 @@ import {
   parseConnectionOverrides,
 } from '@ottla/metadata'
 import { authorizerOf } from '../security/authorizer.ts'
-import { asksForIdentity } from '../security/listener-security.ts'
+import { requiresAuthentication } from '../security/listener-security.ts'
 import { REMOTE_CACHE, REMOTE_STORAGE, remoteStorageOf } from './remote-storage.ts'
 
 export interface NodeSettings {
@@ -131,7 +131,7 @@ export function searchLimitOf(name: string, value = '50000000'): number {
 }
 
 /** Throws ConfigError if the configuration is not supported. */
-export function checkServable(config: BrokerConfig, settings: NodeSettings): void {
+export function checkSupported(config: BrokerConfig, settings: NodeSettings): void {
   if (config.isBroker) remoteStorageOf(config)
   authorizerOf(config, () => MetadataImage.EMPTY)
   parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? '')
@@ -140,7 +140,7 @@ export function checkServable(config: BrokerConfig, settings: NodeSettings): voi
 
 function checkListener(listener: ListenerConfig, config: BrokerConfig, settings: NodeSettings): void {
   const { name, host, port } = listener
-  if (isOpenToOthers(listener, config, settings)) return
+  if (allowsRemoteClients(listener, config, settings)) return
   if (!isLoopback(host)) {
     throw new ConfigError(
       `listener ${name} on ${host} is open to other machines without authentication: set ottla.allow.remote.plaintext=true if that is meant, or bind it to 127.0.0.1, or see docs/security.md`,
@@ -168,19 +168,19 @@ export function isLoopback(host: string): boolean {
  * machines may use it, and to loopback otherwise. '' means all addresses.
  */
 export function bindHostOf(listener: ListenerConfig, config: BrokerConfig): string {
-  return listener.host !== '' || isOpenToOthers(listener, config) ? listener.host : '127.0.0.1'
+  return listener.host !== '' || allowsRemoteClients(listener, config) ? listener.host : '127.0.0.1'
 }
 
 /** True if remote clients may use the listener: it requires authentication, or plaintext is explicitly allowed. */
-export function isOpenToOthers(
+export function allowsRemoteClients(
   listener: ListenerConfig,
   config: BrokerConfig,
   { allowRemotePlaintext }: NodeSettings = nodeSettingsOf(config),
 ): boolean {
-  return allowRemotePlaintext || asksForIdentity(config, listener)
+  return allowRemotePlaintext || requiresAuthentication(config, listener)
 }
 
 /** True for a wildcard address, which clients cannot connect to. */
-export function isEveryAddress(host: string): boolean {
+export function isWildcardAddress(host: string): boolean {
   return host === '' || host === '0.0.0.0' || host === '::'
 }

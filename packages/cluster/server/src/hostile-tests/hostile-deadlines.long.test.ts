@@ -131,7 +131,7 @@ it('if a client sends a thousand requests and reads no response, few are handled
   await expectServed('beside one who does not read')
   await machine.clock.runFor(15 * SECOND_MS)
   expect(connections() - others).toBe(0)
-  expect(node.broker.fetchWaiters.size).toBe(0)
+  expect(node.broker.fetchPurgatory.size).toBe(0)
   peer.destroy()
 })
 
@@ -142,10 +142,10 @@ it('a client that disconnects during a fetch leaves no waiter and no timer behin
   for (let index = 0; index < 200; index++) peers.push(await raw())
   for (const peer of peers) peer.send(fetchFrame('healthy', 0x7fffffff, 0x7fffffff))
   await machine.clock.runFor(SECOND_MS)
-  expect(node.broker.fetchWaiters.size).toBe(200)
+  expect(node.broker.fetchPurgatory.size).toBe(200)
   for (const peer of peers) peer.destroy()
   await machine.clock.runFor(SECOND_MS)
-  expect(node.broker.fetchWaiters.size).toBe(0)
+  expect(node.broker.fetchPurgatory.size).toBe(0)
   // The node's own heartbeats and checks also use a few timers.
   expect(Math.abs(machine.clock.pendingTimers - timers)).toBeLessThan(5)
   await expectServed('after two hundred')

@@ -26,7 +26,7 @@ export class BoundPort {
     const early: Transport[] = []
     const accept = (transport: Transport): void => {
       if (bound === null) early.push(transport)
-      else bound.#take(transport)
+      else bound.#onConnection(transport)
     }
     try {
       const listener = await network.listen(address, accept)
@@ -57,7 +57,7 @@ export class BoundPort {
     await this.#listener.close()
   }
 
-  #take(transport: Transport): void {
+  #onConnection(transport: Transport): void {
     if (this.#accept !== null) this.#accept(transport)
     else if (this.#waiting.length < MAX_WAITING) this.#waiting.push(transport)
     else transport.destroy()

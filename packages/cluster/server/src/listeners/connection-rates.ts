@@ -5,7 +5,7 @@ import type { Admission } from '@ottla/net'
 
 const RATE = 'max.connection.creation.rate'
 /** Above this number of addresses, idle ones are evicted. */
-const MANY_ADDRESSES = 1000
+const EVICTION_THRESHOLD = 1000
 
 export class ConnectionRates {
   readonly #clock: Clock
@@ -58,7 +58,7 @@ export class ConnectionRates {
   #rateOf(ip: string, nowMs: number): WindowedRate {
     let rate = this.#addresses.get(ip)
     if (rate !== undefined) return rate
-    if (this.#addresses.size >= MANY_ADDRESSES) {
+    if (this.#addresses.size >= EVICTION_THRESHOLD) {
       for (const [other, one] of this.#addresses) if (one.isIdle(nowMs)) this.#addresses.delete(other)
     }
     rate = this.#newRate()

@@ -22,7 +22,7 @@ import {
   RequestMemory,
   ServerListener,
 } from '@ottla/net'
-import { bindHostOf, isEveryAddress, nodeSettingsOf } from '../config/settings.ts'
+import { bindHostOf, isWildcardAddress, nodeSettingsOf } from '../config/settings.ts'
 import type { Intercept, NodeWorld } from '../node-options.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { authenticationOf, knowsItsClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
@@ -31,9 +31,9 @@ import { connectionQuota, type OtherConnections, staticConfigs } from './connect
 import { ConnectionRates } from './connection-rates.ts'
 
 /** The grace period for a deleted user's in-flight requests, which may include the deletion itself. */
-const LAST_REQUESTS_MS = 500
+const DELETED_USER_GRACE_MS = 500
 
-interface Bound {
+interface BoundListener {
   readonly config: ListenerConfig
   readonly kind: ListenerKind
   readonly port: BoundPort
@@ -46,7 +46,7 @@ interface CurrentMetadata {
   image: () => MetadataImage
 }
 
-export interface Serving {
+export interface ServeOptions {
   readonly config: BrokerConfig
   readonly node: NodeInfo
   readonly image: () => MetadataImage
@@ -68,14 +68,14 @@ export class NodeListeners {
   /** The audit log of each kind of listener that is served and has one. */
   readonly audits: Map<ListenerKind, AuditLog> = new Map()
   #auditTopic: AuditTopic | null = null
-  readonly #bound: readonly Bound[]
+  readonly #bound: readonly BoundListener[]
   readonly #metadata: CurrentMetadata
   readonly #pool = new BufferPool()
   readonly #memory = new RequestMemory(this.#pool)
   readonly #readBuffer = new ReadBuffer()
   #rates: ConnectionRates | null = null
 
-  private constructor(bound: readonly Bound[], metadata: CurrentMetadata) {
+  private constructor(bound: readonly BoundListener[], metadata: CurrentMetadata) {
     this.#bound = bound
     this.#metadata = metadata
     this.addresses = new Map(bound.map(({ config, port }) => [config.name, port.address]))
@@ -83,7 +83,7 @@ export class NodeListeners {
 
   /** Opens all ports, or none. Rejects with ListenError. */
   static async bind(config: BrokerConfig, world: NodeWorld, withControllers: boolean): Promise<NodeListeners> {
-    const bound: Bound[] = []
+    const bound: BoundListener[] = []
     const metadata: CurrentMetadata = { image: () => MetadataImage.EMPTY }
     try {
       for (const listener of config.listeners) {
@@ -103,7 +103,7 @@ export class NodeListeners {
   }
 
   /** Starts serving on the listeners of this kind, beginning with the connections queued since `bind`. */
-  async serve(kind: ListenerKind, serving: Serving): Promise<void> {
+  async serve(kind: ListenerKind, serving: ServeOptions): Promise<void> {
     const { config, world, metrics } = serving
     const limits = limitsOf(config)
     this.#metadata.image = serving.image
@@ -113,13 +113,13 @@ export class NodeListeners {
     const topic = config.properties.get('ottla.audit.topic') ?? ''
     const auditTopic = topic === '' || serving.broker === null ? null : new AuditTopic(serving.broker, topic)
     if (auditTopic !== null) this.#auditTopic = auditTopic
-    const audit = auditOf(kind, serving, auditTopic)
+    const audit = createAuditLog(kind, serving, auditTopic)
     if (audit !== null) this.audits.set(kind, audit)
     for (const one of this.#bound) {
       if (one.kind !== kind) continue
       const { name } = one.config
       const isForBrokers = name === config.interBrokerListenerName && clientListeners > 1
-      const handler = dispatcherOf(kind, serving, limits.maxRequestBytes, one.authentication, audit)
+      const handler = createDispatcher(kind, serving, limits.maxRequestBytes, one.authentication, audit)
       one.listener = await ServerListener.listen<ConnectionContext>({
         name,
         network: one.port.asNetwork(),
@@ -148,7 +148,7 @@ export class NodeListeners {
   }
 
   /** Each kind of listener has its own limits, so that clients cannot lock out controllers. */
-  #connectionsOfOthers(bound: Bound): OtherConnections {
+  #connectionsOfOthers(bound: BoundListener): OtherConnections {
     const others = this.#bound.filter((one) => one !== bound && one.kind === bound.kind)
     const sum = (countOf: (listener: ServerListener<ConnectionContext>) => number): number =>
       others.reduce((total, { listener }) => total + (listener === null ? 0 : countOf(listener)), 0)
@@ -170,7 +170,7 @@ export class NodeListeners {
         const own = host === '' ? bound.host : host
         return {
           name,
-          host: isEveryAddress(own) ? hostname : own,
+          host: isWildcardAddress(own) ? hostname : own,
           port: port === 0 ? bound.port : port,
           securityProtocol: protocolCodeOf(config, name),
         }
@@ -191,7 +191,7 @@ export class NodeListeners {
     for (const connection of this.#bound.flatMap(({ listener }) => [...(listener?.connections ?? [])])) {
       if (connection.context.sasl?.isDeleted !== true) continue
       connection.closeInOrder(reason)
-      if (!connection.closed) clock.schedule(LAST_REQUESTS_MS, () => connection.close(reason))
+      if (!connection.closed) clock.schedule(DELETED_USER_GRACE_MS, () => connection.close(reason))
     }
   }
 
@@ -210,9 +210,9 @@ export class NodeListeners {
   }
 }
 
-function auditOf(
+function createAuditLog(
   listenerKind: ListenerKind,
-  { config, events, world, image }: Serving,
+  { config, events, world, image }: ServeOptions,
   auditTopic: AuditTopic | null,
 ): AuditLog | null {
   const publish = (event: AuditEvent): void => {
@@ -239,9 +239,9 @@ function auditOf(
 }
 
 /** Each kind of listener has its own handlers. */
-function dispatcherOf(
+function createDispatcher(
   listenerKind: ListenerKind,
-  { config, image, node, events, broker, controller, world, metrics, refusal = () => null }: Serving,
+  { config, image, node, events, broker, controller, world, metrics, refusal = () => null }: ServeOptions,
   maxRequestBytes: number,
   authentication: Authentication,
   audit: AuditLog | null,
@@ -267,7 +267,7 @@ function dispatcherOf(
         handlers: brokerHandlers,
         services: { broker: broker! },
         refusal,
-        delayAfter: (client, cost) => broker!.clientQuotas.answered(client, cost),
+        recordAndGetThrottleMs: (client, cost) => broker!.clientQuotas.recordRequest(client, cost),
       })
     : new Dispatcher({ ...common, handlers: controllerHandlers, services: controller! })
 }

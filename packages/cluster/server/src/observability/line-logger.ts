@@ -6,25 +6,25 @@ const MAX_LENGTH = 8000
 
 /** `level` is the default level of all loggers. */
 export function lineLogger(clock: Clock, level: LogLevel, write: (line: string) => void): Logger {
-  return named('', new LogLevels(level), clock, write)
+  return createLogger('', new LogLevels(level), clock, write)
 }
 
-function named(name: string, levels: LogLevels, clock: Clock, write: (line: string) => void): Logger {
+function createLogger(name: string, levels: LogLevels, clock: Clock, write: (line: string) => void): Logger {
   return {
     levels,
-    enabled: (wanted) => levels.isEnabled(name, wanted),
-    log(wanted, message, fields) {
-      if (!levels.isEnabled(name, wanted)) return
+    enabled: (eventLevel) => levels.isEnabled(name, eventLevel),
+    log(eventLevel, message, fields) {
+      if (!levels.isEnabled(name, eventLevel)) return
       const at = new Date(clock.now()).toISOString()
       const text = fields === undefined ? '' : fieldText(fields)
       write(
-        `${at} ${wanted.toUpperCase().padEnd(5)} ${name === '' ? '' : `[${name}] `}${escapeControls(abridgedString(message, MAX_LENGTH))}${text}\n`,
+        `${at} ${eventLevel.toUpperCase().padEnd(5)} ${name === '' ? '' : `[${name}] `}${escapeControls(abridgedString(message, MAX_LENGTH))}${text}\n`,
       )
     },
     child: (child) => {
       const whole = name === '' ? child : `${name}.${child}`
       levels.add(whole)
-      return named(whole, levels, clock, write)
+      return createLogger(whole, levels, clock, write)
     },
   }
 }
@@ -37,15 +37,15 @@ function fieldText(fields: Readonly<Record<string, unknown>>): string {
 
 function valueText(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean' || value === null) return String(value)
-  if (value instanceof Error) return quoted(abridgedString(value.stack ?? value.message, MAX_LENGTH))
+  if (value instanceof Error) return quote(abridgedString(value.stack ?? value.message, MAX_LENGTH))
   if (typeof value === 'string') {
-    return value.length <= MAX_LENGTH && /^[\w.:/@-]+$/.test(value) ? value : quoted(abridgedString(value, MAX_LENGTH))
+    return value.length <= MAX_LENGTH && /^[\w.:/@-]+$/.test(value) ? value : quote(abridgedString(value, MAX_LENGTH))
   }
   if (typeof value === 'bigint') return String(value)
-  return quoted(JSON.stringify(abridged(value)) ?? 'undefined')
+  return quote(JSON.stringify(abridged(value)) ?? 'undefined')
 }
 
-function quoted(text: string): string {
+function quote(text: string): string {
   return escapeControls(JSON.stringify(text))
 }
 

@@ -16,13 +16,13 @@ import {
 import { LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import { nodeSettingsOf } from '../config/settings.ts'
-import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
+import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import { wasTiered } from '../storage/remote-storage.ts'
 import type { Storage } from '../storage/storage.ts'
 import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
-import { hangOf } from './hanging-disk.ts'
+import { describeHang } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
 
@@ -138,11 +138,11 @@ export class NodeBroker {
       previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
       registered: async () => {
         await this.#assignments.registered()
-        await promiseFlushes(this.broker)
+        await writeFlushMarkers(this.broker)
       },
       offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
       // Without other brokers, fencing would only stop the reads that still work.
-      wantFence: () => (hangOf(disk) !== null || log.isFull) && this.#hasOtherBrokers(),
+      wantFence: () => (describeHang(disk) !== null || log.isFull) && this.#hasOtherBrokers(),
       isQuorumLost: () => quorum.isLost(),
       cordonedLogDirs: () => registered.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
     })
@@ -152,13 +152,13 @@ export class NodeBroker {
     closers.add('cluster membership', () => this.#leave())
     this.logs.start()
     void this.broker.replicas.waiting.openAll()
-    const joining = { name: 'other brokers', onMetadataUpdate: () => void promiseFlushes(this.broker) }
+    const joining = { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) }
     loader.addPublisher(joining)
     closers.add('other brokers', () => loader.removePublisher(joining))
     const selfFencing = new SelfFencing({
       broker: this.broker,
       lifecycle,
-      storageFault: () => hangOf(disk),
+      storageFault: () => describeHang(disk),
       isMetadataDiskFull: () => log.isFull,
       disconnectClients: (reason) => listeners.disconnectClients(reason),
     })
@@ -172,7 +172,7 @@ export class NodeBroker {
   }
 
   /** Transfers leaderships to other replicas. This broker stays reachable meanwhile, so no request stalls. */
-  async handOver(): Promise<void> {
+  async transferLeaderships(): Promise<void> {
     const all = [...this.broker.replicas.all()]
     if (all.some(({ registration }) => registration.replicas.length > 1)) await this.#leave()
   }
@@ -181,12 +181,12 @@ export class NodeBroker {
     // If the metadata log is lost, there is no controller that could choose other leaders.
     if (this.#context.failure.error !== null || this.#lifecycle === null) return
     // If a whole cluster stops, the last brokers have no controller.
-    await Promise.race([this.#lifecycle.shutDown(), this.#cluster.controllerIsGone()])
+    await Promise.race([this.#lifecycle.shutDown(), this.#cluster.whenLeaderless()])
   }
 }
 
 /** Flush markers matter only for elections between several replicas. A single node starts faster without them. */
-async function promiseFlushes({ metadata, replicas, brokerEpoch }: Broker): Promise<void> {
+async function writeFlushMarkers({ metadata, replicas, brokerEpoch }: Broker): Promise<void> {
   if (metadata.newest.cluster.brokers.size > 1) await replicas.logs.flushMarkers.promise(brokerEpoch)
 }
 

@@ -13,7 +13,7 @@ import {
   errorInfo,
   supportedFeatures,
 } from '@ottla/protocol'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import type { KafkaNodeOptions } from '../node-options.ts'
 import { protocolCodeOf } from '../security/listener-security.ts'

@@ -2,10 +2,10 @@
  * The controller of a node. It is active while this node is the quorum leader. A broker-only node never becomes the
  * leader, so it responds to every request with NOT_CONTROLLER.
  */
-import { BrokerWatch, type ControllerServices, ControllerTerms, controllerOptionsOf } from '@ottla/controller'
+import { BrokerFailureDetector, type ControllerServices, ControllerTerms, controllerOptionsOf } from '@ottla/controller'
 import { ConfigResolver, ConfigResourceType } from '@ottla/metadata'
 import { readBootstrapRecords } from '@ottla/raft'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import { formatRecords, type Storage } from '../storage/storage.ts'
@@ -46,7 +46,7 @@ export async function openController(
       quorum.resign(quorum.term.epoch)
     },
   })
-  const watch = new BrokerWatch({
+  const watch = new BrokerFailureDetector({
     nodeId: config.nodeId,
     network: world.network,
     clock: world.clock,

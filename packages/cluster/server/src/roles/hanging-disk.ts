@@ -1,11 +1,11 @@
 /** How a node reacts to a hung disk. Its broker fences itself: see `SelfFencing`. */
 import { METADATA_LOG_DIR } from '@ottla/raft'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import type { WatchedDisk } from '../storage/watched-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 /** Describes the oldest overdue disk call, or returns null if the disk is responsive. */
-export function hangOf({ overdue: [call], limitMs }: WatchedDisk): string | null {
+export function describeHang({ overdue: [call], limitMs }: WatchedDisk): string | null {
   return call === undefined ? null : `the disk hangs: ${call.operation} of ${call.path} takes more than ${limitMs} ms`
 }
 
@@ -14,7 +14,7 @@ export function watchForHangs({ options, closers, disk }: NodeContext, { quorum 
   const { logger } = options.world
   let wasHanging = false
   const unsubscribe = disk.subscribe(() => {
-    const hang = hangOf(disk)
+    const hang = describeHang(disk)
     const isNew = hang !== null && !wasHanging
     wasHanging = hang !== null
     if (hang === null) return logger.log('info', 'the disk works again')

@@ -3,7 +3,7 @@ import type { NodeInfo } from '@ottla/dispatch'
 import { MetadataLoader, type MetadataPublisher } from '@ottla/metadata'
 import { KRaftQuorum, StoredLog } from '@ottla/raft'
 import { metadataLogConfigOf, quorumSettingsOf } from '../config/quorum-settings.ts'
-import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
+import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import { controllerEndpoints, hasOtherControllers, type Storage } from '../storage/storage.ts'
 
 export class NodeMetadata {
@@ -51,11 +51,11 @@ export class NodeMetadata {
     const { log, loader } = this
     const following = await log.follow(loader, (error) => failure.report(error))
     closers.add('metadata image', () => following.stop())
-    loader.addPublisher(snapshotsOf(log))
+    loader.addPublisher(createSnapshotPublisher(log))
   }
 
   /** Returns the data for ApiVersions on the controller's listeners. */
-  facts(clusterId: string): NodeInfo {
+  nodeInfo(clusterId: string): NodeInfo {
     return {
       nodeId: this.#context.options.config.nodeId,
       clusterId,
@@ -69,7 +69,7 @@ export class NodeMetadata {
 }
 
 /** Writes snapshots of the metadata when enough records or time have passed since the last one. */
-function snapshotsOf({ snapshots }: StoredLog): MetadataPublisher {
+function createSnapshotPublisher({ snapshots }: StoredLog): MetadataPublisher {
   return {
     name: 'snapshots',
     onMetadataUpdate: (_delta, image) => {

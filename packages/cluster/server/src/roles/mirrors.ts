@@ -8,14 +8,14 @@ import { readConfigFile, redactResolvedValues, resolveUntrustedReferences } from
 import type { BrokerConfig } from '@ottla/metadata'
 import { BrokerMirrors } from '@ottla/mirror'
 import type { MirrorLink } from '@ottla/protocol'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 
 /** The timeout after which a cluster is reported as unreachable. */
 const CALL_TIMEOUT_MS = 10_000
 
 export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker): { update(): void; close(): void } {
   const { network } = options.world
-  const clock = withoutFollowing(options.world.clock)
+  const clock = withoutClockSync(options.world.clock)
   const logger: Logger = options.world.logger.child('mirror')
   const random = options.world.random.fork('mirror')
   // These clients' errors are reported in the mirror status.
@@ -44,7 +44,7 @@ export function startMirrors({ options, toBrokers }: NodeContext, broker: Broker
 }
 
 /** In tests, a client syncs its clock to its cluster. The broker must not adopt the source cluster's time. */
-function withoutFollowing(clock: Clock): Clock {
+function withoutClockSync(clock: Clock): Clock {
   return {
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),

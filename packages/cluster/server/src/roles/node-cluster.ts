@@ -8,18 +8,18 @@ import {
   createDescribeQuorumRequestTopicData,
   DescribeQuorumRequestType,
 } from '@ottla/protocol'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import type { NodeController } from './controller.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 /** The maximum time in ms that a request waits for an active controller, and for the response of a controller. */
 const CONTROLLER_TIMEOUT_MS = 30_000
 /** The interval between progress log lines while startup is blocked. */
-const WAITING_LINE_MS = 10_000
+const PROGRESS_LOG_INTERVAL_MS = 10_000
 /** How long a stopping controller waits for brokers that are also shutting down. */
-const STOPPING_TOGETHER_MS = 2_000
+const PEER_SHUTDOWN_TIMEOUT_MS = 2_000
 /** How long a stopping broker waits for a controller election. */
-const ELECTION_MS = 2_000
+const ELECTION_TIMEOUT_MS = 2_000
 
 export class NodeCluster {
   readonly controller: ClusterController
@@ -85,14 +85,14 @@ export class NodeCluster {
   /** Resolves when the image has caught up with the active controller, or the node stops. Has no timeout. */
   async caughtUp(): Promise<void> {
     const { loader, quorum } = this.#metadata
-    let lineAtMs = this.#clock.monotonic() + WAITING_LINE_MS
+    let lineAtMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
     let endOffset = 0
     while (!this.#closed) {
       if (endOffset === 0 && quorum.leader.leaderId >= 0) endOffset = await this.committedOffset()
       if (endOffset > 0 && loader.image.provenance.lastContainedOffset >= endOffset - 1) return
       await this.#changed(Math.max(0, lineAtMs - this.#clock.monotonic()))
       if (this.#clock.monotonic() < lineAtMs) continue
-      lineAtMs = this.#clock.monotonic() + WAITING_LINE_MS
+      lineAtMs = this.#clock.monotonic() + PROGRESS_LOG_INTERVAL_MS
       if (endOffset > 0) this.#logger.log('info', 'still loading the metadata of the cluster', { endOffset })
       else this.#logger.log('warn', 'no controller is active yet; a majority of the controllers must run')
     }
@@ -102,9 +102,9 @@ export class NodeCluster {
    * Resolves when no other broker is in controlled shutdown, or after two seconds. Controlled shutdown needs an active
    * controller, which the last brokers would lack when the whole cluster stops.
    */
-  async othersStopped(): Promise<void> {
+  async whenOtherBrokersStopped(): Promise<void> {
     const { loader } = this.#metadata
-    const deadline = this.#clock.monotonic() + STOPPING_TOGETHER_MS
+    const deadline = this.#clock.monotonic() + PEER_SHUTDOWN_TIMEOUT_MS
     const isStopping = ({ id, fenced, inControlledShutdown }: BrokerRegistration): boolean =>
       id !== this.#nodeId && !fenced && inControlledShutdown
     while ([...loader.image.cluster.brokers.values()].some(isStopping)) {
@@ -118,11 +118,11 @@ export class NodeCluster {
    * Resolves when no node has led the quorum for two seconds, for example because most controllers have stopped. Also
    * resolves when the node stops.
    */
-  async controllerIsGone(): Promise<void> {
+  async whenLeaderless(): Promise<void> {
     const { quorum } = this.#metadata
     let lastSeenMs = this.#clock.monotonic()
     while (!this.#closed) {
-      const leftMs = lastSeenMs + ELECTION_MS - this.#clock.monotonic()
+      const leftMs = lastSeenMs + ELECTION_TIMEOUT_MS - this.#clock.monotonic()
       if (leftMs <= 0) return
       const hadLeader = quorum.leader.leaderId >= 0
       await this.#changed(leftMs)

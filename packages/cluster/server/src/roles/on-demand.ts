@@ -3,7 +3,7 @@ import type { Broker } from '@ottla/broker'
 import { ConfigResourceType, type MetadataImage, type MetadataPublisher } from '@ottla/metadata'
 import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import type { Tiering } from '@ottla/tiering'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import { hasRemoteSegments } from '../storage/remote-storage.ts'
 import type * as MirrorsModule from './mirrors.ts'
 import type * as TieringModule from './tiering.ts'
@@ -16,10 +16,11 @@ export async function loadOptionalParts(): Promise<void> {
   ;[mirrors, tiering] = await Promise.all([import('./mirrors.ts'), import('./tiering.ts')])
 }
 
-export function mirrorsOnDemand(context: NodeContext, broker: Broker): OnDemand<Part> {
+export function mirrorsOnDemand(context: NodeContext, broker: Broker): OnDemand<Component> {
   const isNeeded = ({ configs }: MetadataImage): boolean =>
     [...configs.of(ConfigResourceType.BROKER, '').keys()].some((key) => key.startsWith(MIRROR_LINK_PREFIX))
-  const start = async (): Promise<Part> => (mirrors ?? (await import('./mirrors.ts'))).startMirrors(context, broker)
+  const start = async (): Promise<Component> =>
+    (mirrors ?? (await import('./mirrors.ts'))).startMirrors(context, broker)
   return new OnDemand('mirrors', broker, isNeeded, start)
 }
 
@@ -36,18 +37,18 @@ export function tieringOnDemand(context: NodeContext, broker: Broker): OnDemand<
   return new OnDemand('tiered storage', broker, isNeeded, start)
 }
 
-interface Part {
+interface Component {
   update(): void
   close(): void
 }
 
 /** Starts a component on first need, and notifies it of each image after the partitions have applied it. */
-export class OnDemand<T extends Part> implements MetadataPublisher {
+export class OnDemand<T extends Component> implements MetadataPublisher {
   readonly name: string
   readonly #broker: Broker
   readonly #isNeeded: (image: MetadataImage) => boolean
   readonly #start: () => Promise<T>
-  #part: Promise<T> | null = null
+  #component: Promise<T> | null = null
   #started: T | null = null
   #isClosed = false
 
@@ -66,8 +67,8 @@ export class OnDemand<T extends Part> implements MetadataPublisher {
 
   /** null if it is not needed. */
   async current(): Promise<T | null> {
-    if (this.#part === null && !this.#isNeeded(this.#broker.metadata.newest)) return null
-    const part = await (this.#part ??= this.#begin())
+    if (this.#component === null && !this.#isNeeded(this.#broker.metadata.newest)) return null
+    const part = await (this.#component ??= this.#begin())
     await this.#broker.whenIdle()
     if (this.#isClosed) return null
     part.update()

@@ -2,7 +2,7 @@
 import { type Broker, BrokerPeers } from '@ottla/broker'
 import { Tiering } from '@ottla/tiering'
 import type { RemoteStorage } from '../config/remote-storage.ts'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import { openStore } from '../storage/remote-storage.ts'
 
 export async function startTiering(context: NodeContext, broker: Broker, remote: RemoteStorage): Promise<Tiering> {

@@ -1,5 +1,5 @@
 import { ConfigResourceType, type MetadataPublisher } from '@ottla/metadata'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import type { NodeMetadata } from '../roles/metadata.ts'
 

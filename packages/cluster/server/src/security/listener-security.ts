@@ -53,7 +53,7 @@ export function protocolCodeOf(config: BrokerConfig, listener: string): number {
 }
 
 /** True if the listener requires every client to authenticate. */
-export function asksForIdentity(config: BrokerConfig, { name }: ListenerConfig): boolean {
+export function requiresAuthentication(config: BrokerConfig, { name }: ListenerConfig): boolean {
   const protocol = config.securityProtocols.get(name)
   if (usesSasl(config, name)) return !acceptsUnsignedTokens(config, name)
   return protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required'

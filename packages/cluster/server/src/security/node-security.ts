@@ -9,7 +9,7 @@ import { usesSasl } from './listener-security.ts'
 import { signedTokens } from './signed-tokens.ts'
 
 /** Each listener logs at most one failed handshake per interval. */
-const REFUSED_LINE_MS = 10_000
+const HANDSHAKE_LOG_INTERVAL_MS = 10_000
 
 export interface RealSecurity extends NodeSecurity {
   /** The network from this node to its own listener. It need not check the certificate, because this process has it. */
@@ -21,7 +21,7 @@ export interface RealSecurity extends NodeSecurity {
 /** Returns TLS and cryptography for a node with this configuration. */
 export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger): RealSecurity {
   const used: ListenerCertificates[] = []
-  const contextOf = once((listener) => {
+  const contextOf = memoize((listener) => {
     const certificates = new ListenerCertificates(config, listener, clock, logger)
     used.push(certificates)
     return certificates.context
@@ -33,7 +33,7 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
     reconfigure: (dynamic) => {
       for (const certificates of used) certificates.reconfigure(dynamic)
     },
-    tlsNetwork: once((listener) => tlsNetwork(config, listener, contextOf(listener), clock, logger)),
+    tlsNetwork: memoize((listener) => tlsNetwork(config, listener, contextOf(listener), clock, logger)),
     ownNetwork: (listener) => {
       const context = contextOf(listener)
       return new NodeNetwork({ tls: () => ({ ...context(), rejectUnauthorized: false }) })
@@ -49,7 +49,7 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
 }
 
 /** Calls `make` only once for each listener. */
-function once<T>(make: (listener: string) => T): (listener: string) => T {
+function memoize<T>(make: (listener: string) => T): (listener: string) => T {
   const made = new Map<string, T>()
   return (listener) => {
     const value = made.get(listener) ?? make(listener)
@@ -75,7 +75,7 @@ function tlsNetwork(
       onRefused: (client, error) => {
         // Liveness probes from other nodes disconnect without a handshake.
         if ((error as NodeJS.ErrnoException).code === 'ECONNRESET' || clock.monotonic() < quietUntilMs) return
-        quietUntilMs = clock.monotonic() + REFUSED_LINE_MS
+        quietUntilMs = clock.monotonic() + HANDSHAKE_LOG_INTERVAL_MS
         logger.log('warn', 'a client could not make a TLS connection', { listener, client, error: error.message })
       },
     },

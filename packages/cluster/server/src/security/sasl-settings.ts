@@ -20,8 +20,8 @@ const SCRAM = new Map([
   ['SCRAM-SHA-512', 2],
 ] as const)
 /** The mechanisms that a node can use itself. */
-const OWN_MECHANISMS = ['PLAIN', ...SCRAM.keys()]
-const MECHANISMS = [...OWN_MECHANISMS, 'OAUTHBEARER']
+const INTER_NODE_MECHANISMS = ['PLAIN', ...SCRAM.keys()]
+const MECHANISMS = [...INTER_NODE_MECHANISMS, 'OAUTHBEARER']
 
 /** Throws ConfigError. `image` has the credentials for SCRAM. */
 export function saslServerOf(
@@ -35,10 +35,10 @@ export function saslServerOf(
   for (const name of config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]) {
     if (name === 'PLAIN') mechanisms.set(name, plainMechanism(cryptography, passwordsOf(config, listener)))
     else if (name === 'SCRAM-SHA-256' || name === 'SCRAM-SHA-512') {
-      mechanisms.set(name, scramOf(name, config, world, image))
+      mechanisms.set(name, createScramMechanism(name, config, world, image))
     } else if (name === 'OAUTHBEARER') {
       mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world)))
-    } else throw notServed(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
+    } else throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
   }
   // Parsed now, so that an invalid value fails the start instead of a login.
   const lifetimesMs = new Map(
@@ -55,7 +55,7 @@ export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => 
   return saslServer(
     config,
     world,
-    new Map(Array.from(SCRAM.keys(), (name) => [name, scramOf(name, config, world, image)])),
+    new Map(Array.from(SCRAM.keys(), (name) => [name, createScramMechanism(name, config, world, image)])),
   )
 }
 
@@ -64,7 +64,7 @@ function saslServer(config: BrokerConfig, { clock }: NodeWorld, mechanisms: Sasl
   return { mechanisms, sessionMs: () => 0, throttle: new LoginThrottle(clock, delayMs), clock }
 }
 
-function scramOf(
+function createScramMechanism(
   name: 'SCRAM-SHA-256' | 'SCRAM-SHA-512',
   config: BrokerConfig,
   world: NodeWorld,
@@ -89,7 +89,7 @@ export function loginOf(
   { random, security }: NodeWorld,
 ): Authenticate {
   const name = config.text(key)!
-  if (!OWN_MECHANISMS.includes(name)) throw notServed(listener, key, name, OWN_MECHANISMS)
+  if (!INTER_NODE_MECHANISMS.includes(name)) throw unsupportedMechanismError(listener, key, name, INTER_NODE_MECHANISMS)
   const options = jaasOf(config, listener, name)
   const [username, password] = [options?.get('username'), options?.get('password')]
   if (username === undefined || password === undefined) {
@@ -125,7 +125,12 @@ export function jaasKey(listener: string, mechanism: string): string {
   return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
 }
 
-function notServed(listener: string, key: string, mechanism: string, served: readonly string[]): ConfigError {
+function unsupportedMechanismError(
+  listener: string,
+  key: string,
+  mechanism: string,
+  served: readonly string[],
+): ConfigError {
   return new ConfigError(
     `listener ${listener}: ${key} has ${mechanism}, which is not served yet: choose from ${served.join(', ')}`,
   )

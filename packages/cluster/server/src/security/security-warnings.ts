@@ -2,23 +2,23 @@
 import type { BrokerConfig } from '@ottla/metadata'
 import { bindHostOf, isLoopback } from '../config/settings.ts'
 import { authorizerSettings } from './authorizer.ts'
-import { asksForIdentity } from './listener-security.ts'
+import { requiresAuthentication } from './listener-security.ts'
 
 /** Mechanisms that send the secret in cleartext. */
-const OPEN_MECHANISMS: readonly string[] = ['PLAIN', 'OAUTHBEARER']
+const CLEARTEXT_MECHANISMS: readonly string[] = ['PLAIN', 'OAUTHBEARER']
 
 export function securityWarnings(config: BrokerConfig): string[] {
   const warnings: string[] = []
   const open = config.listeners.filter((listener) => {
     const host = bindHostOf(listener, config)
-    return (host === '' || !isLoopback(host)) && !asksForIdentity(config, listener)
+    return (host === '' || !isLoopback(host)) && !requiresAuthentication(config, listener)
   })
   if (open.length > 0) {
     warnings.push(
       `other machines can use ${open.map(({ name }) => name).join(', ')} without authentication, because ottla.allow.remote.plaintext=true: see docs/security.md to change that`,
     )
   }
-  if (!config.hasAuthorizer && config.listeners.some((listener) => asksForIdentity(config, listener))) {
+  if (!config.hasAuthorizer && config.listeners.some((listener) => requiresAuthentication(config, listener))) {
     warnings.push(
       'every user who logs in may do everything: set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users',
     )
@@ -31,7 +31,7 @@ export function securityWarnings(config: BrokerConfig): string[] {
   for (const { name, securityProtocol } of config.listeners) {
     if (securityProtocol !== 'SASL_PLAINTEXT') continue
     const enabled = config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]
-    const mechanisms = OPEN_MECHANISMS.filter((one) => enabled.includes(one)).join(' and ')
+    const mechanisms = CLEARTEXT_MECHANISMS.filter((one) => enabled.includes(one)).join(' and ')
     if (mechanisms === '') continue
     warnings.push(
       `listener ${name} has ${mechanisms} without TLS, so others on the network can read the secrets: use SASL_SSL`,

@@ -27,7 +27,7 @@ export function tokenCheckOf(
     })
     return unsignedTokens(clock)
   }
-  if (handler !== null && handler !== SIGNED) throw javaClass(HANDLER_KEY, handler, SIGNED)
+  if (handler !== null && handler !== SIGNED) throw unsupportedClassError(HANDLER_KEY, handler, SIGNED)
   const url = textOf(URL_KEY)
   if (url === null) {
     throw new ConfigError(
@@ -74,7 +74,7 @@ function classOf(name: string | null): string | null {
   return name?.split('.').at(-1) ?? null
 }
 
-function javaClass(key: string, name: string, own: string): ConfigError {
+function unsupportedClassError(key: string, name: string, own: string): ConfigError {
   return new ConfigError(
     `${key} names the Java class ${name}, which Ottla cannot run: set it to org.apache.kafka.common.security.oauthbearer.${own}`,
   )

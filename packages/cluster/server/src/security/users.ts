@@ -47,15 +47,15 @@ export class NodeUsers {
 
   /** True if the user has DESCRIBE permission on the cluster. Metrics and connections of clients need it. */
   maySeeCluster({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
-    return this.#may(principal, clientHost, 'DESCRIBE')
+    return this.#isAllowed(principal, clientHost, 'DESCRIBE')
   }
 
   /** True if the user has ALTER permission on the cluster. Such a user can give themselves every other permission. */
   isAdministrator({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
-    return this.#may(principal, clientHost, 'ALTER')
+    return this.#isAllowed(principal, clientHost, 'ALTER')
   }
 
-  #may(principal: string, clientHost: string, operation: 'DESCRIBE' | 'ALTER'): boolean {
+  #isAllowed(principal: string, clientHost: string, operation: 'DESCRIBE' | 'ALTER'): boolean {
     return this.#authorizer.authorize({ principal, clientHost }, operation, 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)
   }
 
@@ -100,7 +100,7 @@ export class NodeUsers {
       return last.challenge
     }
     try {
-      await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, HERE)
+      await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, IN_PROCESS_ADDRESS)
       return last
     } catch (error) {
       if (error instanceof SaslError) return error
@@ -110,4 +110,4 @@ export class NodeUsers {
 }
 
 /** A placeholder, because the exchange is in-process. */
-const HERE: Address = { host: 'localhost', port: 0 }
+const IN_PROCESS_ADDRESS: Address = { host: 'localhost', port: 0 }

@@ -6,9 +6,9 @@ import type { NodeWorld } from '../node-options.ts'
 import { accessToControllers } from '../security/listener-security.ts'
 
 const RETRY_MS = 1000
-const REQUEST_MS = 2000
+const REQUEST_TIMEOUT_MS = 2000
 /** The number of attempts between log lines. */
-const LINE_EVERY = 10
+const ATTEMPTS_PER_LOG_LINE = 10
 
 /**
  * Resolves to true if all `others` respond and none has seen an election, and to false as soon as one has. There is no
@@ -21,7 +21,7 @@ export async function isNewCluster(
   others: readonly Address[],
 ): Promise<boolean> {
   const { clock, random, logger } = world
-  const timeouts = { requestTimeoutMs: REQUEST_MS, retryBackoffMs: RETRY_MS }
+  const timeouts = { requestTimeoutMs: REQUEST_TIMEOUT_MS, retryBackoffMs: RETRY_MS }
   const options = { ...accessToControllers(world, config), clock, random, logger, nodeId: config.nodeId, ...timeouts }
   for (let attempt = 0; ; attempt++) {
     const epochs = await Promise.allSettled(others.map((address) => fetchLatestEpoch(options, clusterId, address)))
@@ -30,7 +30,7 @@ export async function isNewCluster(
       epoch.status === 'rejected' ? `${formatAddress(others[at]!)}: ${(epoch.reason as Error).message}` : [],
     )
     if (missing.length === 0) return true
-    if (attempt % LINE_EVERY === 0) {
+    if (attempt % ATTEMPTS_PER_LOG_LINE === 0) {
       const message =
         'the directories are empty. Waiting for all other controllers, to learn whether the cluster exists'
       logger.log('info', message, { missing: missing.join('; ') })

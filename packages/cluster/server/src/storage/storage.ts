@@ -15,7 +15,7 @@ import {
 import type { BrokerConfig } from '@ottla/metadata'
 import type { MetadataRecord } from '@ottla/protocol'
 import { type ControllerEndpoint, formatStorage, METADATA_LOG_DIR } from '@ottla/raft'
-import { isEveryAddress, isLoopback, isOpenToOthers } from '../config/settings.ts'
+import { allowsRemoteClients, isLoopback, isWildcardAddress } from '../config/settings.ts'
 import type { KafkaNodeOptions } from '../node-options.ts'
 
 /** The default release for formatting. Ottla supports all its features. */
@@ -50,8 +50,8 @@ export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'
     .filter(({ name }) => config.controllerListenerNames.includes(name))
     .map((listener) => {
       const { name, host, port } = listener
-      const own = isOpenToOthers(listener, config) ? hostname : 'localhost'
-      return { name, host: isEveryAddress(host) ? own : host, port }
+      const own = allowsRemoteClients(listener, config) ? hostname : 'localhost'
+      return { name, host: isWildcardAddress(host) ? own : host, port }
     })
 }
 
@@ -70,7 +70,7 @@ export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean>
   if (states.some((state) => state === 'formatted') || states.some((state) => state === 'foreign')) return false
   const endpoints = controllerEndpoints(config, hostname)
   const isKnownBroker = !config.isController && clusterId !== undefined
-  if (!isKnownBroker && !isAlone(config, endpoints)) {
+  if (!isKnownBroker && !isOnlyController(config, endpoints)) {
     throw new StorageError(
       `${directoriesOf(config).join(', ')}: not formatted, and this node is not alone in its cluster. All nodes need the same cluster id: run ${formatCommand(config)}`,
     )
@@ -90,7 +90,7 @@ export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean>
 }
 
 /** Returns true if this node is the only controller in the configuration. */
-function isAlone(config: BrokerConfig, endpoints: readonly ControllerEndpoint[]): boolean {
+function isOnlyController(config: BrokerConfig, endpoints: readonly ControllerEndpoint[]): boolean {
   const { isController, quorumVoters, quorumBootstrapServers } = config
   if (!isController) return false
   if (quorumVoters.length > 0) return quorumVoters.every(({ id }) => id === config.nodeId)
@@ -103,7 +103,7 @@ function isAlone(config: BrokerConfig, endpoints: readonly ControllerEndpoint[])
 
 /** True if the configuration names a controller that is not this node. `hostname` is the name of this machine. */
 export function hasOtherControllers(config: BrokerConfig, hostname?: string): boolean {
-  return !isAlone(config, controllerEndpoints(config, hostname))
+  return !isOnlyController(config, controllerEndpoints(config, hostname))
 }
 
 /** Returns the command that formats this node's directories, for a message. */
@@ -168,12 +168,12 @@ export interface Storage {
  */
 export async function openStorage(config: BrokerConfig, world: LogWorld): Promise<Storage> {
   const dead = new Map<string, DiskError>()
-  const giveUp = (path: string, error: unknown): void => {
+  const markOffline = (path: string, error: unknown): void => {
     if (!isDeadDisk(error) || path === config.metadataLogDir) throw error
     dead.set(path, error)
     if (config.isBroker && config.logDirs.every((dir) => dead.has(dir))) throw error
   }
-  const meta = await checkIdentity(config, world.disk, giveUp)
+  const meta = await checkIdentity(config, world.disk, markOffline)
   const { clusterId } = meta
   const opened = new Map<string, LogDir>()
   const release = async (): Promise<void> => {
@@ -185,10 +185,10 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
   const ids = new Map<LogDir, Uuid>()
   try {
     for (const path of directoriesOf(config)) {
-      const dir = dead.has(path) ? null : await LogDir.open({ path, world }).catch((error) => giveUp(path, error))
+      const dir = dead.has(path) ? null : await LogDir.open({ path, world }).catch((error) => markOffline(path, error))
       if (!(dir instanceof LogDir)) continue
       opened.set(path, dir)
-      ids.set(dir, dir.directoryId ?? (await giveId(dir, world)))
+      ids.set(dir, dir.directoryId ?? (await assignDirectoryId(dir, world)))
     }
   } catch (error) {
     await release()
@@ -215,7 +215,7 @@ function isDeadDisk(error: unknown): error is DiskError {
 }
 
 /** Assigns an id to a directory that predates Kafka 3.7. */
-async function giveId(dir: LogDir, { disk, random, clock }: LogWorld): Promise<Uuid> {
+async function assignDirectoryId(dir: LogDir, { disk, random, clock }: LogWorld): Promise<Uuid> {
   const directoryId = randomUuid(random)
   await writeMetaProperties(disk, dir.path, { ...dir.meta, version: 1, directoryId }, clock.now())
   return directoryId
@@ -234,14 +234,14 @@ async function unformattedText(config: BrokerConfig, disk: Disk, dir: string): P
 /** With `--standalone`, a node that has other controllers would start a second cluster with the same id. */
 function quorumOptionOf(config: BrokerConfig): string {
   if (!config.isController || config.quorumVoters.length > 0) return ''
-  return isAlone(config, controllerEndpoints(config)) ? ' --standalone' : ' --no-initial-controllers'
+  return isOnlyController(config, controllerEndpoints(config)) ? ' --standalone' : ' --no-initial-controllers'
 }
 
-/** Returns the identity in the metadata directory. `giveUp` gets the directories that cannot be read. */
+/** Returns the identity in the metadata directory. `markOffline` gets the directories that cannot be read. */
 async function checkIdentity(
   config: BrokerConfig,
   disk: Disk,
-  giveUp: (dir: string, error: unknown) => void,
+  markOffline: (dir: string, error: unknown) => void,
 ): Promise<MetaProperties> {
   let first: { readonly dir: string; readonly meta: MetaProperties } | null = null
   for (const dir of directoriesOf(config)) {
@@ -250,7 +250,7 @@ async function checkIdentity(
       meta = await readMeta(disk, dir)
       if (meta === null) throw new StorageError(await unformattedText(config, disk, dir))
     } catch (error) {
-      giveUp(dir, error)
+      markOffline(dir, error)
       continue
     }
     // A broker that is migrated from ZooKeeper has the old file, but also a copy of the metadata log.

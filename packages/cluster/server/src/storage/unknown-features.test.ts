@@ -2,7 +2,7 @@ import { replaceWhole } from '@ottla/base'
 import type { MetadataImage } from '@ottla/metadata'
 import { expect, it } from 'vitest'
 import { SimCluster } from '../cluster-tests/cluster.test-support.ts'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import { SimMachine } from '../node.test-support.ts'
 import { refuseUnknownFeatures } from './unknown-features.ts'
 

@@ -1,11 +1,11 @@
 /** Keeps a broker from opening data that uses unsupported features, which it could corrupt. */
 import type { MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import { supportedFeatures } from '@ottla/protocol'
-import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeContext } from '../lifecycle/context.ts'
 import { isTiered } from './remote-storage.ts'
 import { StorageError } from './storage.ts'
 
-const NAMED_TOPICS = 5
+const MAX_TOPICS_IN_MESSAGE = 5
 
 /** Throws StorageError if the cluster or a local replica uses an unsupported feature. */
 export function refuseUnknownFeatures(image: MetadataImage, context: NodeContext): void {
@@ -28,9 +28,9 @@ function refuseTieredTopics(image: MetadataImage, brokerId: number): void {
   })
   if (tiered.length === 0) return
   const names = tiered.map(({ name }) => name).sort()
-  const more = names.length > NAMED_TOPICS ? ` and ${names.length - NAMED_TOPICS} more` : ''
+  const more = names.length > MAX_TOPICS_IN_MESSAGE ? ` and ${names.length - MAX_TOPICS_IN_MESSAGE} more` : ''
   throw new StorageError(
-    `this broker has replicas of topics with remote.storage.enable=true (${names.slice(0, NAMED_TOPICS).join(', ')}${more}), but no store. No partition was changed. Set ottla.remote.storage as on the other brokers`,
+    `this broker has replicas of topics with remote.storage.enable=true (${names.slice(0, MAX_TOPICS_IN_MESSAGE).join(', ')}${more}), but no store. No partition was changed. Set ottla.remote.storage as on the other brokers`,
   )
 }
 

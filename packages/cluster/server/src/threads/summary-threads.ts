@@ -2,12 +2,15 @@ import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import type { Logger } from '@ottla/base'
 import type { RecordSummarizer, RecordSummary, SummaryRules } from '@ottla/protocol'
-import type { BatchRead, BatchToRead } from './summary-thread.ts'
+import type { SummaryRequest, SummaryResponse } from './summary-thread.ts'
 
 /** In the published package, the worker's bundle is next to this file. */
-const CODE = new URL(import.meta.url.endsWith('.ts') ? './summary-thread.ts' : './summary-thread.js', import.meta.url)
+const WORKER_URL = new URL(
+  import.meta.url.endsWith('.ts') ? './summary-thread.ts' : './summary-thread.js',
+  import.meta.url,
+)
 /** Below this size in bytes, a message to another thread costs more than the work itself. */
-const SMALLEST_BATCH = 16 * 1024
+const MIN_BATCH_BYTES = 16 * 1024
 /** The minimum buffer size, which keeps the free list short. */
 const MIN_MEMORY_BYTES = 4096
 /** The maximum total size of pooled buffers. */
@@ -42,7 +45,7 @@ export class SummaryThreads implements RecordSummarizer {
   }
 
   wants(batch: Buffer): boolean {
-    return batch.length >= SMALLEST_BATCH
+    return batch.length >= MIN_BATCH_BYTES
   }
 
   summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null> {
@@ -51,7 +54,7 @@ export class SummaryThreads implements RecordSummarizer {
     const memory = this.#memoryFor(batch.length)
     // `set` and `copy` write shared memory byte by byte. `fill` is more than ten times as fast.
     Buffer.from(memory).fill(batch, 0, batch.length)
-    const message: BatchToRead = { id, memory, length: batch.length, rules }
+    const message: SummaryRequest = { id, memory, length: batch.length, rules }
     worker.postMessage(message)
     if (jobs.size === 0) worker.ref()
     return new Promise((done) => jobs.set(id, { memory, done }))
@@ -64,15 +67,15 @@ export class SummaryThreads implements RecordSummarizer {
   }
 
   #start(): Thread {
-    const worker = new Worker(CODE, { name: 'batches', resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
+    const worker = new Worker(WORKER_URL, { name: 'batches', resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     const thread: Thread = { worker, jobs: new Map() }
     this.#threads.push(thread)
-    worker.on('message', ({ id, summary }: BatchRead) => {
+    worker.on('message', ({ id, summary }: SummaryResponse) => {
       const job = thread.jobs.get(id)!
       thread.jobs.delete(id)
       // A thread without work must not keep the process alive after the broker has stopped.
       if (thread.jobs.size === 0) worker.unref()
-      this.#keep(job.memory)
+      this.#recycle(job.memory)
       job.done(summary)
     })
     worker.on('error', (error) =>
@@ -97,7 +100,7 @@ export class SummaryThreads implements RecordSummarizer {
   }
 
   /** Evicts the oldest buffers first, because their sizes may never be needed again. */
-  #keep(memory: SharedArrayBuffer): void {
+  #recycle(memory: SharedArrayBuffer): void {
     this.#spareBytes += memory.byteLength
     this.#spare.push(memory)
     while (this.#spareBytes > MAX_SPARE_BYTES) this.#spareBytes -= this.#spare.shift()!.byteLength

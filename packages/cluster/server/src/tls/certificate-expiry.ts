@@ -5,8 +5,8 @@ import type { Clock, Logger, Metrics, Timer } from '@ottla/base'
 import { certificateOf } from './key-stores.ts'
 
 const DAY_MS = 86_400_000
-const SOON_MS = 30 * DAY_MS
-const CHECK_MS = 60_000
+const WARNING_PERIOD_MS = 30 * DAY_MS
+const CHECK_INTERVAL_MS = 60_000
 
 /**
  * Exports each listener's certificate expiry as a metric. Logs a daily warning for the last 30 days, and an error after
@@ -28,9 +28,9 @@ export function watchExpiry(
   const warn = (listener: string): void => {
     const certificate = firstOf(listener)
     if (certificate === undefined) return
-    const leftMs = endOf(certificate) - clock.now()
+    const leftMs = expiryMs(certificate) - clock.now()
     const state = `${certificate.fingerprint256} ${Math.floor(leftMs / DAY_MS)}`
-    if (leftMs > SOON_MS || logged.get(listener) === state) return
+    if (leftMs > WARNING_PERIOD_MS || logged.get(listener) === state) return
     logged.set(listener, state)
     const fields = { listener, subject: certificate.subject, expires: certificate.validToDate.toISOString() }
     if (leftMs < 0) logger.log('error', 'a certificate in use has expired, so new connections fail: replace it', fields)
@@ -39,7 +39,7 @@ export function watchExpiry(
   let timer: Timer | null = null
   const check = (): void => {
     for (const listener of listeners) warn(listener)
-    timer = clock.schedule(CHECK_MS, check)
+    timer = clock.schedule(CHECK_INTERVAL_MS, check)
   }
   for (const listener of listeners) {
     const id = { group: 'ottla', type: 'certificate', name: 'expiry_timestamp_seconds', tags: { listener } }
@@ -54,18 +54,18 @@ function firstToExpire(context: SecureContextOptions): X509Certificate | undefin
   const pem = [context.cert, context.ca].filter((one) => typeof one === 'string').join('')
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
   // If an issuer was renewed, the truststore may have both certificates. The later one wins.
-  const known = blocks.flatMap(parsed).sort((a, b) => endOf(b) - endOf(a))
+  const known = blocks.flatMap(tryParse).sort((a, b) => expiryMs(b) - expiryMs(a))
   const chain: X509Certificate[] = []
   for (let next = certificateOf(context); next !== undefined && !chain.includes(next); ) {
     const issued: X509Certificate = next
     chain.push(issued)
     next = known.find((issuer) => issued.checkIssued(issuer))
   }
-  return chain.sort((a, b) => endOf(a) - endOf(b))[0]
+  return chain.sort((a, b) => expiryMs(a) - expiryMs(b))[0]
 }
 
 /** TLS skips a block of the truststore that it cannot read, so that block is not in use. */
-function parsed(block: string): X509Certificate[] {
+function tryParse(block: string): X509Certificate[] {
   try {
     return [new X509Certificate(block)]
   } catch {
@@ -73,6 +73,6 @@ function parsed(block: string): X509Certificate[] {
   }
 }
 
-function endOf(certificate: X509Certificate): number {
+function expiryMs(certificate: X509Certificate): number {
   return certificate.validToDate.getTime()
 }

@@ -52,7 +52,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
       trusted += certificate()
       continue
     }
-    const key = decrypted(derContent(take(number()), 0, 1), utf16(keyPassword))
+    const key = decryptKey(derContent(take(number()), 0, 1), utf16(keyPassword))
     if (key === null) return null
     let certificates = ''
     for (let more = number(); more > 0; more--) certificates += certificate()
@@ -62,7 +62,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
 }
 
 /** Sun's proprietary scheme: XOR with a hash chain seeded by the salt. A trailing digest verifies the password. */
-function decrypted(bytes: Buffer, password: Buffer): Buffer | null {
+function decryptKey(bytes: Buffer, password: Buffer): Buffer | null {
   const key = Buffer.from(bytes.subarray(SHA1_BYTES, -SHA1_BYTES))
   let block = bytes.subarray(0, SHA1_BYTES)
   for (let at = 0; at < key.length; at++) {

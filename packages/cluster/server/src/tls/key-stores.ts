@@ -47,7 +47,7 @@ export function readStores(config: BrokerConfig, listener: string, nowMs: number
 }
 
 /** The listener's private key file if it is world-readable, or null. */
-export function openKeyFile(config: BrokerConfig, listener: string): string | null {
+export function worldReadableKeyFile(config: BrokerConfig, listener: string): string | null {
   const file = textOf(config, listener, 'ssl.keystore.location')
   // Windows has no POSIX permission bits.
   if (file === undefined || process.platform === 'win32') return null

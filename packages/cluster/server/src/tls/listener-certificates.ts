@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger } from '@ottla/base'
 import { BrokerConfig } from '@ottla/metadata'
-import { openKeyFile, readStores, storeFiles } from './key-stores.ts'
+import { readStores, storeFiles, worldReadableKeyFile } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
 
 /** The minimum interval between checks for changed files. New connections trigger the checks. */
@@ -20,8 +20,8 @@ export class ListenerCertificates {
   /** The value of `#dynamic` from which `#context` was read. It lags behind if the stores were unusable. */
   #applied = '[]'
   #context: SecureContextOptions
-  #seen: string
-  #lookAtMs: number
+  #lastFingerprint: string
+  #nextPollMs: number
 
   /** Throws ConfigError. */
   constructor(config: BrokerConfig, listener: string, clock: Clock, logger: Logger) {
@@ -31,43 +31,43 @@ export class ListenerCertificates {
     this.#clock = clock
     this.#logger = logger
     this.#context = readStores(config, listener, clock.now())
-    this.#seen = this.#state()
-    this.#lookAtMs = clock.monotonic() + POLL_INTERVAL_MS
-    const open = openKeyFile(config, listener)
+    this.#lastFingerprint = this.#fingerprint()
+    this.#nextPollMs = clock.monotonic() + POLL_INTERVAL_MS
+    const open = worldReadableKeyFile(config, listener)
     if (open === null) return
     logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
   }
 
   /** Returns the same object until the certificates change. */
   readonly context = (): SecureContextOptions => {
-    if (this.#clock.monotonic() >= this.#lookAtMs) this.#look()
+    if (this.#clock.monotonic() >= this.#nextPollMs) this.#reloadIfChanged()
     return this.#context
   }
 
   /** Throws ConfigError if these dynamic configs of the node name certificates that must not be used. */
   check(dynamic: ReadonlyMap<string, string>): void {
-    const own = this.#own(dynamic)
+    const own = this.#listenerOverrides(dynamic)
     // An outdated keystore is harmless, but an outdated truststore may admit clients that the operator has excluded.
     const hasTruststore = own.some(([key]) => key.includes('.ssl.truststore.'))
     const accepted = hasTruststore ? this.#applied : this.#dynamic
-    if (JSON.stringify(own) !== accepted) this.#read(this.#with(own))
+    if (JSON.stringify(own) !== accepted) this.#read(this.#withOverrides(own))
   }
 
   reconfigure(dynamic: ReadonlyMap<string, string>): void {
-    const own = this.#own(dynamic)
+    const own = this.#listenerOverrides(dynamic)
     if (JSON.stringify(own) === this.#dynamic) return
     this.#dynamic = JSON.stringify(own)
-    this.#config = this.#with(own)
-    this.#look()
+    this.#config = this.#withOverrides(own)
+    this.#reloadIfChanged()
   }
 
-  #own(dynamic: ReadonlyMap<string, string>): [string, string][] {
+  #listenerOverrides(dynamic: ReadonlyMap<string, string>): [string, string][] {
     const prefix = `listener.name.${this.#listener.toLowerCase()}.ssl.`
     const isOwn = (key: string): boolean => key.startsWith(prefix) && /^(key|trust)/.test(key.slice(prefix.length))
     return [...dynamic].filter(([key]) => isOwn(key)).sort(([a], [b]) => (a < b ? -1 : 1))
   }
 
-  #with(own: readonly [string, string][]): BrokerConfig {
+  #withOverrides(own: readonly [string, string][]): BrokerConfig {
     return new BrokerConfig(new Map([...this.#static.properties, ...own]))
   }
 
@@ -77,12 +77,12 @@ export class ListenerCertificates {
     return next
   }
 
-  #look(): void {
+  #reloadIfChanged(): void {
     const listener = this.#listener
-    this.#lookAtMs = this.#clock.monotonic() + POLL_INTERVAL_MS
-    const state = this.#state()
-    if (state === this.#seen) return
-    this.#seen = state
+    this.#nextPollMs = this.#clock.monotonic() + POLL_INTERVAL_MS
+    const state = this.#fingerprint()
+    if (state === this.#lastFingerprint) return
+    this.#lastFingerprint = state
     try {
       this.#context = this.#read(this.#config)
       this.#applied = this.#dynamic
@@ -93,12 +93,12 @@ export class ListenerCertificates {
     }
   }
 
-  #state(): string {
-    return [this.#dynamic, ...storeFiles(this.#config, this.#listener).map(stateOf)].join()
+  #fingerprint(): string {
+    return [this.#dynamic, ...storeFiles(this.#config, this.#listener).map(fileFingerprint)].join()
   }
 }
 
-function stateOf(file: string): string {
+function fileFingerprint(file: string): string {
   try {
     const { ino, size, mtimeMs } = statSync(file)
     return `${ino} ${size} ${mtimeMs}`

@@ -35,7 +35,7 @@ export function pkcs12Certificates(bytes: Buffer, password: string): string | nu
 
 function certificatesOf({ content }: DerValue, password: string): string {
   const isEncrypted = hex(content, 0) === ENCRYPTED_DATA
-  const bags = isEncrypted ? decrypted(derContent(content, 1, 0, 1), password) : derContent(content, 1, 0)
+  const bags = isEncrypted ? decrypt(derContent(content, 1, 0, 1), password) : derContent(content, 1, 0)
   return derValues(derContent(bags, 0))
     .filter((bag) => hex(bag.content, 0) === CERTIFICATE_BAG)
     .map((bag) => pem('CERTIFICATE', derContent(bag.content, 1, 0, 1, 0)))
@@ -43,7 +43,7 @@ function certificatesOf({ content }: DerValue, password: string): string {
 }
 
 /** `info` is an EncryptedContentInfo. */
-function decrypted(info: Buffer, password: string): Buffer {
+function decrypt(info: Buffer, password: string): Buffer {
   if (hex(info, 1, 0) !== PBES2) throw new RangeError('the encryption is too old')
   const derivation = derValues(derContent(info, 1, 1, 0, 1))
   const salt = derivation[0]!.content

@@ -20,7 +20,7 @@ async function setUp() {
     metrics: new MetricRegistry(),
     config: { number: () => LIMIT },
     metadata: { configs: { brokerValue: () => String(LIMIT) } },
-    fetchWaiters: { wake: () => {} },
+    fetchPurgatory: { wake: () => {} },
     shares: { wake: () => {} },
   }
   const topic = { segments, isLoaded: (): boolean => true }

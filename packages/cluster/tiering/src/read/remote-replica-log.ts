@@ -26,7 +26,7 @@ const CHUNKS_AHEAD = 4
 const LOG_INTERVAL_MS = 60_000
 
 interface RemoteLogContext extends ReaderContext {
-  readonly broker: Pick<TieringBroker, 'clock' | 'fetchWaiters' | 'shares'>
+  readonly broker: Pick<TieringBroker, 'clock' | 'fetchPurgatory' | 'shares'>
   readonly logger: Logger
   readonly topic: Pick<TieringContext['topic'], 'isLoaded' | 'segments'>
 }
@@ -110,8 +110,8 @@ export class RemoteReplicaLog implements RemoteLog {
   }
 
   readonly #wake = (): void => {
-    const { fetchWaiters, shares } = this.#context.broker
-    fetchWaiters.wake(this.#partition)
+    const { fetchPurgatory, shares } = this.#context.broker
+    fetchPurgatory.wake(this.#partition)
     shares.wake(this.#partition)
   };
 

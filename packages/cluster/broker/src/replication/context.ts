@@ -4,7 +4,11 @@ import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationContext } from './in-sync-replicas.ts'
 
 /** Provides the lag limit and the broker eligibility for ISR membership. */
-export function replicationRulesOf(config: BrokerConfig, clock: Clock, metadata: MetadataView): ReplicationContext {
+export function createReplicationContext(
+  config: BrokerConfig,
+  clock: Clock,
+  metadata: MetadataView,
+): ReplicationContext {
   return {
     now: () => clock.monotonic(),
     lagTimeMaxMs: config.number('replica.lag.time.max.ms'),

@@ -30,7 +30,7 @@ const JVM_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
 /** The error message for a key that prevents startup, or null. */
-export function refusalOf(key: string, value: string): string | null {
+export function unsupportedKeyError(key: string, value: string): string | null {
   if (key.startsWith('zookeeper.') || key.startsWith('password.encoder.') || ZOOKEEPER_KEYS.has(key)) {
     return (
       `${key} belongs to Kafka before 4.0 (ZooKeeper): remove it. A cluster that still runs on ZooKeeper is migrated ` +

@@ -16,7 +16,7 @@ import {
 } from '@ottla/protocol'
 import type { Partition } from './partition.ts'
 
-export interface IsrChangesOptions {
+export interface AlterPartitionManagerOptions {
   readonly brokerId: number
   /** -1 before the registration. */
   readonly brokerEpoch: () => number
@@ -28,13 +28,13 @@ export interface IsrChangesOptions {
 const RETRY_MS = 50
 
 /** After these errors the ISR is unchanged and a retry may never succeed, so the leader drops the proposal. */
-const REFUSED: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
+const REJECTION_ERRORS: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
 
 /**
  * After these errors, this broker has stale metadata. An earlier attempt may have succeeded although its response was
  * lost. So the proposal stays open until newer metadata arrives.
  */
-const OUTDATED: ReadonlySet<number> = new Set([
+const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.FENCED_LEADER_EPOCH,
   ErrorCode.INVALID_UPDATE_VERSION,
   ErrorCode.INVALID_REQUEST,
@@ -43,14 +43,14 @@ const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
 ])
 
-export class IsrChanges {
-  readonly #options: IsrChangesOptions
+export class AlterPartitionManager {
+  readonly #options: AlterPartitionManagerOptions
   #waiting = new Set<Partition>()
   #isSending = false
   #timer: Timer | null = null
   #closed = false
 
-  constructor(options: IsrChangesOptions) {
+  constructor(options: AlterPartitionManagerOptions) {
     this.#options = options
   }
 
@@ -88,7 +88,7 @@ export class IsrChanges {
     try {
       if (brokerEpoch() >= 0) {
         const response = await controller.send(AlterPartitionRequestType, this.#request(partitions))
-        again = this.#settle(response, sent)
+        again = this.#handleResponse(response, sent)
       }
     } catch (error) {
       logger.log('warn', 'a new ISR could not be sent to the controller; trying again', { error })
@@ -99,7 +99,7 @@ export class IsrChanges {
   }
 
   /** Handles the response. Returns the partitions that have to be sent again. */
-  #settle(
+  #handleResponse(
     response: AlterPartitionResponse,
     sent: ReadonlyMap<Partition, readonly number[] | null>,
   ): readonly Partition[] {
@@ -115,8 +115,8 @@ export class IsrChanges {
     )
     return [...sent].flatMap(([partition, proposed]) => {
       const code = codes.get(`${partition.topicId}/${partition.index}`) ?? ErrorCode.UNKNOWN_SERVER_ERROR
-      if (code === ErrorCode.NONE || OUTDATED.has(code)) return []
-      if (!REFUSED.has(code)) return [partition]
+      if (code === ErrorCode.NONE || STALE_METADATA_ERRORS.has(code)) return []
+      if (!REJECTION_ERRORS.has(code)) return [partition]
       const isr = partition.leaderRole?.isr
       if (isr !== undefined && isr.proposed === proposed) isr.refused()
       return []

@@ -16,34 +16,34 @@ const RECORD_LIMIT = 1
 export const MAX_WAIT_MS = 300_000
 
 /** The records that a member acquired from one partition. */
-export interface SharedRecords extends SessionPartition {
+export interface ShareFetchResult extends SessionPartition {
   readonly errorCode: number
   readonly records: readonly Buffer[]
   readonly acquired: readonly StateBatch[]
 }
 
-interface SharedTarget extends FetchTarget {
+interface ShareFetchTarget extends FetchTarget {
   readonly entry: ShareSessionEntry
   readonly shared: SharePartition
 }
 
-export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
+export class ShareFetchOperation implements FetchWork<readonly ShareFetchResult[]> {
   readonly #request: ShareFetchRequest
   readonly #call: Call
   readonly #watchlist: ShareSession['watchlist']
   readonly #find: FindPartition
   readonly #limits: FetchLimits
-  readonly #beganMs: number
-  #targets: readonly SharedTarget[] = []
-  #failed: readonly SharedRecords[] = []
-  #given: { readonly read: FetchRead; readonly results: readonly SharedRecords[] } | null = null
+  readonly #startMs: number
+  #targets: readonly ShareFetchTarget[] = []
+  #failed: readonly ShareFetchResult[] = []
+  #acquired: { readonly read: FetchRead; readonly results: readonly ShareFetchResult[] } | null = null
 
   constructor(request: ShareFetchRequest, call: Call, { watchlist }: ShareSession, find: FindPartition) {
     this.#request = request
     this.#call = call
     this.#find = find
     this.#watchlist = watchlist
-    this.#beganMs = call.clock.monotonic()
+    this.#startMs = call.clock.monotonic()
     const { config, shares } = call.broker
     this.#limits = {
       maxBytes: Math.min(request.maxBytes, config.number('fetch.max.bytes')),
@@ -52,7 +52,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
       readCommitted: shares.partitions.settingsOf(request.groupId!).readCommitted,
       toLogEnd: false,
       fromFollowers: false,
-      isHeldBack: () => false,
+      isThrottled: () => false,
       preferredReplica: () => null,
     }
   }
@@ -60,7 +60,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
   read(): FetchRead | Promise<FetchRead> {
     this.#prepare()
     const targets = this.#targets
-    return readPartitions(targets, this.#limits, (target) => (target as SharedTarget).shared.partition)
+    return readPartitions(targets, this.#limits, (target) => (target as ShareFetchTarget).shared.partition)
   }
 
   isEnough(read: FetchRead): boolean {
@@ -69,19 +69,19 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     const isAlone = this.#failed.length >= this.#watchlist.size
     if (isAlone || this.#failed.some(({ errorCode }) => !isAbsent(errorCode))) return true
     if (read.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
-    if (this.#give(read).some(({ acquired }) => acquired.length > 0)) return true
+    if (this.#acquire(read).some(({ acquired }) => acquired.length > 0)) return true
     // None of these records is deliverable. More may follow, so read again as soon as the fetch is parked.
     if (read.bytes > 0) for (const { entry } of this.#targets) this.#watchlist.markPending(entry)
     return false
   }
 
-  respond(read: FetchRead): readonly SharedRecords[] {
+  respond(read: FetchRead): readonly ShareFetchResult[] {
     this.#call.onSent(() => read.release())
-    return [...this.#failed, ...this.#give(read)]
+    return [...this.#failed, ...this.#acquire(read)]
   }
 
   park(waiter: DelayedOperation): ParkedOperation {
-    const waited = this.#call.clock.monotonic() - this.#beganMs
+    const waited = this.#call.clock.monotonic() - this.#startMs
     const delayMs = Math.max(0, Math.min(this.#request.maxWaitMs, MAX_WAIT_MS) - waited)
     return this.#watchlist.park(delayMs, waiter)
   }
@@ -89,8 +89,8 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
   /** Finds the partitions that have records for the member. The others are idle until they change. */
   #prepare(): void {
     const { partitions } = this.#call.broker.shares
-    const failed: SharedRecords[] = []
-    const ready: Pick<SharedTarget, 'entry' | 'shared' | 'fetchOffset'>[] = []
+    const failed: ShareFetchResult[] = []
+    const ready: Pick<ShareFetchTarget, 'entry' | 'shared' | 'fetchOffset'>[] = []
     for (const entry of this.#watchlist.beginRead()) {
       const found = this.#find(entry.value)
       const shared = typeof found === 'number' ? null : partitions.open(this.#request.groupId!, found)
@@ -124,11 +124,11 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
   }
 
   /** Acquires the records for the member. Idempotent for the same read. */
-  #give(read: FetchRead): readonly SharedRecords[] {
-    if (this.#given?.read === read) return this.#given.results
+  #acquire(read: FetchRead): readonly ShareFetchResult[] {
+    if (this.#acquired?.read === read) return this.#acquired.results
     const { memberId, maxRecords, batchSize, shareAcquireMode } = this.#request
     let left = maxRecords
-    const results = read.outcomes.map((outcome, index): SharedRecords => {
+    const results = read.outcomes.map((outcome, index): ShareFetchResult => {
       const { entry, shared, fetchOffset, topicId, partition } = this.#targets[index]!
       const { errorCode, records, abortedTransactions } = outcome
       const result = { topicId, partition, errorCode, records: [], acquired: [] }
@@ -148,7 +148,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
       for (const { first, last } of acquired) left -= last - first + 1
       return { ...result, records: bytesBetween(batches, acquired[0]!.first, acquired.at(-1)!.last), acquired }
     })
-    this.#given = { read, results }
+    this.#acquired = { read, results }
     return results
   }
 }

@@ -1,6 +1,6 @@
 import { type Address, type Network, NetworkError } from '@ottla/base'
 import { NodeNetwork } from '@ottla/io-node'
-import { isEveryAddress } from '../config/settings.ts'
+import { isWildcardAddress } from '../config/settings.ts'
 import type { KafkaNode } from '../kafka-node.ts'
 import type { RealSecurity } from '../security/node-security.ts'
 
@@ -17,7 +17,7 @@ export function ownListener(node: KafkaNode, name: string): OwnListener {
   const hasTls = node.config.securityProtocols.get(name)!.endsWith('SSL')
   const { host, port } = node.metadataImage.cluster.broker(node.nodeId)!.listeners.get(name)!
   const bound = node.addresses.get(name)!
-  const direct = isEveryAddress(bound.host) ? { host: '127.0.0.1', port: bound.port } : bound
+  const direct = isWildcardAddress(bound.host) ? { host: '127.0.0.1', port: bound.port } : bound
   return { name, hasTls, advertised: { host, port }, direct }
 }
 

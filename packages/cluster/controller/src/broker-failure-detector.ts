@@ -16,7 +16,7 @@ import type { BrokerRegistration, Endpoint, MetadataDelta, MetadataImage, Metada
 import { OperationError } from '@ottla/state-machine'
 import type { Controller } from './controller.ts'
 
-export interface BrokerWatchOptions {
+export interface BrokerFailureDetectorOptions {
   /** The id of this node. If this node is also a broker, the broker runs as long as this controller. */
   readonly nodeId: number
   readonly network: Network
@@ -30,15 +30,15 @@ export interface BrokerWatchOptions {
 /** The interval between probes of a suspected broker. */
 const CHECK_INTERVAL_MS = 150
 /** A broker is dead if its listeners refuse connections this many times in a row. */
-const REFUSALS = 2
+const REQUIRED_REFUSALS = 2
 /** A connection that is idle for this long may be half-open, and is ignored. Heartbeats come every two seconds. */
-const SILENT_MS = 9000
+const IDLE_CONNECTION_MS = 9000
 /** The exponential backoff for the initial probe of a listener. */
-const FIRST_REACH_MS = 1000
-const MAX_REACH_MS = 5 * 60_000
+const INITIAL_PROBE_BACKOFF_MS = 1000
+const MAX_PROBE_BACKOFF_MS = 5 * 60_000
 
 /** One registration of a broker. */
-interface Watched {
+interface WatchedBroker {
   readonly id: number
   readonly epoch: number
   /** The listeners that have accepted a connection since the broker registered. */
@@ -46,15 +46,15 @@ interface Watched {
   isChecked: boolean
 }
 
-export class BrokerWatch implements MetadataPublisher {
+export class BrokerFailureDetector implements MetadataPublisher {
   readonly name = 'broker watch'
-  readonly #options: BrokerWatchOptions
-  readonly #watched = new Map<number, Watched>()
+  readonly #options: BrokerFailureDetectorOptions
+  readonly #watched = new Map<number, WatchedBroker>()
   /** Open connections of each node to this controller, with the time of the last request. */
   readonly #connections = new Map<number, Map<ConnectionContext, number>>()
   #closed = false
 
-  constructor(options: BrokerWatchOptions) {
+  constructor(options: BrokerFailureDetectorOptions) {
     this.#options = options
   }
 
@@ -78,9 +78,9 @@ export class BrokerWatch implements MetadataPublisher {
     for (const id of this.#watched.keys()) if (!cluster.brokers.has(id)) this.#watched.delete(id)
     for (const { id, epoch } of cluster.aliveBrokers()) {
       if (id === this.#options.nodeId || this.#watched.get(id)?.epoch === epoch) continue
-      const watched: Watched = { id, epoch, reached: new Set(), isChecked: false }
+      const watched: WatchedBroker = { id, epoch, reached: new Set(), isChecked: false }
       this.#watched.set(id, watched)
-      void this.#reach(watched)
+      void this.#probeListeners(watched)
     }
     this.checkAll()
   }
@@ -95,7 +95,7 @@ export class BrokerWatch implements MetadataPublisher {
   }
 
   /** Connects once to each listener. */
-  async #reach(watched: Watched): Promise<void> {
+  async #probeListeners(watched: WatchedBroker): Promise<void> {
     const { clock } = this.#options
     for (let retries = 0; ; retries++) {
       const broker = this.#aliveBroker(watched)
@@ -107,7 +107,7 @@ export class BrokerWatch implements MetadataPublisher {
           if ((await this.#connect(listener)) === 'accepted') watched.reached.add(listener.name)
         }),
       )
-      await sleep(clock, backoffMs(retries, FIRST_REACH_MS, MAX_REACH_MS))
+      await sleep(clock, backoffMs(retries, INITIAL_PROBE_BACKOFF_MS, MAX_PROBE_BACKOFF_MS))
     }
   }
 
@@ -121,12 +121,12 @@ export class BrokerWatch implements MetadataPublisher {
   }
 
   /** Ends when the broker is fenced or has connected again. */
-  async #fenceIfDead(watched: Watched): Promise<void> {
+  async #fenceIfDead(watched: WatchedBroker): Promise<void> {
     const { clock, logger, activeController } = this.#options
     const { id, epoch, reached } = watched
     let refusals = 0
     while (reached.size > 0 && this.#isMissing(watched)) {
-      if (refusals >= REFUSALS) {
+      if (refusals >= REQUIRED_REFUSALS) {
         logger.log('warn', 'a broker is dead: it has no connection left and its listeners refuse new ones', { id })
         try {
           await activeController()!.run((shard) => shard.fenceDeadBroker(id, epoch))
@@ -138,11 +138,11 @@ export class BrokerWatch implements MetadataPublisher {
       }
       const pause = sleep(clock, CHECK_INTERVAL_MS)
       refusals = (await this.#refusesAll(watched)) ? refusals + 1 : 0
-      if (refusals < REFUSALS) await pause
+      if (refusals < REQUIRED_REFUSALS) await pause
     }
   }
 
-  async #refusesAll(watched: Watched): Promise<boolean> {
+  async #refusesAll(watched: WatchedBroker): Promise<boolean> {
     const broker = this.#aliveBroker(watched)
     if (broker === null) return false
     const listeners = [...broker.listeners.values()].filter(({ name }) => watched.reached.has(name))
@@ -166,18 +166,18 @@ export class BrokerWatch implements MetadataPublisher {
   }
 
   /** True if the broker should have a connection to this controller, but has none. */
-  #isMissing(watched: Watched): boolean {
+  #isMissing(watched: WatchedBroker): boolean {
     const isActive = this.#options.activeController() !== null
     return isActive && !this.#isConnected(watched.id) && this.#aliveBroker(watched) !== null
   }
 
   #isConnected(id: number): boolean {
-    const since = this.#options.clock.monotonic() - SILENT_MS
+    const since = this.#options.clock.monotonic() - IDLE_CONNECTION_MS
     return [...(this.#connections.get(id)?.values() ?? [])].some((heardAt) => heardAt > since)
   }
 
   /** null if the broker is fenced or gone, or has registered again. */
-  #aliveBroker({ id, epoch }: Watched): BrokerRegistration | null {
+  #aliveBroker({ id, epoch }: WatchedBroker): BrokerRegistration | null {
     const broker = this.#options.image().cluster.broker(id)
     return this.#closed || broker === undefined || broker.fenced || broker.epoch !== epoch ? null : broker
   }
