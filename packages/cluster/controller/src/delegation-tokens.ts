@@ -3,7 +3,7 @@
  * computed from the id of a token.
  */
 import { type Random, randomUuid } from '@ottla/base'
-import { type DelegationToken, versionedRecord } from '@ottla/metadata'
+import { type DelegationToken, splitPrincipal, versionedRecord } from '@ottla/metadata'
 import {
   type CreateDelegationTokenRequest,
   type CreateDelegationTokenResponse,
@@ -199,9 +199,4 @@ function isExpired({ maxTimestamp, expirationTimestamp }: DelegationToken, now: 
 function checkRenewer({ owner, renewers }: DelegationToken, principal: string): void {
   if (principal === owner || renewers.includes(principal)) return
   throw new ControllerError(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH, 'only the owner and the renewers may do this')
-}
-
-function splitPrincipal(principal: string): [type: string, name: string] {
-  const colon = principal.indexOf(':')
-  return [principal.slice(0, colon), principal.slice(colon + 1)]
 }

@@ -35,6 +35,7 @@ export {
   DelegationTokenDelta,
   DelegationTokenImage,
   delegationTokenOf,
+  splitPrincipal,
 } from './image/delegation-tokens.ts'
 export { MetadataDelta } from './image/delta.ts'
 export { FeaturesDelta, FeaturesImage, METADATA_VERSION } from './image/features.ts'

@@ -125,7 +125,8 @@ function checkListeners(after: Values, changed: (name: string) => string | null)
 /** Like Kafka, allow only small steps, so that a single mistake cannot stop a broker. */
 function checkPool(name: string, before: number, after: number): void {
   if (after === before) return
-  const [min, max] = [Math.max(1, Math.trunc(before / 2)), before * 2]
+  const min = Math.max(1, Math.trunc(before / 2))
+  const max = before * 2
   require(after >= min &&
     after <=
       max, `${name} can change from ${before} to ${min} at least and ${max} at most in one step, not to ${after}`)

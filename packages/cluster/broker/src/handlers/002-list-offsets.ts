@@ -19,7 +19,7 @@
  *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE_SINCE, or LEADER_NOT_AVAILABLE below v5.
  * - v10: a timeout for searches in the object store. The default is `remote.list.offsets.request.timeout.ms`.
  */
-import { DiskError, settledWithin } from '@ottla/base'
+import { DiskError, forEachConcurrently, settledWithin } from '@ottla/base'
 import { type PartitionLog, RemoteLogError, type TimestampOffset } from '@ottla/log'
 import {
   createListOffsetsResponse,
@@ -93,7 +93,8 @@ function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<Lis
     }
   }
   const response = createListOffsetsResponse({ topics })
-  return searches.length === 0 ? response : runAll(searches).then(() => response)
+  if (searches.length === 0) return response
+  return forEachConcurrently(searches, CONCURRENT_SEARCHES, (run) => run()).then(() => response)
 }
 
 /** Kafka fails for unknown isolation levels: every partition of the request gets UNKNOWN_SERVER_ERROR. */
@@ -250,12 +251,4 @@ function visibleEndOffset(log: PartitionLog, { replicaId, isolationLevel }: List
 
 function isHighWatermarkStale(partition: Partition, { replicaId }: ListOffsetsRequest): boolean {
   return replicaId === CONSUMER && partition.highWatermark < partition.epochStartOffset
-}
-
-async function runAll(searches: readonly (() => Promise<void>)[]): Promise<void> {
-  const next = searches.values()
-  const worker = async (): Promise<void> => {
-    for (const search of next) await search()
-  }
-  await Promise.all(Array.from({ length: Math.min(CONCURRENT_SEARCHES, searches.length) }, worker))
 }

@@ -5,7 +5,7 @@
  * - An empty list of owners asks for nothing, and null for all tokens.
  */
 import { isAllowed, mayManageTokens } from '@ottla/dispatch'
-import type { DelegationToken } from '@ottla/metadata'
+import { type DelegationToken, splitPrincipal } from '@ottla/metadata'
 import {
   createDescribeDelegationTokenResponse,
   createDescribeDelegationTokenResponseDescribedDelegationToken,
@@ -72,9 +72,4 @@ function isVisible(token: DelegationToken, call: Call): boolean {
     isAllowed(call, 'DESCRIBE', 'DELEGATION_TOKEN', token.tokenId) ||
     isAllowed(call, 'DESCRIBE_TOKENS', 'USER', token.owner)
   )
-}
-
-function splitPrincipal(principal: string): [type: string, name: string] {
-  const colon = principal.indexOf(':')
-  return [principal.slice(0, colon), principal.slice(colon + 1)]
 }

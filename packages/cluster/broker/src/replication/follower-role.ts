@@ -94,7 +94,8 @@ export class FollowerRole {
     const log = this.#log
     let saved: SavedRecords | null = null
     await this.#exclusively(async () => {
-      const [from, to] = [Math.max(log.logStartOffset, offset), log.endOffset]
+      const from = Math.max(log.logStartOffset, offset)
+      const to = log.endOffset
       const wereCommitted = from < log.highWatermark
       // The checkpointed high watermark lags by seconds, so also save a copy when the whole log is truncated.
       if (from < to && (wereCommitted || this.#distrustsLeader || from === log.logStartOffset)) {

@@ -317,10 +317,8 @@ export class ReplicaFetcher {
     const { brokerId, metadata, logger } = this.#options
     followed.notBeforeMs = Infinity
     try {
-      const [start, local] = [
-        await this.#fetchLeaderOffset(requested, EARLIEST),
-        await this.#fetchLeaderOffset(requested, EARLIEST_LOCAL),
-      ]
+      const start = await this.#fetchLeaderOffset(requested, EARLIEST)
+      const local = await this.#fetchLeaderOffset(requested, EARLIEST_LOCAL)
       const errorCode = start.errorCode === ErrorCode.NONE ? local.errorCode : start.errorCode
       if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
       if (local.offset <= Math.max(start.offset, fetchOffset))

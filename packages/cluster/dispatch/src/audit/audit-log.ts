@@ -95,10 +95,8 @@ export class AuditLog {
 
   /** Records an automatic topic creation like a CreateTopics request. */
   createdAutomatically(name: string, principal: string, host: string): void {
-    const [resource, details] = [
-      { type: 'TOPIC', name },
-      { name, automatic: true },
-    ]
+    const resource = { type: 'TOPIC', name }
+    const details = { name, automatic: true }
     this.record({ event: 'change', principal, host, api: 'CreateTopics', resource, errors: [], details })
   }
 
@@ -109,7 +107,8 @@ export class AuditLog {
 
   /** `user` is null if there is no such user. */
   loginFailed(api: 'SaslAuthenticate' | 'HTTP', user: string | null, host: string, reason: string): void {
-    const [principal, errors] = [user === null ? '' : `User:${user}`, ['SASL_AUTHENTICATION_FAILED']]
+    const principal = user === null ? '' : `User:${user}`
+    const errors = ['SASL_AUTHENTICATION_FAILED']
     this.record({ event: 'login failed', principal, host, api, resource: null, errors, details: reason })
   }
 

@@ -42,7 +42,9 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
     )
   }
   for (const unit of ['ms', 'bytes']) {
-    const [totalName, localName, lagName] = [`retention.${unit}`, `local.retention.${unit}`, `remote.copy.lag.${unit}`]
+    const totalName = `retention.${unit}`
+    const localName = `local.retention.${unit}`
+    const lagName = `remote.copy.lag.${unit}`
     const value = (name: string): number => Number(resolver.topicValue(after, name))
     const total = value(totalName)
     const local = value(localName) === SAME_AS_TOTAL ? total : value(localName)

@@ -61,3 +61,9 @@ export class DelegationTokenDelta {
     return new DelegationTokenImage(sortedByKey(this.image.tokens, this.changes))
   }
 }
+
+/** Splits a principal such as `User:alice`. */
+export function splitPrincipal(principal: string): [type: string, name: string] {
+  const colon = principal.indexOf(':')
+  return [principal.slice(0, colon), principal.slice(colon + 1)]
+}

@@ -91,7 +91,8 @@ export function loginOf(
   const name = config.text(key)!
   if (!INTER_NODE_MECHANISMS.includes(name)) throw unsupportedMechanismError(listener, key, name, INTER_NODE_MECHANISMS)
   const options = jaasOf(config, listener, name)
-  const [username, password] = [options?.get('username'), options?.get('password')]
+  const username = options?.get('username')
+  const password = options?.get('password')
   if (username === undefined || password === undefined) {
     throw new ConfigError(
       `listener ${listener}: this node needs a user to authenticate to other nodes: set ${jaasKey(listener, name)} with username="..." and password="..."`,

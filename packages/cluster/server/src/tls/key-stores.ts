@@ -68,7 +68,8 @@ function keyStore(config: BrokerConfig, listener: string): SecureContextOptions 
   const text = (key: string): string | undefined => textOf(config, listener, key)
   const passphrase = text('ssl.key.password')
   const secret = passphrase === undefined ? {} : { passphrase }
-  const [chain, key] = [text('ssl.keystore.certificate.chain'), text('ssl.keystore.key')]
+  const chain = text('ssl.keystore.certificate.chain')
+  const key = text('ssl.keystore.key')
   if (chain !== undefined && key !== undefined) {
     return { cert: pemBlocks(chain, /CERTIFICATE/), key: pemBlocks(key, /PRIVATE KEY/), ...secret }
   }
@@ -90,7 +91,8 @@ function keyStore(config: BrokerConfig, listener: string): SecureContextOptions 
     return { cert: contents.identity.certificates, key: contents.identity.key }
   }
   const pem = bytes.toString('latin1')
-  const [cert, privateKey] = [pemBlocks(pem, /CERTIFICATE/), pemBlocks(pem, /PRIVATE KEY/)]
+  const cert = pemBlocks(pem, /CERTIFICATE/)
+  const privateKey = pemBlocks(pem, /PRIVATE KEY/)
   if (cert === '' || privateKey === '') {
     throw new ConfigError(`${file} needs a private key and a certificate in PEM format`)
   }

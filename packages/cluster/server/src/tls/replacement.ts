@@ -13,7 +13,8 @@ export function checkReplacement(
   after: SecureContextOptions,
   nowMs: number,
 ): void {
-  const [old, next] = [certificateOf(before), certificateOf(after)]
+  const old = certificateOf(before)
+  const next = certificateOf(after)
   const refuse = (why: string): ConfigError => new ConfigError(`listener ${listener}: the new certificate ${why}`)
   if (old === undefined) return
   if (next === undefined) throw refuse('is missing')
