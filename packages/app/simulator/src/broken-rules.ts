@@ -1,4 +1,4 @@
-/** Collects the first violation of each rule in a table. The table has the meaning of each rule by its name. */
+/** Collects the first violation of each rule. The table maps rule names to their descriptions. */
 import type { Violation } from './checkers/index.ts'
 
 export class BrokenRules<Rule extends string> {

@@ -9,7 +9,7 @@ import { swarmOf } from './swarm.ts'
 export const WORKER_FLAG = '--worker'
 
 /**
- * A seed leaves many buffers behind. By default V8 answers that with a full collection every few seconds, which takes a
+ * A seed leaves many buffers behind. By default V8 reacts with a full collection every few seconds, which takes a
  * quarter of the time. With these flags a worker collects rarely, and needs about 2 GB.
  */
 const WORKER_V8_FLAGS = [

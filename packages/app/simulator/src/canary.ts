@@ -1,7 +1,6 @@
 /**
- * Shows that a cluster still works during a long fault. A topic has one partition for each broker, and all brokers have
- * a replica. A producer and a consumer of Ottla's own client use it from before the fault, so they must find new
- * leaders.
+ * Verifies availability during a long fault. A real producer and consumer use a fully replicated topic with one
+ * partition per broker. They connect before the fault, so they must discover the new leaders.
  */
 import { sleep } from '@ottla/base'
 import type { KafkaError, Producer } from '@ottla/client'
@@ -9,7 +8,7 @@ import { ClientProcess } from './client/client-process.ts'
 import type { World } from './world.ts'
 
 export const CANARY_TOPIC = 'canary'
-/** Virtual ms for a new leader: the longest session, disk timeout and replica lag together, and as much again. */
+/** The deadline for a new leader: twice the sum of the longest session, disk and replica lag timeouts. */
 const LIMIT_MS = 120_000
 
 /** The cluster does not serve its clients, although a majority of the nodes is healthy. */
@@ -35,7 +34,7 @@ export class Canary {
     this.#producer = this.#writer.kafka.producer({ deliveryTimeoutMs: LIMIT_MS })
   }
 
-  /** Once in a run. Throws NoService. */
+  /** Call this once per run. Throws UnavailableError. */
   static async start(world: World, brokers: readonly number[]): Promise<Canary> {
     const canary = new Canary(world, brokers)
     const { kafka } = canary.#reader
@@ -50,7 +49,9 @@ export class Canary {
     return canary
   }
 
-  /** Resolves when each partition has acknowledged a new record, and the consumer has got it. Throws NoService. */
+  /**
+   * Resolves when each partition has acknowledged a new record, and the consumer has got it. Throws UnavailableError.
+   */
   async mustWork(when: string): Promise<void> {
     const { clock } = this.#world
     const deadline = clock.monotonic() + LIMIT_MS

@@ -21,7 +21,7 @@ export interface HoldOp {
   readonly memberId: string
   /** The epoch of the member when it got the partition. */
   readonly epoch: number
-  /** The text `topic id/partition`. */
+  /** The string `topic id/partition`. */
   readonly partition: string
   /** After this time in virtual ms, the group may have removed the member without its knowledge. */
   untilMs: number

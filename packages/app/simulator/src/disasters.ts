@@ -30,7 +30,7 @@ export interface DisasterOptions {
   readonly untilVoters: (nodes: readonly NodeProcess[]) => Promise<void>
 }
 
-/** Throws NoService and NodeFailure. */
+/** Throws UnavailableError and NodeFailure. */
 export async function inflictDisaster(
   disaster: Disaster,
   victim: NodeProcess,

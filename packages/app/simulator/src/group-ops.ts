@@ -1,4 +1,4 @@
-/** Operations of group members for the history. An assignment is a list of texts `topic id/partition`. */
+/** Operations of group members for the history. An assignment is a list of strings `topic id/partition`. */
 
 export interface MemberRef {
   readonly group: string

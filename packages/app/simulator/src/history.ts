@@ -1,7 +1,6 @@
 /**
- * All requests of the clients and their responses, in order. Checkers know nothing else. An operation gets two places
- * in this order: when it is sent and when it is answered. Two operations overlap unless one was answered before the
- * other was sent.
+ * The ordered history of all client requests and responses, which is the checkers' only input. Each operation has an
+ * invocation index and a completion index. Two operations are concurrent unless one completes before the other begins.
  */
 
 import type { Trace } from '@ottla/io-sim'
@@ -34,7 +33,6 @@ export interface SentRecord {
   readonly key: Buffer | null
   readonly value: Buffer
   readonly headers: readonly RecordHeader[]
-  /** ms */
   readonly timestamp: number
 }
 
@@ -49,18 +47,16 @@ export interface SeenRecord {
   readonly leaderEpoch: number
 }
 
-/** One batch with all its repetitions. */
+/** One batch with all its retries. */
 export interface ProduceOp {
   readonly kind: 'produce'
   readonly at: PartitionRef
   readonly producer: string
   readonly records: readonly SentRecord[]
   readonly acks: number
-  /** True if the broker can recognize repetitions. */
+  /** True if the broker can recognize retries. */
   readonly idempotent: boolean
-  /**
-   * True if at least one request contained the topic's name instead of its id. The same applies to the fields below.
-   */
+  /** True if at least one attempt identified the topic by name instead of by id. */
   byName: boolean
   /** The number of times it was sent. */
   attempts: number
@@ -76,7 +72,7 @@ export interface ReadOp {
   readonly byName: boolean
   /** True if the partition was already in the fetch session. */
   readonly inSession: boolean
-  /** True for the last reading, after all writes. */
+  /** True for the final read, after all writes. */
   readonly final: boolean
   /** True if the response contained the partition. Within a session it may be left out. */
   answered: boolean
@@ -224,7 +220,7 @@ export interface Leadership {
 
 export interface OpTimes {
   readonly client: string
-  /** The place in the order of the history. */
+  /** The history index of the invocation. */
   readonly invoked: number
   /** Infinity if there was no response. */
   completed: number
@@ -234,7 +230,7 @@ export interface OpTimes {
   outcome: Outcome
   /** The name of the error code or of the network error. */
   error: string | null
-  /** The machine of the broker that answered, for operations whose result can be different on each broker. */
+  /** The host of the responding broker, for operations whose result depends on it. */
   broker: string | null
   /** null if no existing partition serves the operation. */
   readonly leadershipAtStart: Leadership | null

@@ -1,7 +1,4 @@
-/**
- * A file with a line of JSON for each run of a seed. With it, a long campaign can stop, and go on later where it
- * was.
- */
+/** A JSON Lines file with the outcome of each seed, from which an interrupted campaign resumes. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import type { SeedOutcome } from './seed-outcome.ts'
 

@@ -14,7 +14,7 @@ export class LogOnDisk {
   #batches: StoredBatch[] = []
   #startOffset = 0
   #endOffset = 0
-  /** The segment that is read now, and the place of the last batch in it. */
+  /** The current segment, and the position of its last batch. */
   #segment: string | null = null
   #lastAt = 0
   #last: Buffer = Buffer.alloc(0)

@@ -10,7 +10,7 @@ export type Placed = Extract<OpBody, { readonly at: PartitionRef }>
 
 interface Lifetime {
   readonly topicId: string
-  /** Places in the order of the history. */
+  /** History indexes. */
   readonly from: number
   readonly to: number
 }

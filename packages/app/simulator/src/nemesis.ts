@@ -17,10 +17,7 @@ import { type Disaster, type Fault, faultsIn, isDisaster, type Swarm } from './s
 import type { World } from './world.ts'
 
 const HOUR_MS = 3_600_000
-/**
- * A controller with a new disk must become a voter again within this time in virtual ms. The same applies to a removed
- * controller.
- */
+/** The deadline, in virtual ms, for a removed or reformatted controller to become a voter again. */
 const JOIN_LIMIT_MS = 120_000
 
 /** A node did not start, did not stop, or gave up. */
@@ -62,7 +59,7 @@ export class Nemesis {
 
   /**
    * Causes faults until `finish` is called. Resolves when the last fault has ended and all nodes run. Throws
-   * NodeFailure and NoService.
+   * NodeFailure and UnavailableError.
    */
   async run(): Promise<void> {
     while (!this.#over && this.#faults.length > 0) {
@@ -293,7 +290,7 @@ export class Nemesis {
     node.resume()
   }
 
-  /** The machine of a client, or of another node. */
+  /** The host of a client, or of another node. */
   #peerOf(node: NodeProcess): string {
     const others = this.#cluster.nodes.filter((other) => other !== node)
     if (others.length > 0 && this.#random.chance(0.5)) return this.#random.pick(others).host
@@ -317,9 +314,7 @@ export class Nemesis {
     )
   }
 
-  /**
-   * Cuts the network between one node and all others, in one direction or in both. Clients may still reach the node.
-   */
+  /** Isolates one node from all others, in one or both directions. Clients may still reach it. */
   async #cutOff({ host }: NodeProcess): Promise<void> {
     const hosts = new Set(this.#cluster.nodes.map((node) => node.host))
     const way = this.#random.pick(['in', 'out', 'both', 'both'] as const)
@@ -337,10 +332,7 @@ export class Nemesis {
     heal()
   }
 
-  /**
-   * Packets from and to the node are lost, and TCP sends them again. So single segments are late, and connections
-   * overtake each other.
-   */
+  /** Simulates packet loss with TCP retransmission, which delays segments and reorders them across connections. */
   async #slowNetwork({ host }: NodeProcess): Promise<void> {
     const { network, clock } = this.#world
     const { latency } = network

@@ -51,7 +51,7 @@ export class NodeProcess {
   wallSkewMs = 0
   /** The number of successful starts. */
   starts = 0
-  /** How often somebody has asked it to stop. */
+  /** The number of requested shutdowns. */
   stops = 0
   /** The error with which the node gave up, or null. */
   fatal: Error | null = null
@@ -87,10 +87,7 @@ export class NodeProcess {
     return this.#incarnation
   }
 
-  /**
-   * Resolves when the node serves clients, or when it was killed before that. Rejects if the start fails or takes too
-   * long.
-   */
+  /** Resolves when the node is serving or has been killed. Rejects if startup fails or times out. */
   async start(): Promise<StartResult> {
     const { clock, trace } = this.#world
     trace.event('start', this.id, this.#incarnation)
@@ -127,7 +124,7 @@ export class NodeProcess {
     this.disk.powerCut(options)
   }
 
-  /** SIGSTOP: the process stands still, and its connections stay open. */
+  /** SIGSTOP: the process pauses, and its connections stay open. */
   pause(): void {
     this.#clock?.pause()
     this.#network.pause()
@@ -223,10 +220,7 @@ function textOf(fields: Readonly<Record<string, unknown>> | undefined): string {
     .join(' ')
 }
 
-/**
- * Switches off all expiry, because the wall clock jumps by days. Otherwise the clock would decide which data may be
- * missing.
- */
+/** Disables all expiry, because the wall clock jumps by days and would otherwise delete data unpredictably. */
 function propertiesOf({ id, roles, config }: NodeProcessOptions, copies: number): Map<string, string> {
   const listeners = [
     ...(roles === 'controller' ? [] : [`PLAINTEXT://${hostOf(id)}:${BROKER_PORT}`]),

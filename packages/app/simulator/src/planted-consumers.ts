@@ -1,4 +1,4 @@
-/** Nodes with a bug on purpose in groups with the consumer protocol (KIP-848). planted.ts describes the bugs. */
+/** Nodes with a planted bug in groups with the consumer protocol (KIP-848). planted.ts describes the bugs. */
 
 import { ConsumerGroup } from '@ottla/coordinator/simulation'
 import { type ConsumerGroupHeartbeatResponse, ErrorCode } from '@ottla/protocol'

@@ -1,4 +1,4 @@
-/** Nodes with a bug on purpose: some methods of a running node are replaced. planted.ts describes the bugs. */
+/** Nodes with a planted bug: some methods of a running node are replaced. planted.ts describes the bugs. */
 
 import { sleep, ZERO_UUID } from '@ottla/base'
 import { GROUP_TOPIC } from '@ottla/base/system-topics'

@@ -1,4 +1,4 @@
-/** Quorums with a bug on purpose. `planted.ts` describes the bugs. */
+/** Quorums with a planted bug. `planted.ts` describes the bugs. */
 import { Leadership, SnapshotStore } from '@ottla/raft/simulation'
 import { replaceMethod } from './replace-method.ts'
 

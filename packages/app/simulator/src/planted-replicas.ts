@@ -1,4 +1,4 @@
-/** Leaders, followers and controllers with a bug on purpose. `planted.ts` describes the bugs. */
+/** Leaders, followers and controllers with a planted bug. `planted.ts` describes the bugs. */
 
 import { NetworkError } from '@ottla/base'
 import { DirectoryAssignments } from '@ottla/broker'

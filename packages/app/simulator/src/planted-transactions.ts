@@ -1,4 +1,4 @@
-/** Transactions and compaction with a bug on purpose. `planted.ts` describes the bugs. */
+/** Transactions and compaction with a planted bug. `planted.ts` describes the bugs. */
 import { GroupState } from '@ottla/coordinator/simulation'
 import { PartitionLog } from '@ottla/log'
 import { LogCore, OffsetMap, ProducerState } from '@ottla/log/simulation'

@@ -1,5 +1,5 @@
 /**
- * Worlds with a bug on purpose. Each stands for a bug that a node could have, and its own invariant must find it.
+ * Worlds with a planted bug. Each stands for a bug that a node could have, and its own invariant must find it.
  * Checkers and clients do not know about the bug. `testdata/planted.json` has a seed for each.
  */
 import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
@@ -109,7 +109,7 @@ const COMPACTION: Partial<Swarm> = { ...RESETS, extraLoad: 'compaction', thinkMs
 export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The disk reports a flush that it did not do. */
   'lying-disk': { swarm: POWER_CUTS, lyingDisk: true },
-  /** The node answers before the flush, like Apache Kafka, and then the power fails. */
+  /** The node acknowledges before the flush, like Apache Kafka, and then the power fails. */
   'acknowledged-before-flush': { swarm: POWER_CUTS, nodeConfig: { 'ottla.durability': 'os' } },
   /** The segment files are never flushed. */
   'records-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/topic-.*\.log$/) },
@@ -144,7 +144,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     swarm: RESETS,
     nodeConfig: { 'log.retention.ms': '500', 'log.retention.check.interval.ms': '100', 'log.roll.ms': '200' },
   },
-  /** A controller answers a vote before it is flushed. */
+  /** A controller grants a vote before it is flushed. */
   'votes-not-flushed': { swarm: ELECTIONS, wrapDisk: withoutFlushOf(/quorum-state/) },
   /** A leader of the quorum commits records of earlier epochs because a majority has them. */
   'earlier-epochs-committed': { swarm: ELECTIONS, patch: commitsByCount },
@@ -188,15 +188,12 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'empty-replicas-trusted': { swarm: LOST_DISK, patch: trustsEmptyReplicas },
   /** A replica on a full disk stays the leader. */
   'full-disks-ignored': { swarm: { ...FAILOVERS, faults: new Set(['long-full-disk']) }, patch: ignoresFullDisks },
-  /**
-   * A former coordinator reports a commit as successful when its log is long enough again. But these are the records of
-   * the next one.
-   */
+  /** A former coordinator reports a commit as successful once its successor's records reach the same offset. */
   'other-leaders-trusted': {
     swarm: { ...FAILOVERS, faults: new Set(['cut-off']), faultEveryMs: 200, thinkMs: 20, networkMs: 2, clients: 14 },
     nodeConfig: { 'broker.session.timeout.ms': '1500' },
     misbehave: trustsOtherLeaders,
-    // A coordinator that has stepped aside has no client to tell.
+    // A coordinator that has fenced itself has no clients left to mislead.
     patch: keepsClients,
   },
   /** A broker claims to know one more record of the metadata than it does. */
@@ -207,7 +204,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'aborts-not-listed': { swarm: TRANSACTIONS, patch: omitsOneAbortedTransaction },
   /** A request that ends a transaction also ends a later one of the same producer. */
   'late-ends-accepted': { swarm: TRANSACTIONS, misbehave: acceptsLateEnds },
-  /** The coordinator answers before its decision is flushed. */
+  /** The coordinator responds before its decision is flushed. */
   'decisions-not-flushed': {
     swarm: { ...TRANSACTIONS, ...POWER_CUTS, extraLoad: 'transactions' },
     ...withoutFlushOfSegments(/__transaction_state.*\.log$/),
@@ -226,7 +223,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     swarm: { ...RESETS, faults: new Set(['wall-jump']) },
     wrapClock: (clock) => override(clock, { monotonic: () => clock.now() }),
   },
-  /** A partition takes the records of a new transaction for a repetition of an old one. */
+  /** A partition takes the records of a new transaction for a retry of an old one. */
   'old-sequences-kept': { swarm: TRANSACTIONS, patch: keepsOldSequences },
   /** A partition refuses a marker that it already has. After a restart, the coordinator sends markers again. */
   'repeated-markers-refused': {
@@ -255,7 +252,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     },
     patch: forgetsOpenTransactions,
   },
-  /** A partition recognizes a repetition only of the last batch of a producer. */
+  /** A partition recognizes a retry only of the last batch of a producer. */
   'one-batch-remembered': {
     swarm: { ...RESETS, faults: new Set(['reset']), networkMs: 2, diskMs: 15 },
     patch: knowsOnlyTheLastBatch,

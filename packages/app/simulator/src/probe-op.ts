@@ -18,9 +18,6 @@ export interface ProbeOp {
   readonly step: ProbeStep
   /** The id of the group. Clients with transactions also use it as their transactional id. */
   readonly subject: string
-  /**
-   * The number of the transaction, which is also the offset that it commits. For a fetch, the offset in the response,
-   * or -1.
-   */
+  /** The transaction's number, which is also the offset that it commits. For a fetch, the returned offset or -1. */
   number: number
 }

@@ -1,4 +1,4 @@
-/** An operator moves replicas. The last move goes on while the next faults happen. */
+/** Reassigns replicas like an operator. The last reassignment continues during the following faults. */
 import { sleep } from '@ottla/base'
 import type { SimRandom } from '@ottla/io-sim'
 import type { MetadataImage } from '@ottla/metadata'

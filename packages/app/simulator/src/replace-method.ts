@@ -27,10 +27,7 @@ export function replaceGetter<T extends object, K extends keyof T & string>(
   return () => void Object.defineProperty(target, name, sound)
 }
 
-/**
- * Combines the functions that restore methods. The result calls the last one first, because two of them may be for the
- * same method.
- */
+/** Combines restore functions in reverse order, because two of them may wrap the same method. */
 export function together(...restorers: readonly ((() => void) | undefined)[]): () => void {
   return () => {
     for (const restore of restorers.toReversed()) restore?.()

@@ -44,10 +44,7 @@ export interface SeedResult {
 }
 
 export const DEFAULT_OPERATIONS = 2_000
-/**
- * A single broker with an expired session loads its groups again. Then the checkers cannot know which answers are
- * correct. So a single broker gets a long session timeout.
- */
+/** A single broker reloads its groups when its session expires, which the checkers cannot observe. */
 const ALONE: Readonly<Record<string, string>> = { 'broker.session.timeout.ms': '60000' }
 /** Virtual ms after which a run counts as hanging. */
 const RUN_LIMIT_MS = 900_000

@@ -1,7 +1,4 @@
-/**
- * The simulated world of one seed: one clock and one network for all machines, with one trace of everything that
- * happens.
- */
+/** The simulated world of one seed: a clock, a network and a trace that all machines share. */
 import { SimClock, SimDisk, SimNetwork, SimRandom, Trace } from '@ottla/io-sim'
 import { fixCodecs } from './fixed-codecs.ts'
 import type { Shape } from './shapes.ts'

@@ -32,7 +32,7 @@ export const acknowledgedIsDurable: Checker = {
 }
 
 interface LastReading {
-  /** The place of its first fetch in the history. */
+  /** The history index of its first fetch. */
   readonly begun: number
   start: number
   next: number

@@ -7,7 +7,6 @@ import type { Fault } from '../swarm.ts'
 export const LAST_READER = 'reader'
 
 export interface Checker {
-  /** The name of the invariant. */
   readonly name: string
   /** Returns one text for each violation. */
   check(history: History): string[]
@@ -37,7 +36,7 @@ export function deletionsOf(history: History): Map<string, Op<DeleteRecordsOp>[]
   return deletions
 }
 
-/** The topics with a retention, by name, and the place since when their records may be deleted. */
+/** For each topic with a retention limit, the history index from which its records may be deleted. */
 export function expiringSince(history: History): Map<string, number> {
   const since = new Map<string, number>()
   for (const { topic, retentionMs, invoked } of history.of('retention')) {

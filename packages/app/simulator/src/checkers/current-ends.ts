@@ -1,7 +1,6 @@
 /**
- * The response of ListOffsets is never older than what consumers have read. A new leader knows its high watermark only
- * after some time, and must refuse the question until then. Only leaders that do not know of a newer one may lack its
- * records.
+ * ListOffsets never returns an end offset below what consumers have read, unless the leader is deposed. A new leader
+ * must reject the request until it knows its high watermark (KIP-207).
  */
 import { nameOf } from '../history.ts'
 import { certain } from '../names.ts'

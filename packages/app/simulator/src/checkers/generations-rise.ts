@@ -23,7 +23,7 @@ export const generationsRise: Checker = {
     const lasting = seen.map((each) => ({
       ...each,
       promises: each.promises && each.op.kind === 'sync',
-      // A coordinator that is cut off answers joins from memory, as in Kafka. But it cannot store an assignment.
+      // As in Kafka, an isolated coordinator serves joins from memory, but it cannot store an assignment.
       keeps: each.op.kind !== 'join' || !mayBeStale(history, each.op),
     }))
     const found = [...setbacks(lasting, groupOf)]

@@ -1,5 +1,5 @@
 /**
- * Heartbeats that a group has really answered. A coordinator that is still loading accepts every heartbeat, as in
+ * Heartbeats that a loaded group has processed. A coordinator that is still loading accepts every heartbeat, as in
  * Kafka. So an accepted heartbeat counts only if the group gave another response since the last fault. With several
  * brokers, a group can move and load again long after a fault, so that response must be from the same leader epoch.
  */

@@ -1,4 +1,4 @@
-/** A batch is in the log at most once if it was sent only once, or if the broker can recognize the repetition. */
+/** A batch is in the log at most once if it was sent only once, or if the broker can recognize the retry. */
 import { keyOf, nameOf } from '../history.ts'
 import { certain } from '../names.ts'
 import type { Checker } from './checker.ts'

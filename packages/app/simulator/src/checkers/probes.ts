@@ -1,6 +1,6 @@
 /**
- * Rules about single requests to the coordinators. A coordinator that is cut off responds with old state. So these
- * checkers compare a response only with earlier responses of the same broker.
+ * Invariants of single coordinator requests. An isolated coordinator serves stale state, so each response is compared
+ * only with earlier responses of the same broker.
  */
 import type { Op } from '../history.ts'
 import type { ProbeOp, ProbeStep } from '../probe-op.ts'
@@ -23,7 +23,7 @@ function isFetched({ step, outcome }: Probe): boolean {
   return outcome === 'ok' && (step === 'fetch-offset' || step === 'fetch-stable-offset')
 }
 
-/** The successful operations with this step that the same broker has answered before `op` began. */
+/** The successful operations of this step that the same broker completed before `op` began. */
 function before(op: Probe, all: readonly Probe[], step: ProbeStep): Probe[] {
   return all.filter(
     (other) =>

@@ -3,8 +3,8 @@
  * crash.
  *
  * There is one exception: Kafka's snapshot of producers keeps only the last batch of each producer. After a restart,
- * the broker cannot recognize a repetition of an earlier batch and answers that it is out of order. This is only
- * allowed if the batch is in the log.
+ * the broker cannot recognize a retry of an earlier batch and rejects it as out of order. This is only allowed if
+ * the batch is in the log.
  */
 import { type History, keyOf, nameOf } from '../history.ts'
 import { type Checker, deletedBefore, deletionsOf, expiringSince, interruptions } from './checker.ts'

@@ -43,10 +43,7 @@ function checker(name: string, find: (fate: Fate, record: string, history: Histo
   }
 }
 
-/**
- * A leader that is cut off may deliver a record again that is finished on the next leader. So this compares only
- * answers of the same broker.
- */
+/** An isolated leader may redeliver a record that its successor has completed, so only one broker is compared. */
 const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, verdicts }, record, history) => {
   const ends = verdicts.filter(({ verdict }) => FINAL.has(verdict))
   const [first] = ends.map(({ op }) => op).sort((a, b) => a.completed - b.completed)

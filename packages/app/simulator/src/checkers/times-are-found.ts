@@ -24,7 +24,7 @@ export const timesAreFound: Checker = {
 
 interface Known {
   readonly timestamp: number
-  /** The place in the history from which on every search must find the record. */
+  /** The history index from which every search must find the record. */
   place: number
 }
 

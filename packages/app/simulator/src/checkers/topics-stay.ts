@@ -33,7 +33,7 @@ export const topicsStay: Checker = {
   },
 }
 
-/** The broker that answers the listing certainly knows the change. */
+/** True if the broker that served the listing must have known the change. */
 function isKnown(change: Op, { broker, final, invoked }: Op<TopicsOp>): boolean {
   return change.completed < invoked && (final || change.broker === broker)
 }

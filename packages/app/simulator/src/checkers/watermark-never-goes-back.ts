@@ -67,10 +67,7 @@ function* takenAway(history: History): Generator<string> {
   }
 }
 
-/**
- * ListOffsets names its topic. So a slow broker can answer with an offset of the deleted topic that had this name
- * before.
- */
+/** ListOffsets identifies topics by name, so a lagging broker can return an offset of a deleted namesake. */
 function mayBeOfOlderTopic(history: History, { at, fetchOffset, invoked }: Op<ReadOp>): boolean {
   if (!history.hasSeveralBrokers || !history.excuses.allow('older-topic')) return false
   if (!history.of('delete-topic').some((op) => op.topic === at.topic && op.topicId !== at.topicId)) return false

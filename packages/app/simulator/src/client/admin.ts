@@ -146,8 +146,7 @@ export class Admin {
       )
       op.broker = broker
       const { errorCode } = answer.results[0]!
-      // An earlier attempt has already added the partitions. Brokers also repeat a request that the controller did not
-      // respond.
+      // An earlier attempt added the partitions. Brokers also retry a request if the controller does not respond.
       const isRepeated = attempts > 1 || this.#history.hasSeveralBrokers
       return errorCode === ErrorCode.INVALID_PARTITIONS && isRepeated ? ErrorCode.NONE : errorCode
     })

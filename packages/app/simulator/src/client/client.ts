@@ -1,5 +1,5 @@
 /**
- * The machine of a client, with a connection to each broker that it needs. It finds leaders through Metadata and
+ * The host of a client, with a connection to each broker that it needs. It finds leaders through Metadata and
  * coordinators through FindCoordinator, like a real client. Producer, consumer and admin use it.
  */
 import { NetworkError, sleep } from '@ottla/base'
@@ -30,10 +30,7 @@ const FIRST_FIND_WITH_KEYS = 4
 /** The kinds of coordinators in FindCoordinator. */
 export const KeyType = { GROUP: 0, TRANSACTION: 1 } as const
 
-/**
- * After these errors, the client looks for the leader or the coordinator again, because it may have moved to another
- * broker.
- */
+/** These errors invalidate the cached leaders and coordinators. */
 const STALE: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.NOT_COORDINATOR,
@@ -58,9 +55,9 @@ export class Client {
   readonly random: SimRandom
   readonly #timeoutMs: number
   readonly #peers = new Map<string, PeerConnection>()
-  /** The machine of each leader by partition. */
+  /** The host of each leader by partition. */
   readonly #leaders = new Map<string, string>()
-  /** The machine of each coordinator by key type and key. */
+  /** The host of each coordinator by key type and key. */
   readonly #coordinators = new Map<string, string>()
 
   constructor(world: World, name: string, timeoutMs?: number) {
@@ -83,10 +80,7 @@ export class Client {
     throw new Unreachable(`${this.name} did not reach a broker within ${REACH_LIMIT_MS} ms`)
   }
 
-  /**
-   * A connection to the leader of the partition. If no broker knows one, for example after the topic was deleted, a
-   * connection to any broker. Throws Unreachable.
-   */
+  /** Connects to the partition's leader, or to any broker if none is known. Throws Unreachable. */
   async leader(at: PartitionRef): Promise<PeerConnection> {
     return await this.#responsible(this.#leaders, keyOf(at), () => this.#findLeaders())
   }
@@ -109,14 +103,12 @@ export class Client {
     }
   }
 
-  /** Tell the client each error code, so that it looks again for leaders and coordinators when they have moved. */
+  /** Call this with each error code, so that the client refreshes its metadata after a leader has moved. */
   heard(errorCode: number): void {
     if (STALE.has(errorCode)) this.#forget()
   }
 
-  /**
-   * A random version that both sides support, not below `least`. Old versions are used too, because old clients exist.
-   */
+  /** A random mutually supported version of at least `minVersion`, so that old versions are exercised too. */
   versionFor(peer: PeerConnection, type: MessageType<unknown>, least: number): number {
     const highest = peer.versionFor(type)
     if (highest === null || highest < least) throw new ProtocolError(`no version of ${type.name} at or above ${least}`)

@@ -63,9 +63,7 @@ export class ConsumerMember {
   #epoch = 0
   /** True if the coordinator may not know which partitions the member has. */
   #mustReport = false
-  /**
-   * True after a request without a response. The next request has all fields, so that the response has the partitions.
-   */
+  /** True after a lost response. The next heartbeat is a full one, which returns the assignment again. */
   #isUnsure = false
   #former: { readonly at: PartitionRef; readonly committer: Committer } | null = null
 
@@ -77,7 +75,7 @@ export class ConsumerMember {
     this.#memberId = randomUuid(client.random)
   }
 
-  /** The partitions that the member has, as texts `topic id/partition`. */
+  /** The partitions that the member has, as strings `topic id/partition`. */
   get owned(): readonly string[] {
     return [...this.#held.keys()]
   }

@@ -39,7 +39,7 @@ export interface FetchSettings {
   readonly maxWaitMs: number
   readonly maxBytes: number
   readonly partitionMaxBytes: number
-  /** True for the last reading at the end of a run. */
+  /** True for the final read at the end of a run. */
   readonly final?: boolean
 }
 

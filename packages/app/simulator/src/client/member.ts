@@ -304,9 +304,7 @@ export class Member {
   }
 }
 
-/**
- * A leader's assignment may be stored even if the response says that a rebalance came first or the coordinator stopped.
- */
+/** A leader's assignment may be stored even if the response reports a rebalance or a stopped coordinator. */
 function isRefusal(kind: string, code: number): boolean {
   return REFUSALS.has(code) && !(kind === 'sync' && code === ErrorCode.REBALANCE_IN_PROGRESS)
 }

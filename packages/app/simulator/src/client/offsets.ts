@@ -1,7 +1,4 @@
-/**
- * ListOffsets, DeleteRecords, and the offsets of groups without members. Each request is for one partition and is sent
- * once.
- */
+/** Single-partition ListOffsets, DeleteRecords and simple offset commits, without retries. */
 import {
   createDeleteRecordsRequest,
   createDeleteRecordsRequestDeleteRecordsPartition,
@@ -56,9 +53,7 @@ export interface Committer {
   readonly generation: number
   readonly memberId: string
   readonly instanceId: string | null
-  /**
-   * True for members with the consumer protocol (KIP-848). The coordinator refuses their requests in older versions.
-   */
+  /** True for KIP-848 members, whose requests the coordinator rejects in older versions. */
   readonly isConsumer?: boolean
 }
 
@@ -199,7 +194,7 @@ export class OffsetsClient {
     return op
   }
 
-  /** Sends the request exactly once, because a repetition would be a second operation. */
+  /** Sends the request exactly once, because a retry would be a second operation. */
   async #once(op: Op, ask: () => Promise<number>): Promise<void> {
     try {
       const code = await ask()

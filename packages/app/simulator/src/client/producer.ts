@@ -1,6 +1,6 @@
 /**
- * A producer. It sends up to five batches of one partition at once. An idempotent producer repeats them in order until
- * they are answered. Other producers send each batch once and accept the result.
+ * A producer with up to five batches in flight per partition. If idempotent, it retries them in order until they get a
+ * response. Otherwise it sends each batch once.
  */
 import {
   BatchBuilder,
@@ -239,7 +239,7 @@ export class Producer {
         continue
       }
       if (typeof answer === 'string') this.#history.end(op, 'unknown', answer)
-      // If a repetition is refused, an earlier attempt may still have succeeded.
+      // If a retry is refused, an earlier attempt may still have succeeded.
       else {
         const refused = REFUSALS.has(answer) && op.attempts === 1
         this.#history.end(op, refused ? 'refused' : 'unknown', errorInfo(answer).name)

@@ -1,7 +1,4 @@
-/**
- * The rules of groups and transactions that the simulator checks on the committed logs, by name. `checkers/` has the
- * rules about answers.
- */
+/** The group and transaction invariants of the committed logs. Those of responses are in `checkers/`. */
 import type { BrokenRules } from '../broken-rules.ts'
 
 export const COORDINATION_RULES = {

@@ -13,7 +13,7 @@ export interface ConsumerGroup {
   epoch: number | null
   targetEpoch: number | null
   readonly members: Map<string, ConsumerGroupMemberMetadataValue>
-  /** By member id. A partition is the text `topic id/partition`. */
+  /** By member id. A partition is the string `topic id/partition`. */
   readonly targets: Map<string, readonly string[]>
   readonly assignments: Map<string, ConsumerGroupCurrentMemberAssignmentValue>
   /** The topics that match each pattern. */
@@ -22,14 +22,14 @@ export interface ConsumerGroup {
 
 interface Offset {
   readonly offset: bigint
-  /** Grows with the place of the record in the log. */
+  /** Increases with the record's offset in the log. */
   readonly place: number
 }
 
 export class ReplayedGroups {
   readonly classic: Map<string, GroupMetadataValue> = new Map()
   readonly consumer: Map<string, ConsumerGroup> = new Map()
-  /** By the text `group topic-partition`. */
+  /** By the string `group topic-partition`. */
   readonly offsets: Map<string, Offset> = new Map()
   /** The offsets in open transactions, by producer id. */
   readonly pending: Map<number, Map<string, Offset>> = new Map()
@@ -90,7 +90,7 @@ export class ReplayedGroups {
   }
 }
 
-/** The texts `topic id/partition`. */
+/** The strings `topic id/partition`. */
 export function partitionsOf(
   topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
 ): string[] {

@@ -24,9 +24,7 @@ export class CommittedEpochs {
     this.#end = Math.max(this.#end, end)
   }
 
-  /**
-   * True if the record at `offset` in this log is the committed one. Also true if nothing is known about this offset.
-   */
+  /** True if this log has the committed record at `offset`, or if nothing is known about that offset. */
   matches(log: PartitionLog, offset: number): boolean {
     if (offset >= this.#end || offset < log.logStartOffset) return true
     const known = this.#starts.findLast((start) => start.offset <= offset)

@@ -1,4 +1,4 @@
-/** The replicas that a fault has destroyed or damaged. They lack records for as long as no node can know that. */
+/** Replicas that a fault has destroyed or corrupted. They may lack records until a node can detect the damage. */
 import type { MetadataImage } from '@ottla/metadata'
 import type { Excuse } from '../excuses.ts'
 import type { NodeProcess } from '../node-process.ts'
@@ -25,7 +25,7 @@ export class HarmedReplicas {
     this.#all.push({ excuse: 'lost-disk', node, partition: null, epoch: this.#epochOf(node), isHidden: () => false })
   }
 
-  /** A start does not read old segments. So the damage may be unknown for as long as it is in the log. */
+  /** Startup does not read old segments, so the damage may go unnoticed while it is in the log. */
   bitFlipped(node: NodeProcess, partition: string, path: string, position: number): void {
     const byteOf = (): number | undefined => node.disk.peekDurable(path, position)?.[0]
     const damaged = byteOf()

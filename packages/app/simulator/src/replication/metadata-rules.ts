@@ -1,7 +1,4 @@
-/**
- * Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean
- * stop.
- */
+/** Checks leader elections and unclean broker restarts in every committed metadata change. */
 import {
   DIRECTORY_INCOMPLETE,
   LEADER_NONE,
@@ -28,7 +25,7 @@ export class MetadataRules {
   readonly #cluster: Cluster
   readonly #rules: ReplicaRules
   readonly #isComplete: IsComplete
-  /** By broker: how often somebody had asked it to stop when it registered. */
+  /** By broker: the number of requested shutdowns at its last registration. */
   readonly #stopsAtRegistration = new Map<number, number>()
 
   constructor(cluster: Cluster, rules: ReplicaRules, isComplete: IsComplete) {
@@ -49,7 +46,7 @@ export class MetadataRules {
     }
   }
 
-  /** The brokers that have registered again, although nobody had asked them to stop since the last time. */
+  /** The brokers that have registered again without a requested shutdown. */
   #backUncleanly(before: MetadataImage, after: MetadataImage): number[] {
     return this.#cluster.brokers.flatMap(({ id, stops }) => {
       const epoch = after.cluster.broker(id)?.epoch
@@ -72,9 +69,7 @@ export class MetadataRules {
     }
   }
 
-  /**
-   * `back` are the brokers that register in this change. A stop can fail, so each of them may have stopped uncleanly.
-   */
+  /** `back` lists the brokers that register in this change. Any of them may have shut down uncleanly. */
   #checkElection(
     { topicId, name, index, before, after }: Change,
     unclean: readonly number[],

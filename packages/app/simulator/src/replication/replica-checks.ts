@@ -41,7 +41,7 @@ export class ReplicaChecks {
   readonly #rules = new BrokenRules(REPLICA_RULES)
   readonly #metadata: MetadataRules
   readonly #roles: RoleChecks
-  /** The committed end of each partition, as far as clients know it. */
+  /** The highest committed offset of each partition that clients have observed. */
   readonly #committed = new Map<string, number>()
   readonly #logs = new Map<string, LogOnDisk>()
   /** By directory id. */
@@ -49,7 +49,7 @@ export class ReplicaChecks {
   /** By partition and base offset: the batch of the replica that was looked at first. */
   readonly #batches = new Map<string, Buffer>()
   readonly #compared = new WeakSet<Buffer>()
-  /** Operations before this place in the history have begun earlier. Some of them are still open. */
+  /** Operations before this history index were already visited. Some are still pending. */
   #begun = 0
   #open: Op[] = []
   #checks = 0

@@ -185,10 +185,7 @@ export class RoleChecks {
     this.#rules.must('I12', isEnough, () => `${nameOf(partition)} has the ISR ${isr.join()}`)
   }
 
-  /**
-   * The controller's state of the partition. null if the controller has another leader, or if this leader knows a newer
-   * state.
-   */
+  /** The controller's state of the partition. null if it names another leader or is older than this leader's. */
   #registrationOf({ node, partition }: Place): Partition['registration'] | null {
     const known = this.#image().topics.partition(partition.topicId, partition.index)
     if (known === undefined || known.leader !== node.id || known.leaderEpoch !== partition.leaderEpoch) return null

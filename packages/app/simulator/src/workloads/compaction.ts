@@ -29,10 +29,7 @@ const CONFIGS: Readonly<Record<string, string>> = {
  */
 const RETENTION_MS = { oneCopy: 500, severalCopies: 90 * 86_400_000 }
 
-/**
- * Writes values for some keys. Resolves to false if they may be stored or not, and to null if they are certainly not
- * valid.
- */
+/** Writes values for some keys. Resolves to false if the outcome is unknown, and to null if they were aborted. */
 type Write = (values: ReadonlyMap<string, CompactedValue>) => Promise<boolean | null>
 
 export class Compaction implements ExtraLoad {

@@ -1,6 +1,6 @@
 /**
  * Members of a group move records from one topic to another, each record exactly once: the new record and the offset of
- * the old one are one transaction. Members die, or stand still until the group has given their partitions to others.
+ * the old one are one transaction. Members die, or pause until the group has given their partitions to others.
  */
 import { type Clock, sleep } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
@@ -118,7 +118,7 @@ export class ExactlyOnce implements ExtraLoad {
     clock: Clock,
     random: SimRandom,
   ): Promise<void> {
-    // With a long timeout, only the group can stop a member that stood still.
+    // With a long timeout, only the group can stop a member that paused.
     const transactionTimeoutMs = random.pick([3_000, 30_000])
     await using producer = kafka.producer({ transactionalId, transactionTimeoutMs })
     // An earlier process may have died in a transaction, and the group cannot read its offsets until this transaction

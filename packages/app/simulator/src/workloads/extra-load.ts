@@ -1,6 +1,4 @@
-/**
- * Loads that only some seeds have, because they need much time. They run beside the others, and use Ottla's own client.
- */
+/** Expensive workloads that only some seeds run, in addition to the basic one. They use Ottla's real client. */
 import type { History } from '../history.ts'
 import type { World } from '../world.ts'
 import { Compaction } from './compaction.ts'

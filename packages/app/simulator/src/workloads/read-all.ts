@@ -9,10 +9,10 @@ import type { World } from '../world.ts'
 import type { Topics } from './topics.ts'
 
 const READ_BYTES = 1 << 20
-/** Without faults a node answers at once. After this many attempts without progress, reading stops. */
+/** The number of attempts without progress before reading fails. A healthy node responds immediately. */
 const MOST_ATTEMPTS = 100
 
-/** The node does not answer although there are no faults. */
+/** A node does not respond although all faults have ended. */
 export class NoProgress extends Error {
   override name = 'NoProgress'
 }
@@ -31,7 +31,7 @@ export async function readAll(
     await readPartition(client, history, offsets, at, start, end)
     for (const group of groups) await readCommitted(client, offsets, at, group)
   }
-  // Do this last: its place in the history marks the end of the reading.
+  // Do this last, because its history index marks the end of the final read.
   await new Admin(client, history).listTopics(true)
   client.close()
 }
@@ -51,7 +51,7 @@ async function bound(
   throw new NoProgress(`${at.topic}-${at.partition} does not return its ${asked} offset: ${op!.error}`)
 }
 
-/** Resolves when the coordinator has answered. Throws NoProgress. */
+/** Resolves when the coordinator has responded. Throws NoProgressError. */
 export async function readCommitted(
   client: Client,
   offsets: OffsetsClient,

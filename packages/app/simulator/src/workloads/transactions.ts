@@ -113,7 +113,7 @@ export class Transactions implements ExtraLoad {
       return
     }
     op.commits = true
-    // The process stands still. When it goes on, another one has started with its id.
+    // The process pauses, and resumes after another one has started with its transactional id.
     const isLate = random.chance(0.1)
     const committed = this.#commit(transaction, isLate ? random.float() * LATE_MS : 0)
     if (!isLate) return await committed
