@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { campaign } from './campaign.ts'
 import { parseCommandLine } from './command-line.ts'
-import { Figures } from './report.ts'
+import { CampaignStats } from './report.ts'
 import type { SeedOutcome } from './seed-outcome.ts'
 
 async function run(...args: string[]): Promise<SeedOutcome[]> {
@@ -36,7 +36,7 @@ describe('a campaign', () => {
     expect(outcome!.lines.join('\n')).toMatch(
       /repeat: .* --seed 1 --ops 300 --plant .*\n {2}smaller: .* --seed 1 --ops /,
     )
-    const figures = new Figures()
+    const figures = new CampaignStats()
     figures.add(outcome!)
     expect([figures.passed, figures.failed]).toEqual([0, 1])
     expect(figures.page(parseCommandLine(args))).toMatch(/^\| 1 \| .*acknowledged-is-durable.* \| failed \|$/m)

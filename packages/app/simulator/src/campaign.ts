@@ -50,7 +50,7 @@ class Seeds {
 /** The seed that this process runs now, for the message about an unexpected error. */
 let underWay = -1
 
-export function seedUnderWay(): number {
+export function currentSeed(): number {
   return underWay
 }
 
@@ -63,13 +63,13 @@ export async function campaign(
 ): Promise<void> {
   const seeds = new Seeds(command, passed)
   if (command.jobs === 1) {
-    await runHere(command, seeds, onOutcome)
+    await runInProcess(command, seeds, onOutcome)
     return
   }
-  await Promise.all(Array.from({ length: command.jobs }, () => runElsewhere(command, args, seeds, onOutcome)))
+  await Promise.all(Array.from({ length: command.jobs }, () => runInWorker(command, args, seeds, onOutcome)))
 }
 
-async function runHere(command: CommandLine, seeds: Seeds, onOutcome: OnOutcome): Promise<void> {
+async function runInProcess(command: CommandLine, seeds: Seeds, onOutcome: OnOutcome): Promise<void> {
   const onLine = command.alone ? (line: string): void => console.log(`    ${line}`) : undefined
   for (let seed = seeds.take(); seed !== null; seed = seeds.take()) {
     underWay = seed
@@ -78,7 +78,7 @@ async function runHere(command: CommandLine, seeds: Seeds, onOutcome: OnOutcome)
 }
 
 /** Runs seeds in one worker process. If the process dies, its current seed counts as failed. */
-async function runElsewhere(
+async function runInWorker(
   command: CommandLine,
   args: readonly string[],
   seeds: Seeds,

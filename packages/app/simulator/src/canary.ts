@@ -12,8 +12,8 @@ export const CANARY_TOPIC = 'canary'
 const LIMIT_MS = 120_000
 
 /** The cluster does not serve its clients, although a majority of the nodes is healthy. */
-export class NoService extends Error {
-  override name = 'NoService'
+export class UnavailableError extends Error {
+  override name = 'UnavailableError'
 }
 
 export class Canary {
@@ -65,7 +65,9 @@ export class Canary {
       if (missing < 0) return
       if (clock.monotonic() > deadline) {
         const what = acknowledged.has(values[missing]!) ? 'delivers' : 'accepts'
-        throw new NoService(`${CANARY_TOPIC}-${missing} ${what} no record for ${LIMIT_MS} ms ${when}${this.#problem}`)
+        throw new UnavailableError(
+          `${CANARY_TOPIC}-${missing} ${what} no record for ${LIMIT_MS} ms ${when}${this.#problem}`,
+        )
       }
       await sleep(clock, 100)
     }

@@ -11,7 +11,7 @@ export interface ConsumerHeartbeatOp {
   /** 0 to join, below 0 to leave. */
   readonly epoch: number
   /** From the response. -1 without a response. */
-  toldEpoch: number
+  assignedEpoch: number
 }
 
 /** A member has a partition. The operation ends when the member gives it up. */
@@ -32,5 +32,5 @@ export type ConsumerOp = ConsumerHeartbeatOp | HoldOp
 /** The data of the response, for the trace. */
 export function consumerResponseOf(op: ConsumerOp): string {
   if (op.kind === 'hold') return `${op.memberId} ${op.partition}`
-  return `${op.memberId} ${op.epoch} ${op.toldEpoch}`
+  return `${op.memberId} ${op.epoch} ${op.assignedEpoch}`
 }

@@ -14,7 +14,7 @@ export interface JoinOp extends MemberRef {
   readonly rebalanceTimeoutMs: number
   /** From the response. -1 and empty without a response. */
   generation: number
-  toldId: string
+  assignedId: string
   leader: string
   /** The members to which the leader must assign partitions. */
   members: readonly { readonly memberId: string; readonly instanceId: string | null }[]
@@ -54,7 +54,7 @@ export type GroupOp = JoinOp | SyncOp | HeartbeatOp | LeaveOp | SettledOp
 export function groupResponseOf(op: GroupOp): string {
   switch (op.kind) {
     case 'join':
-      return `${op.group} ${op.memberId} ${op.generation} ${op.toldId} ${op.leader} ${op.members.length}`
+      return `${op.group} ${op.memberId} ${op.generation} ${op.assignedId} ${op.leader} ${op.members.length}`
     case 'sync':
       return `${op.group} ${op.memberId} ${op.generation} ${op.received.join(',')}`
     case 'heartbeat':

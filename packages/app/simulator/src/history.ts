@@ -75,7 +75,7 @@ export interface ReadOp {
   /** True for the final read, after all writes. */
   readonly final: boolean
   /** True if the response contained the partition. Within a session it may be left out. */
-  answered: boolean
+  isInResponse: boolean
   records: SeenRecord[]
   /** -1 if it was not in the response. */
   highWatermark: number

@@ -7,10 +7,10 @@
  *     node packages/app/simulator/src/main.ts --seeds 1..500 --jobs 2 --report docs/simulation.md
  */
 import { writeFileSync } from 'node:fs'
-import { campaign, type OnOutcome, seedUnderWay, WORKER_FLAG, work } from './campaign.ts'
+import { campaign, currentSeed, type OnOutcome, WORKER_FLAG, work } from './campaign.ts'
 import { type CommandLine, parseCommandLine, repeatCommand, USAGE, UsageError } from './command-line.ts'
 import { addToJournal, readJournal } from './journal.ts'
-import { Figures } from './report.ts'
+import { CampaignStats } from './report.ts'
 
 const isWorker = process.argv[2] === WORKER_FLAG
 const args = process.argv.slice(isWorker ? 3 : 2)
@@ -33,10 +33,10 @@ if (command.help) {
 } else if (isWorker) {
   work(command)
 } else {
-  const figures = new Figures()
+  const figures = new CampaignStats()
   process.on('unhandledRejection', (error) => {
-    console.error(`seed ${seedUnderWay()}: unexpected error`, error)
-    console.error(`  repeat: ${repeatCommand(seedUnderWay(), command)}`)
+    console.error(`seed ${currentSeed()}: unexpected error`, error)
+    console.error(`  repeat: ${repeatCommand(currentSeed(), command)}`)
     console.log(`${figures.passed} passed, ${figures.failed + 1} failed`)
     process.exit(1)
   })

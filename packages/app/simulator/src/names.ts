@@ -6,7 +6,7 @@
 import type { CreateTopicOp, History, Op, OpBody, PartitionRef } from './history.ts'
 
 /** An operation on one partition. */
-export type Placed = Extract<OpBody, { readonly at: PartitionRef }>
+export type PartitionOp = Extract<OpBody, { readonly at: PartitionRef }>
 
 interface Lifetime {
   readonly topicId: string
@@ -16,7 +16,7 @@ interface Lifetime {
 }
 
 /** The ids of the topics that the operation may have reached. If the request contained an id, only that one. */
-export function topicsOf(history: History, op: Op<Placed>): ReadonlySet<string> {
+export function topicsOf(history: History, op: Op<PartitionOp>): ReadonlySet<string> {
   const own = op.at.topicId
   if (!op.byName) return new Set([own])
   // An operation without a response may take effect at any later time.
@@ -26,9 +26,9 @@ export function topicsOf(history: History, op: Op<Placed>): ReadonlySet<string> 
 }
 
 /** All operations of this kind that certainly reached their own partition. */
-export function certain<K extends Placed['kind']>(history: History, kind: K): Op<Extract<OpBody, { kind: K }>>[] {
+export function certain<K extends PartitionOp['kind']>(history: History, kind: K): Op<Extract<OpBody, { kind: K }>>[] {
   return history.of(kind).filter((op) => {
-    const placed = op as unknown as Op<Placed>
+    const placed = op as unknown as Op<PartitionOp>
     const topics = topicsOf(history, placed)
     return topics.size === 1 && topics.has(placed.at.topicId)
   })

@@ -87,7 +87,7 @@ export class Nemesis {
       replicas: this.#replicas,
       random: this.#random,
       crash: (node) => (this.#random.chance(0.5) ? node.kill() : node.powerCut(this.#cutOptions())),
-      comeBack: (node) => this.#comeBack(node),
+      comeBack: (node) => this.#restart(node),
       untilVoters: (voters) => this.#untilVoters(voters),
     })
     this.#history.end(op, 'ok')
@@ -105,15 +105,15 @@ export class Nemesis {
     switch (fault) {
       case 'crash':
         for (const node of victims) node.kill()
-        await each((node) => this.#comeBack(node))
+        await each((node) => this.#restart(node))
         break
       case 'power-cut':
         for (const node of victims) node.powerCut(this.#cutOptions())
-        await each((node) => this.#comeBack(node))
+        await each((node) => this.#restart(node))
         break
       case 'clean-restart':
         await each((node) => this.#stopCleanly(node))
-        await each((node) => this.#comeBack(node))
+        await each((node) => this.#restart(node))
         break
       case 'slow-disk':
         await each((node) => this.#slowDisk(node))
@@ -175,7 +175,7 @@ export class Nemesis {
   }
 
   /** Starts the node after a while. Sometimes the node is killed again during the start. */
-  async #comeBack(node: NodeProcess): Promise<void> {
+  async #restart(node: NodeProcess): Promise<void> {
     const { clock } = this.#world
     await sleep(clock, this.#random.float() * this.#swarm.downMs)
     for (;;) {
@@ -226,7 +226,7 @@ export class Nemesis {
     const dies = this.#random.chance(0.3)
     if (dies) node.kill()
     disk.capacityBytes = Infinity
-    if (dies) await this.#comeBack(node)
+    if (dies) await this.#restart(node)
   }
 
   /**
@@ -244,7 +244,7 @@ export class Nemesis {
     await sleep(this.#world.clock, this.#random.float() * 1_000)
     heal()
     node.powerCut(this.#cutOptions())
-    await this.#comeBack(node)
+    await this.#restart(node)
   }
 
   /**
@@ -258,7 +258,7 @@ export class Nemesis {
     node.kill()
     this.#quorum.diskLost(node)
     await this.#cluster.replaceDisk(node)
-    await this.#comeBack(node)
+    await this.#restart(node)
     await this.#untilVoters([node])
   }
 

@@ -19,13 +19,13 @@ export function ignoresOwners({ broker }: KafkaNode): void {
   }
 }
 
-export function sendsConsumersAway({ broker }: KafkaNode): void {
+export function evictsConsumers({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.consumerGroupHeartbeat.bind(groups)
-  let heard = 0
+  let onErrorCode = 0
   groups.consumerGroupHeartbeat = async (call) => {
     const response = await heartbeat(call)
-    return ++heard % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.FENCED_MEMBER_EPOCH } : response
+    return ++onErrorCode % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.FENCED_MEMBER_EPOCH } : response
   }
 }
 

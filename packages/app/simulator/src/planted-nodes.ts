@@ -11,7 +11,7 @@ import { wrapMethod } from './replace-method.ts'
 const HEARTBEATS_HEARD = 20
 const JOINS_TAKEN = 6
 
-export function givesEverybodyTheSame({ broker }: KafkaNode): void {
+export function duplicatesAssignments({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const sync = groups.syncGroup.bind(groups)
   const first = new Map<string, SyncGroupResponse>()
@@ -25,7 +25,7 @@ export function givesEverybodyTheSame({ broker }: KafkaNode): void {
   }
 }
 
-export function answersOldGenerations({ broker }: KafkaNode): void {
+export function acceptsOldGenerations({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.heartbeat.bind(groups)
   groups.heartbeat = async (request) => {
@@ -36,17 +36,17 @@ export function answersOldGenerations({ broker }: KafkaNode): void {
   }
 }
 
-export function sendsMembersAway({ broker }: KafkaNode): void {
+export function evictsMembers({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.heartbeat.bind(groups)
-  let heard = 0
+  let onErrorCode = 0
   groups.heartbeat = async (request) => {
     const response = await heartbeat(request)
-    return ++heard % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.UNKNOWN_MEMBER_ID } : response
+    return ++onErrorCode % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.UNKNOWN_MEMBER_ID } : response
   }
 }
 
-export function takesNobodyIn({ broker }: KafkaNode): void {
+export function rejectsNewMembers({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const join = groups.joinGroup.bind(groups)
   let joins = 0

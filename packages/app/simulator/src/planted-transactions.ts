@@ -4,7 +4,7 @@ import { PartitionLog } from '@ottla/log'
 import { LogCore, OffsetMap, ProducerState } from '@ottla/log/simulation'
 import { ErrorCode, NO_PRODUCER_ID } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
-import { replaceGetter, together, wrapMethod } from './replace-method.ts'
+import { replaceGetter, restoreAll, wrapMethod } from './replace-method.ts'
 
 export function showsOpenTransactions(): () => void {
   return replaceGetter(PartitionLog.prototype, 'lastStableOffset', function (this: PartitionLog) {
@@ -90,7 +90,7 @@ export function acceptsFormerMembers({ broker }: KafkaNode): void {
     await commit({ ...request, memberId: '', generationIdOrMemberEpoch: -1, groupInstanceId: null }, context)
 }
 
-export function tellsUnstableOffsets({ broker }: KafkaNode): void {
+export function returnsUnstableOffsets({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const fetch = groups.offsetFetch.bind(groups)
   groups.offsetFetch = async (request, context) => await fetch({ ...request, requireStable: false }, context)
@@ -117,7 +117,7 @@ export function keepsOldSequences(): () => void {
   const nameOf = ({ producerId, firstSequence, lastSequence }: Parameters<ProducerState['update']>[0]): string =>
     `${producerId} ${firstSequence} ${lastSequence}`
   const known = new WeakMap<ProducerState, Map<string, ReturnType<ProducerState['findDuplicate']>>>()
-  return together(
+  return restoreAll(
     wrapMethod(
       ProducerState.prototype,
       'update',

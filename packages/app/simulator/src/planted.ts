@@ -6,17 +6,17 @@ import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
 import { JournaledSegment, WriteAheadLog } from '@ottla/log/simulation'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
-import { acceptsFormerOwners, ignoresOwners, ignoresSubscriptions, sendsConsumersAway } from './planted-consumers.ts'
+import { acceptsFormerOwners, evictsConsumers, ignoresOwners, ignoresSubscriptions } from './planted-consumers.ts'
 import {
-  answersOldGenerations,
+  acceptsOldGenerations,
   countsAhead,
   dropsTopicIdsOfOffsets,
+  duplicatesAssignments,
+  evictsMembers,
   forgetsNoOffsets,
-  givesEverybodyTheSame,
   keepsLogs,
   knowsOldIds,
-  sendsMembersAway,
-  takesNobodyIn,
+  rejectsNewMembers,
   trustsOtherLeaders,
 } from './planted-nodes.ts'
 import { addsOffsetsToSnapshots, commitsByCount, takesSeveralVoterChanges } from './planted-quorums.ts'
@@ -45,9 +45,9 @@ import {
   omitsOneAbortedTransaction,
   refusesRepeatedMarkers,
   removesLastValues,
+  returnsUnstableOffsets,
   showsOpenOffsets,
   showsOpenTransactions,
-  tellsUnstableOffsets,
 } from './planted-transactions.ts'
 import { replaceMethod } from './replace-method.ts'
 import type { Swarm } from './swarm.ts'
@@ -124,15 +124,15 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The broker cannot recognize a repeated batch. */
   'no-deduplication': { swarm: RESETS, withoutSequences: true },
   /** All members of a generation get the assignment of the first one that asks. */
-  'shared-assignment': { swarm: RESETS, misbehave: givesEverybodyTheSame },
+  'shared-assignment': { swarm: RESETS, misbehave: duplicatesAssignments },
   /** The generation in heartbeats is not checked. */
-  'old-generations-heard': { swarm: RESETS, misbehave: answersOldGenerations },
+  'old-generations-heard': { swarm: RESETS, misbehave: acceptsOldGenerations },
   /** A group's state is acknowledged before it is flushed. */
   'groups-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
   /** Members sometimes get UNKNOWN_MEMBER_ID without a reason. */
-  'members-sent-away': { swarm: RESETS, misbehave: sendsMembersAway },
+  'members-sent-away': { swarm: RESETS, misbehave: evictsMembers },
   /** After a while, groups accept no new members. */
-  'group-closed': { swarm: RESETS, misbehave: takesNobodyIn },
+  'group-closed': { swarm: RESETS, misbehave: rejectsNewMembers },
   /** A deleted topic can still be used by its id. */
   'old-ids-known': { swarm: RESETS, misbehave: knowsOldIds },
   /** The log of a deleted topic is used for the next topic with the same name. */
@@ -212,7 +212,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** A member that the group has removed can still commit offsets in a transaction. */
   'former-members-accepted': { swarm: MOVES, misbehave: acceptsFormerMembers },
   /** The next member gets the old offsets while the transaction of the last one is ending. */
-  'unstable-offsets-told': { swarm: TRANSACTIONS, misbehave: tellsUnstableOffsets },
+  'unstable-offsets-told': { swarm: TRANSACTIONS, misbehave: returnsUnstableOffsets },
   /** A share group reports a record as finished before this is flushed. */
   'finished-work-not-flushed': {
     swarm: { ...POWER_CUTS, extraLoad: 'share-group', thinkMs: 20 },
@@ -239,7 +239,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** A group gives partitions to a consumer while another one still has them. */
   'owners-ignored': { swarm: CONSUMERS, misbehave: ignoresOwners },
   /** A group removes consumers without a reason. */
-  'consumers-sent-away': { swarm: CONSUMERS, misbehave: sendsConsumersAway },
+  'consumers-sent-away': { swarm: CONSUMERS, misbehave: evictsConsumers },
   /** After a restart, a partition does not know its open transactions. */
   'open-transactions-forgotten': {
     swarm: {

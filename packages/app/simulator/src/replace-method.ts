@@ -28,7 +28,7 @@ export function replaceGetter<T extends object, K extends keyof T & string>(
 }
 
 /** Combines restore functions in reverse order, because two of them may wrap the same method. */
-export function together(...restorers: readonly ((() => void) | undefined)[]): () => void {
+export function restoreAll(...restorers: readonly ((() => void) | undefined)[]): () => void {
   return () => {
     for (const restore of restorers.toReversed()) restore?.()
   }

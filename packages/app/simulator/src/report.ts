@@ -30,7 +30,7 @@ const NOT_CHECKED: readonly string[] = [
   '',
 ]
 
-export class Figures {
+export class CampaignStats {
   passed = 0
   failed = 0
   #firstSeed = Infinity

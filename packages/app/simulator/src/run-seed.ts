@@ -1,6 +1,6 @@
 /** Runs one seed from the first start to the result. */
 import { loadOptionalParts } from '@ottla/server'
-import { NoService } from './canary.ts'
+import { UnavailableError } from './canary.ts'
 import { type Violation, violationsIn } from './checkers/index.ts'
 import { Cluster } from './cluster.ts'
 import { CoordinationChecks } from './coordination/coordination-checks.ts'
@@ -10,7 +10,7 @@ import { leadershipOf } from './leadership.ts'
 import { Nemesis } from './nemesis.ts'
 import type { Plant } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
-import { together } from './replace-method.ts'
+import { restoreAll } from './replace-method.ts'
 import { ReplicaChecks } from './replication/replica-checks.ts'
 import { hostsOf } from './shapes.ts'
 import { type Swarm, swarmOf } from './swarm.ts'
@@ -45,7 +45,7 @@ export interface SeedResult {
 
 export const DEFAULT_OPERATIONS = 2_000
 /** A single broker reloads its groups when its session expires, which the checkers cannot observe. */
-const ALONE: Readonly<Record<string, string>> = { 'broker.session.timeout.ms': '60000' }
+const SINGLE_BROKER_CONFIG: Readonly<Record<string, string>> = { 'broker.session.timeout.ms': '60000' }
 /** Virtual ms after which a run counts as hanging. */
 const RUN_LIMIT_MS = 900_000
 
@@ -84,7 +84,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const nemesis = new Nemesis(world, cluster, { quorum, replicas }, history, swarm)
   const violations: Violation[] = []
   const coordination = new CoordinationChecks(history)
-  const unpatch = together(plant.patch?.(), replicas.watch(), coordination.watch(), ageTransactionalIds(world.random))
+  const unpatch = restoreAll(plant.patch?.(), replicas.watch(), coordination.watch(), ageTransactionalIds(world.random))
   try {
     const prepared = (): void => {
       for (const { disk } of cluster.nodes) disk.lying = plant.lyingDisk ?? false
@@ -120,17 +120,17 @@ function nodeConfigOf(swarm: Swarm, world: World, plant: Plant): Record<string, 
     ...swarm.nodeConfig,
     ...world.tiering?.nodeConfig,
     ...configFor(swarm.extraLoad),
-    ...(swarm.shape === '1' ? ALONE : {}),
+    ...(swarm.shape === '1' ? SINGLE_BROKER_CONFIG : {}),
     ...plant.nodeConfig,
   }
 }
 
 function violationOf(error: Error): Violation {
-  const invariant = error instanceof NoService ? 'a-majority-serves' : 'the-node-lives'
+  const invariant = error instanceof UnavailableError ? 'a-majority-serves' : 'the-node-lives'
   return { invariant, text: `${error.name}: ${error.message}` }
 }
 
-interface Parts {
+interface RunContext {
   readonly world: World
   readonly cluster: Cluster
   readonly workload: ProduceFetch
@@ -143,7 +143,16 @@ interface Parts {
   readonly healed: () => Promise<void>
 }
 
-async function runAll({ world, cluster, workload, extra, nemesis, swarm, prepared, healed }: Parts): Promise<void> {
+async function runAll({
+  world,
+  cluster,
+  workload,
+  extra,
+  nemesis,
+  swarm,
+  prepared,
+  healed,
+}: RunContext): Promise<void> {
   await cluster.format()
   await cluster.start()
   await workload.prepare()

@@ -1,7 +1,7 @@
 /** Operations of the workers of a share group. */
 import type { PartitionRef } from './history.ts'
 
-export type Verdict = 'accept' | 'release' | 'reject' | 'renew'
+export type AcknowledgeType = 'accept' | 'release' | 'reject' | 'renew'
 
 /** One record that a worker has got. */
 export interface Delivery {
@@ -24,7 +24,7 @@ export interface AcknowledgeOp {
   readonly at: PartitionRef
   readonly byName: false
   /** By offset. */
-  readonly verdicts: ReadonlyMap<number, Verdict>
+  readonly verdicts: ReadonlyMap<number, AcknowledgeType>
 }
 
 /** The end of a run, after the last fault: new workers have finished all records. */

@@ -25,16 +25,16 @@ export interface Drawn {
   readonly faults: ReadonlySet<Fault>
 }
 
-const MOST_RUNS = 40
-const LEAST_OPERATIONS = 10
+const MAX_RUNS = 40
+const MIN_OPERATIONS = 10
 
-/** The smallest failing run that was found within `mostRuns` attempts. If there is none, the original run. */
+/** The smallest failing run that was found within `maxRuns` attempts. If there is none, the original run. */
 export async function shrink(
   failed: RunChoice,
   violations: readonly Violation[],
   drawn: Drawn,
   attempt: Attempt,
-  mostRuns: number = MOST_RUNS,
+  maxRuns: number = MAX_RUNS,
 ): Promise<SmallestRun> {
   const invariants = new Set(violations.map(({ invariant }) => invariant))
   let smallest = {
@@ -47,7 +47,7 @@ export async function shrink(
   let runs = 0
   /** Tries a change. If the run still fails, it becomes the smallest run. */
   const accepts = async (change: Partial<typeof smallest>): Promise<boolean> => {
-    if (runs === mostRuns) return false
+    if (runs === maxRuns) return false
     runs++
     const choice = { ...smallest, ...change }
     const breaches = (await attempt(choice)).filter(({ invariant }) => invariants.has(invariant))
@@ -58,8 +58,8 @@ export async function shrink(
   }
   const fewerOperations = async (): Promise<void> => {
     for (const part of [1 / 2, 3 / 4, 7 / 8]) {
-      while (await accepts({ operations: Math.max(LEAST_OPERATIONS, Math.floor(smallest.operations * part)) })) {
-        if (smallest.operations === LEAST_OPERATIONS) return
+      while (await accepts({ operations: Math.max(MIN_OPERATIONS, Math.floor(smallest.operations * part)) })) {
+        if (smallest.operations === MIN_OPERATIONS) return
       }
     }
   }

@@ -42,7 +42,7 @@ export function isDisaster(fault: Fault): fault is Disaster {
 }
 
 /** Faults that need several controllers. */
-const OF_CLUSTERS: ReadonlySet<Fault> = new Set<Fault>(['cut-off', 'lost-disk', 'change-voters'])
+const QUORUM_FAULTS: ReadonlySet<Fault> = new Set<Fault>(['cut-off', 'lost-disk', 'change-voters'])
 
 export interface Swarm {
   readonly shape: Shape
@@ -73,7 +73,7 @@ export interface Swarm {
 /** The faults that can happen in such a cluster. */
 export function faultsIn({ shape, copies }: Pick<Swarm, 'shape' | 'copies'>): readonly Fault[] {
   const faults = copies > 1 ? FAULTS : SHORT_FAULTS
-  if (shape === '1') return faults.filter((fault) => !OF_CLUSTERS.has(fault))
+  if (shape === '1') return faults.filter((fault) => !QUORUM_FAULTS.has(fault))
   // `lost-disk` is for nodes that are only controllers.
   return shape === '3' ? faults.filter((fault) => fault !== 'lost-disk') : faults
 }

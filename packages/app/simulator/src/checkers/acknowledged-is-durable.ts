@@ -31,7 +31,7 @@ export const acknowledgedIsDurable: Checker = {
   },
 }
 
-interface LastReading {
+interface FinalRead {
   /** The history index of its first fetch. */
   readonly begun: number
   start: number
@@ -39,7 +39,7 @@ interface LastReading {
   readonly records: Map<number, SeenRecord>
 }
 
-function lastRead(history: History): Map<string, LastReading> {
+function lastRead(history: History): Map<string, FinalRead> {
   const kept = readings(history)
   for (const { at, asked, offset, invoked } of history.of('offsets')) {
     const reading = kept.get(keyOf(at))
@@ -50,8 +50,8 @@ function lastRead(history: History): Map<string, LastReading> {
   return kept
 }
 
-function readings(history: History): Map<string, LastReading> {
-  const kept = new Map<string, LastReading>()
+function readings(history: History): Map<string, FinalRead> {
+  const kept = new Map<string, FinalRead>()
   for (const { at, final, fetchOffset, invoked, records } of history.of('read')) {
     if (!final) continue
     let reading = kept.get(keyOf(at))

@@ -17,9 +17,9 @@ export interface Violation {
   readonly text: string
 }
 
-/** The ids of topics whose deletion was requested before `place`. */
-export function deletedBefore(history: History, place: number): Set<string> {
-  const ids = history.of('delete-topic').filter(({ invoked }) => invoked < place)
+/** The ids of topics whose deletion was requested before `historyIndex`. */
+export function deletedBefore(history: History, historyIndex: number): Set<string> {
+  const ids = history.of('delete-topic').filter(({ invoked }) => invoked < historyIndex)
   return new Set(ids.map(({ topicId }) => topicId))
 }
 
@@ -45,12 +45,12 @@ export function expiringSince(history: History): Map<string, number> {
   return since
 }
 
-/** The offset below which records may have been deleted on request before `place`. */
+/** The offset below which records may have been deleted on request before `historyIndex`. */
 export function deletableBelow(
   deletions: readonly Op<DeleteRecordsOp>[] | undefined,
-  place: number = Infinity,
+  historyIndex: number = Infinity,
 ): number {
-  return Math.max(0, ...(deletions ?? []).filter(({ invoked }) => invoked < place).map(({ offset }) => offset))
+  return Math.max(0, ...(deletions ?? []).filter(({ invoked }) => invoked < historyIndex).map(({ offset }) => offset))
 }
 
 /**
@@ -99,9 +99,9 @@ export interface Observed {
   readonly op: Op
   readonly value: number
   /** True if later values must not be lower than this one. */
-  readonly promises: boolean
+  readonly setsFloor: boolean
   /** True if this value must not be lower than earlier ones. */
-  readonly keeps: boolean
+  readonly mustReachFloor: boolean
 }
 
 /** The same for a partition. */
@@ -109,12 +109,12 @@ export interface Observation extends Observed {
   readonly at: PartitionRef
 }
 
-export interface Setback<O extends Observed> {
+export interface Regression<O extends Observed> {
   readonly observation: O
-  readonly promised: number
+  readonly floor: number
 }
 
-export function placeOf({ at }: Pick<Observation, 'at'>): string {
+export function subjectKey({ at }: Pick<Observation, 'at'>): string {
   return keyOf(at)
 }
 
@@ -122,28 +122,28 @@ export function placeOf({ at }: Pick<Observation, 'at'>): string {
  * Finds values that are lower than an earlier value of the same subject. The earlier operation must have ended before
  * the later one began.
  */
-export function setbacks<O extends Observed>(
+export function findRegressions<O extends Observed>(
   observations: readonly O[],
   subjectOf: (observation: O) => string,
-): Setback<O>[] {
-  const found: Setback<O>[] = []
+): Regression<O>[] {
+  const found: Regression<O>[] = []
   for (const group of groupBy(observations, subjectOf).values()) {
-    const promises = group.filter(({ promises }) => promises).sort((a, b) => a.op.completed - b.op.completed)
-    const keeping = group.filter(({ keeps }) => keeps).sort((a, b) => a.op.invoked - b.op.invoked)
-    let promised = -1
+    const setsFloor = group.filter(({ setsFloor }) => setsFloor).sort((a, b) => a.op.completed - b.op.completed)
+    const constrained = group.filter(({ mustReachFloor }) => mustReachFloor).sort((a, b) => a.op.invoked - b.op.invoked)
+    let floor = -1
     let next = 0
-    for (const observation of keeping) {
-      for (; next < promises.length && promises[next]!.op.completed < observation.op.invoked; next++) {
-        promised = Math.max(promised, promises[next]!.value)
+    for (const observation of constrained) {
+      for (; next < setsFloor.length && setsFloor[next]!.op.completed < observation.op.invoked; next++) {
+        floor = Math.max(floor, setsFloor[next]!.value)
       }
-      if (observation.value < promised) found.push({ observation, promised })
+      if (observation.value < floor) found.push({ observation, floor })
     }
   }
   return found
 }
 
 /** Faults that may kill the node. */
-const DEATHS: ReadonlySet<Fault> = new Set<Fault>([
+const CRASH_FAULTS: ReadonlySet<Fault> = new Set<Fault>([
   'crash',
   'power-cut',
   'failing-flush',
@@ -154,15 +154,15 @@ const DEATHS: ReadonlySet<Fault> = new Set<Fault>([
 ])
 /** Faults after which a coordinator may have lost state that was only in memory. */
 const INTERRUPTIONS: ReadonlySet<Fault> = new Set<Fault>([
-  ...DEATHS,
+  ...CRASH_FAULTS,
   'clean-restart',
   'slow-disk',
   'hanging-disk',
   'long-full-disk',
 ])
 
-export function deaths(history: History): Op<FaultOp>[] {
-  return history.of('fault').filter(({ fault }) => DEATHS.has(fault))
+export function crashes(history: History): Op<FaultOp>[] {
+  return history.of('fault').filter(({ fault }) => CRASH_FAULTS.has(fault))
 }
 
 export function interruptions(history: History): Op<FaultOp>[] {
@@ -170,7 +170,7 @@ export function interruptions(history: History): Op<FaultOp>[] {
 }
 
 /** Groups the observations that lie completely between two of these faults. */
-export function livesBetween<O extends Observed>(faults: readonly Op<FaultOp>[], observations: readonly O[]): O[][] {
+export function splitByFaults<O extends Observed>(faults: readonly Op<FaultOp>[], observations: readonly O[]): O[][] {
   const ends = [...faults.map(({ invoked }) => invoked), Infinity]
   const begins = [-1, ...faults.map(({ completed }) => completed)]
   return begins.map((begin, index) =>

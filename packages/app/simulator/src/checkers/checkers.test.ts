@@ -13,7 +13,7 @@ import {
   type SeenRecord,
 } from '../history.ts'
 import type { ProbeStep } from '../probe-op.ts'
-import type { Verdict } from '../share-ops.ts'
+import type { AcknowledgeType } from '../share-ops.ts'
 import type { Fault } from '../swarm.ts'
 import { CHECKERS } from './index.ts'
 
@@ -69,7 +69,7 @@ class Script {
       fetchOffset,
       byName: false,
       inSession: false,
-      answered: true,
+      isInResponse: true,
       final: false,
       records,
       highWatermark: -1,
@@ -105,7 +105,7 @@ class Script {
 
   join(memberId: string, generation: number, instanceId: string | null = null): this {
     const timeouts = { sessionTimeoutMs: 100, rebalanceTimeoutMs: 100 }
-    const told = { toldId: memberId, leader: 'm', members: [] }
+    const told = { assignedId: memberId, leader: 'm', members: [] }
     return this.op({ kind: 'join', group: 'g', memberId: '', instanceId, ...timeouts, generation, ...told })
   }
 
@@ -163,7 +163,7 @@ class Script {
     return this.op({ kind: 'deliver', at: AT, byName: false, deliveries }, 'ok', null, worker)
   }
 
-  judges(worker: string, offset: number, verdict: Verdict): this {
+  judges(worker: string, offset: number, verdict: AcknowledgeType): this {
     const verdicts = new Map([[offset, verdict]])
     return this.op({ kind: 'acknowledge', at: AT, byName: false, verdicts }, 'ok', null, worker)
   }
@@ -174,8 +174,8 @@ class Script {
   }
 
   /** A member of the group `g` with the consumer protocol sends a heartbeat. */
-  beats(memberId: string, epoch: number, toldEpoch: number, error: string | null = null): this {
-    const body = { kind: 'consumer-heartbeat' as const, group: 'g', memberId, epoch, toldEpoch }
+  beats(memberId: string, epoch: number, assignedEpoch: number, error: string | null = null): this {
+    const body = { kind: 'consumer-heartbeat' as const, group: 'g', memberId, epoch, assignedEpoch }
     return this.op(body, error === null ? 'ok' : 'refused', error)
   }
 
@@ -188,7 +188,13 @@ class Script {
 
   /** The member gets partition 0 from a heartbeat whose response takes `ms`. `meanwhile` runs before it arrives. */
   takesAfter(ms: number, memberId: string, epoch: number, meanwhile: (script: this) => void): this {
-    const op = this.history.begin('c', { kind: 'consumer-heartbeat', group: 'g', memberId, epoch, toldEpoch: epoch })
+    const op = this.history.begin('c', {
+      kind: 'consumer-heartbeat',
+      group: 'g',
+      memberId,
+      epoch,
+      assignedEpoch: epoch,
+    })
     meanwhile(this.wait(ms))
     this.history.end(op, 'ok')
     return this.takes(memberId, epoch)

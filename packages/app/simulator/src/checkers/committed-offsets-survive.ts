@@ -19,13 +19,13 @@ const CUTS: ReadonlySet<string> = new Set(['partition', 'pause', 'long-cut-off']
 export const committedOffsetsSurvive: Checker = {
   name: 'G1',
   check(history) {
-    const byName = groupBy(history.of('commit'), placeOf)
+    const byName = groupBy(history.of('commit'), subjectKey)
     const found: string[] = []
     for (const read of certain(history, 'committed')) {
       if (mayBeStale(history, read)) continue
       // The offsets of a deleted topic may be deleted too.
       if (read.outcome !== 'ok' || deletedBefore(history, read.completed).has(read.at.topicId)) continue
-      const allowed = allowedFor(history, read, byName.get(placeOf(read)) ?? [])
+      const allowed = allowedFor(history, read, byName.get(subjectKey(read)) ?? [])
       if (allowed.has(read.offset)) continue
       const expected = [...allowed].join(' or ')
       found.push(`${read.group} got the offset ${read.offset} for ${nameOf(read.at)}, but committed ${expected}`)
@@ -34,7 +34,7 @@ export const committedOffsetsSurvive: Checker = {
   },
 }
 
-function placeOf({ at, group }: Op<CommitOp> | Op<CommittedOp>): string {
+function subjectKey({ at, group }: Op<CommitOp> | Op<CommittedOp>): string {
   return `${group} ${nameOf(at)}`
 }
 
@@ -46,7 +46,7 @@ function allowedFor(history: History, read: Op<CommittedOp>, commits: readonly O
     if (commit.invoked > read.completed || commit.outcome === 'refused') continue
     const topics = topicsOf(history, commit)
     if (topics.size === 1 && topics.has(topicId) && commit.outcome === 'ok') sure.push(commit)
-    else if (topics.has(topicId) || (mayBeLeft(history, read, commit) && history.excuses.allow('old-offset')))
+    else if (topics.has(topicId) || (mayBeLeftOver(history, read, commit) && history.excuses.allow('old-offset')))
       possible.push(commit)
   }
   const before = sure.filter(({ completed }) => completed < read.invoked)
@@ -60,7 +60,7 @@ function allowedFor(history: History, read: Op<CommittedOp>, commits: readonly O
 }
 
 /** True if the commit was for an earlier topic with this name, and the node had no time to delete it. */
-function mayBeLeft(history: History, read: Op<CommittedOp>, commit: Op<CommitOp>): boolean {
+function mayBeLeftOver(history: History, read: Op<CommittedOp>, commit: Op<CommitOp>): boolean {
   // Both requests contain the topic's id, so the coordinator can tell the topics apart.
   if (!read.byName && !commit.byName) return false
   const deletion = history.of('delete-topic').find((op) => op.topicId === commit.at.topicId)

@@ -1,7 +1,7 @@
 /** Groups with the consumer protocol (KIP-848). */
 import { CONSUMER_SESSION_MS, type ConsumerHeartbeatOp, type HoldOp } from '../consumer-ops.ts'
 import { type History, keyOf, type Op } from '../history.ts'
-import { type Checker, groupBy, servingEpoch, setbacks } from './checker.ts'
+import { type Checker, findRegressions, groupBy, servingEpoch } from './checker.ts'
 
 const REMOVED: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
@@ -12,15 +12,14 @@ const epochsRise: Checker = {
     const told = history
       .of('consumer-heartbeat')
       .filter(({ outcome, epoch }) => outcome === 'ok' && epoch >= 0)
-      .map((op) => ({ op, value: op.toldEpoch, promises: true, keeps: true }))
-    const ofMembers = setbacks(told, ({ op }) => `${op.group} ${op.memberId}`)
-    const ofGroups = setbacks(
-      told.map((each) => ({ ...each, keeps: each.op.epoch === 0 })),
+      .map((op) => ({ op, value: op.assignedEpoch, setsFloor: true, mustReachFloor: true }))
+    const ofMembers = findRegressions(told, ({ op }) => `${op.group} ${op.memberId}`)
+    const ofGroups = findRegressions(
+      told.map((each) => ({ ...each, mustReachFloor: each.op.epoch === 0 })),
       ({ op }) => op.group,
     )
     const texts = [...ofMembers, ...ofGroups].map(
-      ({ observation: { op, value }, promised }) =>
-        `${op.memberId} of ${op.group} gets epoch ${value} after ${promised}`,
+      ({ observation: { op, value }, floor }) => `${op.memberId} of ${op.group} gets epoch ${value} after ${floor}`,
     )
     return [...new Set(texts), ...lateCommits(history)]
   },
@@ -70,12 +69,12 @@ function arrivedExpired(history: History, hold: Op<HoldOp>): boolean {
   return heartbeat !== undefined && hold.invokedMs - heartbeat.invokedMs >= CONSUMER_SESSION_MS
 }
 
-const removalIsDeserved: Checker = {
+const removalIsJustified: Checker = {
   name: 'G8',
   check: (history) =>
     [...groupBy(history.of('consumer-heartbeat'), (op) => `${op.group} ${op.memberId}`).values()].flatMap((ops) =>
       ops
-        .filter((op, n) => REMOVED.has(op.error) && op.epoch > 0 && wasThere(ops.slice(0, n), op))
+        .filter((op, n) => REMOVED.has(op.error) && op.epoch > 0 && hadLiveSession(ops.slice(0, n), op))
         .filter(
           (op) =>
             !(
@@ -94,7 +93,7 @@ function hasCoordinatorChanged(earlier: Op, later: Op): boolean {
 }
 
 /** False if a response was lost, because then the member may have an old epoch. */
-function wasThere(before: readonly Op<ConsumerHeartbeatOp>[], { completedMs }: Op<ConsumerHeartbeatOp>): boolean {
+function hadLiveSession(before: readonly Op<ConsumerHeartbeatOp>[], { completedMs }: Op<ConsumerHeartbeatOp>): boolean {
   const last = before.at(-1)
   return (
     last?.outcome === 'ok' &&
@@ -114,4 +113,4 @@ function wasSilentBefore(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op<Co
   return sinceJoin.some((op, n) => n > 0 && op.completedMs - sinceJoin[n - 1]!.invokedMs >= CONSUMER_SESSION_MS)
 }
 
-export const CONSUMER_GROUP_CHECKERS: readonly Checker[] = [epochsRise, oneOwnerAtATime, removalIsDeserved]
+export const CONSUMER_GROUP_CHECKERS: readonly Checker[] = [epochsRise, oneOwnerAtATime, removalIsJustified]

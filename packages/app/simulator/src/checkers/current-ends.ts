@@ -4,7 +4,7 @@
  */
 import { nameOf } from '../history.ts'
 import { certain } from '../names.ts'
-import { type Checker, groupBy, placeOf } from './checker.ts'
+import { type Checker, groupBy, subjectKey } from './checker.ts'
 
 export const currentEnds: Checker = {
   name: 'I9',
@@ -15,11 +15,11 @@ export const currentEnds: Checker = {
         const last = op.records.at(-1)
         return last === undefined ? [] : [{ at: op.at, completed: op.completed, last }]
       }),
-      placeOf,
+      subjectKey,
     )
     for (const { at, asked, outcome, invoked, offset, leaderEpoch } of certain(history, 'offsets')) {
       if (asked !== 'latest' || outcome !== 'ok' || leaderEpoch < 0) continue
-      const missed = (reads.get(placeOf({ at })) ?? []).find(
+      const missed = (reads.get(subjectKey({ at })) ?? []).find(
         ({ completed, last }) => completed < invoked && last.leaderEpoch <= leaderEpoch && last.offset >= offset,
       )
       if (missed === undefined) continue

@@ -22,7 +22,7 @@ function* reads(history: History): Generator<string> {
   const isGone = goneBefore(history)
   for (const op of history.of('read')) {
     const isTold = op.inSession ? GONE_IN_SESSION.has(op.error) : op.error === GONE
-    if (!op.byName && op.answered && isGone(op) && !isTold) {
+    if (!op.byName && op.isInResponse && isGone(op) && !isTold) {
       yield `${nameOf(op.at)} of ${op.at.topicId} was deleted, but a fetch gets ${op.error ?? 'no error'}`
     }
   }

@@ -5,23 +5,23 @@
 import type { HeartbeatOp, JoinOp, SyncOp } from '../group-ops.ts'
 import type { CommitOp, History, Op } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'
-import { heardHeartbeats } from './heartbeats.ts'
+import { processedHeartbeats } from './heartbeats.ts'
 
 const FENCED: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_INSTANCE_ID'])
 
 type InGeneration = Op<HeartbeatOp | SyncOp | CommitOp>
 
-export const fencingIsDeserved: Checker = {
+export const fencingIsJustified: Checker = {
   name: 'G8',
   check(history) {
-    const ops = [...heardHeartbeats(history), ...history.of('sync'), ...history.of('commit')]
+    const ops = [...processedHeartbeats(history), ...history.of('sync'), ...history.of('commit')]
     const found: string[] = []
     for (const members of groupBy(ops, (op) => `${op.group} ${op.memberId} ${op.generation}`).values()) {
       for (const op of members) {
         if (op.generation < 0 || !FENCED.has(op.error)) continue
-        const heard = lastHeard(members, op)
-        if (heard === null || isDeserved(history, heard, op)) continue
-        const silentMs = (op.completedMs - heard.invokedMs).toFixed(0)
+        const onErrorCode = lastHeard(members, op)
+        if (onErrorCode === null || isJustified(history, onErrorCode, op)) continue
+        const silentMs = (op.completedMs - onErrorCode.invokedMs).toFixed(0)
         found.push(`${op.memberId} of ${op.group} got ${op.error}, ${silentMs} ms after its last successful request`)
       }
     }
@@ -31,24 +31,27 @@ export const fencingIsDeserved: Checker = {
 
 /** The last operation after which the group was certainly stable in this generation, with this member in it. */
 function lastHeard(members: readonly InGeneration[], refused: InGeneration): InGeneration | null {
-  const heard = members.filter(
+  const onErrorCode = members.filter(
     ({ kind, outcome, completed }) => kind === 'heartbeat' && outcome === 'ok' && completed < refused.invoked,
   )
-  return heard.reduce<InGeneration | null>((last, op) => (last !== null && last.invoked > op.invoked ? last : op), null)
+  return onErrorCode.reduce<InGeneration | null>(
+    (last, op) => (last !== null && last.invoked > op.invoked ? last : op),
+    null,
+  )
 }
 
-function isDeserved(history: History, heard: InGeneration, refused: InGeneration): boolean {
+function isJustified(history: History, onErrorCode: InGeneration, refused: InGeneration): boolean {
   const { group, memberId } = refused
   const joins = history.of('join').filter((op) => op.group === group)
-  const own = joins.find(({ outcome, toldId }) => outcome === 'ok' && toldId === memberId)
+  const own = joins.find(({ outcome, assignedId }) => outcome === 'ok' && assignedId === memberId)
   if (own === undefined) return true
   const limitMs = Math.min(own.sessionTimeoutMs, own.rebalanceTimeoutMs)
-  if (refused.completedMs - heard.invokedMs >= limitMs) return true
+  if (refused.completedMs - onErrorCode.invokedMs >= limitMs) return true
   const isSame = (op: { readonly memberId: string; readonly instanceId: string | null }): boolean =>
     op.memberId === memberId || (own.instanceId !== null && op.instanceId === own.instanceId)
   // The member joined again, or another process joined with its instance id.
   const mayHaveJoined = (op: Op<JoinOp>): boolean =>
-    isSame(op) && op.invoked < refused.completed && (op.outcome === 'unknown' || op.completed > heard.invoked)
+    isSame(op) && op.invoked < refused.completed && (op.outcome === 'unknown' || op.completed > onErrorCode.invoked)
   const left = history.of('leave').some((op) => op.group === group && isSame(op) && op.invoked < refused.completed)
   return left || joins.some(mayHaveJoined)
 }

@@ -8,13 +8,13 @@ import type { CommitOp, History, Op } from '../history.ts'
 import {
   byLeaderEpoch,
   type Checker,
+  findRegressions,
   interruptions,
-  livesBetween,
   mayBeStale,
   type Observed,
-  setbacks,
+  splitByFaults,
 } from './checker.ts'
-import { heardHeartbeats } from './heartbeats.ts'
+import { processedHeartbeats } from './heartbeats.ts'
 
 export const generationsRise: Checker = {
   name: 'G2',
@@ -22,34 +22,34 @@ export const generationsRise: Checker = {
     const seen = observations(history)
     const lasting = seen.map((each) => ({
       ...each,
-      promises: each.promises && each.op.kind === 'sync',
+      setsFloor: each.setsFloor && each.op.kind === 'sync',
       // As in Kafka, an isolated coordinator serves joins from memory, but it cannot store an assignment.
-      keeps: each.op.kind !== 'join' || !mayBeStale(history, each.op),
+      mustReachFloor: each.op.kind !== 'join' || !mayBeStale(history, each.op),
     }))
-    const found = [...setbacks(lasting, groupOf)]
+    const found = [...findRegressions(lasting, groupOf)]
     const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
-    const lives = livesBetween(interruptions(history), seen)
-    for (const life of mayMove ? lives.flatMap(byLeaderEpoch) : lives) found.push(...setbacks(life, groupOf))
-    const texts = found.map(({ observation, promised }) => {
+    const lives = splitByFaults(interruptions(history), seen)
+    for (const life of mayMove ? lives.flatMap(byLeaderEpoch) : lives) found.push(...findRegressions(life, groupOf))
+    const texts = found.map(({ observation, floor }) => {
       const { op, value } = observation
-      return `${groupOf(observation)}: a ${op.kind} of ${op.client} is accepted in generation ${value}, after ${promised}`
+      return `${groupOf(observation)}: a ${op.kind} of ${op.client} is accepted in generation ${value}, after ${floor}`
     })
     return [...new Set(texts)]
   },
 }
 
-type Told = Op<Extract<GroupOp, { readonly generation: number }> | CommitOp>
+type GenerationOp = Op<Extract<GroupOp, { readonly generation: number }> | CommitOp>
 
 function groupOf({ op }: Observed): string {
-  return (op as Told).group
+  return (op as GenerationOp).group
 }
 
 /** All requests that were accepted in a generation. For joins and syncs it comes from the response. */
 function observations(history: History): Observed[] {
-  const ops: Told[] = [
+  const ops: GenerationOp[] = [
     ...history.of('join'),
     ...history.of('sync'),
-    ...heardHeartbeats(history),
+    ...processedHeartbeats(history),
     ...history.of('commit'),
   ]
   return ops
@@ -58,7 +58,7 @@ function observations(history: History): Observed[] {
       return generation >= 0 && (outcome === 'ok' || isHeard)
     })
     .map((op): Observed => {
-      const promises = op.kind === 'join' || op.kind === 'sync'
-      return { op, value: op.generation, promises, keeps: true }
+      const setsFloor = op.kind === 'join' || op.kind === 'sync'
+      return { op, value: op.generation, setsFloor, mustReachFloor: true }
     })
 }

@@ -1,7 +1,7 @@
 /** After the last fault, the members of a group soon share all its partitions. */
 import type { Checker } from './checker.ts'
 
-export const groupsComeToRest: Checker = {
+export const groupsStabilize: Checker = {
   name: 'groups-come-to-rest',
   check: (history) =>
     history

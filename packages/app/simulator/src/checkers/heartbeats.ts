@@ -8,7 +8,7 @@ import type { History, Op } from '../history.ts'
 import { groupBy, interruptions, servingEpoch } from './checker.ts'
 
 /** Errors that only a loaded group returns. */
-const OF_A_GROUP: ReadonlySet<string | null> = new Set([
+const LOADED_GROUP_ERRORS: ReadonlySet<string | null> = new Set([
   null,
   'MEMBER_ID_REQUIRED',
   'UNKNOWN_MEMBER_ID',
@@ -17,7 +17,7 @@ const OF_A_GROUP: ReadonlySet<string | null> = new Set([
   'REBALANCE_IN_PROGRESS',
 ])
 
-export function heardHeartbeats(history: History): Op<HeartbeatOp>[] {
+export function processedHeartbeats(history: History): Op<HeartbeatOp>[] {
   const faults = interruptions(history)
   const signs = groupBy([...history.of('join'), ...history.of('sync')], ({ group }) => group)
   return history.of('heartbeat').filter((op) => {
@@ -32,7 +32,7 @@ export function heardHeartbeats(history: History): Op<HeartbeatOp>[] {
     const group = (signs.get(op.group) ?? []).filter((sign) => !mayMove || servingEpoch(sign) === epoch)
     return group.some(
       ({ outcome, error, invoked, completed }) =>
-        outcome !== 'unknown' && OF_A_GROUP.has(error) && invoked > disturbed && completed < op.invoked,
+        outcome !== 'unknown' && LOADED_GROUP_ERRORS.has(error) && invoked > disturbed && completed < op.invoked,
     )
   })
 }

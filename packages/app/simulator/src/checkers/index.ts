@@ -10,9 +10,9 @@ import { committedOffsetsSurvive } from './committed-offsets-survive.ts'
 import { CONSUMER_GROUP_CHECKERS } from './consumer-groups.ts'
 import { currentEnds } from './current-ends.ts'
 import { deletedTopicsStayDeleted } from './deleted-topics-stay-deleted.ts'
-import { fencingIsDeserved } from './fencing-is-deserved.ts'
+import { fencingIsJustified } from './fencing-is-deserved.ts'
 import { generationsRise } from './generations-rise.ts'
-import { groupsComeToRest } from './groups-come-to-rest.ts'
+import { groupsStabilize } from './groups-come-to-rest.ts'
 import { lastValuesStay } from './last-values-stay.ts'
 import { leaderEpochNeverGoesBack } from './leader-epoch-never-goes-back.ts'
 import { logStartNeverGoesBack } from './log-start-never-goes-back.ts'
@@ -21,7 +21,7 @@ import { offsetsAreDense } from './offsets-are-dense.ts'
 import { oneLiveInstance } from './one-live-instance.ts'
 import { oneOwner } from './one-owner.ts'
 import { PROBE_CHECKERS } from './probes.ts'
-import { producersAreKnown, repetitionsAreKnown } from './producers-are-known.ts'
+import { producersAreKnown, retriesAreDeduplicated } from './producers-are-known.ts'
 import { recordsAreWhatWasSent } from './records-are-what-was-sent.ts'
 import { SHARE_CHECKERS } from './share-groups.ts'
 import { timesAreFound } from './times-are-found.ts'
@@ -46,12 +46,12 @@ export const CHECKERS: readonly Checker[] = [
   deletedTopicsStayDeleted,
   oneOwner,
   generationsRise,
-  fencingIsDeserved,
-  groupsComeToRest,
+  fencingIsJustified,
+  groupsStabilize,
   currentEnds,
   lastValuesStay,
   oneLiveInstance,
-  repetitionsAreKnown,
+  retriesAreDeduplicated,
   ...PROBE_CHECKERS,
   ...TRANSACTION_CHECKERS,
   ...SHARE_CHECKERS,

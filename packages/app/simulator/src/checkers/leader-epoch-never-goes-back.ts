@@ -3,7 +3,7 @@
  * in a partition.
  */
 import { type History, keyOf, nameOf } from '../history.ts'
-import { type Checker, groupBy, type Observation, placeOf, setbacks } from './checker.ts'
+import { type Checker, findRegressions, groupBy, type Observation, subjectKey } from './checker.ts'
 
 export const leaderEpochNeverGoesBack: Checker = {
   name: 'leader-epoch-never-goes-back',
@@ -16,12 +16,12 @@ function* told(history: History): Generator<string> {
     if (op.outcome !== 'ok') continue
     for (const [topicId, { topic, leaderEpochs }] of op.shown) {
       for (const [partition, value] of leaderEpochs.entries()) {
-        observations.push({ op, at: { topic, topicId, partition }, value, promises: true, keeps: true })
+        observations.push({ op, at: { topic, topicId, partition }, value, setsFloor: true, mustReachFloor: true })
       }
     }
   }
-  for (const { observation, promised } of setbacks(observations, (one) => `${one.op.broker} ${placeOf(one)}`)) {
-    yield `${nameOf(observation.at)} has leader epoch ${observation.value} after ${promised}`
+  for (const { observation, floor } of findRegressions(observations, (one) => `${one.op.broker} ${subjectKey(one)}`)) {
+    yield `${nameOf(observation.at)} has leader epoch ${observation.value} after ${floor}`
   }
 }
 

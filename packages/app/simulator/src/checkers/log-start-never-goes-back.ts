@@ -8,15 +8,15 @@ import { certain } from '../names.ts'
 import {
   byLeaderEpoch,
   type Checker,
-  deaths,
+  crashes,
   deletableBelow,
   deletionsOf,
   expiringSince,
-  livesBetween,
+  findRegressions,
   mayBeStale,
   type Observation,
-  placeOf,
-  setbacks,
+  splitByFaults,
+  subjectKey,
 } from './checker.ts'
 
 export const logStartNeverGoesBack: Checker = {
@@ -27,21 +27,25 @@ export const logStartNeverGoesBack: Checker = {
 function* lowered(history: History): Generator<string> {
   const deletions = certain(history, 'delete-records')
     .filter(({ outcome }) => outcome === 'ok')
-    .map((op): Observation => ({ op, at: op.at, value: op.lowWatermark, promises: true, keeps: true }))
+    .map((op): Observation => ({ op, at: op.at, value: op.lowWatermark, setsFloor: true, mustReachFloor: true }))
   const seen = starts(history)
-  const kept = seen.map((seenStart) => ({ ...seenStart, promises: false, keeps: !mayBeStale(history, seenStart.op) }))
-  for (const { observation, promised } of setbacks([...deletions, ...kept], placeOf))
-    yield textOf(observation, promised)
+  const kept = seen.map((seenStart) => ({
+    ...seenStart,
+    setsFloor: false,
+    mustReachFloor: !mayBeStale(history, seenStart.op),
+  }))
+  for (const { observation, floor } of findRegressions([...deletions, ...kept], subjectKey))
+    yield textOf(observation, floor)
   // While the node runs, the log start must also not go back below a value that a client saw.
-  const lives = livesBetween(deaths(history), seen)
+  const lives = splitByFaults(crashes(history), seen)
   const mayMove = history.isReplicated && history.excuses.allow('moved-leader')
   for (const life of mayMove ? lives.flatMap(byLeaderEpoch) : lives) {
-    for (const { observation, promised } of setbacks(life, placeOf)) yield textOf(observation, promised)
+    for (const { observation, floor } of findRegressions(life, subjectKey)) yield textOf(observation, floor)
   }
 }
 
-function textOf({ at, value, op }: Observation, promised: number): string {
-  return `${nameOf(at)} starts at ${value} for ${op.client}, after ${promised}`
+function textOf({ at, value, op }: Observation, floor: number): string {
+  return `${nameOf(at)} starts at ${value} for ${op.client}, after ${floor}`
 }
 
 function* tooHigh(history: History): Generator<string> {
@@ -57,7 +61,7 @@ function* tooHigh(history: History): Generator<string> {
 function starts(history: History): Observation[] {
   const found: Observation[] = []
   const add = (op: Op & { kind: 'read' | 'offsets' }, value: number): void => {
-    if (value >= 0) found.push({ op, at: op.at, value, promises: true, keeps: true })
+    if (value >= 0) found.push({ op, at: op.at, value, setsFloor: true, mustReachFloor: true })
   }
   for (const op of certain(history, 'read')) if (op.outcome === 'ok') add(op, op.logStartOffset)
   for (const op of certain(history, 'offsets')) if (op.outcome === 'ok' && op.asked === 'earliest') add(op, op.offset)

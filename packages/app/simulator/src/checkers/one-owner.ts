@@ -56,9 +56,9 @@ function* notAsGiven(history: History, [name, syncs]: Generation): Generator<str
 function idsOf(history: History, { group, memberId, instanceId }: SyncOp): string[] {
   if (instanceId === null) return [memberId]
   const joins = history.of('join').filter((op) => op.group === group)
-  const heard = joins.flatMap((op) => (op.instanceId === instanceId ? [op.toldId] : []))
+  const onErrorCode = joins.flatMap((op) => (op.instanceId === instanceId ? [op.assignedId] : []))
   const led = joins.flatMap(({ members }) =>
     members.map((m) => m.memberId).filter((id) => id.startsWith(`${instanceId}-`)),
   )
-  return [...new Set([memberId, ...heard, ...led])]
+  return [...new Set([memberId, ...onErrorCode, ...led])]
 }

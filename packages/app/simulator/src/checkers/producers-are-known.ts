@@ -10,7 +10,7 @@ import { type History, keyOf, nameOf } from '../history.ts'
 import { type Checker, deletedBefore, deletionsOf, expiringSince, interruptions } from './checker.ts'
 import { idOf } from './records-are-what-was-sent.ts'
 
-const BROKEN: ReadonlySet<string | null> = new Set([
+const SEQUENCE_ERRORS: ReadonlySet<string | null> = new Set([
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
   'INVALID_PRODUCER_EPOCH',
   'UNKNOWN_PRODUCER_ID',
@@ -26,7 +26,7 @@ export const producersAreKnown: Checker = {
  * A broker knows the last five batches of each producer until it reloads its producer state. A follower reloads that
  * state when it truncates, so a replicated partition is checked until its first leader change.
  */
-export const repetitionsAreKnown: Checker = {
+export const retriesAreDeduplicated: Checker = {
   name: 'T11',
   check: (history) => {
     const firstLoad = interruptions(history)[0]?.invoked ?? Infinity
@@ -35,7 +35,7 @@ export const repetitionsAreKnown: Checker = {
     const expiring = expiringSince(history)
     return history
       .of('produce')
-      .filter(({ error, attempts, completed }) => BROKEN.has(error) && attempts > 1 && completed < firstLoad)
+      .filter(({ error, attempts, completed }) => SEQUENCE_ERRORS.has(error) && attempts > 1 && completed < firstLoad)
       .filter(({ at }) => !deleted.has(at.topicId) && !deletions.has(keyOf(at)) && !expiring.has(at.topic))
       .filter(
         (op) =>
@@ -62,7 +62,7 @@ function* refusedSequences(history: History): Generator<string> {
   const expiring = expiringSince(history)
   const inLog = new Set(history.of('read').flatMap(({ records }) => records.map(idOf)))
   for (const { at, error, records, attempts } of history.of('produce')) {
-    if (!BROKEN.has(error) || deleted.has(at.topicId)) continue
+    if (!SEQUENCE_ERRORS.has(error) || deleted.has(at.topicId)) continue
     const forgotten = attempts > 1 && (inLog.has(records[0]!.id) || deletions.has(keyOf(at)) || expiring.has(at.topic))
     if (forgotten && history.excuses.allow('forgotten-batch')) continue
     yield `${records[0]!.id} was refused by ${nameOf(at)} with ${error}`

@@ -1,27 +1,27 @@
 /** A share group delivers each record until a worker has finished it, to one worker at a time. */
 import { type History, keyOf, type Op } from '../history.ts'
-import type { AcknowledgeOp, DeliverOp, Verdict } from '../share-ops.ts'
+import type { AcknowledgeOp, AcknowledgeType, DeliverOp } from '../share-ops.ts'
 import { MAX_DELIVERIES, unfinished } from '../unfinished-work.ts'
 import type { Checker } from './checker.ts'
 
-const FINAL: ReadonlySet<Verdict> = new Set<Verdict>(['accept', 'reject'])
+const FINAL: ReadonlySet<AcknowledgeType> = new Set<AcknowledgeType>(['accept', 'reject'])
 
 /** By partition and offset: everything that happened to one record. */
-interface Fate {
+interface RecordHistory {
   readonly deliveries: { readonly op: Op<DeliverOp>; readonly count: number }[]
   /** The verdicts that the broker has accepted. */
-  readonly verdicts: { readonly op: Op<AcknowledgeOp>; readonly verdict: Verdict }[]
+  readonly verdicts: { readonly op: Op<AcknowledgeOp>; readonly verdict: AcknowledgeType }[]
   /** The requests that may have finished the record. */
   readonly endings: Op<AcknowledgeOp>[]
 }
 
-function fatesOf(history: History): Map<string, Fate> {
-  const fates = new Map<string, Fate>()
-  const fateOf = (op: Op<DeliverOp | AcknowledgeOp>, offset: number): Fate => {
+function recordHistories(history: History): Map<string, RecordHistory> {
+  const fates = new Map<string, RecordHistory>()
+  const fateOf = (op: Op<DeliverOp | AcknowledgeOp>, offset: number): RecordHistory => {
     const key = `${keyOf(op.at)}/${offset}`
-    const fate = fates.get(key) ?? { deliveries: [], verdicts: [], endings: [] }
-    fates.set(key, fate)
-    return fate
+    const recordHistory = fates.get(key) ?? { deliveries: [], verdicts: [], endings: [] }
+    fates.set(key, recordHistory)
+    return recordHistory
   }
   for (const op of history.of('deliver')) {
     for (const { offset, count } of op.deliveries) fateOf(op, offset).deliveries.push({ op, count })
@@ -36,10 +36,14 @@ function fatesOf(history: History): Map<string, Fate> {
   return fates
 }
 
-function checker(name: string, find: (fate: Fate, record: string, history: History) => string[]): Checker {
+function checker(
+  name: string,
+  find: (recordHistory: RecordHistory, record: string, history: History) => string[],
+): Checker {
   return {
     name,
-    check: (history) => [...fatesOf(history)].flatMap(([record, fate]) => find(fate, record, history)),
+    check: (history) =>
+      [...recordHistories(history)].flatMap(([record, recordHistory]) => find(recordHistory, record, history)),
   }
 }
 

@@ -25,7 +25,7 @@ export const timesAreFound: Checker = {
 interface Known {
   readonly timestamp: number
   /** The history index from which every search must find the record. */
-  place: number
+  visibleFrom: number
 }
 
 /** Every record that a client ever read, and since when it was certainly in the log. */
@@ -36,15 +36,15 @@ function knownRecords(history: History): Map<string, Map<number, Known>> {
     if (partition === undefined) known.set(keyOf(at), (partition = new Map<number, Known>()))
     for (const { offset, timestamp } of records) {
       const record = partition.get(offset)
-      if (record === undefined) partition.set(offset, { timestamp, place: completed })
-      else record.place = Math.min(record.place, completed)
+      if (record === undefined) partition.set(offset, { timestamp, visibleFrom: completed })
+      else record.visibleFrom = Math.min(record.visibleFrom, completed)
     }
   }
   for (const { at, outcome, acks, baseOffset, records, completed } of certain(history, 'produce')) {
     if (outcome !== 'ok' || acks !== -1) continue
     for (let n = 0; n < records.length; n++) {
       const record = known.get(keyOf(at))?.get(baseOffset + n)
-      if (record !== undefined) record.place = Math.min(record.place, completed)
+      if (record !== undefined) record.visibleFrom = Math.min(record.visibleFrom, completed)
     }
   }
   return known
@@ -63,8 +63,8 @@ function errorOf(
     if (timestamp < asked) return `offset ${offset} has the older timestamp ${timestamp}`
   }
   if (offset < 0 && mayHide(records, below, asked)) return null
-  for (const [candidate, { timestamp: time, place }] of records) {
-    if (candidate < below || time < asked || place > invoked) continue
+  for (const [candidate, { timestamp: time, visibleFrom }] of records) {
+    if (candidate < below || time < asked || visibleFrom > invoked) continue
     if (offset < 0 || candidate < offset) return `found ${offset}, but ${candidate} has the timestamp ${time}`
   }
   return null

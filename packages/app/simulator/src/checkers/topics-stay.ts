@@ -22,10 +22,10 @@ export const topicsStay: Checker = {
         const mustBe = isKnown(made, listing) && (deletion === undefined || deletion.invoked > completed)
         if (isGone && there !== undefined) found.push(`${made.topic} is listed although it was deleted`)
         if (mustBe && there === undefined) found.push(`${made.topic} is not listed although it was created`)
-        const { least, most } = partitionsOf(history, made, listing)
-        const count = there?.leaderEpochs.length ?? least
-        if (mustBe && (count < least || count > most)) {
-          found.push(`${made.topic} has ${count} partitions, expected ${least} to ${most}`)
+        const { minVersion, most } = partitionsOf(history, made, listing)
+        const count = there?.leaderEpochs.length ?? minVersion
+        if (mustBe && (count < minVersion || count > most)) {
+          found.push(`${made.topic} has ${count} partitions, expected ${minVersion} to ${most}`)
         }
       }
     }
@@ -43,11 +43,11 @@ function partitionsOf(
   history: History,
   { topic, topicId, partitions }: CreateTopicOp,
   listing: Op<TopicsOp>,
-): { readonly least: number; readonly most: number } {
+): { readonly minVersion: number; readonly most: number } {
   const more = history.of('create-partitions').filter((op) => op.topic === topic && op.invoked < listing.completed)
   const acknowledged = more.filter((op) => op.topicId === topicId && op.outcome === 'ok' && isKnown(op, listing))
   return {
-    least: Math.max(partitions, ...acknowledged.map((op) => op.partitions)),
+    minVersion: Math.max(partitions, ...acknowledged.map((op) => op.partitions)),
     most: Math.max(partitions, ...more.map((op) => op.partitions)),
   }
 }

@@ -10,40 +10,40 @@ import {
   deletedBefore,
   deletionsOf,
   expiringSince,
+  findRegressions,
   LAST_READER,
   mayBeStale,
   type Observation,
-  placeOf,
   servingEpoch,
-  setbacks,
+  subjectKey,
 } from './checker.ts'
 
 export const watermarkNeverGoesBack: Checker = {
   name: 'watermark-never-goes-back',
-  check: (history) => [...lowered(history), ...takenAway(history)],
+  check: (history) => [...lowered(history), ...lostPositions(history)],
 }
 
 function* lowered(history: History): Generator<string> {
-  for (const { observation, promised } of setbacks([...observations(history)], placeOf)) {
-    yield `${nameOf(observation.at)} ends at ${observation.value} for ${observation.op.client}, after ${promised}`
+  for (const { observation, floor } of findRegressions([...observations(history)], subjectKey)) {
+    yield `${nameOf(observation.at)} ends at ${observation.value} for ${observation.op.client}, after ${floor}`
   }
 }
 
 function* observations(history: History): Generator<Observation> {
   for (const op of certain(history, 'read')) {
     if (op.outcome === 'ok' && op.highWatermark >= 0) {
-      const keeps = !mayBeStale(history, op) && !mayBeFromNewLeader(history, op)
-      yield { op, at: op.at, value: op.highWatermark, promises: true, keeps }
+      const mustReachFloor = !mayBeStale(history, op) && !mayBeFromNewLeader(history, op)
+      yield { op, at: op.at, value: op.highWatermark, setsFloor: true, mustReachFloor }
     }
   }
   for (const op of certain(history, 'offsets')) {
     if (op.outcome === 'ok' && op.asked === 'latest') {
-      yield { op, at: op.at, value: op.offset, promises: true, keeps: !mayBeStale(history, op) }
+      yield { op, at: op.at, value: op.offset, setsFloor: true, mustReachFloor: !mayBeStale(history, op) }
     }
   }
   for (const op of certain(history, 'produce')) {
     if (op.outcome !== 'ok' || op.acks !== -1) continue
-    yield { op, at: op.at, value: op.baseOffset + op.records.length, promises: true, keeps: false }
+    yield { op, at: op.at, value: op.baseOffset + op.records.length, setsFloor: true, mustReachFloor: false }
   }
 }
 
@@ -55,7 +55,7 @@ function mayBeFromNewLeader(history: History, op: Op<ReadOp>): boolean {
 }
 
 /** Positions of consumers that became out of range although nobody deleted records there. */
-function* takenAway(history: History): Generator<string> {
+function* lostPositions(history: History): Generator<string> {
   const deletions = deletionsOf(history)
   const expiring = expiringSince(history)
   for (const op of certain(history, 'read')) {

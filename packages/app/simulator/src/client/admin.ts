@@ -72,10 +72,10 @@ export class Admin {
     await this.#untilKnown(op, async () => {
       unanswered++
       const types = { request: CreateTopicsRequestType, response: CreateTopicsResponseType }
-      const { answer, version, broker } = await this.#client.call(types, 2, () => request)
+      const { response, version, broker } = await this.#client.call(types, 2, () => request)
       unanswered--
       op.broker = broker
-      const [made] = answer.topics
+      const [made] = response.topics
       if (made!.errorCode === ErrorCode.NONE && version >= 7) op.topicId = made!.topicId
       // An earlier attempt without a response may have created the topic.
       existed = made!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
@@ -114,7 +114,7 @@ export class Admin {
     const op = this.#history.begin(this.#client.name, { kind: 'delete-topic', topic, topicId })
     await this.#untilKnown(op, async () => {
       const types = { request: DeleteTopicsRequestType, response: DeleteTopicsResponseType }
-      const { answer, broker } = await this.#client.call(types, byId ? FIRST_DELETE_BY_ID : 1, (version) =>
+      const { response, broker } = await this.#client.call(types, byId ? FIRST_DELETE_BY_ID : 1, (version) =>
         version >= FIRST_DELETE_BY_ID
           ? createDeleteTopicsRequest({
               topics: [createDeleteTopicsRequestDeleteTopicState({ name: null, topicId })],
@@ -123,7 +123,7 @@ export class Admin {
           : createDeleteTopicsRequest({ topicNames: [topic], timeoutMs: 10_000 }),
       )
       op.broker = broker
-      const { errorCode } = answer.responses[0]!
+      const { errorCode } = response.responses[0]!
       const gone = errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
       return gone ? ErrorCode.NONE : errorCode
     })
@@ -141,11 +141,11 @@ export class Admin {
     await this.#untilKnown(op, async () => {
       attempts++
       const types = { request: CreatePartitionsRequestType, response: CreatePartitionsResponseType }
-      const { answer, broker } = await this.#client.call(types, 0, () =>
+      const { response, broker } = await this.#client.call(types, 0, () =>
         createCreatePartitionsRequest({ topics: [wanted], timeoutMs: 10_000 }),
       )
       op.broker = broker
-      const { errorCode } = answer.results[0]!
+      const { errorCode } = response.results[0]!
       // An earlier attempt added the partitions. Brokers also retry a request if the controller does not respond.
       const isRepeated = attempts > 1 || this.#history.hasSeveralBrokers
       return errorCode === ErrorCode.INVALID_PARTITIONS && isRepeated ? ErrorCode.NONE : errorCode
@@ -165,10 +165,10 @@ export class Admin {
     })
     await this.#untilKnown(op, async () => {
       const types = { request: IncrementalAlterConfigsRequestType, response: IncrementalAlterConfigsResponseType }
-      const { answer } = await this.#client.call(types, 0, () =>
+      const { response } = await this.#client.call(types, 0, () =>
         createIncrementalAlterConfigsRequest({ resources: [resource] }),
       )
-      return answer.responses[0]!.errorCode
+      return response.responses[0]!.errorCode
     })
   }
 
@@ -177,11 +177,11 @@ export class Admin {
     const op = this.#history.begin(this.#client.name, { kind: 'remove-voter', voterId })
     const types = { request: RemoveRaftVoterRequestType, response: RemoveRaftVoterResponseType }
     try {
-      const { answer } = await this.#client.call(types, 0, () =>
+      const { response } = await this.#client.call(types, 0, () =>
         createRemoveRaftVoterRequest({ clusterId: null, voterId, voterDirectoryId }),
       )
-      const ok = answer.errorCode === ErrorCode.NONE
-      this.#history.end(op, ok ? 'ok' : 'unknown', ok ? null : errorInfo(answer.errorCode).name)
+      const ok = response.errorCode === ErrorCode.NONE
+      this.#history.end(op, ok ? 'ok' : 'unknown', ok ? null : errorInfo(response.errorCode).name)
     } catch (error) {
       this.#history.end(op, 'unknown', networkErrorName(error))
     }
@@ -191,10 +191,10 @@ export class Admin {
     const op = this.#history.begin(this.#client.name, { kind: 'topics', final, shown: new Map() })
     await this.#untilKnown(op, async () => {
       const types = { request: MetadataRequestType, response: MetadataResponseType }
-      const { answer, broker } = await this.#client.call(types, 10, () => createMetadataRequest({ topics: null }))
+      const { response, broker } = await this.#client.call(types, 10, () => createMetadataRequest({ topics: null }))
       op.broker = broker
       op.shown.clear()
-      for (const { errorCode, name, topicId, isInternal, partitions } of answer.topics) {
+      for (const { errorCode, name, topicId, isInternal, partitions } of response.topics) {
         if (errorCode !== ErrorCode.NONE) return errorCode
         if (isInternal || name === null) continue
         op.shown.set(topicId, { topic: name, leaderEpochs: partitions.map(({ leaderEpoch }) => leaderEpoch) })
@@ -204,10 +204,10 @@ export class Admin {
     return op
   }
 
-  async #untilKnown(op: Op, ask: () => Promise<number>): Promise<void> {
+  async #untilKnown(op: Op, send: () => Promise<number>): Promise<void> {
     for (;;) {
       try {
-        const code = await ask()
+        const code = await send()
         if (code === ErrorCode.NONE) {
           this.#history.end(op, 'ok')
           return

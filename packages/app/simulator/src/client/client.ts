@@ -21,7 +21,7 @@ import { BROKER_PORT, hostOf, hostsOf } from '../shapes.ts'
 import type { World } from '../world.ts'
 
 /** Virtual ms after which a client gives up connecting. No fault lasts that long. */
-const REACH_LIMIT_MS = 300_000
+const CONNECT_TIMEOUT_MS = 300_000
 /** The first version of Metadata with topic ids. */
 const FIRST_METADATA_WITH_IDS = 10
 const FIRST_FIND_WITH_TYPE = 1
@@ -44,7 +44,7 @@ const STALE: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
 ])
 
-/** No broker could be reached for `REACH_LIMIT_MS`. */
+/** No broker could be reached for `CONNECT_TIMEOUT_MS`. */
 export class Unreachable extends Error {
   override name = 'Unreachable'
 }
@@ -70,19 +70,19 @@ export class Client {
   /** A connection to any broker. Throws Unreachable. */
   async anyone(): Promise<PeerConnection> {
     const { clock, shape } = this.world
-    const deadline = clock.monotonic() + REACH_LIMIT_MS
+    const deadline = clock.monotonic() + CONNECT_TIMEOUT_MS
     while (clock.monotonic() < deadline) {
       const open = [...this.#peers.values()].filter(({ closed }) => !closed)
       if (open.length > 0) return this.random.pick(open)
-      const peer = await this.#reach(this.random.pick(hostsOf(shape, 'broker')))
+      const peer = await this.#connect(this.random.pick(hostsOf(shape, 'broker')))
       if (peer !== null) return peer
     }
-    throw new Unreachable(`${this.name} did not reach a broker within ${REACH_LIMIT_MS} ms`)
+    throw new Unreachable(`${this.name} did not reach a broker within ${CONNECT_TIMEOUT_MS} ms`)
   }
 
   /** Connects to the partition's leader, or to any broker if none is known. Throws Unreachable. */
   async leader(at: PartitionRef): Promise<PeerConnection> {
-    return await this.#responsible(this.#leaders, keyOf(at), () => this.#findLeaders())
+    return await this.#connectToOwner(this.#leaders, keyOf(at), () => this.#findLeaders())
   }
 
   /** False if the client knows that another machine leads the partition. */
@@ -97,22 +97,23 @@ export class Client {
   async coordinator(key: string, keyType: number = KeyType.GROUP): Promise<PeerConnection> {
     const name = `${keyType} ${key}`
     for (;;) {
-      const peer = await this.#responsible(this.#coordinators, name, () => this.#findCoordinator(key, keyType))
+      const peer = await this.#connectToOwner(this.#coordinators, name, () => this.#findCoordinator(key, keyType))
       if (this.#coordinators.has(name)) return peer
       await this.pause(200)
     }
   }
 
   /** Call this with each error code, so that the client refreshes its metadata after a leader has moved. */
-  heard(errorCode: number): void {
+  onErrorCode(errorCode: number): void {
     if (STALE.has(errorCode)) this.#forget()
   }
 
   /** A random mutually supported version of at least `minVersion`, so that old versions are exercised too. */
-  versionFor(peer: PeerConnection, type: MessageType<unknown>, least: number): number {
+  versionFor(peer: PeerConnection, type: MessageType<unknown>, minVersion: number): number {
     const highest = peer.versionFor(type)
-    if (highest === null || highest < least) throw new ProtocolError(`no version of ${type.name} at or above ${least}`)
-    return this.random.chance(0.5) ? highest : least + this.random.below(highest - least + 1)
+    if (highest === null || highest < minVersion)
+      throw new ProtocolError(`no version of ${type.name} at or above ${minVersion}`)
+    return this.random.chance(0.5) ? highest : minVersion + this.random.below(highest - minVersion + 1)
   }
 
   /**
@@ -120,14 +121,14 @@ export class Client {
    */
   async call<Q, R>(
     types: { readonly request: MessageType<Q>; readonly response: MessageType<R> },
-    least: number,
+    minVersion: number,
     body: (version: number) => Q,
     to?: PeerConnection,
-  ): Promise<{ readonly answer: R; readonly version: number; readonly broker: string }> {
+  ): Promise<{ readonly response: R; readonly version: number; readonly broker: string }> {
     const peer = to ?? (await this.anyone())
-    const version = this.versionFor(peer, types.request as MessageType<unknown>, least)
-    const answer = await peer.request(types.request, types.response, version, body(version))
-    return { answer, version, broker: peer.address.host }
+    const version = this.versionFor(peer, types.request as MessageType<unknown>, minVersion)
+    const response = await peer.request(types.request, types.response, version, body(version))
+    return { response, version, broker: peer.address.host }
   }
 
   async pause(atMostMs: number): Promise<void> {
@@ -144,7 +145,7 @@ export class Client {
     this.#coordinators.clear()
   }
 
-  async #responsible(
+  async #connectToOwner(
     known: ReadonlyMap<string, string>,
     key: string,
     find: () => Promise<void>,
@@ -153,7 +154,7 @@ export class Client {
     for (let attempt = 0; attempt < 2; attempt++) {
       if (!known.has(key)) await find()
       const host = known.get(key)
-      const peer = host === undefined ? null : await this.#reach(host)
+      const peer = host === undefined ? null : await this.#connect(host)
       if (peer !== null) return peer
       this.#forget()
     }
@@ -161,7 +162,7 @@ export class Client {
   }
 
   /** null if the broker does not respond. */
-  async #reach(host: string): Promise<PeerConnection | null> {
+  async #connect(host: string): Promise<PeerConnection | null> {
     const { clock, network } = this.world
     const known = this.#peers.get(host)
     if (known !== undefined && !known.closed) return known
@@ -188,8 +189,10 @@ export class Client {
   async #findLeaders(): Promise<void> {
     const types = { request: MetadataRequestType, response: MetadataResponseType }
     try {
-      const { answer } = await this.call(types, FIRST_METADATA_WITH_IDS, () => createMetadataRequest({ topics: null }))
-      for (const { topicId, partitions } of answer.topics) {
+      const { response } = await this.call(types, FIRST_METADATA_WITH_IDS, () =>
+        createMetadataRequest({ topics: null }),
+      )
+      for (const { topicId, partitions } of response.topics) {
         for (const { partitionIndex, leaderId } of partitions) {
           if (leaderId >= 0) this.#leaders.set(`${topicId}/${partitionIndex}`, hostOf(leaderId))
         }
@@ -202,7 +205,7 @@ export class Client {
   async #findCoordinator(key: string, keyType: number): Promise<void> {
     const types = { request: FindCoordinatorRequestType, response: FindCoordinatorResponseType }
     try {
-      const { answer, version } = await this.call(
+      const { response, version } = await this.call(
         types,
         keyType === KeyType.GROUP ? 0 : FIRST_FIND_WITH_TYPE,
         (asked) =>
@@ -211,7 +214,7 @@ export class Client {
             ...(asked >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [key] } : { key }),
           }),
       )
-      const found = version >= FIRST_FIND_WITH_KEYS ? answer.coordinators[0]! : answer
+      const found = version >= FIRST_FIND_WITH_KEYS ? response.coordinators[0]! : response
       if (found.errorCode === ErrorCode.NONE) this.#coordinators.set(`${keyType} ${key}`, hostOf(found.nodeId))
     } catch (error) {
       networkErrorName(error)

@@ -30,7 +30,7 @@ export interface ConsumerMemberSettings {
 }
 
 const LEAVING = -1
-const AWAY = -2
+const LEAVING_TEMPORARILY = -2
 
 /** Errors after which the request certainly has no effect. */
 const REFUSALS: ReadonlySet<number> = new Set([
@@ -43,7 +43,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
 const REJOIN: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 
 interface MemberResponse {
-  readonly answer: ConsumerGroupHeartbeatResponse
+  readonly response: ConsumerGroupHeartbeatResponse
   readonly invokedMs: number
 }
 
@@ -90,14 +90,14 @@ export class ConsumerMember {
       createConsumerGroupHeartbeatRequestTopicPartitions({ topicId, partitions: [partition] }),
     )
     this.#isUnsure = true
-    const answer = await this.#send(this.#epoch, {
+    const response = await this.#send(this.#epoch, {
       topicPartitions: isWhole || this.#mustReport ? topicPartitions : null,
       ...(isWhole ? rest : {}),
     })
-    if (answer === null) return
+    if (response === null) return
     this.#isUnsure = false
     this.#mustReport = false
-    this.#follow(answer, wasUnsure)
+    this.#follow(response, wasUnsure)
   }
 
   /** Commits an offset for one of its partitions. Returns false if it has none. */
@@ -113,8 +113,8 @@ export class ConsumerMember {
   async leave(): Promise<void> {
     if (this.#epoch === 0) return
     const isShort = this.settings.instanceId !== null && this.#client.random.chance(0.7)
-    this.#giveUpAll()
-    await this.#send(isShort ? AWAY : LEAVING)
+    this.#revokeAll()
+    await this.#send(isShort ? LEAVING_TEMPORARILY : LEAVING)
     this.#memberId = randomUuid(this.#client.random)
   }
 
@@ -123,7 +123,7 @@ export class ConsumerMember {
     this.#client.close()
     const [held] = this.#held.values()
     if (held !== undefined) this.#former = { at: held.at, committer: this.#committer() }
-    this.#giveUpAll()
+    this.#revokeAll()
     this.#memberId = randomUuid(this.#client.random)
   }
 
@@ -139,21 +139,25 @@ export class ConsumerMember {
     const { group, instanceId } = this.settings
     const coordinator = await this.#client.coordinator(group)
     const memberId = this.#memberId
-    const body: ConsumerHeartbeatOp = { kind: 'consumer-heartbeat', group, memberId, epoch, toldEpoch: -1 }
+    const body: ConsumerHeartbeatOp = { kind: 'consumer-heartbeat', group, memberId, epoch, assignedEpoch: -1 }
     const op = this.#history.begin(this.#client.name, body)
     const identity = { groupId: group, memberId, memberEpoch: epoch, instanceId }
     const request = createConsumerGroupHeartbeatRequest({ ...identity, ...more })
     try {
       const types = { request: ConsumerGroupHeartbeatRequestType, response: ConsumerGroupHeartbeatResponseType }
-      const { answer } = await this.#client.call(types, 1, () => request, coordinator)
-      this.#client.heard(answer.errorCode)
-      if (answer.errorCode === ErrorCode.NONE) {
-        op.toldEpoch = answer.memberEpoch
+      const { response } = await this.#client.call(types, 1, () => request, coordinator)
+      this.#client.onErrorCode(response.errorCode)
+      if (response.errorCode === ErrorCode.NONE) {
+        op.assignedEpoch = response.memberEpoch
         this.#history.end(op, 'ok')
-        return { answer, invokedMs: op.invokedMs }
+        return { response, invokedMs: op.invokedMs }
       }
-      this.#history.end(op, REFUSALS.has(answer.errorCode) ? 'refused' : 'unknown', errorInfo(answer.errorCode).name)
-      if (REJOIN.has(answer.errorCode)) this.#giveUpAll()
+      this.#history.end(
+        op,
+        REFUSALS.has(response.errorCode) ? 'refused' : 'unknown',
+        errorInfo(response.errorCode).name,
+      )
+      if (REJOIN.has(response.errorCode)) this.#revokeAll()
     } catch (error) {
       this.#history.end(op, 'unknown', networkErrorName(error))
     }
@@ -161,11 +165,11 @@ export class ConsumerMember {
   }
 
   /** Gives up and takes partitions as the coordinator says. */
-  #follow({ answer, invokedMs }: MemberResponse, wasUnsure: boolean): void {
+  #follow({ response, invokedMs }: MemberResponse, wasUnsure: boolean): void {
     const before = this.owned.join()
-    const isNew = answer.memberEpoch !== this.#epoch
-    this.#epoch = answer.memberEpoch
-    if (answer.assignment !== null) this.#hold(this.#partitionsOf(answer.assignment))
+    const isNew = response.memberEpoch !== this.#epoch
+    this.#epoch = response.memberEpoch
+    if (response.assignment !== null) this.#hold(this.#partitionsOf(response.assignment))
     this.#mustReport ||= this.owned.join() !== before
     // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only a
     // response with a change counts.
@@ -182,7 +186,7 @@ export class ConsumerMember {
 
   #hold(wanted: readonly PartitionRef[]): void {
     const keys = new Set(wanted.map(keyOf))
-    for (const key of this.owned) if (!keys.has(key)) this.#giveUp(key)
+    for (const key of this.owned) if (!keys.has(key)) this.#revoke(key)
     for (const at of wanted) {
       const partition = keyOf(at)
       if (this.#held.has(partition)) continue
@@ -192,13 +196,13 @@ export class ConsumerMember {
     }
   }
 
-  #giveUp(partition: string): void {
+  #revoke(partition: string): void {
     this.#history.end(this.#held.get(partition)!.op, 'ok')
     this.#held.delete(partition)
   }
 
-  #giveUpAll(): void {
-    for (const partition of this.owned) this.#giveUp(partition)
+  #revokeAll(): void {
+    for (const partition of this.owned) this.#revoke(partition)
     this.#epoch = 0
   }
 

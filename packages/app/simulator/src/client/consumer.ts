@@ -113,7 +113,7 @@ export class Consumer {
     try {
       const request = requestOf(session, led, settings)
       const response = await peer.request(FetchRequestType, FetchResponseType, session.version, request)
-      this.#client.heard(response.errorCode)
+      this.#client.onErrorCode(response.errorCode)
       this.#onResponse(response, session, pending)
       if (response.errorCode !== ErrorCode.NONE || response.sessionId === 0) this.#sessions.delete(broker)
     } catch (error) {
@@ -153,7 +153,7 @@ export class Consumer {
       byName,
       inSession,
       final,
-      answered: false,
+      isInResponse: false,
       records: [],
       highWatermark: -1,
       logStartOffset: -1,
@@ -186,10 +186,10 @@ export class Consumer {
   }
 
   #onPartition(op: Op<ReadOp>, data: FetchResponsePartitionData): void {
-    op.answered = true
+    op.isInResponse = true
     op.highWatermark = data.highWatermark
     op.logStartOffset = data.logStartOffset
-    this.#client.heard(data.errorCode)
+    this.#client.onErrorCode(data.errorCode)
     if (data.errorCode !== ErrorCode.NONE) {
       this.#history.end(op, 'refused', errorInfo(data.errorCode).name)
       return

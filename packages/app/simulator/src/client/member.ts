@@ -128,7 +128,7 @@ export class Member {
 
   /** Joins again, like a leader that found new partitions, or a member that changed its subscription. */
   rejoin(): void {
-    this.#becomeOut()
+    this.#resetGeneration()
   }
 
   async leave(): Promise<void> {
@@ -139,13 +139,13 @@ export class Member {
     const identity = createLeaveGroupRequestMemberIdentity({ memberId: this.#memberId, groupInstanceId: instanceId })
     await this.#exchange(op, async () => {
       const types = { request: LeaveGroupRequestType, response: LeaveGroupResponseType }
-      const { answer, version } = await this.#call(types, this.#least('leave', 0), (asked) =>
+      const { response, version } = await this.#call(types, this.#minVersion('leave', 0), (asked) =>
         asked >= FIRST_LEAVE_WITH_MEMBERS
           ? createLeaveGroupRequest({ groupId: group, members: [identity] })
           : createLeaveGroupRequest({ groupId: group, memberId: this.#memberId }),
       )
-      const own = version >= FIRST_LEAVE_WITH_MEMBERS ? answer.members[0]?.errorCode : undefined
-      return answer.errorCode === ErrorCode.NONE ? (own ?? ErrorCode.NONE) : answer.errorCode
+      const own = version >= FIRST_LEAVE_WITH_MEMBERS ? response.members[0]?.errorCode : undefined
+      return response.errorCode === ErrorCode.NONE ? (own ?? ErrorCode.NONE) : response.errorCode
     })
     this.#forgetIdentity()
   }
@@ -172,14 +172,14 @@ export class Member {
       sessionTimeoutMs,
       rebalanceTimeoutMs,
       generation: -1,
-      toldId: '',
+      assignedId: '',
       leader: '',
       members: [],
     })
     const protocols = [createJoinGroupRequestProtocol({ name: 'range', metadata: subscriptionOf(topics) })]
     const error = await this.#exchange(op, async () => {
       const types = { request: JoinGroupRequestType, response: JoinGroupResponseType }
-      const { answer } = await this.#call(types, this.#least('join', FIRST_JOIN_WITH_REBALANCE_TIMEOUT), () =>
+      const { response } = await this.#call(types, this.#minVersion('join', FIRST_JOIN_WITH_REBALANCE_TIMEOUT), () =>
         createJoinGroupRequest({
           groupId: group,
           sessionTimeoutMs,
@@ -190,11 +190,11 @@ export class Member {
           protocols,
         }),
       )
-      op.toldId = answer.memberId
-      if (answer.errorCode === ErrorCode.NONE) this.#onJoined(op, answer)
-      return answer.errorCode
+      op.assignedId = response.memberId
+      if (response.errorCode === ErrorCode.NONE) this.#onJoined(op, response)
+      return response.errorCode
     })
-    if (error === 'MEMBER_ID_REQUIRED') this.#memberId = op.toldId
+    if (error === 'MEMBER_ID_REQUIRED') this.#memberId = op.assignedId
   }
 
   #onJoined(op: Op<JoinOp>, { generationId, memberId, leader, members, skipAssignment }: JoinGroupResponse): void {
@@ -224,7 +224,7 @@ export class Member {
     )
     await this.#exchange(op, async () => {
       const types = { request: SyncGroupRequestType, response: SyncGroupResponseType }
-      const { answer } = await this.#call(types, this.#least('sync', 0), () =>
+      const { response } = await this.#call(types, this.#minVersion('sync', 0), () =>
         createSyncGroupRequest({
           groupId: group,
           generationId: op.generation,
@@ -235,12 +235,12 @@ export class Member {
           assignments,
         }),
       )
-      if (answer.errorCode !== ErrorCode.NONE) return answer.errorCode
-      this.owned = decodeAssignment(answer.assignment)
+      if (response.errorCode !== ErrorCode.NONE) return response.errorCode
+      this.owned = decodeAssignment(response.assignment)
       op.received = this.owned.map(keyOf)
       this.#state = 'in'
       this.#positions.clear()
-      return answer.errorCode
+      return response.errorCode
     })
   }
 
@@ -250,33 +250,33 @@ export class Member {
     const op = this.#history.begin(this.#client.name, body)
     await this.#exchange(op, async () => {
       const types = { request: HeartbeatRequestType, response: HeartbeatResponseType }
-      const { answer } = await this.#call(types, this.#least('heartbeat', 0), () =>
+      const { response } = await this.#call(types, this.#minVersion('heartbeat', 0), () =>
         createHeartbeatRequest({ groupId: group, generationId: generation, memberId, groupInstanceId: instanceId }),
       )
-      return answer.errorCode
+      return response.errorCode
     })
   }
 
   async #call<Q, R>(
     types: { readonly request: MessageType<Q>; readonly response: MessageType<R> },
-    least: number,
+    minVersion: number,
     body: (version: number) => Q,
-  ): Promise<{ readonly answer: R; readonly version: number }> {
-    return await this.#client.call(types, least, body, await this.#client.coordinator(this.settings.group))
+  ): Promise<{ readonly response: R; readonly version: number }> {
+    return await this.#client.call(types, minVersion, body, await this.#client.coordinator(this.settings.group))
   }
 
-  #least(api: keyof typeof FIRST_WITH_INSTANCE, least: number): number {
-    return this.settings.instanceId === null ? least : FIRST_WITH_INSTANCE[api]
+  #minVersion(api: keyof typeof FIRST_WITH_INSTANCE, minVersion: number): number {
+    return this.settings.instanceId === null ? minVersion : FIRST_WITH_INSTANCE[api]
   }
 
   /** Sends a request once. Returns the name of the error, or null. */
   async #exchange(
     op: Op<MemberRef & (JoinOp | SyncOp | HeartbeatOp | LeaveOp)>,
-    ask: () => Promise<number>,
+    send: () => Promise<number>,
   ): Promise<string | null> {
     try {
-      const code = await ask()
-      this.#client.heard(code)
+      const code = await send()
+      this.#client.onErrorCode(code)
       if (code === ErrorCode.NONE) this.#history.end(op, 'ok')
       else this.#history.end(op, isRefusal(op.kind, code) ? 'refused' : 'unknown', errorInfo(code).name)
     } catch (error) {
@@ -290,17 +290,17 @@ export class Member {
 
   #onError(error: string | null): void {
     if (error === 'UNKNOWN_MEMBER_ID' || error === 'FENCED_INSTANCE_ID') this.#forgetIdentity()
-    else if (error !== null && REJOIN.has(error)) this.#becomeOut()
+    else if (error !== null && REJOIN.has(error)) this.#resetGeneration()
   }
 
-  #becomeOut(): void {
+  #resetGeneration(): void {
     this.#state = 'out'
     this.owned = []
   }
 
   #forgetIdentity(): void {
     this.#memberId = ''
-    this.#becomeOut()
+    this.#resetGeneration()
   }
 }
 

@@ -85,7 +85,7 @@ export class OffsetsClient {
     const partition = createListOffsetsRequestListOffsetsPartition({ partitionIndex: at.partition, timestamp })
     await this.#once(op, async () => {
       const types = { request: ListOffsetsRequestType, response: ListOffsetsResponseType }
-      const { answer, broker } = await this.#client.call(
+      const { response, broker } = await this.#client.call(
         types,
         1,
         () =>
@@ -95,7 +95,7 @@ export class OffsetsClient {
           }),
         await this.#client.leader(at),
       )
-      const found = answer.topics[0]!.partitions[0]!
+      const found = response.topics[0]!.partitions[0]!
       op.broker = broker
       op.offset = found.offset
       op.timestamp = Number(found.timestamp)
@@ -116,7 +116,7 @@ export class OffsetsClient {
     const partition = createDeleteRecordsRequestDeleteRecordsPartition({ partitionIndex: at.partition, offset })
     await this.#once(op, async () => {
       const types = { request: DeleteRecordsRequestType, response: DeleteRecordsResponseType }
-      const { answer } = await this.#client.call(
+      const { response } = await this.#client.call(
         types,
         0,
         () =>
@@ -126,7 +126,7 @@ export class OffsetsClient {
           }),
         await this.#client.leader(at),
       )
-      const deleted = answer.topics[0]!.partitions[0]!
+      const deleted = response.topics[0]!.partitions[0]!
       op.lowWatermark = deleted.lowWatermark
       return deleted.errorCode
     })
@@ -144,12 +144,12 @@ export class OffsetsClient {
       committedOffset: BigInt(offset),
       committedMetadata: `by ${this.#client.name}`,
     })
-    const least = isConsumer ? FIRST_COMMIT_OF_CONSUMERS : instanceId === null ? 2 : FIRST_COMMIT_WITH_INSTANCE
+    const minVersion = isConsumer ? FIRST_COMMIT_OF_CONSUMERS : instanceId === null ? 2 : FIRST_COMMIT_WITH_INSTANCE
     await this.#once(op, async () => {
       const types = { request: OffsetCommitRequestType, response: OffsetCommitResponseType }
-      const { answer } = await this.#client.call(
+      const { response } = await this.#client.call(
         types,
-        least,
+        minVersion,
         (version) => {
           op.byName = version < FIRST_VERSION_WITH_IDS
           return createOffsetCommitRequest({
@@ -162,7 +162,7 @@ export class OffsetsClient {
         },
         coordinator,
       )
-      return answer.topics[0]!.partitions[0]!.errorCode
+      return response.topics[0]!.partitions[0]!.errorCode
     })
     return op
   }
@@ -175,7 +175,7 @@ export class OffsetsClient {
     const { topic: name, topicId, partition } = at
     await this.#once(op, async () => {
       const types = { request: OffsetFetchRequestType, response: OffsetFetchResponseType }
-      const { answer, version } = await this.#client.call(
+      const { response, version } = await this.#client.call(
         types,
         1,
         (asked) => {
@@ -189,16 +189,16 @@ export class OffsetsClient {
         },
         coordinator,
       )
-      return committedIn(op, answer, version)
+      return committedIn(op, response, version)
     })
     return op
   }
 
   /** Sends the request exactly once, because a retry would be a second operation. */
-  async #once(op: Op, ask: () => Promise<number>): Promise<void> {
+  async #once(op: Op, send: () => Promise<number>): Promise<void> {
     try {
-      const code = await ask()
-      this.#client.heard(code)
+      const code = await send()
+      this.#client.onErrorCode(code)
       if (code === ErrorCode.NONE) this.#history.end(op, 'ok')
       else this.#history.end(op, REFUSALS.has(code) ? 'refused' : 'unknown', errorInfo(code).name)
     } catch (error) {
@@ -207,8 +207,8 @@ export class OffsetsClient {
   }
 }
 
-function committedIn(op: Op<CommittedOp>, answer: OffsetFetchResponse, version: number): number {
-  const group = version >= FIRST_FETCH_WITH_GROUPS ? answer.groups[0]! : answer
+function committedIn(op: Op<CommittedOp>, response: OffsetFetchResponse, version: number): number {
+  const group = version >= FIRST_FETCH_WITH_GROUPS ? response.groups[0]! : response
   if (group.errorCode !== ErrorCode.NONE) return group.errorCode
   const found = group.topics[0]?.partitions[0]
   if (found === undefined) return ErrorCode.UNKNOWN_SERVER_ERROR

@@ -16,14 +16,14 @@ import type { ProbeOp, ProbeStep } from '../probe-op.ts'
 import { type Client, networkErrorName } from './client.ts'
 
 const FIRST_FETCH_WITH_GROUPS = 8
-const MOST_ATTEMPTS = 5
+const MAX_ATTEMPTS = 5
 
 export interface Probe<Q, R> {
   readonly step: ProbeStep
   readonly number: number
   readonly types: { readonly request: MessageType<Q>; readonly response: MessageType<R> }
   /** The lowest version, and the highest one if it is not the broker's. */
-  readonly versions: readonly [least: number, most?: number]
+  readonly versions: readonly [minVersion: number, most?: number]
   readonly request: Q
   /** The broker. The coordinator of the group by default. */
   readonly to?: () => Promise<PeerConnection>
@@ -48,7 +48,7 @@ export class Prober {
    * allows this. It never repeats a request without a response, because that request may still arrive.
    */
   async send<Q, R>(probe: Probe<Q, R>): Promise<R | null> {
-    for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const response = await this.#once(probe)
       if (response === null) return null
       const errorCode = probe.errorOf(response)
@@ -87,7 +87,7 @@ export class Prober {
       )
       const response = await peer.request(types.request, types.response, version, request)
       const errorCode = probe.errorOf(response)
-      client.heard(errorCode)
+      client.onErrorCode(errorCode)
       op.number = probe.numberOf?.(response) ?? number
       const { name, retriable } = errorInfo(errorCode)
       if (errorCode === ErrorCode.NONE) this.#history.end(op, 'ok')

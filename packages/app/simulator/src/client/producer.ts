@@ -115,15 +115,15 @@ export class Producer {
       })
       try {
         const types = { request: InitProducerIdRequestType, response: InitProducerIdResponseType }
-        const { answer } = await this.#client.call(types, 0, () =>
+        const { response } = await this.#client.call(types, 0, () =>
           createInitProducerIdRequest({ transactionalId: null, transactionTimeoutMs: 60_000 }),
         )
-        op.producerId = answer.producerId
-        op.producerEpoch = answer.producerEpoch
-        const ok = answer.errorCode === ErrorCode.NONE
-        this.#history.end(op, ok ? 'ok' : 'refused', ok ? null : errorInfo(answer.errorCode).name)
+        op.producerId = response.producerId
+        op.producerEpoch = response.producerEpoch
+        const ok = response.errorCode === ErrorCode.NONE
+        this.#history.end(op, ok ? 'ok' : 'refused', ok ? null : errorInfo(response.errorCode).name)
         if (ok) {
-          this.#id = answer
+          this.#id = response
           this.#sequences = new Map()
           this.#known = new Set()
         } else await this.#client.pause(200)
@@ -181,8 +181,8 @@ export class Producer {
   /** Sends all batches without waiting in between. Returns the batches to send again. */
   async #sendAll(at: PartitionRef, batches: readonly Batch[], gone: () => boolean): Promise<Batch[]> {
     const peer = await this.#client.leader(at)
-    const least = batches.some(({ codec }) => codec === CompressionCodec.ZSTD) ? FIRST_VERSION_WITH_ZSTD : 3
-    const version = this.#client.versionFor(peer, ProduceRequestType as MessageType<unknown>, least)
+    const minVersion = batches.some(({ codec }) => codec === CompressionCodec.ZSTD) ? FIRST_VERSION_WITH_ZSTD : 3
+    const version = this.#client.versionFor(peer, ProduceRequestType as MessageType<unknown>, minVersion)
     const requestOf = (bytes: Buffer): ReturnType<typeof createProduceRequest> =>
       createProduceRequest({
         acks: this.#options.acks,
@@ -205,9 +205,9 @@ export class Producer {
             peer.send(ProduceRequestType, version, requestOf(bytes))
             return 'sent'
           }
-          const answer = await peer.request(ProduceRequestType, ProduceResponseType, version, requestOf(bytes))
-          const { errorCode, baseOffset } = answer.responses[0]!.partitionResponses[0]!
-          this.#client.heard(errorCode)
+          const response = await peer.request(ProduceRequestType, ProduceResponseType, version, requestOf(bytes))
+          const { errorCode, baseOffset } = response.responses[0]!.partitionResponses[0]!
+          this.#client.onErrorCode(errorCode)
           if (errorCode !== ErrorCode.NONE) return errorCode
           op.baseOffset = baseOffset
           this.#known.add(keyOf(at))
@@ -231,26 +231,26 @@ export class Producer {
   #settle(batches: readonly Batch[], responses: readonly (number | string)[], gone: () => boolean): Batch[] {
     const again: Batch[] = []
     for (const [index, batch] of batches.entries()) {
-      const answer = responses[index]!
-      if (answer === ErrorCode.NONE) continue
+      const response = responses[index]!
+      if (response === ErrorCode.NONE) continue
       const { op } = batch
-      if (this.#options.idempotent && this.#repeats(answer, again.length > 0) && !gone()) {
+      if (this.#options.idempotent && this.#repeats(response, again.length > 0) && !gone()) {
         again.push(batch)
         continue
       }
-      if (typeof answer === 'string') this.#history.end(op, 'unknown', answer)
+      if (typeof response === 'string') this.#history.end(op, 'unknown', response)
       // If a retry is refused, an earlier attempt may still have succeeded.
       else {
-        const refused = REFUSALS.has(answer) && op.attempts === 1
-        this.#history.end(op, refused ? 'refused' : 'unknown', errorInfo(answer).name)
+        const refused = REFUSALS.has(response) && op.attempts === 1
+        this.#history.end(op, refused ? 'refused' : 'unknown', errorInfo(response).name)
       }
     }
     return again
   }
 
   /** `behind` is true if an earlier batch is sent again: then this batch was refused only because of its order. */
-  #repeats(answer: number | string, behind: boolean): boolean {
-    if (typeof answer === 'string') return true
-    return errorInfo(answer).retriable || (behind && answer === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+  #repeats(response: number | string, behind: boolean): boolean {
+    if (typeof response === 'string') return true
+    return errorInfo(response).retriable || (behind && response === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
   }
 }

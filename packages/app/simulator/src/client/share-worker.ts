@@ -24,11 +24,11 @@ import {
   ShareGroupHeartbeatResponseType,
 } from '@ottla/protocol'
 import type { History, Op, PartitionRef, SeenRecord } from '../history.ts'
-import type { AcknowledgeOp, DeliverOp, Delivery, Verdict } from '../share-ops.ts'
+import type { AcknowledgeOp, AcknowledgeType, DeliverOp, Delivery } from '../share-ops.ts'
 import { type Client, networkErrorName } from './client.ts'
 import { readInto } from './consumer.ts'
 
-const NUMBERS: Readonly<Record<Verdict, number>> = { accept: 1, release: 2, reject: 3, renew: 4 }
+const NUMBERS: Readonly<Record<AcknowledgeType, number>> = { accept: 1, release: 2, reject: 3, renew: 4 }
 const FIRST_VERSION_WITH_RENEWAL = 2
 const MAX_WAIT_MS = 200
 const MAX_RECORDS = 20
@@ -75,13 +75,13 @@ export class ShareWorker {
     })
     try {
       const to = await this.#client.coordinator(this.#group)
-      const { answer } = await this.#client.call(types, 1, () => request, to)
-      this.#client.heard(answer.errorCode)
-      for (const { partitions } of answer.assignment?.topicPartitions ?? []) {
+      const { response } = await this.#client.call(types, 1, () => request, to)
+      this.#client.onErrorCode(response.errorCode)
+      for (const { partitions } of response.assignment?.topicPartitions ?? []) {
         for (const partition of partitions) this.#assigned.add(partition)
       }
-      if (answer.errorCode === ErrorCode.NONE) this.#memberEpoch = answer.memberEpoch
-      else if (!errorInfo(answer.errorCode).retriable) this.#memberEpoch = 0
+      if (response.errorCode === ErrorCode.NONE) this.#memberEpoch = response.memberEpoch
+      else if (!errorInfo(response.errorCode).retriable) this.#memberEpoch = 0
     } catch (error) {
       networkErrorName(error)
     }
@@ -114,17 +114,17 @@ export class ShareWorker {
     })
     await this.#exchange(op, async () => {
       const types = { request: ShareFetchRequestType, response: ShareFetchResponseType }
-      const { answer, broker } = await this.#client.call(types, 1, () => request, await this.#client.leader(this.#at))
+      const { response, broker } = await this.#client.call(types, 1, () => request, await this.#client.leader(this.#at))
       op.broker = broker
-      const data = answer.responses[0]?.partitions[0]
-      if (answer.errorCode !== ErrorCode.NONE || data === undefined) return answer.errorCode
+      const data = response.responses[0]?.partitions[0]
+      if (response.errorCode !== ErrorCode.NONE || data === undefined) return response.errorCode
       if (data.errorCode === ErrorCode.NONE) op.deliveries = deliveriesIn(data)
       return data.errorCode
     })
     return op.deliveries
   }
 
-  async acknowledge(verdicts: ReadonlyMap<number, Verdict>): Promise<void> {
+  async acknowledge(verdicts: ReadonlyMap<number, AcknowledgeType>): Promise<void> {
     const { topicId, partition } = this.#at
     const op = this.#history.begin<AcknowledgeOp>(this.#client.name, {
       kind: 'acknowledge',
@@ -153,11 +153,13 @@ export class ShareWorker {
     })
     await this.#exchange(op, async () => {
       const types = { request: ShareAcknowledgeRequestType, response: ShareAcknowledgeResponseType }
-      const least = isRenewAck ? FIRST_VERSION_WITH_RENEWAL : 1
+      const minVersion = isRenewAck ? FIRST_VERSION_WITH_RENEWAL : 1
       const to = await this.#client.leader(this.#at)
-      const { answer, broker } = await this.#client.call(types, least, () => request, to)
+      const { response, broker } = await this.#client.call(types, minVersion, () => request, to)
       op.broker = broker
-      return answer.errorCode === ErrorCode.NONE ? answer.responses[0]!.partitions[0]!.errorCode : answer.errorCode
+      return response.errorCode === ErrorCode.NONE
+        ? response.responses[0]!.partitions[0]!.errorCode
+        : response.errorCode
     })
   }
 
@@ -169,10 +171,10 @@ export class ShareWorker {
     this.#sessionEpoch = 0
   }
 
-  async #exchange(op: Op<DeliverOp | AcknowledgeOp>, ask: () => Promise<number>): Promise<void> {
+  async #exchange(op: Op<DeliverOp | AcknowledgeOp>, send: () => Promise<number>): Promise<void> {
     try {
-      const code = await ask()
-      this.#client.heard(code)
+      const code = await send()
+      this.#client.onErrorCode(code)
       if (code === ErrorCode.NONE) {
         this.#sessionEpoch++
         this.#history.end(op, 'ok')

@@ -10,7 +10,7 @@ import { Runtime } from '@ottla/state-machine'
 import { BrokenRules } from '../broken-rules.ts'
 import type { Violation } from '../checkers/index.ts'
 import type { History } from '../history.ts'
-import { together, wrapMethod } from '../replace-method.ts'
+import { restoreAll, wrapMethod } from '../replace-method.ts'
 import { type Batch, CommittedBatches, nameOf } from './committed-batches.ts'
 import { COORDINATION_RULES } from './coordination-rules.ts'
 import { GroupRules } from './group-rules.ts'
@@ -45,13 +45,13 @@ export class CoordinationChecks {
 
   /** Watches all brokers of this process. Returns the function that ends it. */
   watch(): () => void {
-    return together(this.#watchLogs(), this.#watchElections(), this.#watchShards())
+    return restoreAll(this.#watchLogs(), this.#watchElections(), this.#watchShards())
   }
 
   #watchLogs(): () => void {
     const batches = this.#batches
     const advance = (log: PartitionLog): void => this.#advance(log)
-    return together(
+    return restoreAll(
       wrapMethod(
         PartitionLog.prototype,
         'append',
@@ -90,7 +90,7 @@ export class CoordinationChecks {
   #watchElections(): () => void {
     const loading = this.#loading
     let partition = -1
-    return together(
+    return restoreAll(
       wrapMethod(
         ShardHosts.prototype,
         'elect',
@@ -114,7 +114,7 @@ export class CoordinationChecks {
 
   #watchShards(): () => void {
     const compare = (shard: GroupShard | TransactionShard): void => this.#compare(shard)
-    return together(
+    return restoreAll(
       wrapMethod(
         GroupShard.prototype,
         'loaded',

@@ -20,7 +20,7 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
   const inLog = [
     ...[...log.offsets].map(([key, { offset }]) => `offset ${key} ${offset}`),
     ...[...log.pending.values()].flatMap((offsets) => [...offsets.keys()].map((key) => `open offset ${key}`)),
-    ...classicFacts(log.classic),
+    ...describeClassicGroup(log.classic),
     ...[...log.consumer].flatMap(([groupId, { epoch, targetEpoch, members, targets, assignments }]) => [
       `${groupId} ${epoch} ${targetEpoch ?? 0} ${sorted(members.keys())}`,
       ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
@@ -34,7 +34,7 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
       (one) => `offset ${one.group} ${one.topic}-${one.partition} ${one.committed.value.offset}`,
     ),
     ...[...state.pendingOffsets()].map(({ group, topic, partition }) => `open offset ${group} ${topic}-${partition}`),
-    ...classicFacts(state.classic),
+    ...describeClassicGroup(state.classic),
     ...[...state.consumer].flatMap(([groupId, { epoch, assignmentEpoch, members, targets, assignments }]) => [
       `${groupId} ${epoch} ${assignmentEpoch} ${sorted(members.keys())}`,
       ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
@@ -62,7 +62,7 @@ export function differenceOfTransactions(
 type Generation = { readonly generation: number; readonly members: readonly { readonly memberId: string }[] }
 
 /** A group that has only offsets has no generation. */
-function classicFacts(groups: Iterable<[string, Generation | null]>): string[] {
+function describeClassicGroup(groups: Iterable<[string, Generation | null]>): string[] {
   return [...groups].flatMap(([groupId, value]) =>
     value === null
       ? []

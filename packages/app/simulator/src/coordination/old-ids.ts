@@ -7,7 +7,7 @@ import type { SimRandom } from '@ottla/io-sim'
 import { wrapMethod } from '../replace-method.ts'
 import { LAST_EPOCH } from './transaction-rules.ts'
 
-const MOST_EPOCHS_LEFT = 12
+const MAX_EPOCHS_LEFT = 12
 
 /** Changes all coordinators of this process. Returns the function that restores them. */
 export function ageTransactionalIds(ofWorld: SimRandom): () => void {
@@ -20,7 +20,7 @@ export function ageTransactionalIds(ofWorld: SimRandom): () => void {
         const decision = init.call(this, id, ...more)
         const { records, reply } = decision
         if (this.transactions.has(id) || typeof reply === 'string' || random.chance(0.5)) return decision
-        const producerEpoch = LAST_EPOCH - random.below(MOST_EPOCHS_LEFT)
+        const producerEpoch = LAST_EPOCH - random.below(MAX_EPOCHS_LEFT)
         return {
           records: records.map((record) => ({ ...record, value: { ...record.value!, producerEpoch } })),
           reply: { ...reply, producerEpoch },

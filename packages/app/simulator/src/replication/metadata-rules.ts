@@ -35,7 +35,7 @@ export class MetadataRules {
   }
 
   changed(before: MetadataImage, after: MetadataImage): void {
-    const unclean = this.#backUncleanly(before, after)
+    const unclean = this.#uncleanRestarts(before, after)
     for (const broker of unclean) this.#mustBeOut(after, broker)
     const back = this.#cluster.brokers
       .map(({ id }) => id)
@@ -47,7 +47,7 @@ export class MetadataRules {
   }
 
   /** The brokers that have registered again without a requested shutdown. */
-  #backUncleanly(before: MetadataImage, after: MetadataImage): number[] {
+  #uncleanRestarts(before: MetadataImage, after: MetadataImage): number[] {
     return this.#cluster.brokers.flatMap(({ id, stops }) => {
       const epoch = after.cluster.broker(id)?.epoch
       if (epoch === undefined || epoch === before.cluster.broker(id)?.epoch) return []

@@ -21,20 +21,20 @@ import { LOG_DIR, type NodeProcess } from '../node-process.ts'
 import type { QuorumChecks } from '../quorum/quorum-checks.ts'
 import { WalOnDisk } from '../wal-on-disk.ts'
 import type { World } from '../world.ts'
-import { HarmedReplicas } from './harmed-replicas.ts'
+import { DamagedReplicas } from './damaged-replicas.ts'
 import { MetadataRules } from './metadata-rules.ts'
 import { REPLICA_RULES } from './replica-rules.ts'
 import { RoleChecks } from './role-checks.ts'
 
 /** Time between two comparisons, in ms. */
-const EVERY_MS = 500
+const CHECK_INTERVAL_MS = 500
 /** The metadata of the brokers is large, so it is compared only every few times. */
 const METADATA_EVERY = 4
 /** After the last fault, all replicas must be in the ISR within this time in ms. */
 const HEAL_LIMIT_MS = 60_000
 
 export class ReplicaChecks {
-  readonly harm: HarmedReplicas = new HarmedReplicas(() => this.#quorum.image)
+  readonly harm: DamagedReplicas = new DamagedReplicas(() => this.#quorum.image)
   readonly #cluster: Cluster
   readonly #history: History
   readonly #quorum: QuorumChecks
@@ -79,7 +79,7 @@ export class ReplicaChecks {
 
   async run({ clock }: World): Promise<void> {
     while (!this.#over && this.#history.isReplicated) {
-      await sleep(clock, EVERY_MS)
+      await sleep(clock, CHECK_INTERVAL_MS)
       this.#check()
     }
   }
@@ -87,7 +87,7 @@ export class ReplicaChecks {
   /** Call this after the last fault. Waits until all replicas are in the ISR again, which must happen without help. */
   async healed({ clock }: World): Promise<void> {
     const until = clock.monotonic() + HEAL_LIMIT_MS
-    while (this.#lagging() !== null && clock.monotonic() < until) await sleep(clock, EVERY_MS)
+    while (this.#lagging() !== null && clock.monotonic() < until) await sleep(clock, CHECK_INTERVAL_MS)
     const lagging = this.#lagging()
     this.#rules.must('replicas-catch-up', lagging === null, () => lagging!)
   }

@@ -17,7 +17,7 @@ import type { ReplicaRules } from './replica-rules.ts'
 
 const ACKS_ALL = -1
 
-interface Place {
+interface Replica {
   readonly node: NodeProcess
   readonly partition: Partition
 }
@@ -41,7 +41,7 @@ export class RoleChecks {
 
   /** Watches all brokers of this process. Returns the function that ends it. */
   watch(): () => void {
-    const committedMore = (log: PartitionLog): void => this.#committedMore(log)
+    const committedMore = (log: PartitionLog): void => this.#onHighWatermark(log)
     const truncating = (log: PartitionLog, offset: number): void => this.#truncating(log, offset)
     const fetches = (role: LeaderRole, id: number, endOffset: number, brokerEpoch?: number): void =>
       this.#fetched(role, id, endOffset, brokerEpoch)
@@ -96,8 +96,8 @@ export class RoleChecks {
 
   #watchCopies(): () => void {
     const copied = (log: PartitionLog, endOffset: number, records: Buffer): void => {
-      const place = this.#placeOf(log)
-      if (place !== null) this.#gapsOf(place).copied(endOffset, records)
+      const replica = this.#findReplica(log)
+      if (replica !== null) this.#gapsOf(replica).copied(endOffset, records)
     }
     return wrapMethod(
       PartitionLog.prototype,
@@ -113,10 +113,10 @@ export class RoleChecks {
     )
   }
 
-  #committedMore(log: PartitionLog): void {
-    const place = this.#placeOf(log)
-    if (place === null) return
-    const { node, partition } = place
+  #onHighWatermark(log: PartitionLog): void {
+    const replica = this.#findReplica(log)
+    if (replica === null) return
+    const { node, partition } = replica
     const committed = this.#committedOf(partition)
     const end = log.highWatermark
     if (!partition.isLeader) {
@@ -124,13 +124,13 @@ export class RoleChecks {
       // deletes these records next.
       if (this.#cluster.brokers.some(({ id }) => (this.#copyOn(id, partition)?.logStartOffset ?? 0) >= end)) return
       if (committed.matches(log, end - 1)) return
-      const last = this.#gapsOf(place).lastCopied(end - 1)
+      const last = this.#gapsOf(replica).lastCopied(end - 1)
       const text = (): string => `${nameOf(partition)} shows another record at ${last} on broker ${node.id}`
       if (committed.matches(log, last)) this.#excuses.use('compacted-offset')
       else this.#rules.must('I10', false, text)
       return
     }
-    const registration = this.#registrationOf(place)
+    const registration = this.#registrationOf(replica)
     if (registration === null) return
     this.#hasEnoughReplicas(partition)
     const isComplete = log.endOffset >= committed.end && committed.matches(log, committed.end - 1)
@@ -150,11 +150,11 @@ export class RoleChecks {
   }
 
   #truncating(log: PartitionLog, offset: number): void {
-    const place = this.#placeOf(log)
-    if (place === null || offset >= log.endOffset) return
-    const committed = this.#committedOf(place.partition)
+    const replica = this.#findReplica(log)
+    if (replica === null || offset >= log.endOffset) return
+    const committed = this.#committedOf(replica.partition)
     const isSafe = offset >= log.highWatermark && (offset >= committed.end || !committed.matches(log, offset))
-    const text = (): string => `${nameOf(place.partition)} loses ${offset} on broker ${place.node.id}`
+    const text = (): string => `${nameOf(replica.partition)} loses ${offset} on broker ${replica.node.id}`
     this.#rules.must('I10', isSafe, () => `${text()}, but ${committed.end} is committed`)
   }
 
@@ -186,7 +186,7 @@ export class RoleChecks {
   }
 
   /** The controller's state of the partition. null if it names another leader or is older than this leader's. */
-  #registrationOf({ node, partition }: Place): Partition['registration'] | null {
+  #registrationOf({ node, partition }: Replica): Partition['registration'] | null {
     const known = this.#image().topics.partition(partition.topicId, partition.index)
     if (known === undefined || known.leader !== node.id || known.leaderEpoch !== partition.leaderEpoch) return null
     return known.partitionEpoch < partition.registration.partitionEpoch ? null : known
@@ -199,7 +199,7 @@ export class RoleChecks {
     return log?.state === 'online' ? log : null
   }
 
-  #placeOf(log: PartitionLog): Place | null {
+  #findReplica(log: PartitionLog): Replica | null {
     if (log.topicId === null) return null
     for (const node of this.#cluster.brokers) {
       const partition = node.running?.broker.replicas.get(log.topicId, log.partition)
@@ -221,7 +221,7 @@ export class RoleChecks {
     return null
   }
 
-  #gapsOf({ node, partition }: Place): CopiedGaps {
+  #gapsOf({ node, partition }: Replica): CopiedGaps {
     const key = [node.directoryId, ...keyOf(partition)].join('/')
     const known = this.#gaps.get(key) ?? new CopiedGaps()
     this.#gaps.set(key, known)

@@ -20,7 +20,7 @@ export const GROUP = 'couriers'
 const PATTERN = 'parcels|letters'
 const MEMBERS = 4
 const LAST_MEMBERS = 2
-const MOST_PARTITIONS = 6
+const MAX_PARTITIONS = 6
 /** Virtual ms in which the last members must have all partitions. Longer than the session of any other member. */
 const SETTLE_LIMIT_MS = 60_000
 /** Longer than any response, so that the last members do not give up waiting. */
@@ -103,7 +103,7 @@ export class ConsumerGroup implements ExtraLoad {
     const [growing] = this.#topics
     while (!this.#over) {
       await client.pause(10 * CONSUMER_SESSION_MS)
-      if (this.#over || growing!.partitions === MOST_PARTITIONS) break
+      if (this.#over || growing!.partitions === MAX_PARTITIONS) break
       await admin.createPartitions(growing!.topic, growing!.topicId, growing!.partitions + 1)
       growing!.partitions++
     }

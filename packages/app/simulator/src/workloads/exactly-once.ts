@@ -45,7 +45,7 @@ export class ExactlyOnce implements ExtraLoad {
   }
 
   async run(): Promise<void> {
-    for (let n = 0; n < MOVERS; n++) void this.#employ(`mover-${n}`)
+    for (let n = 0; n < MOVERS; n++) void this.#supervise(`mover-${n}`)
     void this.#collect()
     await this.#send()
   }
@@ -87,7 +87,7 @@ export class ExactlyOnce implements ExtraLoad {
   }
 
   /** The machine of one member. Whenever its process dies, the next one starts. */
-  async #employ(name: string): Promise<void> {
+  async #supervise(name: string): Promise<void> {
     const random = this.#world.random.fork(`${name} fate`)
     for (let life = 0; !this.#done; life++) {
       const process = new ClientProcess(this.#world, name, life)

@@ -24,9 +24,9 @@ export interface ProduceFetchOptions {
 
 /** The number of clients that are members of groups. One more client is the administrator. */
 const MEMBERS = 3
-const MOST_TOPICS = 6
-const MOST_ASSIGNED = 6
-const MOST_PARTITIONS = 5
+const MAX_TOPICS = 6
+const MAX_ASSIGNED = 6
+const MAX_PARTITIONS = 5
 const TOPIC_IS_GONE: ReadonlySet<string> = new Set([
   'UNKNOWN_TOPIC_ID',
   'UNKNOWN_TOPIC_OR_PARTITION',
@@ -130,7 +130,7 @@ export class ProduceFetch {
 
   async #reassign(client: Client, consumer: Consumer, offsets: OffsetsClient): Promise<void> {
     const { random, world } = client
-    if (consumer.partitions.length >= MOST_ASSIGNED) consumer.drop(random.pick(consumer.partitions))
+    if (consumer.partitions.length >= MAX_ASSIGNED) consumer.drop(random.pick(consumer.partitions))
     const gone = random.chance(0.2) ? this.#topics.pickGone(random) : null
     if (gone !== null) {
       consumer.seek(gone, 0)
@@ -182,7 +182,7 @@ export class ProduceFetch {
   }
 
   async #createTopic(client: Client, admin: Admin): Promise<void> {
-    if (this.#topics.live.length >= MOST_TOPICS) return
+    if (this.#topics.live.length >= MAX_TOPICS) return
     const name = this.#topics.nextName(client.random)
     const { topic, topicId, partitions } = await admin.createTopic(name, 1 + client.random.below(3))
     this.#topics.all.push({ topic, topicId, partitions, gone: false, deleted: false })
@@ -202,7 +202,7 @@ export class ProduceFetch {
 
   async #createPartitions(client: Client, admin: Admin): Promise<void> {
     const topic = client.random.pick(this.#topics.live)
-    if (topic.partitions >= MOST_PARTITIONS) return
+    if (topic.partitions >= MAX_PARTITIONS) return
     const partitions = topic.partitions + 1 + client.random.below(2)
     await admin.createPartitions(topic.topic, topic.topicId, partitions)
     // Another client may have added more meanwhile.

@@ -10,11 +10,11 @@ import type { Topics } from './topics.ts'
 
 const READ_BYTES = 1 << 20
 /** The number of attempts without progress before reading fails. A healthy node responds immediately. */
-const MOST_ATTEMPTS = 100
+const MAX_ATTEMPTS = 100
 
 /** A node does not respond although all faults have ended. */
-export class NoProgress extends Error {
-  override name = 'NoProgress'
+export class NoProgressError extends Error {
+  override name = 'NoProgressError'
 }
 
 export async function readAll(
@@ -43,12 +43,12 @@ async function bound(
   asked: OffsetsOp['asked'],
 ): Promise<number> {
   let op: Op<OffsetsOp>
-  for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     op = await offsets.listOffsets(at, asked)
     if (op.outcome === 'ok') return op.offset
     await client.pause(200)
   }
-  throw new NoProgress(`${at.topic}-${at.partition} does not return its ${asked} offset: ${op!.error}`)
+  throw new NoProgressError(`${at.topic}-${at.partition} does not return its ${asked} offset: ${op!.error}`)
 }
 
 /** Resolves when the coordinator has responded. Throws NoProgressError. */
@@ -58,11 +58,11 @@ export async function readCommitted(
   at: PartitionRef,
   group: string,
 ): Promise<void> {
-  for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     if ((await offsets.committed(at, group)).outcome === 'ok') return
     await client.pause(200)
   }
-  throw new NoProgress(`group ${group} does not return its offset for ${at.topic}-${at.partition}`)
+  throw new NoProgressError(`group ${group} does not return its offset for ${at.topic}-${at.partition}`)
 }
 
 async function readPartition(
@@ -86,7 +86,7 @@ async function readPartition(
     idle = consumer.position(at)! > before ? 0 : idle + 1
     if (idle > 0) await client.pause(100)
     // Stop here so that this does not loop for ever. The checkers report the missing records.
-    if (idle === MOST_ATTEMPTS) return
+    if (idle === MAX_ATTEMPTS) return
     if (read?.error !== 'OFFSET_OUT_OF_RANGE') continue
     const later = await bound(client, offsets, at, 'earliest')
     if (later <= before) return

@@ -8,7 +8,7 @@ import { Client } from '../client/client.ts'
 import { ClientProcess } from '../client/client-process.ts'
 import { ShareWorker } from '../client/share-worker.ts'
 import type { History, PartitionRef } from '../history.ts'
-import type { Delivery, Verdict, WorkOp } from '../share-ops.ts'
+import type { AcknowledgeType, Delivery, WorkOp } from '../share-ops.ts'
 import { unfinished } from '../unfinished-work.ts'
 import type { World } from '../world.ts'
 import type { ExtraLoad } from './extra-load.ts'
@@ -108,8 +108,8 @@ export class ShareGroup implements ExtraLoad {
   }
 
   async #judge({ random }: Client, worker: ShareWorker, got: readonly Delivery[]): Promise<void> {
-    const verdicts = new Map<number, Verdict>()
-    const renewed = new Map<number, Verdict>()
+    const verdicts = new Map<number, AcknowledgeType>()
+    const renewed = new Map<number, AcknowledgeType>()
     for (const { offset } of got) {
       const choice = random.below(100)
       if (choice < 8) renewed.set(offset, 'renew')

@@ -36,7 +36,7 @@ const TIMEOUT_MS = 2_000
 /** The longest pause after a transaction. */
 const PAUSE_MS = 400
 /** The first versions with which each transaction has its own epoch (KIP-890). */
-const LEAST = { produce: 12, offsetCommit: 5, end: 5, markers: 2 }
+const MIN_VERSIONS = { produce: 12, offsetCommit: 5, end: 5, markers: 2 }
 /** Lower than the epoch of any real coordinator. */
 const FORMER_COORDINATOR = -1
 
@@ -113,16 +113,16 @@ export class TransactionProbes {
     builder.append(this.#client.world.clock.now(), null, Buffer.from(`${prober.subject} ${number}`))
     const partitionData = [{ index: 0, records: builder.build(), unknownTags: null }]
     const topicData = [{ name: TOPIC, topicId: this.#at.topicId, partitionData, unknownTags: null }]
-    const answer = await prober.send({
+    const response = await prober.send({
       step: 'produce',
       number,
       types: { request: ProduceRequestType, response: ProduceResponseType },
-      versions: [LEAST.produce],
+      versions: [MIN_VERSIONS.produce],
       request: createProduceRequest({ transactionalId: prober.subject, acks: -1, timeoutMs: 10_000, topicData }),
       to: () => this.#client.leader(this.#at),
       errorOf: ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,
     })
-    return answer !== null
+    return response !== null
   }
 
   async #commitOffset(
@@ -133,11 +133,11 @@ export class TransactionProbes {
     const { subject } = prober
     const partitions = [createTxnOffsetCommitRequestPartition({ partitionIndex: 0, committedOffset: BigInt(number) })]
     const topics = [createTxnOffsetCommitRequestTopic({ name: TOPIC, topicId: this.#at.topicId, partitions })]
-    const answer = await prober.send({
+    const response = await prober.send({
       step: 'commit-offset-in-transaction',
       number,
       types: { request: TxnOffsetCommitRequestType, response: TxnOffsetCommitResponseType },
-      versions: [LEAST.offsetCommit],
+      versions: [MIN_VERSIONS.offsetCommit],
       request: createTxnOffsetCommitRequest({
         transactionalId: subject,
         groupId: subject,
@@ -147,7 +147,7 @@ export class TransactionProbes {
       }),
       errorOf: (response) => response.topics[0]!.partitions[0]!.errorCode,
     })
-    return answer !== null
+    return response !== null
   }
 
   async #end(
@@ -161,7 +161,7 @@ export class TransactionProbes {
       step: committed ? 'commit' : 'abort',
       number,
       types: { request: EndTxnRequestType, response: EndTxnResponseType },
-      versions: [LEAST.end],
+      versions: [MIN_VERSIONS.end],
       request: createEndTxnRequest({ transactionalId, producerId, producerEpoch, committed }),
       to: () => this.#client.coordinator(transactionalId, KeyType.TRANSACTION),
       errorOf: ({ errorCode }) => errorCode,
@@ -188,7 +188,7 @@ export class TransactionProbes {
       step: 'old-marker',
       number,
       types: { request: WriteTxnMarkersRequestType, response: WriteTxnMarkersResponseType },
-      versions: [LEAST.markers],
+      versions: [MIN_VERSIONS.markers],
       request: createWriteTxnMarkersRequest({ markers: [marker] }),
       to: () => this.#client.leader(this.#at),
       errorOf: ({ markers }) => markers[0]!.topics[0]!.partitions[0]!.errorCode,

@@ -3,7 +3,7 @@ import type { MetadataImage } from '@ottla/metadata'
 import type { Excuse } from '../excuses.ts'
 import type { NodeProcess } from '../node-process.ts'
 
-interface Harm {
+interface Damage {
   readonly excuse: Excuse
   readonly node: NodeProcess
   /** `topic-partition`. null for all. */
@@ -13,9 +13,9 @@ interface Harm {
   readonly isHidden: () => boolean
 }
 
-export class HarmedReplicas {
+export class DamagedReplicas {
   readonly #image: () => MetadataImage
-  readonly #all: Harm[] = []
+  readonly #all: Damage[] = []
 
   constructor(image: () => MetadataImage) {
     this.#image = image
