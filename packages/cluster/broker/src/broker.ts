@@ -222,10 +222,7 @@ export class Broker implements MetadataPublisher {
     })
   }
 
-  /**
-   * Resolves when all images so far are applied. After `close`, also waits until replication does not use the logs any
-   * more.
-   */
+  /** Resolves when all received images are applied. After `close`, also waits for replication to release the logs. */
   async whenIdle(): Promise<void> {
     await drained(this.#imageMutex)
     await this.replicas.whenClosed()

@@ -150,8 +150,8 @@ export class BrokerControl {
     const wasSeen = this.#sessions.get(brokerId)?.seen === true
     this.#endSession(brokerId)
     if (broker.fenced) return late
-    // After a crash of all nodes, all sessions end at the same time. If the brokers leave the ISRs together, all of
-    // them stay eligible leaders. One by one, only the last ones would, and those may never come back.
+    // After a cluster-wide crash, all sessions expire together. Removing the brokers from the ISRs in one step keeps
+    // all of them eligible leaders. One by one, only the last would stay eligible, and it may never return.
     const expired = wasSeen ? [broker] : this.#brokersWithoutContact()
     return [
       ...this.#partitions.changesWithBrokers({ remove: expired.map(({ id }) => id) }),
@@ -360,9 +360,7 @@ export class BrokerControl {
     return this.#partitions.hasLeaderships(broker.id) ? 'controlled shutdown' : 'shutdown'
   }
 
-  /**
-   * The offset up to which all other brokers have read the metadata. They know the new leaders of all records below it.
-   */
+  /** The lowest metadata offset of the active brokers, which know all leader changes below it. */
   #lowestActiveOffset(): number {
     let lowest = Number.POSITIVE_INFINITY
     for (const [id, session] of this.#sessions) {

@@ -8,7 +8,7 @@ export interface ControllerOptions {
   readonly nodeId: number
   /** The id in meta.properties. */
   readonly clusterId: string
-  /** The node is also a broker. So the broker's previous process has ended when this controller starts. */
+  /** True if the node is also a broker, whose previous process must have exited when this controller starts. */
   readonly isCombined: boolean
   /** server.properties, for the effective configs of topics. */
   readonly staticConfigs: ReadonlyMap<string, string>

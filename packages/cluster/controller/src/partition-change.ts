@@ -15,7 +15,7 @@ export type Election = 'online' | 'preferred' | 'unclean'
 export interface PartitionChangeRequest {
   readonly partition: PartitionRegistration
   readonly isAcceptableLeader: (broker: number) => boolean
-  /** False if the directory of the replica is offline, gone or marked by its broker. Default: true for all. */
+  /** False if the replica's directory is offline, missing or reported as unusable. Default: true. */
   readonly isOnline?: (broker: number) => boolean
   /** True if the broker has reported that its replica has lost its records. Default: false for all. */
   readonly isIncomplete?: (broker: number) => boolean

@@ -19,7 +19,7 @@ import type { ControllerState, TopicState } from './state.ts'
 
 /** A broker state change that `ControllerState` does not reflect yet. */
 export interface BrokerChange {
-  /** These brokers leave all ISRs and lead no partition any more. */
+  /** These brokers leave all ISRs and lose all leaderships. */
   readonly remove?: readonly number[]
   /** This broker may lead partitions from now on. */
   readonly add?: number

@@ -342,10 +342,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     })
   }
 
-  /**
-   * Partitions move to other leaders when a broker stops. Without this timer, the broker would lead none of them after
-   * its restart.
-   */
+  /** Schedules preferred leader elections. Without them, a restarted broker would never regain its leaderships. */
   #scheduleBalance(delayMs: number): void {
     const { leaderBalanceIntervalMs } = this.#options
     if (leaderBalanceIntervalMs <= 0) return

@@ -39,7 +39,7 @@ import type { TopicControl } from './topics.ts'
 const DELETE_BY_ID = 6
 const DELETION_DISABLED_ERROR = 3
 
-/** Since these versions, clients above their quota get an error, and wait before they retry. */
+/** From these versions on, clients over their quota get THROTTLING_QUOTA_EXCEEDED. */
 const CREATE_OVER_QUOTA = 6
 const DELETE_OVER_QUOTA = 5
 const ADD_OVER_QUOTA = 3

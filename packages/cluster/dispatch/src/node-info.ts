@@ -1,4 +1,4 @@
-/** Data about a node for ApiVersions. Brokers and controllers both have it. */
+/** The node identity and features for ApiVersions, on brokers and controllers. */
 export interface NodeInfo {
   readonly nodeId: number
   readonly clusterId: string

@@ -129,7 +129,7 @@ export class KafkaNode {
     return broker.broker
   }
 
-  /** The audit log for clients. null if nobody reads it. */
+  /** The audit log of the broker's listeners. null if auditing is off. */
   get audit(): AuditLog | null {
     return this.#components.listeners.audits.get(this.config.isBroker ? 'broker' : 'controller') ?? null
   }

@@ -73,7 +73,7 @@ export interface KafkaNodeOptions {
   readonly tailBytes?: number
   /** @internal Smaller limits for the write-ahead logs, so that a simulation reaches them with little data. */
   readonly walLimits?: Partial<WalLimits>
-  /** Aborts a start that waits for other nodes. Then `KafkaNode.start` rejects with the reason of the signal. */
+  /** Aborts a startup that is waiting for other nodes. `KafkaNode.start` then rejects with the signal's reason. */
   readonly signal?: AbortSignal
   /** Called once, if the node has lost its metadata log or all its log directories. The caller must stop it then. */
   readonly onFatal?: (error: Error) => void

@@ -1,3 +1,3 @@
-/** A node without the real disk, network and threads, for a browser. */
+/** The browser entry point: a node without Node's disk, network and threads. */
 export { KafkaNode } from './kafka-node.ts'
 export { formatRecords } from './storage/storage.ts'

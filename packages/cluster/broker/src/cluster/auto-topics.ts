@@ -25,9 +25,9 @@ const MAX_IN_FLIGHT = 10_000
 /** The maximum number of topics in one request to the controller. */
 const MAX_TOPICS_PER_REQUEST = 100
 const TIMEOUT_MS = 30_000
-/** How long a client's request waits, in ms. The next requests of the same connection wait too. */
+/** How long a request waits for its topics. It blocks later requests on the same connection. */
 const WAIT_MS = 3000
-/** The maximum number of topics whose failure is remembered, so that each one is logged only once. */
+/** Bounds the failures that are tracked in order to log each only once. */
 const MAX_REPORTED = 1000
 /** The backoff after a Streams internal topic could not be created. */
 const RETRY_MS = 10_000

@@ -22,7 +22,7 @@ import {
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 
-/** The description of a listener for the controller and for clients. */
+/** A listener as advertised to the controller and to clients. */
 export interface AdvertisedListener {
   readonly name: string
   readonly host: string
@@ -56,7 +56,7 @@ export interface BrokerLifecycleOptions {
 
 /** The backoff between registration attempts, and between heartbeats during controlled shutdown. */
 const RETRY_MS = 50
-/** The broker stops after this many ms even if the controller has not agreed. */
+/** After this timeout, the broker stops without the controller's approval. */
 const SHUTDOWN_TIMEOUT_MS = 10_000
 /** How often a broker checks for a quorum during controlled shutdown. */
 const QUORUM_CHECK_MS = 250
@@ -75,7 +75,7 @@ const REGISTRATION_ERROR_HINTS: ReadonlyMap<number, string> = new Map([
 
 /** Retriable registration errors, with the condition that the broker waits for. */
 const RETRIABLE_ERRORS: ReadonlyMap<number, string> = new Map([
-  // The other broker is often an earlier run of this one.
+  // The duplicate is often a previous incarnation of this broker.
   [ErrorCode.DUPLICATE_BROKER_REGISTRATION, 'the end of its session'],
   [ErrorCode.KAFKA_STORAGE_ERROR, 'room on its disk, or for another controller'],
 ])
@@ -126,7 +126,7 @@ export class BrokerLifecycle {
       if (!this.#fenced || !this.#mayWait(deadline)) break
       await sleep(broker.clock, RETRY_MS)
     }
-    // Clients see only brokers that are not fenced. Wait until they see this broker before the first request.
+    // Clients see only unfenced brokers, so wait until this one is visible before serving requests.
     await broker.metadata.caughtUp()
     this.#schedule()
   }

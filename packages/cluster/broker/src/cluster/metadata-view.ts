@@ -136,7 +136,7 @@ export class MetadataView {
     return last >= 0 && this.appliedOffset >= last
   }
 
-  /** Like `caughtUp`, if the offset of the record is known. */
+  /** Like `caughtUp`, for a known offset. */
   reached(offset: number): Promise<void> {
     if (this.appliedOffset >= offset) return Promise.resolve()
     return new Promise((resolve) => {

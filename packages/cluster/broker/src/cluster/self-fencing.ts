@@ -106,7 +106,7 @@ export class SelfFencing {
       if (!this.#hasContact()) return evidence === null ? null : `${this.#noContact}, and ${evidence}`
     }
     if (this.#fencingReason === null || lifecycle.fenced) return this.#fencingReason
-    // Clients must not see the leaders from before the fence.
+    // Clients must not see leaders from before the fencing.
     let isCurrent = false
     const current = broker.metadata.caughtUp().then(() => {
       isCurrent = true

@@ -1,4 +1,4 @@
-/** The data about a partition in Metadata and DescribeTopicPartitions, for the listener that the client uses. */
+/** Partition details for Metadata and DescribeTopicPartitions, relative to the client's listener. */
 import { ControllerError, validateTopicName } from '@ottla/controller'
 import { type ClusterImage, directoryOf, isOnlineDirectory, type PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'

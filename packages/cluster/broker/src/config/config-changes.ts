@@ -48,8 +48,8 @@ export function brokerIdError(broker: Broker, name: string): string | null {
 }
 
 /**
- * Forwards the resources that `refusalOf` accepts to the controller. Answers every resource in the order of the
- * request. A resource that appears twice is rejected both times.
+ * Forwards the resources that `refusalOf` accepts to the controller, and returns all results in request order. Every
+ * occurrence of a duplicate resource is rejected.
  */
 export async function changeResources<R extends ConfigResourceKey>(
   resources: readonly R[],

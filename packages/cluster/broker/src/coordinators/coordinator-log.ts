@@ -98,7 +98,7 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
 
   async *read(fromOffset: number): AsyncIterable<ReadBatch<R>> {
     const log = this.#log()
-    // A corrupt log seems to be empty. A coordinator that loaded it would tell consumers that they have no offsets.
+    // A corrupt log appears empty. Loading it would make consumers lose their committed offsets.
     if (log.state === 'corrupt') throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the log is damaged')
     const end = log.highWatermark
     let offset = Math.max(fromOffset, log.logStartOffset)

@@ -1,4 +1,4 @@
-/** Information about a request for the group coordinator, besides the message. */
+/** The request context that the group coordinator needs. */
 import type { GroupRequestContext } from '@ottla/coordinator'
 import type { Call } from '../handler.ts'
 

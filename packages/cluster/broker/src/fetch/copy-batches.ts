@@ -1,4 +1,4 @@
-/** Reads of a log for code that is not a fetch. */
+/** Log reads outside the fetch path. */
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 

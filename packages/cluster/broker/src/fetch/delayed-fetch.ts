@@ -12,7 +12,7 @@ export interface FetchWork<R> {
   isEnough(read: FetchRead): boolean
   /** Builds the response from the result. */
   respond(read: FetchRead): R
-  /** Wakes the waiter when a partition has changed since the last read began, and when the timeout expires. */
+  /** Wakes the waiter on timeout, or when a partition has changed since the last read began. */
   park(waiter: DelayedOperation): ParkedOperation
 }
 
@@ -71,7 +71,7 @@ export class DelayedFetch<R> implements DelayedOperation {
     this.#finish(null)
   }
 
-  /** This is a method because the compiler does not see that `cancel` may run in between. */
+  /** A method, because TypeScript's narrowing cannot see that `cancel` may run in between. */
   #isFinished(): boolean {
     return this.#state === 'finished'
   }

@@ -13,7 +13,7 @@ export interface Reader {
   readonly listenerName: string
 }
 
-/** null if the consumer should stay with the leader. `fetchOffset` is the next record that it wants. */
+/** Returns the preferred read replica, or null if the consumer should stay with the leader. */
 export function preferredReplica(
   partition: Partition,
   fetchOffset: number,

@@ -47,11 +47,11 @@ export interface FetchLimits {
    * watermark.
    */
   readonly toLogEnd: boolean
-  /** True for consumers that know that they may read from followers (KIP-392). */
+  /** True for consumers that support fetching from followers (KIP-392). */
   readonly fromFollowers: boolean
   /** True if the replication quota throttles this partition. */
   readonly isThrottled: (partition: Partition) => boolean
-  /** The replica from which this client should read the partition. null: this one. */
+  /** Returns the preferred read replica, or null for this broker. */
   readonly preferredReplica: (partition: Partition, fetchOffset: number) => number | null
 }
 

@@ -143,7 +143,7 @@ function errorResponse(request: FetchRequest, apiVersion: number, errorCode: num
   return response
 }
 
-/** Finds the partition of a target, or the error that says why the client cannot read it here. */
+/** Resolves a target to its partition, or to an error code. */
 function createResolver(
   request: FetchRequest,
   call: Call,
@@ -385,7 +385,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
 
   #recordMetrics(topic: string, outcome: PartitionOutcome): void {
     const { topicMetrics, metadata } = this.#call.broker
-    // Clients can use any name. Only existing topics get their own metrics, so that they cannot fill the memory.
+    // Only existing topics get metrics, so that arbitrary names cannot exhaust memory.
     const known = metadata.image.topics.topic(topic) !== undefined
     const mark = (
       name: 'TotalFetchRequestsPerSec' | 'FailedFetchRequestsPerSec' | 'BytesOutPerSec',

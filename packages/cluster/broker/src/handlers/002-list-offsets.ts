@@ -172,7 +172,7 @@ function lookUp(
   return null
 }
 
-/** The offset for -2 and for -4 to -6, or -1 if there is none. undefined for other timestamps. */
+/** Resolves the sentinel timestamps -2 and -4 to -6 to an offset, or -1. undefined for other timestamps. */
 function offsetForSentinel(log: PartitionLog, timestamp: bigint): number | undefined {
   if (timestamp === EARLIEST) return log.logStartOffset
   if (timestamp === EARLIEST_LOCAL) return log.localStartOffset

@@ -37,9 +37,7 @@ export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, Offset
   handle: offsetFetch,
 })
 
-/**
- * Reading offsets changes nothing. So read everything first, and then remove the parts that the client must not see.
- */
+/** Reading has no side effects, so read everything and then filter out what is unauthorized. */
 async function offsetFetch(request: OffsetFetchRequest, call: Call): Promise<OffsetFetchResponse> {
   const response = await call.broker.coordinators.groups.offsetFetch(request, groupContext(call))
   if (call.apiVersion < BATCHED_SINCE) {

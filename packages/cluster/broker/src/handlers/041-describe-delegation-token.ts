@@ -2,7 +2,7 @@
  * DescribeDelegationToken, versions 1-3 (KIP-48, KIP-373): lists tokens with their secrets. Owners, requesters and
  * renewers see their tokens. Others need DESCRIBE on the token, or DESCRIBE_TOKENS on its owner.
  *
- * - An empty list of owners asks for nothing, and null for all tokens.
+ * - An empty list of owners selects no tokens, and null selects all.
  */
 import { isAllowed, mayManageTokens } from '@ottla/dispatch'
 import { type DelegationToken, splitPrincipal } from '@ottla/metadata'

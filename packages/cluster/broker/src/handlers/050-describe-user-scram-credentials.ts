@@ -1,6 +1,6 @@
 /**
  * DescribeUserScramCredentials, version 0 (KIP-554): lists the mechanisms and iterations of users, and never their
- * keys. The client needs DESCRIBE on the cluster. A request without users asks for all of them.
+ * keys. The client needs DESCRIBE on the cluster. A request without users selects all of them.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import {

@@ -62,7 +62,7 @@ describe('StreamsGroupHeartbeat', () => {
     expect((await beat(node, { memberEpoch })).activeTasks).toMatchObject([{ subtopologyId: '0', partitions: [0] }])
   })
 
-  it('says why the topics cannot be created', async () => {
+  it('explains why the topics cannot be created', async () => {
     const node = await start()
     const { memberEpoch } = await join(node, ['orders'], 3)
     await node.settle()

@@ -64,7 +64,7 @@ export function append(work: ProduceWork): HandlerResult<ProduceResponse> {
 /** Appends the batches of a request and collects the results. */
 class Appends {
   readonly acknowledgements: Acknowledgements = new Acknowledgements()
-  /** The first partition that failed, and its error code. */
+  /** Describes the first partition that failed. */
   failure: string | null = null
   readonly #work: ProduceWork
   /** Returns the transaction verification error of a partition. */
@@ -206,7 +206,7 @@ class Appends {
     )
   }
 
-  /** Adds the new leader to the response, so that the client does not have to ask for it. */
+  /** Adds the new leader to the response, which saves the client a Metadata request. */
   #notLeaderResult(
     response: ProduceResponsePartitionProduceResponse,
     topicId: string,

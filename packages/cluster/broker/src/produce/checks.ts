@@ -18,7 +18,7 @@ import {
 
 /** First version whose clients can decompress zstd (KIP-110). */
 const ZSTD_SINCE = 7
-/** The smallest message that any version of the format had, without offset and length. */
+/** The minimum message size in any format version, excluding offset and length. */
 const MIN_MESSAGE_BYTES = 14
 /** Offset, length, and the four bytes of epoch or checksum before the magic. */
 const MIN_HEADER_BYTES = 16
@@ -74,7 +74,7 @@ function isReadable(records: Buffer): boolean {
   return nextBatch(records, 0) > 0 && batchMagic(records, 0) === 2
 }
 
-/** Kafka adds the size of the header to the length with 32 bits, and fails on an overflow. */
+/** Kafka adds the header size to the length in 32-bit arithmetic, and fails on overflow. */
 function overflows(records: Buffer, size: number): boolean {
   return size === NO_BATCH && records.length > MIN_HEADER_BYTES && batchLength(records, 0) > MAX_INT32 - LOG_OVERHEAD
 }

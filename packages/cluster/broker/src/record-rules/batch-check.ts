@@ -6,7 +6,7 @@ import type { BatchCheck } from './rules.ts'
 
 /** The maximum number of record errors reported per batch. */
 const MAX_ERRORS = 100
-/** A message may quote the schema or the record. */
+/** Truncates error messages, which may quote the schema or the record. */
 const MAX_MESSAGE_LENGTH = 2000
 /** Checking a record takes as long as decompressing its size times this factor, plus `RECORD_WORK_BYTES`. */
 const CHECK_COST = 8
@@ -53,7 +53,7 @@ export function* checkBatch(
     if (message !== null) errors.push({ batchIndex, message })
     budget.spend(RECORD_WORK_BYTES * (1 + cursor.headerCount) + CHECK_COST * (cursor.recordEnd - cursor.recordStart))
   }
-  // The limit of the topic may grow before the log sees the batch, and then it would store unchecked records.
+  // The topic's limit may be raised before the append, and the log would then store unvalidated records.
   if (cursor.tooLarge) return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, errorMessage: cursor.error!, recordErrors: [] }
   return cursor.error === null ? refusalOf(errors) : null
 }

@@ -63,7 +63,7 @@ export class RecordChecks {
   readonly #budget: LoopBudget
   readonly #checked: CheckedTopics | null
   readonly #fairQueue = new FairQueue()
-  /** null: no topic has a rule. */
+  /** null if no topic has a rule. */
   #rules: RecordRules | null = null
   /** null while the registry's topic does not exist. */
   #reader: StateTopicReader | null = null
@@ -71,7 +71,7 @@ export class RecordChecks {
   #isClosed = false
   /** False until a new or recreated topic has been read to its last stable offset. */
   #isLoaded = true
-  /** null: records no longer wait for the rules. */
+  /** null once writes no longer wait for the rules. */
   #initialLoad: Promise<void> | null = null
   #initialLoadDone: () => void = () => {}
   #progress: (() => void)[] = []
@@ -178,7 +178,7 @@ export class RecordChecks {
     return !this.#isLoaded && topic !== this.#source?.topic && this.#checked?.mayHave(topic) !== false
   }
 
-  /** A rule can stop all producers of a topic, so WRITE for the topic of the registry is not enough to change one. */
+  /** A rule can block all producers of a topic, so changing one requires more than WRITE on the schema topic. */
   #checkOf({ topic, mayConfigure }: WrittenBatch): BatchCheck | null {
     if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
     const { configuredBy } = this.#source

@@ -16,11 +16,11 @@ export interface BatchCheck {
 export interface RecordRules {
   /** Gets each record of the topic, in order. Throws an error if the record is damaged. */
   apply(key: string, value: string | null, timestamp: number): void
-  /** null: the topic accepts every record. */
+  /** null if the topic accepts every record. */
   checkOf(topic: string): BatchCheck | null
   /** The topics whose records are validated. */
   checkedTopics(): readonly string[]
-  /** True if a change of the schemas of this topic can change its check. */
+  /** True if a schema change can affect the validation of this topic. */
   hasRule(topic: string): boolean
 }
 

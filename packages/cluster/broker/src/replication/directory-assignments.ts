@@ -39,7 +39,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   readonly #report: ControllerReport
   readonly #repairs: ReplicaRepairs
   readonly #missing: Set<string>
-  /** False until the broker has read its own registration. Before that, the metadata may be old. */
+  /** False until the broker has read its own registration. Until then, the metadata may be stale. */
   #isRegistered = false
 
   /** `missing` are the partitions (`topic-partition`) whose logs should have existed at startup. */

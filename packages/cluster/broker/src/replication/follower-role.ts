@@ -10,7 +10,7 @@ import { isServing } from './leader-role.ts'
 export interface SavedRecords {
   readonly from: number
   readonly to: number
-  /** This replica knew that some of them were committed. */
+  /** True if some of the records were below this replica's high watermark. */
   readonly wereCommitted: boolean
   readonly path: string
 }
@@ -77,9 +77,8 @@ export class FollowerRole {
   }
 
   /**
-   * Removes records that differ from the leader's log. `diverging` comes from the leader's response. It has the
-   * leader's last epoch that is not above the follower's epoch, and the end of this epoch in the leader's log. If older
-   * records differ too, the next response says so.
+   * Truncates the records that diverge from the leader's log. `diverging` is the leader's largest epoch at or below the
+   * follower's, with its end offset. If older records diverge too, the next response reports that.
    */
   truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<SavedRecords | null> {
     const ours = this.#log.endOffsetForEpoch(diverging.epoch)
@@ -107,7 +106,7 @@ export class FollowerRole {
     return saved
   }
 
-  /** The leader has deleted the next records, or has them only in the object store. Removes all records here. */
+  /** Truncates the whole log, because the leader has deleted the next records or moved them to remote storage. */
   startAt(offset: number, history?: RemoteHistory): Promise<void> {
     return this.#exclusively(() => this.#log.truncateFullyAndStartAt(offset, history))
   }

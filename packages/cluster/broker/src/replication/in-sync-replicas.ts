@@ -32,7 +32,7 @@ interface FollowerState {
   lastFetchMs: number
   /** The end of the leader's log at the follower's last fetch. */
   leaderEndAtFetch: number
-  /** True if the follower, at its last fetch, had all records that the leader had at the fetch before. */
+  /** True if the follower's last fetch reached the leader's log end as of the fetch before it. */
   keepsUp: boolean
 }
 
@@ -146,7 +146,7 @@ export class InSyncReplicas {
     return true
   }
 
-  /** Call this when the controller has rejected the proposal. The ISR has certainly not changed. */
+  /** Call this when the controller has rejected the proposal, so that the ISR is known to be unchanged. */
   refused(): void {
     this.#proposed = null
   }
@@ -161,10 +161,7 @@ export class InSyncReplicas {
     return this.#followers.get(brokerId)?.brokerEpoch ?? -1
   }
 
-  /**
-   * Forgets the fetches of earlier leader epochs, because followers may have to remove records before they follow this
-   * leader.
-   */
+  /** Resets the follower states, because followers may truncate their logs in the new epoch. */
   #beginEpoch(): void {
     const now = this.#context.now()
     this.#proposed = null

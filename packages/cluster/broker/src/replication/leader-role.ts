@@ -131,7 +131,7 @@ export class LeaderRole {
     return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerStarts.get(id) ?? -1))
   }
 
-  /** Followers that have been behind for too long leave the ISR. */
+  /** Proposes removing lagging followers from the ISR. */
   checkLag(): void {
     if (!this.#ended && this.isr.maybeShrinkIsr(this.#log.writtenOffset)) this.#options.isrProposed()
   }
@@ -198,8 +198,7 @@ export class LeaderRole {
       done(ErrorCode.NONE)
       return
     }
-    // The queue needs increasing offsets, but a repeated batch has an old one. So every request waits for the current
-    // end of the log.
+    // The queue needs increasing offsets, but a duplicate batch has an old one, so always wait for the log end.
     const { endOffset } = this.#log
     this.#awaitedEnd = Math.max(this.#awaitedEnd, endOffset)
     queue.add(endOffset - 1, (failure) => done(failure === null ? ErrorCode.NONE : codeOf(failure)))

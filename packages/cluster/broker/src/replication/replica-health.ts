@@ -31,7 +31,7 @@ export interface LocalReplica {
   readonly isElrEnabled: boolean
   /** `unreadable`: the log could not be opened. `damaged`: it has a bad batch, and the rest works. */
   readonly condition: 'good' | 'full' | 'damaged' | 'unreadable'
-  /** The log has never had a record. */
+  /** True if the log has never held a record. */
   readonly isNew: boolean
   /** The log should have existed at startup, and did not. */
   readonly wasMissing: boolean

@@ -136,7 +136,7 @@ export class ReplicaManager {
     this.#closing = Promise.all([this.#options.fetchers.close(), ...ended])
   }
 
-  /** After `close`: resolves when no fetch or truncation uses the logs any more. */
+  /** After `close`, resolves when no fetch or truncation is still using the logs. */
   async whenClosed(): Promise<void> {
     await this.#closing
   }
@@ -183,7 +183,7 @@ export class ReplicaManager {
     this.#options.fetchers.follow(partition)
   }
 
-  /** Waiting requests are completed immediately. Resolves when no truncation uses the log any more. */
+  /** Fails waiting requests immediately. Resolves once any running truncation has finished. */
   #end(partition: Partition, errorCode: number): Promise<void> {
     if (partition.isLeader) this.#options.listener.resigned(partition)
     this.#options.fetchers.forget(partition)

@@ -16,7 +16,7 @@ export interface AcquireRequest {
   /** The batches that were read, in ascending order. */
   readonly batches: readonly LogBatch[]
   readonly maxRecords: number
-  /** The member wants to acknowledge about this many records together. */
+  /** The member's preferred number of records per acquired range. */
   readonly batchSize: number
   /** True if the member must not get more than `maxRecords`. Otherwise it gets whole batches. */
   readonly isExact: boolean

@@ -16,7 +16,7 @@ export class DeliveryPlan {
   readonly #maxDeliveryCount: number
   /** How many times records must have failed before they are delivered in smaller groups. */
   readonly #failures: number
-  /** The number of records that the member can still get. */
+  /** The number of records that the member may still acquire. */
   #remaining: number
   /** The number of records that can be locked for the first time. */
   #availableLocks: number
@@ -59,7 +59,7 @@ export class DeliveryPlan {
     return true
   }
 
-  /** The end of the batch with the last wanted record. But a range ends earlier if it has `batchSize` records. */
+  /** Rounds up to a batch boundary, but ends a range early once it has `batchSize` records. */
   #wholeBatches(offset: number, requested: number): number {
     const { batches, batchSize } = this.#request
     const lastWanted = offset + requested - 1

@@ -25,7 +25,7 @@ export interface InFlightRange {
   memberId: string
   /** When the acquisition lock expires. */
   lockedUntil: number
-  /** The number of records that were delivered together with these for the first time. */
+  /** The size of the group in which these records were first delivered. */
   deliveredWith: number
   pending: PendingTransition | null
 }
@@ -81,7 +81,6 @@ export class InFlightRecords {
     return this.at(first)
   }
 
-  /** Forgets all records below the offset. */
   removeBelow(offset: number): void {
     if (offset <= this.#start) return
     this.#splitBefore(offset)

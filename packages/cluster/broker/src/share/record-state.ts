@@ -23,7 +23,7 @@ export const AcknowledgeType = {
   RENEW: 4,
 } as const
 
-/** True if the group has finished with the record. */
+/** True if the record will not be delivered again. */
 export function isTerminal(state: RecordState): boolean {
   return state === RecordState.ACKNOWLEDGED || state === RecordState.ARCHIVED
 }

@@ -55,7 +55,7 @@ export class SharePartitionState {
     this.#advanceStartOffset()
   }
 
-  /** The first offset that the group has not finished. */
+  /** The first offset that is not in a terminal state. */
   get startOffset(): number {
     return this.#records.start
   }
@@ -202,7 +202,7 @@ export class SharePartitionState {
     change.batches.push({ ...batchOf(range), state })
   }
 
-  /** A record that was delivered too often is not delivered again. */
+  /** A record that has reached the delivery limit is not redelivered. */
   #afterRelease({ deliveryCount }: InFlightRange): RecordState {
     return deliveryCount >= this.#limits().maxDeliveryCount ? this.#undeliverableState() : RecordState.AVAILABLE
   }

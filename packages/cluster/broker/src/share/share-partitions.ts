@@ -47,7 +47,7 @@ export class SharePartitions {
     for (const groups of this.#byPartition.values()) for (const shared of groups.values()) shared.skipTime(ms)
   }
 
-  /** The unfinished records of all groups, in the partitions that this broker leads. */
+  /** The in-flight records of all groups, in the partitions that this broker leads. */
   deliveries(): { group: string; topic: string; partition: number; deliveries: Deliveries[] }[] {
     return [...this.#byPartition].flatMap(([{ topic, index: partition }, groups]) =>
       Array.from(groups, ([group, { deliveries }]) => ({ group, topic, partition, deliveries })),
@@ -87,7 +87,7 @@ export class SharePartitions {
     }
   }
 
-  /** This broker does not lead the partition any more, or a new leader epoch begins. */
+  /** Call this when the broker loses leadership, or a new leader epoch begins. */
   resigned(partition: Partition): void {
     for (const shared of this.groupsOf(partition)) this.forget(shared)
   }

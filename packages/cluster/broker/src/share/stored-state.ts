@@ -1,4 +1,4 @@
-/** The state of one share partition in the messages for the share coordinator. */
+/** Reads and writes one share partition's state through the share coordinator. */
 import type { Uuid } from '@ottla/base'
 import {
   createReadShareGroupStateRequest,

@@ -2,7 +2,7 @@ import type { AuditEvent } from '@ottla/dispatch'
 import { expect, it } from 'vitest'
 import { AuditQueue } from './audit-queue.ts'
 
-it('a sender who fills its share does not push out the events of another, and the topic says what is missing', () => {
+it('a sender over its quota does not displace the events of others, and dropped events are reported', () => {
   const queue = new AuditQueue()
   const common = { time: 0, event: 'change', host: '', api: '', resource: null, errors: [], count: 1 } as const
   for (let n = 0; n < 1000; n++) queue.add({ ...common, principal: 'User:eve', details: 'x'.repeat(16_000) })

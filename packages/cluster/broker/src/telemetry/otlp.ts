@@ -8,7 +8,7 @@ export interface ClientMetric {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
-  /** True if the value is only what was added since the last report. */
+  /** True for delta temporality: the value is the increase since the last push. */
   readonly isDelta: boolean
 }
 

@@ -1,4 +1,4 @@
-/** Errors of the transaction coordinator, as different clients expect them. */
+/** Maps transaction coordinator errors to those that each client version expects. */
 import { ErrorCode } from '@ottla/protocol'
 
 /** Old clients do not know PRODUCER_FENCED (KIP-588). */
@@ -13,10 +13,7 @@ const PRODUCE_WITH_ABORTABLE = 11
  */
 const PRODUCE_WITH_CONCURRENT = 12
 
-/**
- * For Produce. After NOT_ENOUGH_REPLICAS, a producer sends the batch again and does not ask for new metadata. So this
- * error replaces the errors after which old producers give up.
- */
+/** Maps errors that are fatal to old producers to NOT_ENOUGH_REPLICAS, which they retry without a metadata refresh. */
 export function produceError(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:

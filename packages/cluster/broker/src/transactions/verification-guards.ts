@@ -1,7 +1,6 @@
 /**
- * Before the first record of a transaction, the broker asks the coordinator whether the partition belongs to it. The
- * transaction may end while the broker waits for the response. Then the record must not be appended: no marker would
- * ever come for it, and consumers with read_committed would wait forever.
+ * Detects a transaction that ends while its first batch is being verified with the coordinator. That batch must not be
+ * appended: it would never get a marker, and would block read_committed consumers forever.
  */
 
 import { LruCache } from '@ottla/base'

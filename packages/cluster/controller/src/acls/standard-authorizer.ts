@@ -57,7 +57,7 @@ export class StandardAuthorizer implements Authorizer {
   }
 
   #allows(who: Requester, operation: Operation, kind: ResourceKind, name: string): boolean {
-    // Super users need no index, and nobody else has permissions before the ACLs are known.
+    // Super users need no index. Everyone else is denied until the ACLs have loaded.
     if (this.#options.superUsers.has(who.principal)) return true
     return (
       this.#isLoaded && isAllowed(this.#current().decide(who, OPERATION_CODES[operation], ResourceType[kind], name))

@@ -132,7 +132,7 @@ export class AuditLog {
     if (hasChanged(init) || (init.event === 'export' && init.errors.length === 0))
       return this.#emit(this.#createEvent(init))
     const quota = this.#quotaFor(init)
-    // This comes first, so that a request with thousands of names costs little.
+    // Checked first, so that a request with thousands of names stays cheap.
     if (this.#isFull(quota)) {
       quota.dropped++
       return false

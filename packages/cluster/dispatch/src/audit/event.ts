@@ -57,7 +57,7 @@ export function senderOf({ event, principal, host }: Pick<AuditEvent, 'event' | 
   return event === 'login failed' || principal === '' || principal === ANONYMOUS ? host : principal
 }
 
-/** True if the event says that something has changed. */
+/** True if the event records a successful change. */
 export function hasChanged({ event, errors, details }: AuditEventInit): boolean {
   return event === 'change' && errors.length === 0 && (details as { validateOnly?: boolean }).validateOnly !== true
 }

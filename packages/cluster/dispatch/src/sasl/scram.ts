@@ -9,7 +9,7 @@ export interface ScramSecret {
   readonly iterations: number
 }
 
-/** A delegation token, as a login needs it (KIP-48). */
+/** The data needed to authenticate with a delegation token (KIP-48). */
 export interface TokenLogin {
   readonly credential: ScramSecret
   readonly owner: string

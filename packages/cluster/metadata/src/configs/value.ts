@@ -12,7 +12,7 @@ export function parseConfigText(name: string, type: ConfigType, given: string): 
   return { value: items, text: items.join(',') }
 }
 
-/** Parses and validates a text. Uses the default if the text is undefined. Throws ConfigError. */
+/** Parses and validates a value, or the default if it is undefined. Throws ConfigError. */
 export function parseConfigValue(definition: ConfigDefinition, given: string | undefined): ConfigValue {
   const { name, type, defaultValue } = definition
   const text = given ?? defaultValue

@@ -41,7 +41,7 @@ interface BoundListener {
   listener: ServerListener<ConnectionContext> | null
 }
 
-/** The metadata for logins. It is set before the first connection is accepted. */
+/** The metadata for authentication. Set before the first connection is accepted. */
 interface CurrentMetadata {
   image: () => MetadataImage
 }

@@ -76,7 +76,7 @@ export class NodeBroker {
       committedMetadataOffset: () => cluster.committedOffset(),
     })
     const checkedTopics = await CheckedTopics.open(world.disk, config.metadataLogDir, world.logger)
-    // Changes before the registration are reported with it.
+    // Changes that precede the registration are reported once it completes.
     let assignments: DirectoryAssignments | null = null
     const logs = await openLogs(context, storage, view, loader.image, (partition) => assignments?.changed(partition))
     const broker = new Broker({

@@ -17,7 +17,7 @@ export interface NodeController {
   readonly services: ControllerServices
 }
 
-/** From now on, the node runs a controller in each of its terms. Throws DamagedMetadataError and DiskError. */
+/** Runs a controller in every epoch in which this node leads. Throws DamagedMetadataError and DiskError. */
 export async function openController(
   { options, closers }: NodeContext,
   { clusterId, logDirs }: Storage,

@@ -45,7 +45,7 @@ export class NodeMetadata {
     return new NodeMetadata(context, log, quorum)
   }
 
-  /** From now on, the image follows the committed records. It may be old until the node finds a leader. */
+  /** Starts applying committed records to the image, which may be stale until the node finds a leader. */
   async follow(): Promise<void> {
     const { closers, failure } = this.#context
     const { log, loader } = this

@@ -22,7 +22,7 @@ export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSett
   return { superUsers: new Set(superUsers), allowsWithoutAcl: allows }
 }
 
-/** Returns the authorizer that `authorizer.class.name` asks for. Throws ConfigError. */
+/** Creates the authorizer that `authorizer.class.name` selects. Throws ConfigError. */
 export function authorizerOf(config: BrokerConfig, image: () => MetadataImage): Authorizer {
   return config.hasAuthorizer ? new StandardAuthorizer({ image, ...authorizerSettings(config) }) : allowEverything
 }

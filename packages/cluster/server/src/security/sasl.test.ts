@@ -142,7 +142,7 @@ describe('a listener with SASL', () => {
     expect(JSON.stringify(response).includes('-secret')).toBe(false)
   })
 
-  it('closes a connection that asks for anything before authentication', async () => {
+  it('closes a connection that sends any other request before authentication', async () => {
     const node = await start()
     const address = node.addresses.get('CLIENTS')!
     const peer = await PeerConnection.connect({

@@ -154,10 +154,7 @@ export interface Storage {
   readonly logDirs: readonly LogDir[]
   readonly metadataDir: LogDir
   readonly idOf: (dir: LogDir) => Uuid
-  /**
-   * Restores the directories to their state before the start, and unlocks them. Call this if a start fails before the
-   * logs are opened.
-   */
+  /** Restores and unlocks the directories. Call this if startup fails before the logs are opened. */
   release(): Promise<void>
 }
 

@@ -86,7 +86,7 @@ describe('a listener with SSL', () => {
     await sends(node, { ca, cert: alice, key: alice })
   })
 
-  it('S24: asks for certificates of clients', async () => {
+  it('S24: requests client certificates', async () => {
     const node = await start({ ...TLS, 'ssl.client.auth': 'required' })
     await sends(node, { ca, cert: alice, key: alice })
     await expect(sends(node, { ca })).rejects.toThrow(/wants a client certificate.*`tls.cert`|ECONNRESET/)
