@@ -13,7 +13,7 @@ import type { ControllerOptions } from './options.ts'
 import type { ControllerState } from './state.ts'
 
 /** 3.6-IV2: from this version on, there are metadata transactions (KIP-868). */
-const TRANSACTIONS = 14
+const TRANSACTIONS_SINCE = 14
 
 /**
  * The features of a new cluster: those of a release (`4.3-IV0` or `4.3`), with the user's levels in place of the
@@ -60,7 +60,7 @@ function emptyLogRecords(options: ControllerOptions): MetadataRecord[] {
     const fields = { resourceType: ConfigResourceType.BROKER, resourceName: '', name: 'min.insync.replicas', value }
     records.push(versionedRecord('ConfigRecord', createConfigRecord(fields), level))
   }
-  if (level < TRANSACTIONS) return records
+  if (level < TRANSACTIONS_SINCE) return records
   return [
     versionedRecord('BeginTransactionRecord', createBeginTransactionRecord({ name: 'Bootstrap records' }), level),
     ...records,

@@ -2,12 +2,12 @@
 import { ApiKey } from '@ottla/protocol'
 import type { NotServed } from './client-events.ts'
 
-const NEW_GROUPS_NOT_SERVED: NotServed = {
+const CONSUMER_PROTOCOL_NOT_SERVED: NotServed = {
   wanted: 'the new consumer group protocol',
   advice: 'This protocol is not there yet. Set group.protocol=classic in the consumer.',
 }
 
-const BY_API: ReadonlyMap<number, NotServed> = new Map([[ApiKey.ConsumerGroupHeartbeat, NEW_GROUPS_NOT_SERVED]])
+const BY_API: ReadonlyMap<number, NotServed> = new Map([[ApiKey.ConsumerGroupHeartbeat, CONSUMER_PROTOCOL_NOT_SERVED]])
 
 /** For an API that has no handler on the listener. `name` is the API's name. */
 export function adviceFor(apiKey: number, name: string): NotServed {

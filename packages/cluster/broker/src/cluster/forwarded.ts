@@ -1,7 +1,7 @@
 import type { RequestType } from '@ottla/protocol'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
-interface ForwardedOptions<S> {
+interface ForwardingOptions<S> {
   readonly changesMetadata: boolean
   /** The response if this broker itself rejects the request. */
   readonly refusal?: (call: Call) => S | null
@@ -13,7 +13,7 @@ interface ForwardedOptions<S> {
  */
 export function forwardingHandler<Q extends object, S extends object>(
   type: RequestType<Q, S>,
-  { changesMetadata, refusal }: ForwardedOptions<S>,
+  { changesMetadata, refusal }: ForwardingOptions<S>,
 ): AnyHandler {
   const handle = async (request: Q, call: Call): Promise<S> => {
     const { broker } = call

@@ -48,18 +48,18 @@ export function brokerIdError(broker: Broker, name: string): string | null {
 }
 
 /**
- * Forwards the resources that `refusalOf` accepts to the controller, and returns all results in request order. Every
+ * Forwards the resources that `validate` accepts to the controller, and returns all results in request order. Every
  * occurrence of a duplicate resource is rejected.
  */
 export async function changeResources<R extends ConfigResourceKey>(
   resources: readonly R[],
-  refusalOf: (resource: R) => Refusal | null,
+  validate: (resource: R) => Refusal | null,
   send: (accepted: R[]) => Promise<readonly ChangeResult[]>,
 ): Promise<ChangeResult[]> {
   const count = new Map<string, number>()
   for (const resource of resources) count.set(keyOf(resource), (count.get(keyOf(resource)) ?? 0) + 1)
   const refusals = resources.map((resource) =>
-    count.get(keyOf(resource))! > 1 ? invalidRequest('Each resource must appear at most once.') : refusalOf(resource),
+    count.get(keyOf(resource))! > 1 ? invalidRequest('Each resource must appear at most once.') : validate(resource),
   )
   const accepted = resources.filter((_, at) => refusals[at] === null)
   const responses = accepted.length === 0 ? [] : await send(accepted)
@@ -80,7 +80,11 @@ export async function changeResources<R extends ConfigResourceKey>(
 }
 
 /** Checks all configs that a broker would have after the change. The empty name means all brokers. */
-export function brokerRefusal(broker: Broker, name: string, after: ReadonlyMap<string, string>): Refusal | null {
+export function validateBrokerConfigs(
+  broker: Broker,
+  name: string,
+  after: ReadonlyMap<string, string>,
+): Refusal | null {
   const foreign = name === '' ? null : brokerIdError(broker, name)
   if (foreign !== null) return invalidRequest(foreign)
   try {

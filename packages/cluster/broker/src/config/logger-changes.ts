@@ -23,14 +23,14 @@ export function changeLogLevels(
   if (foreign !== null) return invalidRequest(foreign)
   if (levels === undefined) return invalidRequest('The log levels of this broker cannot be changed dynamically.')
   for (const change of changes) {
-    const refusal = refusalOf(levels, change)
+    const refusal = validateChange(levels, change)
     if (refusal !== null) return refusal
   }
   if (!validateOnly) for (const { name, value } of changes) levels.set(name, value)
   return null
 }
 
-function refusalOf(levels: LogLevels, { name, configOperation, value }: Change): Refusal | null {
+function validateChange(levels: LogLevels, { name, configOperation, value }: Change): Refusal | null {
   if (configOperation !== ConfigOperation.SET && configOperation !== ConfigOperation.DELETE) {
     return invalidRequest('A log level can only be set or deleted.')
   }

@@ -10,7 +10,7 @@ export class SessionConsumer {
   readonly #node: TestNode
   readonly #topicId: string
   readonly #defaults: Partial<protocol.FetchRequest>
-  readonly #moved: Set<number>
+  readonly #onProgress: Set<number>
   #sessionId = 0
   #epoch = 0
 
@@ -20,18 +20,18 @@ export class SessionConsumer {
     this.#topicId = id
     this.#defaults = defaults
     this.offsets = Array.from(partitions, () => 0)
-    this.#moved = new Set(this.offsets.keys())
+    this.#onProgress = new Set(this.offsets.keys())
   }
 
   seek(partition: number, offset: number): void {
     this.offsets[partition] = offset
-    this.#moved.add(partition)
+    this.#onProgress.add(partition)
   }
 
   /** Sends the next request of the session, and advances past the records in its response. */
   async poll(changes: Partial<protocol.FetchRequest> = {}): Promise<protocol.FetchResponsePartitionData[]> {
-    const moved = [...this.#moved]
-    this.#moved.clear()
+    const moved = [...this.#onProgress]
+    this.#onProgress.clear()
     const response = await this.#fetch(moved, { sessionId: this.#sessionId, sessionEpoch: this.#epoch++, ...changes })
     this.#sessionId = response.sessionId
     const partitions = response.responses.flatMap((topic) => topic.partitions)

@@ -18,10 +18,10 @@ import {
 import type { Broker } from '../broker.ts'
 import {
   authorizationRefusal,
-  brokerRefusal,
   changeResources,
   invalidRequest,
   type Refusal,
+  validateBrokerConfigs,
 } from '../config/config-changes.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
@@ -36,7 +36,7 @@ async function alterConfigs(request: AlterConfigsRequest, call: Call): Promise<A
   const deniedOf = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
   const results = await changeResources(
     request.resources,
-    (resource) => authorizationRefusal(deniedOf(resource)) ?? refusalOf(broker, resource),
+    (resource) => authorizationRefusal(deniedOf(resource)) ?? validateResource(broker, resource),
     async (resources) =>
       (await broker.controller.forward(AlterConfigsRequestType, { ...request, resources }, call)).responses,
   )
@@ -46,7 +46,7 @@ async function alterConfigs(request: AlterConfigsRequest, call: Call): Promise<A
   })
 }
 
-function refusalOf(broker: Broker, resource: AlterConfigsRequestAlterConfigsResource): Refusal | null {
+function validateResource(broker: Broker, resource: AlterConfigsRequestAlterConfigsResource): Refusal | null {
   const { resourceType, resourceName, configs } = resource
   const after = new Map<string, string>()
   const nulls: string[] = []
@@ -60,7 +60,7 @@ function refusalOf(broker: Broker, resource: AlterConfigsRequestAlterConfigsReso
   if (nulls.length > 0) return invalidRequest(`Null value not supported for : ${nulls.join(', ')}`)
   switch (resourceType) {
     case ConfigResourceType.BROKER:
-      return brokerRefusal(broker, resourceName, after)
+      return validateBrokerConfigs(broker, resourceName, after)
     case ConfigResourceType.TOPIC:
     case ConfigResourceType.CLIENT_METRICS:
     case ConfigResourceType.GROUP:

@@ -22,11 +22,11 @@ import {
 import type { Broker } from '../broker.ts'
 import {
   authorizationRefusal,
-  brokerRefusal,
   changedBrokerConfigs,
   changeResources,
   invalidRequest,
   type Refusal,
+  validateBrokerConfigs,
 } from '../config/config-changes.ts'
 import { changeLogLevels } from '../config/logger-changes.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
@@ -50,7 +50,7 @@ async function incrementalAlterConfigs(
   const deniedOf = authorizeConfigResources(call, 'ALTER_CONFIGS', request.resources)
   const results = await changeResources(
     request.resources,
-    (resource) => authorizationRefusal(deniedOf(resource)) ?? refusalOf(broker, resource),
+    (resource) => authorizationRefusal(deniedOf(resource)) ?? validateResource(broker, resource),
     async (resources) => {
       const isLogger = ({ resourceType }: Resource) => resourceType === ConfigResourceType.BROKER_LOGGER
       const changed = resources.filter(isLogger).map(({ resourceType, resourceName, configs }) => {
@@ -69,7 +69,7 @@ async function incrementalAlterConfigs(
   })
 }
 
-function refusalOf(broker: Broker, { resourceType, resourceName, configs }: Resource): Refusal | null {
+function validateResource(broker: Broker, { resourceType, resourceName, configs }: Resource): Refusal | null {
   if (new Set(configs.map(({ name }) => name)).size < configs.length) {
     return invalidRequest('Error due to duplicate config keys')
   }
@@ -81,7 +81,7 @@ function refusalOf(broker: Broker, { resourceType, resourceName, configs }: Reso
   }
   switch (resourceType) {
     case ConfigResourceType.BROKER:
-      return brokerRefusal(broker, resourceName, changedBrokerConfigs(broker, resourceName, configs))
+      return validateBrokerConfigs(broker, resourceName, changedBrokerConfigs(broker, resourceName, configs))
     case ConfigResourceType.BROKER_LOGGER:
     case ConfigResourceType.TOPIC:
     case ConfigResourceType.CLIENT_METRICS:

@@ -37,14 +37,14 @@ function describeProducers({ topics }: DescribeProducersRequest, call: Call): De
       createDescribeProducersResponseTopicResponse({
         name,
         partitions: partitionIndexes.map((index) =>
-          allowed.has(name) ? describe(call.broker, name, index) : failed(index, denied),
+          allowed.has(name) ? describe(call.broker, name, index) : errorResult(index, denied),
         ),
       }),
     ),
   })
 }
 
-function failed(partitionIndex: number, errorCode: number): DescribeProducersResponsePartitionResponse {
+function errorResult(partitionIndex: number, errorCode: number): DescribeProducersResponsePartitionResponse {
   const errorMessage = errorInfo(errorCode).text
   return createDescribeProducersResponsePartitionResponse({ partitionIndex, errorCode, errorMessage })
 }
@@ -60,7 +60,7 @@ function describe(broker: Broker, topic: string, partitionIndex: number): Descri
       : typeof partition === 'number'
         ? partition
         : ErrorCode.KAFKA_STORAGE_ERROR
-    return failed(partitionIndex, errorCode)
+    return errorResult(partitionIndex, errorCode)
   }
   return createDescribeProducersResponsePartitionResponse({
     partitionIndex,

@@ -25,7 +25,7 @@ export const consumerGroupHeartbeatHandler: AnyHandler = handler<
   request: ConsumerGroupHeartbeatRequestType,
   response: ConsumerGroupHeartbeatResponseType,
   handle: (request, call) => {
-    const errorCode = refusal(request, call)
+    const errorCode = requestError(request, call)
     if (errorCode !== ErrorCode.NONE) return createConsumerGroupHeartbeatResponse({ errorCode })
     return call.broker.coordinators.groups.consumerGroupHeartbeat({
       request,
@@ -35,7 +35,7 @@ export const consumerGroupHeartbeatHandler: AnyHandler = handler<
   },
 })
 
-function refusal({ groupId, subscribedTopicNames }: ConsumerGroupHeartbeatRequest, call: Call): number {
+function requestError({ groupId, subscribedTopicNames }: ConsumerGroupHeartbeatRequest, call: Call): number {
   if (!hasConsumerGroups(call)) return ErrorCode.UNSUPPORTED_VERSION
   if (!isAllowed(call, 'READ', 'GROUP', groupId)) return ErrorCode.GROUP_AUTHORIZATION_FAILED
   const names = subscribedTopicNames ?? []

@@ -20,13 +20,13 @@ export const shareGroupHeartbeatHandler: AnyHandler = handler<ShareGroupHeartbea
   request: ShareGroupHeartbeatRequestType,
   response: ShareGroupHeartbeatResponseType,
   handle: async (request, call) => {
-    const errorCode = refusalOf(request, call)
+    const errorCode = requestError(request, call)
     if (errorCode !== ErrorCode.NONE) return createShareGroupHeartbeatResponse({ errorCode })
     return await call.broker.coordinators.groups.shares.heartbeat({ request, context: groupContext(call) })
   },
 })
 
-function refusalOf({ groupId, subscribedTopicNames }: ShareGroupHeartbeatRequest, call: Call): number {
+function requestError({ groupId, subscribedTopicNames }: ShareGroupHeartbeatRequest, call: Call): number {
   if (!hasShareGroups(call)) return ErrorCode.UNSUPPORTED_VERSION
   if (!isAllowed(call, 'READ', 'GROUP', groupId)) return ErrorCode.GROUP_AUTHORIZATION_FAILED
   const names = subscribedTopicNames ?? []

@@ -32,7 +32,7 @@ export const streamsGroupHeartbeatHandler: AnyHandler = handler<
   request: StreamsGroupHeartbeatRequestType,
   response: StreamsGroupHeartbeatResponseType,
   handle: async (request, call) => {
-    const refused = refusal(request, call)
+    const refused = validateRequest(request, call)
     if (refused !== null) return refused
     const { groups } = call.broker.coordinators
     const { response, missingTopics } = await groups.streamsGroupHeartbeat({ request, context: groupContext(call) })
@@ -51,7 +51,7 @@ type MissingTopics = Awaited<
   ReturnType<Call['broker']['coordinators']['groups']['streamsGroupHeartbeat']>
 >['missingTopics']
 
-function refusal(
+function validateRequest(
   { groupId, topology }: StreamsGroupHeartbeatRequest,
   call: Call,
 ): StreamsGroupHeartbeatResponse | null {

@@ -43,8 +43,9 @@ export async function restore(request: ProduceRequest, restoreTag: Buffer, call:
 
 function partitionOf({ topicData, acks }: ProduceRequest, restoreTag: Buffer, call: Call): Partition | RestoreError {
   const [topic] = topicData
-  const isOne = topicData.length === 1 && topic!.partitionData.length === 1 && topic!.partitionData[0]!.records !== null
-  if (!isOne || acks !== ACKS_ALL || restoreTag.length < 8) {
+  const hasOnePartition =
+    topicData.length === 1 && topic!.partitionData.length === 1 && topic!.partitionData[0]!.records !== null
+  if (!hasOnePartition || acks !== ACKS_ALL || restoreTag.length < 8) {
     return [ErrorCode.INVALID_REQUEST, 'A restore request must have records for exactly one partition, and acks=all.']
   }
   if (!isAllowedOnCluster(call, 'ALTER')) return [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null]

@@ -92,7 +92,7 @@ export class FollowerRole {
   async truncateTo(offset: number): Promise<SavedRecords | null> {
     const log = this.#log
     let saved: SavedRecords | null = null
-    await this.#exclusively(async () => {
+    await this.#trackTruncation(async () => {
       const from = Math.max(log.logStartOffset, offset)
       const to = log.endOffset
       const wereCommitted = from < log.highWatermark
@@ -108,7 +108,7 @@ export class FollowerRole {
 
   /** Truncates the whole log, because the leader has deleted the next records or moved them to remote storage. */
   startAt(offset: number, history?: RemoteHistory): Promise<void> {
-    return this.#exclusively(() => this.#log.truncateFullyAndStartAt(offset, history))
+    return this.#trackTruncation(() => this.#log.truncateFullyAndStartAt(offset, history))
   }
 
   /**
@@ -137,7 +137,7 @@ export class FollowerRole {
     return this.#truncating
   }
 
-  async #exclusively(truncate: () => Promise<void>): Promise<void> {
+  async #trackTruncation(truncate: () => Promise<void>): Promise<void> {
     if (this.#ended) return
     const truncating = truncate()
     // `end` waits for the truncation, but ignores its error. The caller of this function gets the error.

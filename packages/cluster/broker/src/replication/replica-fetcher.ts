@@ -338,9 +338,9 @@ export class ReplicaFetcher {
     }
   }
 
-  #logTruncation(kept: SavedRecords | null, { partition }: FollowedPartition): void {
-    if (kept === null) return
-    const { from, to, wereCommitted, path } = kept
+  #logTruncation(saved: SavedRecords | null, { partition }: FollowedPartition): void {
+    if (saved === null) return
+    const { from, to, wereCommitted, path } = saved
     const what = wereCommitted ? 'committed records' : 'records that may have been committed'
     this.#options.logger.log(
       wereCommitted ? 'error' : 'warn',

@@ -41,11 +41,11 @@ export class ReplicaRepairs {
     const { replicas, logger } = this.#broker
     this.#broker.betweenImages(async () => {
       if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isDue(replica)) return
-      const kept = await replicas.rebuildFromLeader(replica)
-      if (kept === null) return
+      const quarantinePath = await replicas.rebuildFromLeader(replica)
+      if (quarantinePath === null) return
       this.#started.mark(1)
       const message = 'a damaged replica is copied again from its leader. Remove the kept files when it is back in sync'
-      logger.log('warn', message, { partition: `${replica.topic}-${replica.index}`, kept })
+      logger.log('warn', message, { partition: `${replica.topic}-${replica.index}`, kept: quarantinePath })
       replaced()
     })
   }

@@ -80,13 +80,13 @@ export class DeadLetterQueue {
     const configs = Object.entries({ [ENABLED]: 'true', 'message.timestamp.type': 'CreateTime' }).map(([name, value]) =>
       createCreateTopicsRequestCreatableTopicConfig({ name, value }),
     )
-    const requested = createCreateTopicsRequestCreatableTopic({
+    const newTopic = createCreateTopicsRequestCreatableTopic({
       name: topic,
       numPartitions: -1,
       replicationFactor: -1,
       configs,
     })
-    const request = createCreateTopicsRequest({ topics: [requested], timeoutMs: CREATE_TIMEOUT_MS })
+    const request = createCreateTopicsRequest({ topics: [newTopic], timeoutMs: CREATE_TIMEOUT_MS })
     const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
     await metadata.caughtUp()
     const exists = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS

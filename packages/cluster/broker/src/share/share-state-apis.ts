@@ -74,7 +74,7 @@ export const summarizeShareState: ShareStateApi<
 }
 
 /** The results if no partition of the request can be served. */
-export function failed({ topics }: AnyRequest, errorCode: number): Results<FailedPartition>[] {
+export function errorResults({ topics }: AnyRequest, errorCode: number): Results<FailedPartition>[] {
   const errorMessage = errorInfo(errorCode).text
   return topics.map(({ topicId, partitions }) => ({
     topicId,

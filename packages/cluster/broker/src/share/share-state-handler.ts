@@ -2,7 +2,7 @@ import type { FailedPartition } from '@ottla/coordinator'
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import { ErrorCode } from '@ottla/protocol'
 import { type AnyHandler, handler } from '../handler.ts'
-import { type AnyRequest, failed, type ShareStateApi } from './share-state-apis.ts'
+import { type AnyRequest, errorResults, type ShareStateApi } from './share-state-apis.ts'
 
 /** The client needs CLUSTER_ACTION on the cluster. */
 export function shareStateHandler<Q extends AnyRequest, P extends FailedPartition, S extends object>({
@@ -15,7 +15,7 @@ export function shareStateHandler<Q extends AnyRequest, P extends FailedPartitio
     response: type.response,
     handle: async (request, call) => {
       if (!isAllowedOnCluster(call, 'CLUSTER_ACTION')) {
-        return buildResponse(failed(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED))
+        return buildResponse(errorResults(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED))
       }
       const { coordinators, metadata } = call.broker
       // This broker may not know a new topic yet.

@@ -16,7 +16,13 @@ import {
 import type { AutoTopics } from '../cluster/auto-topics.ts'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import { type AnyRequest, failed, readShareState, type ShareStateApi, writeShareState } from './share-state-apis.ts'
+import {
+  type AnyRequest,
+  errorResults,
+  readShareState,
+  type ShareStateApi,
+  writeShareState,
+} from './share-state-apis.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
 
 const RETRY_MS = 100
@@ -92,6 +98,6 @@ export class ShareStateSender implements ShareStatePersister {
       // This includes authentication failures. Some requests are not awaited, so throwing would crash the broker.
       logger.log('debug', 'the coordinator of a share group does not respond', { broker: leader, error })
     }
-    return buildResponse(failed(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))
+    return buildResponse(errorResults(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))
   }
 }

@@ -34,17 +34,17 @@ export class BrokerShareStateStore implements ShareStateStore {
   async initialize(key: SharePartitionKey, stateEpoch: number, startOffset: number): Promise<ShareOutcome> {
     const { partition } = key
     const data = createInitializeShareGroupStateRequestPartitionData({ partition, stateEpoch, startOffset })
-    return only(await this.#sender.send(initializeShareState, requestFor(key, data)))
+    return singleResult(await this.#sender.send(initializeShareState, requestFor(key, data)))
   }
 
   async delete(key: SharePartitionKey): Promise<ShareOutcome> {
     const data = createDeleteShareGroupStateRequestPartitionData({ partition: key.partition })
-    return only(await this.#sender.send(deleteShareState, requestFor(key, data)))
+    return singleResult(await this.#sender.send(deleteShareState, requestFor(key, data)))
   }
 
   async summary(key: SharePartitionKey): Promise<ShareSummary & ShareOutcome> {
     const data = createReadShareGroupStateSummaryRequestPartitionData({ partition: key.partition })
-    return only(await this.#sender.send(summarizeShareState, requestFor(key, data)))
+    return singleResult(await this.#sender.send(summarizeShareState, requestFor(key, data)))
   }
 
   async endOffset(topicId: Uuid, index: number): Promise<{ offset: number } | ShareOutcome> {
@@ -82,7 +82,7 @@ function requestFor<P>({ groupId, topicId }: SharePartitionKey, data: P) {
   return { groupId, topics: [{ topicId, partitions: [data], unknownTags: null }], unknownTags: null }
 }
 
-function only<R>({ results }: { readonly results: readonly { readonly partitions: readonly R[] }[] }): R {
+function singleResult<R>({ results }: { readonly results: readonly { readonly partitions: readonly R[] }[] }): R {
   return results[0]!.partitions[0]!
 }
 

@@ -24,7 +24,7 @@ import {
 } from '@ottla/protocol'
 import { ControllerError } from '../controller-error.ts'
 import type { ControllerState } from '../state.ts'
-import { filterRefusal, isMatching } from './filter.ts'
+import { isMatching, validateFilter } from './filter.ts'
 
 /** Kafka's limit for the records of one request. */
 const MAX_RECORDS = 10_000
@@ -70,7 +70,7 @@ export class AclControl {
     this.#requireAuthorizer()
     const deleted = new Set<Uuid>()
     const filterResults = filters.map((filter) => {
-      const errorMessage = filterRefusal(filter)
+      const errorMessage = validateFilter(filter)
       if (errorMessage !== null) {
         return createDeleteAclsResponseDeleteAclsFilterResult({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage })
       }

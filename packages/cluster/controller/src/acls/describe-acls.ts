@@ -11,7 +11,7 @@ import {
   ErrorCode,
   errorInfo,
 } from '@ottla/protocol'
-import { filterRefusal, isMatching } from './filter.ts'
+import { isMatching, validateFilter } from './filter.ts'
 
 export function describeAcls(
   filter: DescribeAclsRequest,
@@ -24,7 +24,7 @@ export function describeAcls(
   const unauthorized = ErrorCode.CLUSTER_AUTHORIZATION_FAILED
   if (!isAllowedOnCluster(access, 'DESCRIBE')) return refused(unauthorized, errorInfo(unauthorized).text)
   if (!hasAuthorizer) return refused(ErrorCode.SECURITY_DISABLED, 'No Authorizer is configured on the broker')
-  const invalid = filterRefusal(filter)
+  const invalid = validateFilter(filter)
   if (invalid !== null) return refused(ErrorCode.INVALID_REQUEST, invalid)
   const resources = new Map<string, DescribeAclsResponseDescribeAclsResource>()
   for (const acl of acls.values()) {

@@ -13,7 +13,7 @@ export interface AclFilter {
 }
 
 /** Returns the reason why a filter is invalid, or null. */
-export function filterRefusal(filter: AclFilter): string | null {
+export function validateFilter(filter: AclFilter): string | null {
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
   if (!isKnown(resourceTypeFilter, ResourceType.USER) || !isKnown(patternTypeFilter, PatternType.PREFIXED)) {
     return 'Unknown patternFilter.'

@@ -22,7 +22,7 @@ import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
 
 /** The metadata version 3.7-IV0. */
-const REGISTRATIONS = 15
+const REGISTRATIONS_SINCE = 15
 
 const RETRY_MS = 1000
 
@@ -44,7 +44,7 @@ export function registerController(
   const register = async (): Promise<string | null> => {
     await cluster.caughtUp()
     // With an older metadata.version, there is no record for the registration.
-    if (closed || (loader.image.features.metadataVersion ?? 0) < REGISTRATIONS) return null
+    if (closed || (loader.image.features.metadataVersion ?? 0) < REGISTRATIONS_SINCE) return null
     const { errorCode, errorMessage } = await cluster.controller.send(ControllerRegistrationRequestType, request)
     return errorCode === ErrorCode.NONE ? null : (errorMessage ?? errorInfo(errorCode).name)
   }

@@ -7,7 +7,7 @@ import type { RemoteStorage } from '../config/remote-storage.ts'
 import type { NodeWorld } from '../node-options.ts'
 
 /** How long startup waits for the object store. */
-const CHECK_MS = 5000
+const CHECK_TIMEOUT_MS = 5000
 
 const ENABLE = 'remote.storage.enable'
 
@@ -53,7 +53,7 @@ export async function checkStore(world: NodeWorld, remote: RemoteStorage, isInUs
     },
   )
   void check.then(() => store.close())
-  if (isWaiting) await settledWithin(world.clock, CHECK_MS, check)
+  if (isWaiting) await settledWithin(world.clock, CHECK_TIMEOUT_MS, check)
   isWaiting = false
   if (refusal !== null) throw new ConfigError(refusal)
 }
