@@ -1,5 +1,5 @@
 /**
- * Finds dead brokers before their sessions run out. When a process dies, its machine closes its connections at once,
+ * Detects dead brokers before their sessions expire. When a process dies, its machine closes its connections at once,
  * and refuses new ones.
  *
  * 1. Every controller connects once to each listener of a broker that registered. So it knows the listeners that it can
@@ -8,7 +8,7 @@
  * 3. If all of them refuse the connection twice in a row, and the broker has not connected meanwhile, the controller
  *    fences the broker.
  *
- * A timeout or a reset proves nothing. If no listener was ever reachable, the session decides, as in Kafka.
+ * A timeout or a reset proves nothing. If no listener was ever reachable, its session must expire, as in Kafka.
  */
 import { backoffMs, type Clock, type Logger, type Network, NetworkError, settledWithin, sleep } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
