@@ -11,7 +11,7 @@ const HEAD = 'backup.json'
 const NEWLINE = 0x0a
 const runKey = (number: number): string => `runs/${padded(number)}.json`
 
-/** A line with the format and the checksum, a line with the value, and then `rest`. */
+/** Serializes an object: a line with the format version and checksum, a line with `value`, then `rest`. */
 export function sealed(value: object, rest: readonly Buffer[] = []): Buffer {
   const body = Buffer.concat([Buffer.from(`${JSON.stringify(value)}\n`), ...rest])
   return Buffer.concat([Buffer.from(`${JSON.stringify({ ottlaBackup: FORMAT, crc32c: crc32c(body) })}\n`), body])
@@ -34,7 +34,7 @@ export class Archive {
     return this.#retried(() => this.#store.put(key, bytes))
   }
 
-  /** Resolves to false if the key exists. It may be from a try of this call whose response was lost. */
+  /** Resolves to false if the key exists, possibly from an earlier attempt of this call whose response was lost. */
   async putIfAbsent(key: string, bytes: Buffer): Promise<boolean> {
     try {
       await this.#retried(() => this.#store.put(key, bytes, { ifAbsent: true }))
@@ -62,7 +62,7 @@ export class Archive {
     return (await this.keys(`${folder}/`)).flatMap((key) => /^\w+\/(\d{10})(\.json)?$/.exec(key)?.[1] ?? []).map(Number)
   }
 
-  /** Reads what `sealed` has made. */
+  /** Reads an object written by `serializeObject`, and verifies its checksum. */
   async read<T>(key: string, schema: v.GenericSchema<unknown, T>): Promise<{ value: T; rest: Buffer }> {
     const bytes = await this.#get(key)
     const body = bytes.subarray(bytes.indexOf(NEWLINE) + 1)
@@ -71,7 +71,7 @@ export class Archive {
     )
     if (seal === null || Number(seal[2]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
     if (Number(seal[1]) > FORMAT) {
-      throw new BackupError(`${this.url}/${key} has the format ${seal[1]}. Use a newer version of Ottla`)
+      throw new BackupError(`${this.url}/${key} uses format version ${seal[1]}. Use a newer version of Ottla`)
     }
     const end = body.indexOf(NEWLINE)
     return { value: this.parse(key, schema, body.toString('utf8', 0, end)), rest: body.subarray(end + 1) }
@@ -93,7 +93,7 @@ export class Archive {
     return [...batchesOf(this.batches(key, bytes))].filter((batch) => batchNextOffset(batch, 0) > from)
   }
 
-  /** Returns `bytes` if they are whole batches. */
+  /** Throws unless `bytes` consists of complete batches. */
   batches(key: string, bytes: Buffer): Buffer {
     for (let at = 0, size = 0; at < bytes.length; at += size) {
       size = nextBatch(bytes, at)
@@ -121,15 +121,16 @@ export class Archive {
     const runs: Run[] = []
     for (let number = 1; number <= count; number++) {
       const run = await this.run(number)
-      if (run.previous !== (runs.at(-1)?.attempt ?? null)) throw this.damaged(runKey(number), 'it is of another backup')
+      if (run.previous !== (runs.at(-1)?.attempt ?? null))
+        throw this.damaged(runKey(number), 'it belongs to another backup')
       runs.push(run)
     }
     return runs
   }
 
-  /** Resolves to false if another attempt has this number. */
+  /** Resolves to false if another attempt has already committed this run number. */
   async commit(run: Run): Promise<boolean> {
-    // A run that cannot be read would end the whole backup.
+    // Validate first: one unreadable run would make the whole backup unusable.
     const isNew = await this.putIfAbsent(runKey(run.number), sealed(v.parse(runSchema, run)))
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
     await this.put(HEAD, sealed({ run: run.number }))
@@ -166,4 +167,4 @@ export class Archive {
   }
 }
 
-const REMEDY = 'Get it back from a copy of the store, or make a new backup under another prefix'
+const REMEDY = 'Recover it from a copy of the store, or create a new backup under another prefix'

@@ -36,7 +36,7 @@ export interface Chunk {
   readonly key: string
   readonly size: number
   readonly crc32c: number
-  /** It has all batches that the source had between these offsets. */
+  /** The chunk contains every batch that the source had between these offsets. */
   readonly from: number
   readonly to: number
   /** The largest timestamps of its first batch, and of all batches. */
@@ -52,8 +52,8 @@ export interface Chunk {
 
 export interface SavedPartition {
   /**
-   * `continued`: the chunks follow those of the previous run. `recopied`: they have the same log from its start.
-   * `new`: they have another log.
+   * `continued`: the chunks follow the previous run's. `recopied`: the same log, copied again from its start. `new`: a
+   * different log.
    */
   readonly base: 'continued' | 'recopied' | 'new'
   readonly start: number
@@ -85,7 +85,7 @@ export interface SavedGroup {
 
 export interface Run {
   readonly number: number
-  /** Random. `previous` is that of the run before. */
+  /** A random id. `previous` is the id of the preceding run. */
   readonly attempt: string
   readonly previous: string | null
   readonly clusterId: string

@@ -1,4 +1,4 @@
-/** What can be learned about a backup without a cluster. */
+/** Lists and verifies a backup. Neither needs a cluster. */
 
 import { type Clock, forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
@@ -11,12 +11,12 @@ import { CONCURRENCY, type Observer, stepOf, sum } from './work.ts'
 
 export interface RunSummary {
   readonly run: number
-  /** The time of its state, in ms since 1970. */
+  /** The time of the run's cut, in epoch milliseconds. */
   readonly atMs: number
   readonly clusterId: string
-  /** Without the topics of encryption keys. */
+  /** Excludes encryption key topics. */
   readonly topics: number
-  /** What this run has added. */
+  /** The objects and bytes that this run added. */
   readonly objects: number
   readonly bytes: number
   readonly warnings: readonly string[]

@@ -12,9 +12,9 @@ import { batchesOf, nameOf } from './work.ts'
 const FETCH_BYTES = 4 << 20
 const EMPTY_TRIES = 300
 const EMPTY_PAUSE_MS = 200
-/** These are saved also if they are defaults. With other defaults, the target would delete what the source keeps. */
+/** Saved even at their defaults: a target with other defaults could delete records that the source retains. */
 const ALWAYS = /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms)$/
-/** These are about the brokers of a cluster. They are saved only if the topic sets them. */
+/** These depend on the deployment, so they are saved only if the topic overrides them. */
 const OF_BROKERS = /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.)/
 
 export interface SourceTopic extends TopicSettings {
@@ -52,7 +52,7 @@ function isSaved({ name, value, source }: ConfigEntry): boolean {
   return source === 'topic' || ALWAYS.test(name) || (source !== 'default' && !OF_BROKERS.test(name))
 }
 
-/** The offsets by `nameOf`. */
+/** Keyed by partition name. */
 export async function offsetsOf(
   kafka: Kafka,
   partitions: readonly TopicPartition[],
@@ -67,7 +67,7 @@ export interface Fetched {
   readonly batches: readonly Buffer[]
 }
 
-/** Reads from `offset`, which must be below `end`. The log must have had this end. Throws OFFSET_OUT_OF_RANGE. */
+/** Fetches from `offset`, which must be below `end`, a previously observed end offset. Throws OFFSET_OUT_OF_RANGE. */
 export async function fetchFrom(
   kafka: Kafka,
   at: TopicPartition,

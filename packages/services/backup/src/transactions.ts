@@ -40,7 +40,7 @@ export function markerOf(batch: Buffer): Marker | null {
   }
 }
 
-/** Follows the batches of a partition, and knows which transactions are open. */
+/** Tracks the open transactions of a partition. */
 export class OpenTransactions {
   readonly #open: Map<string, OpenTransaction>
 

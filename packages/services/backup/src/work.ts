@@ -1,17 +1,17 @@
-/** What the long operations share. */
+/** Progress reporting and helpers for backup, verification and restore. */
 import { batchSizeInBytes } from '@ottla/protocol'
 
 export interface Observer {
-  /** Called often. A new step begins at 0 again. */
+  /** Called frequently. `done` restarts at 0 with each step. */
   readonly onProgress?: (step: string, done: number, total: number) => void
-  /** Called once for each thing that is not as it was in the source. */
+  /** Called once for each deviation from the source. */
   readonly onWarning?: (text: string) => void
 }
 
 /** How many partitions, groups or objects are processed at a time. */
 export const CONCURRENCY = 8
 
-/** Begins a step. The result adds to its progress. */
+/** Returns a function that advances the step's progress. */
 export function stepOf({ onProgress }: Observer, step: string, total: number): (amount: number) => void {
   let done = 0
   onProgress?.(step, 0, total)

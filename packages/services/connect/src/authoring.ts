@@ -1,4 +1,4 @@
-/** What the author of a connector needs. It loads neither the worker nor the built-in connectors. */
+/** The API for connector authors. It loads neither the worker nor the built-in connectors. */
 export { boolean, className, double, int, list, long, password, string } from './config/key.ts'
 export {
   type Connector,

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'
 import { startConnect, WAIT } from './connect.test-support.ts'
 
-it('brings the lines of a file through a topic into another file, also after a restart', async () => {
+it('copies lines from one file to another through a topic, across a restart', async () => {
   const { ask, dir, restart } = await startConnect()
   const [from, to] = [join(dir, 'from.txt'), join(dir, 'to.txt')]
   await writeFile(from, 'one\ntwo\n')

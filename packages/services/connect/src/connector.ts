@@ -1,4 +1,4 @@
-/** How a connector is written. docs/connectors.md shows one in 30 lines. */
+/** The connector API. docs/connectors.md has a 30-line example. */
 import type { Logger } from '@ottla/base'
 import type { OtherSettings } from './config/other-settings.ts'
 import type { Config, ConfigDef, Props } from './config/read.ts'
@@ -18,9 +18,9 @@ export interface SourceRecord {
   readonly value: unknown
   readonly valueSchema?: Schema
   readonly headers?: Readonly<Record<string, unknown>>
-  /** In ms since 1970. Default: now. */
+  /** In epoch milliseconds. Default: now. */
   readonly timestamp?: number
-  /** The part of the source, such as `{ file: 'a.txt' }`. */
+  /** The source partition, such as `{ file: 'a.txt' }`. */
   readonly source: Fields
   /** Where the next record begins. After a restart, `offsetOf` returns it. */
   readonly offset: Fields
@@ -31,28 +31,26 @@ export interface SourceRecord {
   readonly acknowledge?: () => void
 }
 
-/**
- * How far a source has read, without a record. It keeps the stored offset new while the source finds nothing to send.
- */
+/** A source offset without a record. It keeps the committed offset current while there is nothing to send. */
 export type SourceProgress = Pick<SourceRecord, 'source' | 'offset'>
 
 export interface TaskContext<D extends ConfigDef> {
   readonly config: Config<D>
-  /** All settings as the user has written them, for those whose names are not fixed. */
+  /** The raw settings, including those with dynamic names. */
   readonly props: Props
   /** The name of the connector. */
   readonly name: string
   /** Aborted when the task must stop. */
   readonly signal: AbortSignal
   readonly logger: Logger
-  /** Shows in the status of the task why it waits for the other system. null: it works again. */
+  /** Reports in the task status why the task is retrying. Pass null once it has recovered. */
   readonly reportRetry: (reason: string | null) => void
 }
 
 export interface SourceContext<D extends ConfigDef> extends TaskContext<D> {
-  /** The offset of the last record of this part that was stored. null: begin at the start. */
+  /** The committed offset of a source partition, or null if there is none. */
   readonly offsetOf: (source: Fields) => Fields | null
-  /** Called when records are stored, and their offsets too. A database may then forget its log up to there. */
+  /** Registers a listener for committed offsets. A database may then discard its log up to that offset. */
   readonly onStored: (listener: (source: Fields, offset: Fields) => void) => void
 }
 
@@ -63,23 +61,23 @@ interface ConnectorBase<D extends ConfigDef> {
   readonly aliases?: readonly string[]
   readonly version: string
   readonly config: D
-  /** What happens with the settings of the original that `config` does not have. */
+  /** How upstream settings that are missing from `config` are handled. */
   readonly otherSettings?: readonly OtherSettings[]
-  /** Checks settings that depend on each other, or on another system. Returns what is wrong with each of them. */
+  /** Validates settings that depend on each other or on an external system. Returns errors by setting name. */
   readonly validate?: (
     config: Config<D>,
     props: Props,
   ) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>
 }
 
-/** Brings data into topics. */
+/** Imports data into topics. */
 export interface SourceConnector<D extends ConfigDef = ConfigDef> extends ConnectorBase<D> {
   readonly type: 'source'
-  /** Divides the work. Each result replaces settings of one task. Default: one task. */
+  /** Splits the work. Each element overrides settings for one task. Default: one task. */
   readonly taskConfigs?: (config: Config<D>, maxTasks: number) => readonly Props[] | Promise<readonly Props[]>
   /**
-   * Reads records, one at a time or many. The worker asks for the next ones when it has sent most of the earlier ones.
-   * The task ends without an error if this function returns.
+   * Yields records singly or in batches. The worker pulls more once it has sent most of the previous ones. Returning
+   * ends the task without an error.
    */
   readonly read: (context: SourceContext<D>) => AsyncIterable<SourceRecord | readonly (SourceRecord | SourceProgress)[]>
 }
@@ -96,14 +94,14 @@ export interface SinkRecord {
   readonly value: unknown
   readonly valueSchema: Schema | null
   readonly headers: readonly { readonly key: string; readonly value: unknown }[]
-  /** In ms since 1970. */
+  /** In epoch milliseconds. */
   readonly timestamp: number
 }
 
 export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
-  /** Puts one bad record aside, and goes on. Rejects if the connector does not tolerate errors. */
+  /** Reports an errant record, so that the task can continue. Rejects if the connector does not tolerate errors. */
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
-  /** Tells the group that a long `write` still works. Otherwise it must end within `max.poll.interval.ms`. */
+  /** Signals that a long `write` is making progress. Otherwise it must finish within `max.poll.interval.ms`. */
   readonly touch: () => void
 }
 
@@ -117,23 +115,23 @@ export interface SinkTask {
   /** Throws a RetriableError if the same records should be written again later. Any other error ends the task. */
   write(records: readonly SinkRecord[]): void | Promise<void>
   /**
-   * Called before the worker commits offsets. When it resolves, all records must be stored. A sink that stores them
-   * later returns how far it is: the offsets of the next records.
+   * Called before the worker commits offsets. All records must be durable when it resolves, unless it returns the
+   * offsets to commit: those of the first records that are still buffered.
    */
   flush?(): void | readonly TopicOffset[] | Promise<void | readonly TopicOffset[]>
   /**
-   * Another task gets these partitions, and reads them from the committed offsets on. A sink that stores records later
-   * must drop those that it still has.
+   * Another task will read these partitions from their committed offsets, so a buffering sink must discard their
+   * records.
    */
   onPartitionsRevoked?(partitions: readonly Omit<TopicOffset, 'offset'>[]): void
   /** Called once when the task stops. Close connections here. */
   close?(): void | Promise<void>
 }
 
-/** Brings data out of topics. */
+/** Exports data from topics. */
 export interface SinkConnector<D extends ConfigDef = ConfigDef> extends ConnectorBase<D> {
   readonly type: 'sink'
-  /** Settings of converters that replace those of the worker, unless the user gives them. */
+  /** Converter settings that override the worker's, unless the user sets them. */
   readonly defaults?: Props
   readonly open: (context: SinkContext<D>) => SinkTask | Promise<SinkTask>
 }

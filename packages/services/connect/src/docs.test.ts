@@ -26,7 +26,7 @@ async function connectorsOfPage(): Promise<Connector[]> {
   return (await Promise.all(modules)).flat()
 }
 
-it('the connectors of the page bring numbers from a web server to the screen', async () => {
+it('the example connectors in the docs print numbers from a web server', async () => {
   const web = createServer((_request, response) => response.end('42'))
   await new Promise<void>((resolve) => web.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/`

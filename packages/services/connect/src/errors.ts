@@ -11,7 +11,7 @@ function hasName(value: unknown, name: string): boolean {
   return value instanceof Error && value.name === name
 }
 
-/** A connector, converter or transformation is configured wrongly. */
+/** A connector, converter or transformation is misconfigured. */
 export class ConfigError extends Error {
   override name = 'ConfigError'
 
@@ -21,7 +21,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** The task has failed for now. The worker tries the same records again. */
+/** A transient failure. The worker retries the same records. */
 export class RetriableError extends Error {
   override name = 'RetriableError'
 

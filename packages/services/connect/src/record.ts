@@ -8,13 +8,13 @@ export interface Header {
 /** A record between a connector and a topic. */
 export interface ConnectRecord {
   readonly topic: string
-  /** null: the producer chooses the partition. */
+  /** null if the producer chooses the partition. */
   readonly partition: number | null
   readonly key: Data
   readonly value: Data
   readonly headers: readonly Header[]
-  /** In ms since 1970. null: the time at which the record is written. */
+  /** In epoch milliseconds. If null, the producer uses the current time. */
   readonly timestamp: number | null
-  /** Only for records that come from a topic. */
+  /** Only for sink records. */
   readonly offset?: number
 }

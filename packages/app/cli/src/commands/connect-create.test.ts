@@ -103,7 +103,9 @@ it('says what is wrong with the address of a catalog of Iceberg, and forgets the
   const create = (to: string) => run('connect', 'create', to, '--topics', 'orders')
   expect((await create('iceberg+s3://bucket')).err).toContain('the address of a REST catalog')
   await create(address)
-  await expect.poll(() => output('connect', 'status', 'orders-to-iceberg'), WAIT).toContain('no REST catalog')
+  await expect
+    .poll(() => output('connect', 'status', 'orders-to-iceberg'), WAIT)
+    .toContain('not an Iceberg REST catalog')
   server.closeAllConnections()
   await new Promise((done) => server.close(done))
   expect(await create(`${address}/api`)).toMatchObject({

@@ -13,7 +13,7 @@ import { CONCURRENCY, type Observer } from '../work.ts'
 import { RecordsBackup } from './records.ts'
 
 export interface CreateOptions extends Observer {
-  /** A pattern (RE2) for the whole names of topics that are left out. It does not apply to those with keys. */
+  /** An RE2 pattern for the full names of topics to exclude. Encryption key topics are never excluded. */
   readonly exclude?: string | undefined
   /** Default true. */
   readonly acls?: boolean
@@ -24,8 +24,8 @@ export interface CreateOptions extends Observer {
 }
 
 /**
- * Adds a run to the backup in `store`, with what is new in the cluster. Rejects with a BackupError, an ObjectStoreError
- * or a KafkaError. A run that fails leaves the earlier runs as they are.
+ * Adds a run to the backup in `store`, with the changes since the previous run. Rejects with a BackupError, an
+ * ObjectStoreError or a KafkaError. A run that fails leaves the earlier runs as they are.
  */
 export async function createBackup(kafka: Kafka, store: ObjectStore, options: CreateOptions = {}): Promise<RunSummary> {
   const { clock, cryptography, random } = kafka.engine.world
@@ -62,7 +62,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
   if (records.topics.every(({ name }) => name === GROUP_TOPIC)) {
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
-  // After the records, so that each of them has its key.
+  // Keys are copied after the records, so that every copied record can be decrypted.
   const keys = await backUpKeys(archive, previous ?? { clusterId, keys: 0 }, () => readClusterKeys(kafka), cryptography)
   for (const warning of keys.warnings) warn(warning)
   const run: Run = {
@@ -78,7 +78,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
   if (!(await archive.commit(run))) {
     await removeUnused(archive, await archive.run(number))
     throw new BackupError(
-      `another program has written run ${number} of ${archive.url} meanwhile. That run is complete, and this one is dropped`,
+      `another process committed run ${number} of ${archive.url} concurrently. That run is complete, and this one was discarded`,
     )
   }
   for (const one of previous === null ? [run] : [previous, run]) await removeUnused(archive, one)
@@ -86,7 +86,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...run.topics, ...keys.keyring.topics]).catch(
       (error: Error) =>
         options.onWarning?.(
-          `the backup is complete, but the cluster cannot show its age: ${error.message}. --no-note leaves this out`,
+          `the backup is complete, but the cluster cannot show its age: ${error.message}. --no-note skips this step`,
         ),
     )
   }
@@ -99,7 +99,7 @@ function orWithoutMarks(error: unknown): { marks: Map<string, never> } {
   throw error
 }
 
-/** Deletes the chunks of attempts that wanted the number of this run. They can never become a run. */
+/** Deletes the chunks of other attempts at this run number, which can no longer commit. */
 async function removeUnused(archive: Archive, { number, topics }: Run): Promise<void> {
   const used = new Set(
     topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks.map(({ key }) => key))),

@@ -19,7 +19,7 @@ import { nameOf, sum } from '../work.ts'
 export interface Attempt {
   readonly kafka: Kafka
   readonly archive: Archive
-  /** The folder of its chunks. */
+  /** The key prefix of this attempt's chunks. */
   readonly prefix: string
   readonly chunkBytes: number
   readonly warn: (text: string) => void
@@ -47,8 +47,8 @@ export class PartitionBackup {
   }
 
   /**
-   * Goes on after the previous run, if the log still has what that run has seen. `mayLackTombstones`: compaction may
-   * have removed tombstones and markers since then.
+   * Resumes after the previous run, unless the log has diverged from that run's copy. `mayLackTombstones`: compaction
+   * may have removed tombstones and markers since then.
    */
   async continueAfter(before: SavedPartition, sourceEnd: number, mayLackTombstones: boolean): Promise<void> {
     if (sourceEnd < before.end || !(await this.#stillHas(before, sourceEnd))) {
@@ -66,7 +66,7 @@ export class PartitionBackup {
     }
   }
 
-  /** Copies at least up to `end`. `advance` gets the number of offsets. */
+  /** Copies at least up to `end`, and reports the number of copied offsets to `advance`. */
   async copyTo(end: number, advance: (offsets: number) => void): Promise<void> {
     let waiting: Buffer[] = []
     let size = 0
@@ -108,7 +108,7 @@ export class PartitionBackup {
     return theirs === undefined || agrees(own, theirs)
   }
 
-  /** null if the log does not have the offset. */
+  /** Resolves to null if the offset is out of range. */
   async #fetch(offset: number, end: number, maxBytes?: number): Promise<readonly Buffer[] | null> {
     try {
       const range = { offset, end, mayHaveHoles: this.#mayHaveHoles, maxBytes }

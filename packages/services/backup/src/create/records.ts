@@ -11,7 +11,7 @@ import { CONCURRENCY, nameOf, type Observer, stepOf, sum } from '../work.ts'
 import { cutOrder } from './cut-order.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
 
-/** A partition with fewer new offsets waits for the cut, so that it needs one object and not two. */
+/** A partition with fewer new offsets is copied only after the cut, which saves an object. */
 const BULK_OFFSETS = 10_000
 const CUT_TRIES = 5
 /** The time in which a coordinator usually writes all markers of a transaction. */
@@ -22,7 +22,7 @@ export class RecordsBackup {
   readonly #previous: Run | null
   readonly #isWanted: (name: string, isInternal: boolean) => boolean
   readonly #observer: Observer
-  /** By topic id and `nameOf`. */
+  /** Keyed by topic id and partition name. */
   readonly #copies = new Map<string, PartitionBackup>()
 
   constructor(
@@ -117,7 +117,7 @@ export class RecordsBackup {
     await forEachConcurrently(due, CONCURRENCY, (copy) => copy.copyTo(ends.get(nameOf(copy.at))!, advance))
   }
 
-  /** Fetch names a topic by its name. */
+  /** Fetch requests address topics by name, so they would not notice a recreated topic. */
   async #checkSame(topics: readonly SourceTopic[]): Promise<void> {
     const ids = new Map((await this.#attempt.kafka.admin().topics.list()).map(({ name, id }) => [name, id]))
     const other = topics.find(({ name, id }) => (ids.get(name) ?? id) !== id)

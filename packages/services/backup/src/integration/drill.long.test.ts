@@ -39,7 +39,7 @@ async function recordsOf(site: Site, kafka: Kafka, name: string): Promise<[key: 
   return lines.map((line) => line.split(/[:=]/)).map(([, key, value]) => [key!, Number(value)])
 }
 
-it('after the loss of the cluster, a Streams application goes on with exact totals', async () => {
+it('a Streams application resumes with exact totals after the cluster is lost', async () => {
   const site = await unevenSite()
   const { clock } = site.source.cluster
   await site.run(site.kafka.admin().topics.create(['numbers', 'totals'].map((name) => ({ name, partitions: 3 }))))

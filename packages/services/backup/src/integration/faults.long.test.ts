@@ -47,7 +47,7 @@ async function expectNoWaste(site: Site): Promise<void> {
   expect(site.keys('records/')).toHaveLength(runs.reduce((sum, { objects }) => sum + objects, 0))
 }
 
-it('a backup that stops after any call to the store loses nothing and doubles nothing', async () => {
+it('a backup interrupted after any store call neither loses nor duplicates records', async () => {
   const site = await filled()
   const first = new Map(site.bucket.objects)
   let steps = 0
@@ -72,7 +72,7 @@ it('a backup that stops after any call to the store loses nothing and doubles no
   expect(steps).toBeGreaterThan(12)
 })
 
-it('a restore that stops after any request goes on, also if the backup has a newer run by then', async () => {
+it('a restore interrupted after any request resumes, even if the backup has gained a run', async () => {
   const site = await filled()
   await site.backUp(SMALL)
   const two = new Map(site.bucket.objects)
@@ -106,7 +106,7 @@ it('a restore that stops after any request goes on, also if the backup has a new
   expect(steps).toBeGreaterThan(9)
 })
 
-it.for([1, 2, 3])('a slow store that fails, and brokers that crash, change nothing (seed %i)', async (seed) => {
+it.for([1, 2, 3])('tolerates a slow, failing store and crashing brokers (seed %i)', async (seed) => {
   const site = await filled()
   site.bucket.misbehave(new SimRandom(seed), 0.15, 300)
   await site.backUp(SMALL)
@@ -125,7 +125,7 @@ it.for([1, 2, 3])('a slow store that fails, and brokers that crash, change nothi
   await expectRestored(site, kafka)
 })
 
-it.for([0, 40, 400])('of two backups at once, one counts (%i ms apart)', async (ms) => {
+it.for([0, 40, 400])('only one of two concurrent backups commits (%i ms apart)', async (ms) => {
   const site = await filled()
   site.bucket.misbehave(new SimRandom(ms), 0, 60)
   const first = createBackup(site.source.cluster.client(), site.store, SMALL).catch((error: Error) => error.message)
@@ -133,7 +133,7 @@ it.for([0, 40, 400])('of two backups at once, one counts (%i ms apart)', async (
   const second = createBackup(site.kafka, site.store, SMALL).catch((error: Error) => error.message)
   const results = await site.run(Promise.all([first, second]))
   expect(results.filter((result) => typeof result === 'string')).toEqual([
-    expect.stringContaining('another program has written run 2'),
+    expect.stringContaining('another process committed run 2'),
   ])
   await expectNoWaste(site)
   await expectRestored(site, await site.restored())

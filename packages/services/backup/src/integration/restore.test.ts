@@ -22,7 +22,7 @@ describe('a restore', () => {
     for (const name of names) expect(await site.read(kafka, name)).toEqual([`0:${name}`])
   })
 
-  it('brings back topics, configs, records, offsets and ACLs on three brokers', async () => {
+  it('restores topics, configs, records, offsets and ACLs on three brokers', async () => {
     const site = await Site.start(3, { ...WITH_ACLS, 'log.retention.ms': '999999999' })
     const admin = site.kafka.admin()
     await site.run(
@@ -75,7 +75,7 @@ describe('a restore', () => {
     expect(site.warnings).toEqual([])
   })
 
-  it('keeps aborted records aborted, aborts open transactions, and takes no new batch for a duplicate', async () => {
+  it('keeps aborted records aborted, aborts open transactions, and does not mistake new batches for duplicates', async () => {
     const site = await Site.start()
     await site.write('orders', ['plain'])
     const producer = site.kafka.producer({ transactionalId: 't' })
@@ -92,7 +92,7 @@ describe('a restore', () => {
     expect(await site.run(kafka.admin().groups.committed('g'))).toMatchObject([{ offset: 1 }])
   })
 
-  it('brings back a compacted topic, and no key whose tombstone has gone between two runs', async () => {
+  it('restores a compacted topic without keys whose tombstones expired between two runs', async () => {
     const site = await Site.start()
     await site.run(
       site.kafka.admin().topics.create({ name: 'table', configs: { ...COMPACT, 'delete.retention.ms': '1000' } }),
@@ -151,7 +151,7 @@ describe('a restore', () => {
     expect(await site.read(kafka, 'orders')).toEqual(['0:a'])
   })
 
-  it('keeps clients out while it is not complete, and can be cancelled', async () => {
+  it('blocks clients while incomplete, and can be cancelled', async () => {
     const site = await Site.start()
     await site.write('orders', ['a'])
     const { atMs } = await site.backUp()
@@ -166,7 +166,7 @@ describe('a restore', () => {
     expect(await site.read(kafka, 'orders')).toEqual(['0:x'])
   })
 
-  it('brings back share groups, and other groups also if their log cannot be read', async () => {
+  it('restores share groups, and consumer groups even if the offsets topic is unreadable', async () => {
     const site = await Site.start(1, OPEN_ACLS)
     await site.write('orders', ['a', 'b'])
     await site.run(site.kafka.admin().groups.commit('g', { ...ORDERS, offset: 2 }))
@@ -221,7 +221,7 @@ describe('a restore', () => {
 })
 
 describe('a later run', () => {
-  it('copies only what is new, and leaves a note for the topics that it has', async () => {
+  it('copies only new records, and records which topics it covers', async () => {
     const site = await Site.start()
     await site.write('orders', ['a', 'b'])
     const first = await site.backUp()
@@ -240,7 +240,7 @@ describe('a later run', () => {
     })
   })
 
-  it('reports records that were deleted before it, and notices a topic that was created again', async () => {
+  it('reports records that were deleted before it, and notices a topic that was recreated', async () => {
     const site = await Site.start()
     await site.write('orders', ['a'])
     await site.write('again', ['old'])
@@ -256,7 +256,7 @@ describe('a later run', () => {
     expect([await site.read(kafka, 'orders'), await site.read(kafka, 'again')]).toEqual([['2:c'], ['0:new', '1:newer']])
   })
 
-  it('notices an unclean election, also if the log is as long as before', async () => {
+  it('notices an unclean election, even if the log is as long as before', async () => {
     const site = await Site.start(3)
     const { cluster } = site.source
     await site.run(

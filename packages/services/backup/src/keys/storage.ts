@@ -109,5 +109,5 @@ function fromFormat1(archive: Archive, generation: number, header: KeysFormat1, 
 }
 
 function contended(archive: Archive): BackupError {
-  return new BackupError(`other programs keep writing to ${archive.url}/keys. Try again`)
+  return new BackupError(`other processes keep writing to ${archive.url}/keys. Try again`)
 }

@@ -1,10 +1,10 @@
 /**
- * Decides where each partition ends, and how the transactions end that are open there.
+ * Determines where each partition ends, and the outcome of the transactions that are open at that point.
  *
- * The ends of a run are not from one instant, and neither are the markers of a transaction. So a transaction counts as
- * decided if one of its markers is below a cut, or if a decided transaction has committed an offset after its records.
- * The cuts grow until they have all records of the decided transactions. They only take in what was written before a
- * decision, so this ends. All other open transactions are aborted.
+ * A run does not read its end offsets atomically, and transaction markers are not written atomically either. A
+ * transaction therefore counts as decided if one of its markers is below a cut, or if a decided transaction has
+ * committed an offset past its records. The cuts advance until they cover all records of decided transactions. This
+ * terminates, because they only add records written before a decision. Other open transactions are aborted.
  */
 
 import { forEachConcurrently } from '@ottla/base'
@@ -17,7 +17,7 @@ import { CONCURRENCY, nameOf } from '../work.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import type { SavedLog } from './logs.ts'
 
-/** Markers that are this much later than the point in time cannot be a part of it. */
+/** Markers written this long after the restore point cannot affect it. */
 const HORIZON_MS = 60_000
 /** Before Kafka 4.0, transactions have no epoch of their own. Markers within this time count as one transaction. */
 const SAME_TRANSACTION_MS = 50
@@ -27,7 +27,7 @@ interface Pending extends OpenTransaction {
   /** The offset after its last batch. 0 if that is below the first cut. */
   next: number
   marker: (Marker & { readonly offset: number }) | null
-  /** null while it is not decided. */
+  /** null while undecided. */
   isCommit: boolean | null
 }
 
@@ -46,7 +46,7 @@ export function endingsOf({ offset, pending }: Cut): (OpenTransaction & { readon
 }
 
 export class Cuts {
-  /** By `nameOf`. */
+  /** Keyed by partition name. */
   readonly all: Map<string, Cut> = new Map()
   readonly #archive: Archive
   readonly #atMs: number
@@ -117,7 +117,7 @@ export class Cuts {
     return cut
   }
 
-  /** Before the first batch that has a later record. */
+  /** Returns the offset of the first batch with a record later than the restore point. */
   async #offsetAtTime({ chunks, minCut, maxCut }: SavedLog): Promise<number> {
     for (const chunk of minCut === maxCut ? [] : chunks) {
       if (chunk.to <= minCut || chunk.maxMs <= this.#atMs) continue

@@ -1,4 +1,4 @@
-/** Reads the copy of `__consumer_offsets` as a group coordinator does. So the offsets fit the records of any time. */
+/** Replays the copy of `__consumer_offsets` like a group coordinator, so that offsets match any restore point. */
 import type { CommittedOffset } from '@ottla/client'
 import { batchBaseOffset, batchNextOffset, decodeGroupRecord, isControlBatch } from '@ottla/protocol'
 import type { Archive } from '../archive.ts'
@@ -15,7 +15,7 @@ interface Commit extends CommittedOffset {
 
 interface Replay {
   next: number
-  /** By group and partition. A deleted offset is -1. */
+  /** Keyed by group and partition. A deleted offset is -1. */
   readonly commits: Map<string, Commit>
   /** The commits of the open transaction of each producer. */
   readonly open: Map<string, Commit[]>
@@ -29,7 +29,7 @@ export class GroupOffsets {
     this.#archive = archive
   }
 
-  /** Goes on to a higher cut. `endings` are the transactions that are open there. */
+  /** Replays the log up to `cut`. `endings` are the outcomes of the transactions that are open there. */
   async readTo(
     log: SavedLog,
     cut: number,
@@ -69,7 +69,7 @@ function add(replay: Replay, batch: Buffer): void {
   }
   const isTransactional = isTransactionData(batch)
   const commits = recordsOf(batch).flatMap(({ key, value, offset: position }): Commit[] => {
-    // The types 0 and 1 are offsets. The others describe members.
+    // Key versions 0 and 1 are offset commits. The others are group metadata.
     const record = key === null || key.readInt16BE(0) > 1 ? null : decodeGroupRecord(key, value)
     if (record?.type !== 'OffsetCommit' && record?.type !== 'LegacyOffsetCommit') return []
     const { group: groupId, topic, partition } = record.key

@@ -13,7 +13,7 @@ export interface PlannedKeyTopic extends TopicSettings {
 }
 
 export interface KeyGenerations {
-  /** Those of the runs before and after the point in time. They are equal at the time of a run. */
+  /** The generations of the runs before and after the restore point. Equal when restoring to a run. */
   readonly before: number
   readonly after: number
   /** The user's choice, which overrides `before` and includes deleted keys. */

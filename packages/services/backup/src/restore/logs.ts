@@ -24,7 +24,7 @@ export interface TopicLogs extends TopicSettings {
 
 type Warn = (text: string) => void
 
-/** The topics at `atMs`. This is the time of the last of `runs`, or after that of the run before it. */
+/** The topics at `atMs`, which is later than the second-to-last of `runs` and no later than the last. */
 export function logsAt(runs: readonly Run[], atMs: number, warn: Warn): TopicLogs[] {
   let before = new Map<string, TopicLogs>()
   let after = before

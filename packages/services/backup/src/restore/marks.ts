@@ -1,6 +1,6 @@
 /**
- * The state of a restore is in the marks of its topics, as for a mirror. A mark is written before its topic, and keeps
- * clients out. When everything is restored, the marks make the topics writable.
+ * Like a mirror, a restore keeps its state in per-topic marks in the cluster config. A mark is written before its topic
+ * is created, and blocks clients until the restore completes.
  */
 import { type Kafka, partial } from '@ottla/client'
 import { randomProducerIdFloor } from '@ottla/client/internal'
@@ -20,7 +20,7 @@ export async function restoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopi
   )
 }
 
-/** Resolves when all brokers know the marks. null removes one. */
+/** Resolves once the marks have propagated to all brokers. A null mark is deleted. */
 export async function writeMarks(
   kafka: Kafka,
   marks: readonly (readonly [string, MirrorTopicState | null])[],
@@ -43,7 +43,7 @@ export async function writeMarks(
   }
 }
 
-/** Resolves to false if a broker hides the value, as those of Apache Kafka do. */
+/** Resolves to false if a broker redacts the value, as Apache Kafka does. */
 async function isShown(kafka: Kafka, key: string, value: string | undefined): Promise<boolean> {
   const { brokers } = await kafka.admin().cluster.describe()
   for (const { id } of brokers) {
@@ -62,7 +62,8 @@ export async function cancelRestore(kafka: Kafka): Promise<string[]> {
   const marks = await restoreMarks(kafka)
   const names = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
   if (names.length === 0) return []
-  if (names.length < marks.size) throw new BackupError('this restore only lacks its last step. Run it again')
+  if (names.length < marks.size)
+    throw new BackupError('this restore is complete except for its last step. Run it again')
   const { failed } = await partial(kafka.admin().topics.delete(names))
   for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
   await writeMarks(

@@ -39,7 +39,7 @@ export class PartitionRestore {
     this.#end = end
   }
 
-  /** Restores the log up to the cut, and ends its open transactions. `advance` gets bytes. */
+  /** Restores the log up to the cut, and ends its open transactions. Reports restored bytes to `advance`. */
   async restore(archive: Archive, cut: Cut, atMs: number, advance: (bytes: number) => void): Promise<void> {
     const { start } = cut.log
     let end = Math.max(start, cut.offset)
@@ -65,13 +65,13 @@ export class PartitionRestore {
     if (start > 0) await this.#kafka.admin().topics.deleteRecords({ ...this.#at, offset: start })
   }
 
-  /** A log whose last records were deleted gets an empty batch, as after a compaction. So no offset is used again. */
+  /** If the last records were deleted, appends an empty batch, as compaction does, so that no offset is reused. */
   async #endAt(end: number, atMs: number): Promise<void> {
     if (this.#end >= end) return
     await this.send([new BatchBuilder({ baseOffset: end - 1, lastOffsetDelta: 0, maxTimestampMs: atMs }).build()])
   }
 
-  /** Skips the batches that the target has. */
+  /** Skips batches that the target already has. */
   async send(batches: readonly Buffer[]): Promise<void> {
     let waiting: Buffer[] = []
     let size = 0
@@ -97,7 +97,7 @@ export class PartitionRestore {
     })
     await this.#kafka.engine.call(ProduceRequestType, request, leaderOf(topic, partition), {
       maxVersion: BY_NAME,
-      // A connection has one such request at a time.
+      // Each connection handles one restore request at a time.
       lane: `restore-${partition % 4}`,
       errorOf: ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,
     })

@@ -1,4 +1,4 @@
-/** Reads from a backup what a restore will write. The same id always gives the same batches, except for keys. */
+/** Plans what a restore writes. The same restore point always yields the same batches, except for keys. */
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import type { Archive } from '../archive.ts'
 import { BackupError, type Keyring, type Run, type SavedGroup } from '../format.ts'
@@ -11,7 +11,7 @@ import { chunksBelow } from './partition-restore.ts'
 import { listed } from './target.ts'
 
 export interface Point {
-  /** Names the last of the runs, and the time. */
+  /** Identifies the last run and the time. */
   readonly id: string
   readonly runs: readonly Run[]
   readonly atMs: number
@@ -25,7 +25,7 @@ export interface Plan {
   readonly acls: Run['acls']
 }
 
-/** Without a time, it is that of the last run, or that of the restore `begun`. */
+/** The time defaults to that of the restore in progress, or else to that of the last run. */
 export function pointOf(all: readonly Run[], wantedMs: number | undefined, begun: string | undefined): Point {
   const [attempt, time] = begun?.split('@') ?? []
   const last = all.at(-1)!
@@ -74,7 +74,7 @@ export async function planOf(
   }
 }
 
-/** The topics in which the brokers will delete restored records at once. */
+/** The topics whose retention would delete restored records immediately. */
 export function expiredTopics({ topics, cuts }: Plan, nowMs: number): string[] {
   const deleting = topics.filter(
     ({ configs }) => /delete/.test(configs['cleanup.policy'] ?? '') && Number(configs['retention.ms']) >= 0,

@@ -1,4 +1,4 @@
-/** The steps of a restore. Each of them can be repeated, so a restore that has crashed is simply run again. */
+/** The steps of a restore. Each is idempotent, so a crashed restore is simply run again. */
 
 import { forEachConcurrently, type ObjectStore } from '@ottla/base'
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
@@ -17,7 +17,7 @@ import { expiredTopics, type Plan, type Point, planOf, pointOf } from './plan.ts
 import { checkIdle, createTopics, fitted, listed, usedTopics } from './target.ts'
 
 export interface RestoreOptions extends Observer {
-  /** The point in time, in ms since 1970. Default: that of the last run. */
+  /** The point in time, in epoch milliseconds. Default: that of the last run. */
   readonly atMs?: number | undefined
   /**
    * Restores the encryption keys that the source had in this generation of the keyring, even those that it deleted
@@ -33,12 +33,12 @@ export interface RestoreOptions extends Observer {
 export interface Restored {
   readonly atMs: number
   readonly topics: number
-  /** True if an earlier call has done all of it. */
+  /** True if an earlier call had already completed the restore. */
   readonly wasComplete: boolean
 }
 
 /**
- * Fills an empty Ottla cluster from the backup in `store`, or goes on with a restore that has stopped. Rejects with a
+ * Fills an empty Ottla cluster from the backup in `store`, or resumes an interrupted restore. Rejects with a
  * BackupError, an ObjectStoreError or a KafkaError. The topics stay read-only until a call resolves.
  */
 export async function restoreBackup(kafka: Kafka, store: ObjectStore, options: RestoreOptions = {}): Promise<Restored> {

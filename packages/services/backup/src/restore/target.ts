@@ -15,7 +15,7 @@ const NAMED = 5
 export const listed = (names: readonly string[]): string =>
   names.slice(0, NAMED).join(', ') + (names.length > NAMED ? ` and ${names.length - NAMED} more` : '')
 
-/** The topics that have or had records, except those that `isKnown`. */
+/** The topics that have ever held records, except those matching `isKnown`. */
 export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolean): Promise<string[]> {
   const topics = (await kafka.admin().topics.list()).filter(
     ({ name }) => topicPolicy(name).backup !== 'never' && !isKnown(name),
@@ -27,7 +27,7 @@ export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolea
   return [...new Set(partitions.filter((at) => ends.get(nameOf(at))! > 0).map(({ topic }) => topic))]
 }
 
-/** A consumer or a worker of Connect would begin before its offsets are back. A schema registry only reads along. */
+/** A consumer or Connect worker would start before its offsets are restored. A schema registry is harmless. */
 export async function checkIdle(kafka: Kafka): Promise<void> {
   const [mirror] = (await kafka.admin().mirrors.stored()).links.keys()
   if (mirror !== undefined) throw new BackupError(`this cluster has a mirror. Run: ottla mirror delete ${mirror}`)
@@ -36,11 +36,11 @@ export async function checkIdle(kafka: Kafka): Promise<void> {
   )
   if (active.length === 0) return
   throw new BackupError(
-    `these groups have members: ${listed(active.map(({ groupId }) => groupId))}. Stop all consumers and workers of Connect until the restore is complete`,
+    `these groups have members: ${listed(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
   )
 }
 
-/** The topics as this cluster can have them. Changes nothing. */
+/** Adapts replication factors and configs to what the target supports, without modifying the target. */
 export async function fitted(
   kafka: Kafka,
   topics: readonly (TopicSettings & { readonly partitions: readonly unknown[] })[],
@@ -87,7 +87,7 @@ async function canTier(kafka: Kafka): Promise<boolean> {
   return error === undefined
 }
 
-/** Creates the missing topics. Those that exist are empty or from this restore, and get the configs. */
+/** Creates missing topics, and reconfigures existing ones, which are empty or belong to this restore. */
 export async function createTopics(kafka: Kafka, wanted: readonly NewTopic[], validateOnly: boolean): Promise<void> {
   const { topics, configs } = kafka.admin()
   const counts = new Map((await topics.list()).map(({ name, partitions }) => [name, partitions.length]))
@@ -96,7 +96,7 @@ export async function createTopics(kafka: Kafka, wanted: readonly NewTopic[], va
     .map(({ name }) => name)
   if (other.length > 0)
     throw new BackupError(
-      `these empty topics have another number of partitions than in the backup: ${listed(other)}. Delete them`,
+      `these empty topics have a different partition count than in the backup: ${listed(other)}. Delete them`,
     )
   const missing = wanted.filter(({ name }) => !counts.has(name))
   for (let at = 0; at < missing.length; at += TOPICS_AT_ONCE) {

@@ -13,7 +13,7 @@ const LONG = parseAvro('"long"')
 const BYTES = parseAvro('"bytes"')
 const HEADER = parseAvro('{"type":"map","values":"bytes"}')
 
-/** `records` are encoded. `codec` is `null` or `deflate`. The same arguments give the same bytes. */
+/** `records` are already encoded. `codec` is `null` or `deflate`. The output is deterministic. */
 export async function writeContainer(
   schema: string,
   records: readonly Buffer[],
@@ -36,15 +36,15 @@ export async function writeContainer(
 
 /** Throws if the file is damaged, too large, or has another codec than `null`, `deflate` or `zstandard`. */
 export async function readContainer(file: Buffer): Promise<{ schema: string; records: unknown[] }> {
-  if (!file.subarray(0, MAGIC.length).equals(MAGIC)) throw new RangeError('it is no Avro file')
+  if (!file.subarray(0, MAGIC.length).equals(MAGIC)) throw new RangeError('it is not an Avro file')
   const header = decodeAvro(file.subarray(MAGIC.length), HEADER) as Readonly<Record<string, Buffer>>
   const [schema, codec] = [String(header['avro.schema']), String(header['avro.codec'] ?? 'null')]
   const type = parseAvro(schema)
   const records: unknown[] = []
-  // The header and each block end with the same mark.
+  // The header and every block end with the same sync marker.
   const mark = file.subarray(-MARK_BYTES)
   const headerEnd = file.indexOf(mark)
-  // A map in blocks with sizes is a few bytes longer than ours.
+  // Other writers may include block sizes in the header map, which adds a few bytes.
   if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER, header).length) > MARK_BYTES) {
     throw new RangeError('it is cut off')
   }
@@ -56,7 +56,7 @@ export async function readContainer(file: Buffer): Promise<{ schema: string; rec
     if (!file.subarray(at, at + MARK_BYTES).equals(mark)) throw new RangeError('a block is damaged')
     const data = await unpacked(packed, codec, Math.max(bytesLeft, 1))
     bytesLeft -= data.length
-    // A count, the records and a zero are an array.
+    // Appending a zero turns the block into an Avro array.
     const block = decodeAvro(Buffer.concat([count, data, Buffer.of(0)]), { kind: 'array', items: type, props: {} })
     if ((block as unknown[]).length > data.length) throw new RangeError('a block has records without bytes')
     for (const record of block as unknown[]) records.push(record)
@@ -68,5 +68,5 @@ async function unpacked(packed: Buffer, codec: string, maxOutputLength: number):
   if (codec === 'null') return packed
   if (codec === 'deflate') return await promisify(inflateRaw)(packed, { maxOutputLength })
   if (codec === 'zstandard') return await promisify(zstdDecompress)(packed, { maxOutputLength })
-  throw new RangeError(`its codec is ${codec.slice(0, 20)}, and not deflate or zstandard`)
+  throw new RangeError(`its codec is ${codec.slice(0, 20)}, but only deflate and zstandard are supported`)
 }

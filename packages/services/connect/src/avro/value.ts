@@ -5,7 +5,7 @@ import { LogicalType, type Schema } from '../data/schema.ts'
 import { entriesOf, type Fields, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
 import { withDataErrors } from '../errors.ts'
 
-/** True if the plain value of this branch of a union could be taken for that of another one. */
+/** Whether a bare value of this union branch could be mistaken for another branch. */
 function needsName({ fields }: Schema, at: number): boolean {
   const { schema: own } = fields![at]!
   // A decimal is written as bytes here, but its branch would also take a number.
@@ -29,7 +29,7 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
   if (name === LogicalType.decimal) return decimalToBytes(value as string, scaleOf(schema))
   if (name === LogicalType.date) return Math.floor(msOf(name, value) / MS_PER_DAY)
   if (name === LogicalType.time || name === LogicalType.timestamp) return msOf(name, value)
-  // Numbers, texts and booleans stay as they are.
+  // Numbers, strings and booleans need no conversion.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {

@@ -1,7 +1,4 @@
-/**
- * Defines the settings of connectors, converters and transformations. The names of types and the texts of errors are
- * Kafka's.
- */
+/** Config definitions for connectors, converters and transformations, with Kafka's type names and error messages. */
 import { oneOf, type ParsedValue, parseType } from '@ottla/base/config-def'
 import { ConfigError } from '../errors.ts'
 
@@ -16,7 +13,7 @@ export interface ConfigKey<T> {
   readonly default: T | undefined
   /** The only allowed strings. */
   readonly oneOf?: readonly string[]
-  /** Reads the text of a user. Throws a ConfigError that says only what is wrong with the value. */
+  /** Parses a raw value. Throws a ConfigError with only the reason; the caller adds the setting's name. */
   readonly read: (text: string) => T
 }
 

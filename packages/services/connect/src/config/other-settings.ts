@@ -1,6 +1,6 @@
 /**
- * No setting is ignored. A plugin that takes the name of an original lists each setting of that original which is not
- * in its own definition, and says what happens with it.
+ * No setting is silently ignored. A plugin that replaces a Java plugin lists every upstream setting that it does not
+ * define, and how that setting is handled.
  */
 import { closest, distance } from 'fastest-levenshtein'
 import { ConfigError } from '../errors.ts'
@@ -10,9 +10,9 @@ export interface OtherSettings {
   /** One `*` in a name stands for any characters, as in `column.mask.with.*.chars`. */
   readonly names: readonly string[]
   readonly use: 'implemented' | 'no effect' | 'refused'
-  /** A sentence for users. */
+  /** Shown to users. */
   readonly reason: string
-  /** The values of a refused setting that ask for what Ottla does anyway. Their case does not matter. */
+  /** Values of a refused setting that match Ottla's behaviour anyway. Case-insensitive. */
   readonly accepted: readonly string[]
 }
 
@@ -26,12 +26,12 @@ export function noEffect(reason: string, names: readonly string[]): OtherSetting
   return { names, use: 'no effect', reason, accepted: [] }
 }
 
-/** Settings that Ottla does not carry out. `instead` says what users can do. An empty value is always accepted. */
+/** Unsupported settings. `instead` suggests an alternative. An empty value is always accepted. */
 export function refused(instead: string, names: readonly string[], accepted: readonly string[] = []): OtherSettings {
   return { names, use: 'refused', reason: instead, accepted }
 }
 
-/** Settings come from outside, and the search for each one takes time. */
+/** Bounds the lookup work for an untrusted config. */
 const MAX_SETTINGS = 10_000
 const MAX_SUGGESTIONS = 20
 
@@ -42,9 +42,9 @@ export interface SettingProblems {
 }
 
 /**
- * Checks the settings that `def` does not have. A refused one is an error, and an unknown one is a warning. An exact
- * name counts before a name with `*`, and otherwise the first entry counts. No message has a value. Throws a
- * ConfigError if there are too many settings.
+ * Checks the settings missing from `def`: refused ones are errors, unknown ones are warnings. Exact names take
+ * precedence over wildcards, then the first entry wins. Messages never contain values. Throws a ConfigError if there
+ * are too many settings.
  */
 export function checkOtherSettings(def: ConfigDef, others: readonly OtherSettings[], props: Props): SettingProblems {
   const [errors, warnings] = [new Map<string, string>(), new Map<string, string>()]
@@ -71,12 +71,12 @@ function matches(pattern: string, name: string): boolean {
   return end !== undefined && name.length >= pattern.length && name.startsWith(start!) && name.endsWith(end)
 }
 
-/** A worker of Apache Kafka can store null as a value. */
+/** An Apache Kafka worker can store null as a value. */
 function isAccepted({ accepted }: OtherSettings, value: string | null): boolean {
   return ['', ...accepted].some((one) => one.toLowerCase() === (value ?? '').trim().toLowerCase())
 }
 
-/** The time for a comparison of two names grows with the product of their lengths. */
+/** Computing the edit distance takes quadratic time. */
 const MAX_NAME_LENGTH = 200
 /** Long names share long prefixes, which do not make them similar. */
 const MAX_DISTANCE = 4

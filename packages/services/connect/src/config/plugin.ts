@@ -6,7 +6,7 @@ export interface Plugin {
   /** The name in configurations, for example `org.apache.kafka.connect.transforms.InsertField$Value`. */
   readonly class: string
   readonly config: ConfigDef
-  /** What happens with the settings of the original that `config` does not have. */
+  /** How upstream settings that are missing from `config` are handled. */
   readonly otherSettings?: readonly OtherSettings[]
 }
 
@@ -14,7 +14,7 @@ export function shortName(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1)
 }
 
-/** As in Apache Kafka, the name of the class is enough without its package. */
+/** As in Apache Kafka, the simple class name also matches. */
 export function findPlugin<T extends Plugin>(plugins: readonly T[], name = ''): T | undefined {
   return plugins.find((one) => one.class === name.trim() || shortName(one.class) === name.trim())
 }

@@ -7,7 +7,7 @@ import type { ConfigKey } from './key.ts'
 export type ConfigDef = Readonly<Record<string, ConfigKey<unknown>>>
 /** The definition of settings with the types in `T`. */
 export type ConfigDefOf<T> = { readonly [K in keyof T]: ConfigKey<T[K]> }
-/** What a user has written. */
+/** Raw, unparsed settings. */
 export type Props = Readonly<Record<string, string>>
 /** The types of the settings of `D`. */
 export type Config<D extends ConfigDef> = { readonly [K in keyof D]: D[K] extends ConfigKey<infer T> ? T : never }

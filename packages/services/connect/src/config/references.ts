@@ -14,7 +14,7 @@ export async function resolveFileProps(props: Props): Promise<Props> {
   return await merged(props, resolveOwnReferences(mapOf(props)))
 }
 
-/** Wraps a logger so that messages, string fields and errors show references in place of their resolved values. */
+/** Wraps a logger so that messages, string fields and errors show references instead of their resolved values. */
 export function redactingLogger(logger: Logger, written: Props, resolved: Props): Logger {
   const redact = (text: string): string => redactResolvedValues(text, mapOf(written), mapOf(resolved))
   const redactField = (value: unknown): unknown =>

@@ -20,7 +20,7 @@ export const fileSource: Connector = sourceConnector({
   config: {
     file: string('The file to read. It may grow.'),
     topic: string('The topic for its lines.'),
-    'batch.size': int('The number of lines that are read at once.', { default: 2000 }),
+    'batch.size': int('The number of lines to read per batch.', { default: 2000 }),
   },
   validate: ({ file }) => problemOfPath('file', file),
   async *read({ config: { file, topic, 'batch.size': limit }, offsetOf, signal }) {
@@ -77,7 +77,7 @@ export const fileSink: Connector = sinkConnector({
   validate: ({ file }) => problemOfPath('file', file),
   open: async ({ config: { file } }) => {
     const stream: WriteStream = createWriteStream(allowedPath(file), { flags: 'a' })
-    // `write` gets each error, too. Without a listener, a full disk would end the process.
+    // `write` gets each error, too. Without a listener, a full disk would crash the process.
     stream.on('error', () => {})
     await once(stream, 'open')
     return {

@@ -31,7 +31,7 @@ export const connectors: readonly Connector[] = [
   httpSource,
   icebergSink,
   jdbcSink,
-  // The short name JdbcSink means the first of the two.
+  // Order matters: the short name JdbcSink resolves to the first of the two JDBC sinks.
   debeziumJdbcSink,
   jdbcSource,
   mariaDbChanges,

@@ -1,9 +1,9 @@
 import { ConfigError } from '../errors.ts'
 
-/** Loads a package that only one connector needs. It is not a part of Ottla, so the user may have to install it. */
+/** Imports an optional dependency of a connector, which the user may have to install. */
 export async function installed(name: string, purpose: string): Promise<unknown> {
   try {
-    // If the name were written here, the build would put the package into the bundle.
+    // A literal specifier would make the build bundle the package.
     return await import(name)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error

@@ -21,7 +21,7 @@ const record = {
 it.each([
   [httpSink, 'http.url', { 'max.retries': '0' }],
   [elasticsearchSink, 'connection.url', {}],
-])('sends the login of an address as a header, and tells no password: %#', async (connector, setting, others) => {
+])('sends URL credentials as a header, and never reveals the password: %#', async (connector, setting, others) => {
   const logins = new Set<string | undefined>()
   const server = createServer((request, response) => {
     logins.add(request.headers.authorization)

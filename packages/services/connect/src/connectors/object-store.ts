@@ -11,7 +11,7 @@ export async function openStore(url: string, options: ObjectStoreOptions, signal
   return store
 }
 
-/** Throws the error again, as one that tells the worker whether to retry. */
+/** Rethrows a store error as one that tells the worker whether to retry. */
 export function connectorErrorOf(error: unknown): never {
   if (!(error instanceof ObjectStoreError)) throw error
   if (error.retriable) throw new RetriableError(error.message, { cause: error })

@@ -5,7 +5,7 @@ import { pause } from '../timers.ts'
 const FIRST_PAUSE_MS = 300
 const LONGEST_PAUSE_MS = 10_000
 
-/** Calls `read` again, after growing pauses, while its failures can pass. */
+/** Restarts `read` with exponential backoff after retriable errors. */
 export async function* reconnecting<T>(
   { signal, reportRetry }: Pick<TaskContext<never>, 'signal' | 'reportRetry'>,
   read: () => AsyncIterable<T>,

@@ -5,19 +5,20 @@ import type { Props } from '../config/read.ts'
 import type { Data } from '../data/schema.ts'
 
 /**
- * Converts data to the bytes of a record and back. Throws a DataError, or a RetriableError if another system is away.
+ * Converts data to the bytes of a record and back. Throws a DataError, or a RetriableError if another system is
+ * unavailable.
  */
 export interface Converter {
   toBytes(topic: string, data: Data): Buffer | null | Promise<Buffer | null>
   fromBytes(topic: string, bytes: Buffer | null, headers?: ConsumerRecord['headers']): Data | Promise<Data>
   /** True once it has read or written encrypted data. From then on, an error about a record may quote a secret. */
   readonly hasSecrets?: boolean
-  /** A task sets it, for the rules with the action DLQ. */
+  /** Set by the task, for rules with the DLQ action. */
   sendDeadLetter?: RegistryConnection['sendDeadLetter']
 }
 
 export interface ConverterType extends Plugin {
-  /** Where the list of plugins offers it. Default: for records and for headers. */
+  /** Restricts how the plugin list presents the converter. Default: for both records and headers. */
   readonly only?: 'records' | 'headers'
   /** `part` is what the converter is used for. */
   readonly make: (props: Props, part: 'key' | 'value') => Converter

@@ -27,7 +27,7 @@ export const headerConverter: Converter = {
   fromBytes: (_topic, bytes) => (bytes === null ? NOTHING : guess(bytes.toString())),
 }
 
-/** The schema decides the form of a time. In Apache Kafka the value does, so times before 1970 lose their date. */
+/** The schema determines a time's format. Apache Kafka uses the value, so times before 1970 lose their date. */
 function stringOf(schema: Schema | null, value: unknown): string {
   const text = textOf(schema, value)
   if (schema?.name === LogicalType.date) return text.slice(0, text.indexOf('T'))

@@ -8,19 +8,19 @@ import { DataError } from '../errors.ts'
 export interface JsonOptions {
   /** Decimals as JSON numbers (NUMERIC), or as the bytes of a large integer (BASE64). */
   readonly decimals: 'BASE64' | 'NUMERIC'
-  /** Writes the default of a schema in place of null. Default: true. */
+  /** Writes the default of a schema instead of null. Default: true. */
   readonly useDefaults?: boolean
-  /** If the keys of a map are not texts, each entry is `{key, value}` in place of a pair. */
+  /** Writes entries of maps with non-string keys as `{key, value}` instead of pairs. */
   readonly namesEntries?: boolean
 }
 
-/** A tree for `JSON.stringify`. */
+/** Converts a value to input for `JSON.stringify`. */
 export function toJson(schema: Schema | null, value: unknown, options: JsonOptions): unknown {
   if (value === null || value === undefined) return nullToJson(schema, options)
   if (schema === null) return plainToJson(value)
   const logical = logicalToJson(schema, value, options)
   if (logical !== undefined) return logical
-  // Numbers, texts and booleans need no case of their own.
+  // The default case handles numbers, strings and booleans.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
@@ -54,7 +54,7 @@ function nullToJson(schema: Schema | null, options: JsonOptions): unknown {
 
 /** A value without a schema. */
 function plainToJson(value: unknown): unknown {
-  // JSON has no such numbers. Apache Kafka writes them as strings, too.
+  // JSON has no NaN or infinity. Apache Kafka also writes them as strings.
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (typeof value === 'bigint') return jsonNumber(String(value))
   if (typeof value !== 'object' || value === null || value instanceof Decimal) return value
@@ -88,8 +88,8 @@ function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknow
 }
 
 /**
- * Reads a value. `json` comes from `parseJson`. With `keepsNull`, a default replaces only a missing field, and no null
- * that the schema allows.
+ * Reads a value. `json` comes from `parseJson`. With `keepsNull`, a default replaces only a missing field, not an
+ * explicit null that the schema allows.
  */
 export function fromJson(schema: Schema | null, json: unknown, keepsNull = false): unknown {
   if ((json ?? null) === null && keepsNull && schema?.optional === true) return null

@@ -10,11 +10,11 @@ import { fromJson, type JsonOptions, toJson } from './json-value.ts'
 export interface JsonConverterOptions extends JsonOptions {
   /** Each record contains its schema: `{"schema": …, "payload": …}`. */
   readonly schemas: boolean
-  /** With `schemas`: records that are read have only their payload, and this is their schema (KIP-1054). */
+  /** With `schemas`: the schema of incoming records, which then carry only their payload (KIP-1054). */
   readonly fixedSchema?: Schema | null
 }
 
-/** A program has few schemas. The limit only protects against one that makes a new schema for each record. */
+/** Guards against producers that generate a new schema forevery record. */
 const MAX_SCHEMAS = 1000
 
 export class JsonConverter implements Converter {
@@ -57,7 +57,7 @@ export class JsonConverter implements Converter {
     return text
   }
 
-  /** Records with equal schemas share one object, so others can use it as a key. */
+  /** Interns schemas, so that callers can cache by identity. */
   #schemaOf(json: unknown): Schema {
     const text = JSON.stringify(json)
     return this.#schemas.getOrCompute(text, () => schemaFromJson(json))

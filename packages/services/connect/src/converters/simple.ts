@@ -1,4 +1,4 @@
-/** Converters for keys and values that are one text, number or byte array. */
+/** Converters for strings, numbers and byte arrays. */
 import { Decimal } from '@ottla/base'
 import { type Data, type Schema, type SchemaType } from '../data/schema.ts'
 import { kindOf } from '../data/values.ts'
@@ -34,7 +34,7 @@ export const bytesConverter: Converter = {
   fromBytes: (_topic, bytes) => ({ schema: BYTES, value: bytes }),
 }
 
-/** `ShortConverter`, `IntegerConverter` and so on: a number with the highest byte first. */
+/** `ShortConverter`, `IntegerConverter` and the like, all big-endian. */
 export function numberConverter(
   type: SchemaType,
   size: number,
@@ -47,7 +47,7 @@ export function numberConverter(
       if ((given ?? null) === null) return null
       const value = given instanceof Decimal && (type === 'float' || type === 'double') ? Number(given) : given
       const kinds = type === 'boolean' ? ['boolean'] : ['number', 'bigint']
-      // A Buffer would make 0 of a string, and cut off a fraction.
+      // Buffer would silently coerce a string to 0, and truncate a fraction.
       if (!kinds.includes(typeof value) || (type.startsWith('int') && !Number.isInteger(Number(value)))) {
         throw new DataError(`${kindOf(value)} is not ${type}`)
       }

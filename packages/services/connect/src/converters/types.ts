@@ -110,7 +110,7 @@ function number(type: 'int32' | 'int16' | 'float' | 'double', size: number, writ
   )
 }
 
-/** `setting` is for example `key.converter`. The settings of the converter begin with it. Throws a ConfigError. */
+/** `setting`, such as `key.converter`, is the prefix of the converter's settings. Throws a ConfigError. */
 export function converterOf(name: string, setting: string, props: Props): Converter {
   const type = findPlugin(converters, name)
   if (type === undefined) {

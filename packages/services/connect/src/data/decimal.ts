@@ -9,7 +9,7 @@ export function scaleOf(schema: Schema): number {
   return withDataErrors(() => decimalScale(schema))
 }
 
-/** `12.5` with scale 2 becomes the integer 1250 in two's complement, the highest byte first. */
+/** `12.5` with scale 2 becomes the integer 1250 in big-endian two's complement. */
 export function decimalToBytes(text: string, scale: number): Buffer {
   return withDataErrors(() => Decimal.of(text).withScale(scale).toBytes())
 }

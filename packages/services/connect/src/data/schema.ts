@@ -1,13 +1,11 @@
-/**
- * Schemas of keys, values and headers. They are those of Kafka Connect, and have the form that JsonConverter writes.
- */
+/** Kafka Connect's schemas for keys, values and headers, in the shape that JsonConverter writes. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { type Field, LogicalType, type Schema } from '@ottla/schema/connect-schema'
 
 export { type Field, LogicalType, type Schema, type SchemaType } from '@ottla/schema/connect-schema'
 
-/** A value with its schema. The schema is null if the source of the data has none. */
+/** A value and its schema, which is null for schemaless data. */
 export interface Data {
   readonly schema: Schema | null
   readonly value: unknown

@@ -12,7 +12,7 @@ export function isFields(value: unknown): value is Fields {
   return !(value instanceof Uint8Array || value instanceof Date || value instanceof Map || value instanceof Decimal)
 }
 
-/** Throws unless `value` is an object. `purpose` says in the error what needs it. */
+/** Throws unless `value` is an object. `purpose` names the operation in the error. */
 export function fieldsOf(value: unknown, purpose: string): Fields {
   if (!isFields(value)) throw new DataError(`${purpose} needs an object with fields, and not ${kindOf(value)}`)
   return value
@@ -24,7 +24,7 @@ export function itemsOf(value: unknown): readonly unknown[] {
   return value
 }
 
-/** The keys and values of a map. Throws if `value` is none. */
+/** Throws unless `value` is a map. */
 export function entriesOf(value: unknown): (readonly [key: unknown, value: unknown])[] {
   return value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, 'a map'))
 }
@@ -40,10 +40,7 @@ export function valueOf(fields: Fields, name: string, schema: Schema | undefined
   return (value ?? null) === null && useDefault ? (schema?.default ?? null) : value
 }
 
-/**
- * The ms since 1970 of a time for the logical type `name`. Databases have times that no Date can hold, such as
- * `infinity`.
- */
+/** Converts a value of the logical type `name` to epoch milliseconds. Throws for times such as `infinity`. */
 export function msOf(name: string, value: unknown): number {
   if (!(value instanceof Date)) throw new DataError(`${name} needs a time, and not ${kindOf(value)}`)
   const ms = value.getTime()
@@ -51,7 +48,7 @@ export function msOf(name: string, value: unknown): number {
   return ms
 }
 
-/** A string for error messages. */
+/** Describes the type of a value for error messages. */
 export function kindOf(value: unknown): string {
   if (value === null || value === undefined) return 'null'
   if (Array.isArray(value)) return 'an array'
@@ -61,7 +58,7 @@ export function kindOf(value: unknown): string {
   return typeof value === 'object' ? 'an object' : `a ${typeof value}`
 }
 
-/** The settings in a JSON object. Numbers and booleans become texts, and null removes a setting. */
+/** Converts a JSON object to settings. Numbers and booleans become strings, and nulls are dropped. */
 export function settingsOf(fields: Fields): Readonly<Record<string, string>> {
   const texts = Object.entries(fields).flatMap(([name, value]) => {
     if (value === null) return []

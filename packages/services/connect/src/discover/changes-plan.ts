@@ -1,4 +1,4 @@
-/** Settings for a connector that follows the log of a database, so that it also sees deleted rows. */
+/** Plans a change data capture connector, which also sees deleted rows. */
 import { crc32 } from 'node:zlib'
 import type { Props } from '../config/read.ts'
 import { serverOf } from '../connectors/debezium/mysql/server.ts'
@@ -10,7 +10,7 @@ import type { Table } from './tables.ts'
 
 const MAX_SLOT_NAME = 63
 
-/** Throws a ConfigError if the database does not allow it. */
+/** Throws a ConfigError if the database is not set up for change data capture. */
 export async function checkLog(database: Database, { kind, connection }: DatabaseAddress): Promise<void> {
   if (kind === 'sqlite') throw new ConfigError('--changes is only for PostgreSQL, MySQL and MariaDB')
   if (kind === 'mysql') {
@@ -58,7 +58,7 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
       }
     : {
         'connector.class': 'io.debezium.connector.mysql.MySqlConnector',
-        // Each client of the log needs a number of its own. Servers have small ones.
+        // Each replication client needs a unique server id. Real servers usually have small ones.
         'database.server.id': String(1_000_000 + (crc32(name) % 1_000_000_000)),
         'include.schema.changes': 'false',
       }

@@ -21,7 +21,7 @@ export async function parseDatabaseAddress(address: string): Promise<DatabaseAdd
   return address.startsWith('sqlite:') ? await fileAt(address.slice('sqlite:'.length)) : serverAt(address)
 }
 
-/** Errors say what the user can do. */
+/** Runs `work` on a connection, and translates failures to actionable errors. */
 export async function withDatabase<T>(
   { connection }: DatabaseAddress,
   work: (database: Database) => Promise<T>,
@@ -44,13 +44,13 @@ export async function withDatabase<T>(
 
 async function fileAt(path: string): Promise<DatabaseAddress> {
   const file = resolve(path)
-  // SQLite would create it.
+  // SQLite would create a missing file.
   if ((await stat(file).catch(() => null))?.isFile() !== true) throw new ConfigError(`there is no file ${file}`)
   const name = basename(file).replace(/(?<=.)\.\w+$/, '')
   return { kind: 'sqlite', name, connection: { 'connection.url': `jdbc:sqlite:${file}` } }
 }
 
-/** The worker has other variables and maybe another user, so user and password are always settings. */
+/** The worker may have a different environment and OS user, so credentials are always set explicitly. */
 function serverAt(address: string): DatabaseAddress {
   const url = parseServerUrl(address)
   if (url === null) {

@@ -1,4 +1,4 @@
-/** Looks at the tables of a database, and finds settings for a connector. */
+/** Inspects a database's tables, and plans connectors for them. */
 import { ConfigError } from '../errors.ts'
 import { checkLog, planForChanges } from './changes-plan.ts'
 import { chosen } from './chosen.ts'
@@ -20,7 +20,7 @@ export async function planForDatabase(address: string, wishes: Wishes): Promise<
   })
 }
 
-/** One connector reads all tables with the same settings. */
+/** Tables that need the same settings share a connector. */
 function planForRows(place: DatabaseAddress, tables: readonly Table[]): readonly Plan[] {
   const groups = new Map<string, { readonly tables: Table[]; readonly reading: ReturnType<typeof howToRead> }>()
   for (const table of tables) {
@@ -49,7 +49,7 @@ function planForRows(place: DatabaseAddress, tables: readonly Table[]): readonly
   })
 }
 
-/** Each topic goes into the table with the same name, or into the one at the same place of `--tables`. */
+/** Each topic maps to the table of the same name, or to the corresponding entry of `--tables`. */
 function planForTopics(
   place: DatabaseAddress,
   all: readonly Table[],

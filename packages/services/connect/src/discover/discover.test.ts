@@ -55,7 +55,7 @@ it('tables of a database with the same kind of key share a connector', async () 
   await expect(plansFor(file, { ...NOTHING, tables: ['order'] })).rejects.toThrow('there is no table order in shop')
 })
 
-it('a time of the last change is used only if it finds every row', () => {
+it('uses a last-modified column only if it covers every row', () => {
   const column = (name: string, kind: TableColumn['kind'], isRequired = true): TableColumn => ({
     name,
     kind,
@@ -74,7 +74,7 @@ it('a time of the last change is used only if it finds every row', () => {
   })
 })
 
-it('lines of a file become records, and records lines', async () => {
+it('plans a file source and a file sink', async () => {
   const file = join(scratch(), 'access.log')
   await expect(plansFor(file, NOTHING)).rejects.toThrow(`there is no file ${file}`)
   expect(await plansFor(file, { ...NOTHING, topics: ['orders'] })).toMatchObject([
@@ -84,7 +84,7 @@ it('lines of a file become records, and records lines', async () => {
   expect(await plansFor(file, NOTHING)).toMatchObject([{ name: 'access', config: { file, topic: 'access' } }])
 })
 
-it('a search engine gets documents, and another server requests', async () => {
+it('plans an Elasticsearch sink for a search engine, and an HTTP sink for other servers', async () => {
   const server = createServer((_request, response) => {
     response.setHeader('content-type', 'application/json')
     response.end('{"cluster_name":"shop","version":{"number":"3.5.0"}}')

@@ -1,4 +1,4 @@
-/** Finds the settings of connectors for an address: of a database, a web server or a file. */
+/** Plans connectors for the address of a database, web server or file. */
 import { open, stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { ConfigError } from '../errors.ts'
@@ -12,7 +12,7 @@ const SQLITE_START = 'SQLite format 3\0'
 const OTHERS =
   'For other systems, write the settings yourself: `ottla connect create NAME connector.class=CLASS KEY=VALUE`'
 
-/** Throws a ConfigError that says what to do. */
+/** Throws an actionable ConfigError. */
 export async function plansFor(address: string, wishes: Wishes): Promise<readonly Plan[]> {
   const url = address.replace(/^jdbc:/, '')
   if (/^mongodb(\+srv)?:/.test(url)) return await planForMongoDb(url, wishes)
@@ -24,7 +24,7 @@ export async function plansFor(address: string, wishes: Wishes): Promise<readonl
   if (isDatabase || (!url.includes('://') && (await isSqlite(url)))) {
     return await planForDatabase(isDatabase ? url : `sqlite:${url}`, wishes)
   }
-  if (wishes.tables.length > 0) throw new ConfigError(`--tables is only for databases, and ${address} is none`)
+  if (wishes.tables.length > 0) throw new ConfigError(`--tables is only for databases, and ${address} is not one`)
   if (/^https?:\/\//.test(url)) return [await planForWeb(url, wishes)]
   if (url.includes('://')) {
     throw new ConfigError(

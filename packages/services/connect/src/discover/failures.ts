@@ -1,4 +1,4 @@
-/** Says in one line why a database cannot be used, and what to do. */
+/** Translates database connection failures to actionable one-line errors. */
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 

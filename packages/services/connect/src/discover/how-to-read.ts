@@ -4,7 +4,7 @@ import type { Table } from './tables.ts'
 
 export interface Reading {
   readonly settings: Props
-  /** For people: which rows become records. */
+  /** Tells the user which rows become records. */
   readonly says: string
 }
 
@@ -48,9 +48,7 @@ export function howToRead(table: Table): Reading {
   }
 }
 
-/**
- * The columns with the time of the last change. One of them must always have a value, otherwise rows would be missed.
- */
+/** The last-modified columns. At least one must be NOT NULL, or rows would be missed. */
 function timesOf({ columns }: Table): readonly string[] {
   const find = (words: string): Table['columns'][number] | undefined => {
     const pattern = new RegExp(`^(${words})(at|on|time|date|timestamp|ts)?$`, 'i')

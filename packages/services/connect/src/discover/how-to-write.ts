@@ -9,14 +9,14 @@ const UNWRAP = {
   'delete.tombstone.handling.mode': 'delete-to-tombstone',
 }
 
-/** `keys` are the columns of the primary key. `says` is for people. */
+/** `keys` are the primary key columns. `summary` is shown to the user. */
 export function howToWrite(keys: readonly string[], format?: TopicFormat): { says: string; settings: Props } {
   const { keyFields = [], isKeyOneValue = true, hasChanges = false } = format ?? {}
   const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
   const deletes = isInKey && (isKeyOneValue ? keys.length === 1 : keys.length > 0)
   const steps: Record<string, Props> = hasChanges ? { row: UNWRAP } : {}
   if (!deletes) steps['rows'] = { type: `${TRANSFORMS}.Filter`, predicate: 'empty' }
-  // The last records may have had this field as their key by chance. So only tombstones depend on it.
+  // The sampled keys may match this field by coincidence, so only tombstones rely on the record key.
   else if (isKeyOneValue)
     steps['key'] = { type: `${TRANSFORMS}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }

@@ -4,7 +4,7 @@ import { hasSchemas, PLAIN_JSON, type Plan, safeName, TEXT, type Wishes } from '
 
 const PROBE_MS = 3000
 
-/** `address` is that of a REST catalog. Its query has settings of the catalog, such as `warehouse`. */
+/** `address` is a REST catalog URL. Its query string holds catalog settings, such as `warehouse`. */
 export async function planForIceberg(
   address: string,
   { topics, tables, formats, changes }: Wishes,
@@ -48,7 +48,7 @@ export async function planForIceberg(
   })
 }
 
-/** No error, because the worker may be in another network. It sends no login, so a refusal is fine. */
+/** Only warns, because the worker may be in another network. The probe is anonymous, so a denial is acceptable. */
 async function doubtAbout(uri: string): Promise<string | null> {
   try {
     const response = await fetch(`${uri}/v1/config`, { signal: AbortSignal.timeout(PROBE_MS), redirect: 'manual' })

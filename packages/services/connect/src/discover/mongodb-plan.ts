@@ -1,4 +1,4 @@
-/** Settings for a database of MongoDB. Its collections take the place of tables. */
+/** Plans MongoDB connectors, treating collections as tables. */
 import { clientOf, loadDriver, partsOf } from '../connectors/mongodb/connection.ts'
 import { collectionsOf, NO_REPLICA_SET } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'

@@ -1,26 +1,26 @@
-/** A connector that somebody could create. */
+/** A proposed connector. */
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 
 export interface Plan {
   readonly name: string
   readonly config: Props
-  /** For people: what goes where. */
+  /** Describes the data flow to the user. */
   readonly says: readonly string[]
   /** The topics that the connector writes. */
   readonly topics: readonly string[]
-  /** For people: what to do when the connector is deleted. */
+  /** Cleanup advice for when the connector is deleted. */
   readonly afterwards?: string
 }
 
 export interface Wishes {
   /** Tables to read. Empty: the only one. `*`: all. */
   readonly tables: readonly string[]
-  /** Topics to bring to the address. Empty: the connector reads from the address. */
+  /** The topics to export to the address. If empty, the plan is for a source. */
   readonly topics: readonly string[]
-  /** Follow the log of the database, and not its tables. */
+  /** Whether to use change data capture instead of polling. */
   readonly changes: boolean
-  /** By topic, as far as they are known. */
+  /** The detected formats, by topic. */
   readonly formats?: ReadonlyMap<string, TopicFormat>
 }
 
@@ -30,7 +30,7 @@ export interface TopicFormat {
   readonly value: Props
   /** True if the values are change events of Debezium, and not rows. */
   readonly hasChanges: boolean
-  /** The fields of the key. For a key that is one value: the fields of the value that are equal to it. */
+  /** The key's fields. For a primitive key, the value fields that equal it. */
   readonly keyFields: readonly string[] | 'primary key'
   readonly isKeyOneValue: boolean
 }
@@ -55,7 +55,7 @@ export function hasSchemas(settings: Props = {}): boolean {
   )
 }
 
-/** A string that can be a part of the name of a topic. */
+/** Sanitizes a string for use in a topic name. */
 export function safeName(text: string): string {
   return text.replaceAll(/[^\w.-]+/g, '_')
 }

@@ -5,13 +5,13 @@ import type { DatabaseAddress } from './database-address.ts'
 export interface TableColumn {
   readonly name: string
   readonly kind: 'whole number' | 'time' | 'other'
-  /** False: some rows may have no value. */
+  /** Whether the column is NOT NULL. */
   readonly isRequired: boolean
   readonly isKey: boolean
 }
 
 export interface Table {
-  /** As settings name it: with the schema, if the database does not find it without. */
+  /** Schema-qualified if the table is not on the search path. */
   readonly name: string
   readonly columns: readonly TableColumn[]
   /** False if the user has no permission. */
@@ -36,7 +36,7 @@ const SQLITE_TABLES = `
   WHERE t.type IN ('table', 'view') AND t.name NOT LIKE 'sqlite_%'
   ORDER BY t.name, c.cid`
 
-/** The user sees only tables that the user may read. */
+/** MySQL lists only the tables that the user may read. */
 const MYSQL_TABLES = `
   SELECT table_name AS "table", 1 AS readable, column_name AS name, data_type AS type,
     is_nullable = 'NO' AS required, column_key = 'PRI' AS "key"
@@ -53,7 +53,7 @@ const TABLES = { postgres: POSTGRES_TABLES, mysql: MYSQL_TABLES, sqlite: SQLITE_
 const TIME_ZONES = {
   postgres: `SELECT reset_val AS zone FROM pg_settings WHERE name = 'TimeZone'`,
   mysql: `SELECT IF(@@global.time_zone = 'SYSTEM', @@system_time_zone, @@global.time_zone) AS zone`,
-  // It has no type for times.
+  // SQLite has no temporal types.
   sqlite: `SELECT '' AS zone`,
 }
 

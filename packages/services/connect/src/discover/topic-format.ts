@@ -32,7 +32,7 @@ const BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
   PROTOBUF: 'io.confluent.connect.protobuf.ProtobufConverter',
 }
 
-/** null if nothing tells it. Throws a ConfigError if no converter fits the values. */
+/** Resolves to null if the format cannot be detected. Throws a ConfigError if no converter supports the values. */
 export async function formatOf(
   topic: string,
   { kafka, registryUrl, connectors }: Sources,
@@ -56,7 +56,7 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
       found.push(...records.filter(({ value }) => value !== null)) < SAMPLES ? null : records.at(-1)!
     await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_MS) })
   } catch (error) {
-    // Only the worker needs the permission to read it.
+    // The user need not be able to read the topic; only the worker does.
     if (!(error instanceof KafkaError) || !/^(UNKNOWN_TOPIC_OR|TOPIC_AUTHORIZATION)/.test(error.code)) throw error
   }
   return found
@@ -81,7 +81,7 @@ async function ofRecords(records: readonly ConsumerRecord[], registryUrl: string
   return { key, value, hasChanges: values.some(isEnvelope), ...keyFieldsOf(keys, values) }
 }
 
-/** null: the bytes are not strings, and have no known schema. */
+/** null if the bytes are not strings, and have no known schema. */
 async function converterFor(
   part: Part,
   records: readonly ConsumerRecord[],
@@ -131,7 +131,7 @@ function keyFieldsOf(keys: readonly Data[], values: readonly Data[]): Pick<Topic
   return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyOneValue: true }
 }
 
-/** The topic of a table can be empty, or its snapshot is still on its way. */
+/** A table's topic may still be empty, so derive the format from its source connector. */
 function ofSource(topic: string, connectors: readonly Props[]): TopicFormat | null {
   const source = connectors.find(
     (one) =>

@@ -1,4 +1,4 @@
-/** Settings for a web address. A search engine gets documents, and every other server requests. */
+/** Plans an Elasticsearch sink for a search engine, and an HTTP sink for any other URL. */
 import { parseJson, responseText } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'

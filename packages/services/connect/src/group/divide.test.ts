@@ -31,7 +31,7 @@ function settle(
 const sizes = (owned: ReadonlyMap<string, readonly WorkUnit[]>): number[] =>
   Array.from(owned.values(), ({ length }) => length)
 
-it('gives every part to a worker, and the same number of tasks to each', () => {
+it('assigns all work, and balances tasks across workers', () => {
   const all = [connector('a'), connector('b'), ...tasks('a', 5), ...tasks('b', 3)]
   const { owned, rounds } = settle(
     all,
@@ -43,7 +43,7 @@ it('gives every part to a worker, and the same number of tasks to each', () => {
   expect([sizes(owned), rounds]).toEqual([[5, 5], 1])
 })
 
-it('moves parts to a new worker in two rounds, and leaves the others where they are', () => {
+it('moves work to a new worker in two rebalances, and leaves the rest in place', () => {
   const all = tasks('a', 6)
   const { owned, rounds } = settle(
     all,
@@ -57,7 +57,7 @@ it('moves parts to a new worker in two rounds, and leaves the others where they 
   expect(owned.get('one')).toEqual(all.slice(0, 2))
 })
 
-it('stops what was deleted, and what runs twice', () => {
+it('revokes deleted and duplicated work', () => {
   const [kept, deleted] = [tasks('kept', 1), tasks('deleted', 2)]
   const { owned } = settle(
     kept,

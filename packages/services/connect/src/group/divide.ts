@@ -1,4 +1,4 @@
-/** Divides connectors and tasks among the workers of a group. */
+/** Assigns connectors and tasks to the workers of a group. */
 import type { WorkUnit } from './messages.ts'
 
 export interface Change {
@@ -9,8 +9,8 @@ export interface Change {
 const keyOf = ({ connector, task }: WorkUnit): string => `${connector}\n${task}`
 
 /**
- * Returns the change for each worker. `owned` has the parts that each worker runs now. A part that leaves a worker is
- * assigned only in the next round, when that worker has stopped it. So no part ever runs twice.
+ * Returns the change for each worker, given the units that it currently owns. A revoked unit is reassigned only in the
+ * next rebalance, after its owner has stopped it, so no unit ever runs twice.
  */
 export function divide(all: readonly WorkUnit[], owned: ReadonlyMap<string, readonly WorkUnit[]>): Map<string, Change> {
   const changes = new Map([...owned.keys()].map((worker) => [worker, { assigned: [], revoked: [] } as Change]))
@@ -37,7 +37,7 @@ function divideKind(
   for (const [worker, parts] of owned) {
     let load = 0
     for (const part of parts) {
-      // Not wanted any more, also with another worker, or too many for one worker.
+      // Revoke units that were deleted, that another worker also owns, or that exceed this worker's share.
       if (!free.delete(keyOf(part)) || load === most) changes.get(worker)!.revoked.push(part)
       else load++
     }

@@ -1,21 +1,18 @@
-/**
- * The messages between the workers of a group, inside JoinGroup and SyncGroup. The broker passes these bytes on without
- * changes.
- */
+/** The Connect group protocol, embedded in JoinGroup and SyncGroup as bytes that are opaque to the broker. */
 
 /** A connector, or one of its tasks. */
 export interface WorkUnit {
   readonly connector: string
-  /** null: the connector itself. Its worker divides the work into tasks. */
+  /** null for the connector itself, whose worker generates the task configs. */
   readonly task: number | null
 }
 
 export interface WorkerState {
-  /** The HTTP interface of the worker. */
+  /** The worker's REST URL. */
   readonly url: string
-  /** How much of the topic with configurations the worker has read. */
+  /** The worker's position in the config topic. */
   readonly configOffset: number
-  /** The parts that it runs. */
+  /** The connectors and tasks that the worker runs. */
   readonly parts: readonly WorkUnit[]
 }
 
@@ -23,7 +20,7 @@ export interface WorkerAssignment {
   readonly leader: string
   readonly leaderUrl: string
   readonly configOffset: number
-  /** In addition to those that the worker has already. */
+  /** Incremental: in addition to the units that the worker already owns. */
   readonly assigned: readonly WorkUnit[]
   readonly revoked: readonly WorkUnit[]
 }
@@ -60,7 +57,7 @@ export function encodeAssignment(assignment: WorkerAssignment): Buffer {
 export function decodeAssignment(bytes: Buffer): WorkerAssignment {
   const reader = new Reader(bytes)
   reader.int16()
-  if (reader.int16() !== 0) throw new Error('the leader of the workers cannot read the newest configurations')
+  if (reader.int16() !== 0) throw new Error('the group leader has not caught up with the config topic')
   const [leader, leaderUrl, configOffset] = [reader.string(), reader.string(), reader.int64()]
   return { leader, leaderUrl, configOffset, assigned: readParts(reader), revoked: readParts(reader) }
 }

@@ -1,4 +1,4 @@
-/** Makes a worker a member of its group, so that each connector and task runs on one worker only. */
+/** Manages a worker's group membership, so that each connector and task runs on exactly one worker. */
 
 import type { Kafka } from '@ottla/client'
 import type { RebalanceHandler } from '@ottla/client/internal'
@@ -17,7 +17,7 @@ import {
 export interface WorkerGroupOptions {
   readonly kafka: Kafka
   readonly groupId: string
-  /** The group replaces a worker after `sessionTimeoutMs` without a sign of life. */
+  /** The group evicts a worker after `sessionTimeoutMs` without a heartbeat. */
   readonly times: {
     readonly sessionTimeoutMs: number
     readonly heartbeatIntervalMs: number
@@ -25,12 +25,12 @@ export interface WorkerGroupOptions {
   }
   /** null: every member of the group is a peer. */
   readonly proofs: PeerAuthenticator | null
-  /** The HTTP interface of this worker. */
+  /** The REST API of this worker. */
   readonly url: string
   /** All connectors and tasks, from the newest configurations. */
   readonly allParts: () => Promise<readonly WorkUnit[]>
   readonly configOffset: () => number
-  /** Starts and stops parts. Resolves when those that are not in the list have stopped. */
+  /** Applies an assignment. Resolves when all units outside it have stopped. */
   readonly run: (parts: readonly WorkUnit[]) => Promise<void>
   readonly failed: (error: Error) => void
 }
@@ -63,7 +63,7 @@ export class WorkerGroup implements RebalanceHandler {
     this.#rounds.start()
   }
 
-  /** Call it when there are other connectors or tasks than before. */
+  /** Call when the set of connectors or tasks has changed. */
   changed(): void {
     this.#rounds.rejoin()
   }
@@ -93,7 +93,7 @@ export class WorkerGroup implements RebalanceHandler {
     }))
   }
 
-  /** If parts leave this worker, another round gives them to others. */
+  /** Revoked units are reassigned in a follow-up rebalance. */
   async take(assignment: Buffer): Promise<boolean> {
     const { assigned, revoked } = decodeAssignment(assignment)
     const isRevoked = (part: WorkUnit): boolean =>
@@ -117,7 +117,7 @@ export class WorkerGroup implements RebalanceHandler {
   }
 }
 
-/** Empty if the bytes are not those of a worker. One such member must not stop the others. */
+/** Empty for malformed metadata, so that one bad member cannot block the group. */
 function stateOf(memberId: string, metadata: Buffer): [string, WorkerState][] {
   try {
     return [[memberId, decodeState(metadata)]]

@@ -1,4 +1,4 @@
-/** The operations on connectors, as the HTTP interface offers them. Names and strings are those of Apache Kafka. */
+/** The connector operations of the REST API, with Apache Kafka's names and messages. */
 
 import { HIDDEN } from '@ottla/base'
 import { anyObject, checked, HttpError } from '@ottla/http'
@@ -56,7 +56,7 @@ export class Connectors {
     return await validated(this.#worker, this.#withSecrets(props))
   }
 
-  /** With `restart`, the parts that it concerns are RESTARTING. */
+  /** With `restart`, the affected connector and tasks are reported as RESTARTING. */
   status(name: string, restart?: { readonly includeTasks: boolean; readonly onlyFailed: boolean }): object {
     const { config, tasks } = this.#get(name)
     const stateOf = (task: TaskNumber): object => {
@@ -95,7 +95,7 @@ export class Connectors {
     await this.put(name, settingsOf({ ...this.#get(name).config, ...changed }), null, true)
   }
 
-  /** Workers of Apache Kafka send the tasks of their connectors to the leader of the group. */
+  /** Apache Kafka workers send the tasks of their connectors to the leader of the group. */
   async putTasks(name: string, given: unknown): Promise<void> {
     this.#get(name)
     const tasks = checked(TaskConfigs, given).map((config, task) => ({
@@ -126,7 +126,7 @@ export class Connectors {
     await this.#worker.configs.write({ type: 'restart', connector: name, includeTasks, onlyFailed })
   }
 
-  /** The password of the user never goes to another worker. Workers with authentication use their topic instead. */
+  /** User credentials are never forwarded. With authentication, the request goes through the config topic instead. */
   async restartTask(name: string, task: number): Promise<void> {
     if (this.#get(name).tasks[task] === undefined) throw new HttpError(404, `Unknown task: ${name}-${task}`)
     if (this.#worker.owns(name, task)) {
@@ -139,7 +139,7 @@ export class Connectors {
       await this.#worker.configs.write({ type: 'restart-task', connector: name, task })
       return
     }
-    // The states do not say whether the owner has TLS, and a request must not go from HTTPS to HTTP.
+    // The status does not reveal whether the owner uses TLS, and an HTTPS request must not be forwarded over HTTP.
     if (this.#worker.hasTls) throw new HttpError(409, `The worker ${owner} runs this task. Send the request to it`)
     const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
     const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
@@ -161,7 +161,7 @@ export class Connectors {
     }))
   }
 
-  /** Changes the given offsets. null forgets an offset. */
+  /** A null offset resets its partition. */
   async alterOffsets(name: string, given: unknown): Promise<void> {
     this.#checkStopped(name)
     const { offsets } = checked(Offsets, given)
@@ -205,7 +205,7 @@ export class Connectors {
     if (!this.#worker.host.worker['topic.tracking.enable']) throw new HttpError(403, 'Topic tracking is disabled.')
   }
 
-  /** Only the settings that say where the offsets are. A broken reference in another one must not hide them. */
+  /** Resolves only the settings that locate the offsets, so that a broken reference elsewhere cannot block access. */
   async #resolved(name: string): Promise<Props> {
     const { config } = this.#get(name)
     const places = Object.entries(config).filter(([key]) => /^(offsets\.storage\.topic|.*\.group\.id)$/.test(key))

@@ -1,4 +1,4 @@
-/** `/admin/loggers`: the levels of the log of a running worker (KIP-495, KIP-976). */
+/** `/admin/loggers`: changes log levels at runtime (KIP-495, KIP-976). */
 import { LogLevels } from '@ottla/base'
 import { checked, HttpError, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'

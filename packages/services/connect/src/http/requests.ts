@@ -1,4 +1,4 @@
-/** The bodies of requests. */
+/** Request body schemas. */
 import { anyObject, jsonObject, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Props } from '../config/read.ts'

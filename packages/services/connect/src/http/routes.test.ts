@@ -31,7 +31,7 @@ it('a dead letter names the converter or the transformation that has failed', as
   ])
 })
 
-it('the response to a restart shows only the parts that restart', async () => {
+it('a restart response marks only the affected instances as restarting', async () => {
   const { ask, kafka } = await startConnect({}, [idle])
   await kafka.producer().send('in', { value: 'no JSON' })
   await ask('PUT', '/connectors/out/config', SINK)

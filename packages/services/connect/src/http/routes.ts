@@ -10,7 +10,7 @@ import { loggerRoutes } from './loggers.ts'
 import { Config, NewConnector, Offsets, TaskConfigs } from './requests.ts'
 import { definitionOf, describedKeys } from './validate.ts'
 
-/** The version of Apache Kafka whose interface this is. Some tools compare it. */
+/** The Apache Kafka version whose REST API this implements. Some tools check it. */
 const VERSION = '4.3.1'
 
 export interface Call {
@@ -31,7 +31,7 @@ export function json(status: number, body: unknown, headers: Readonly<Record<str
 const empty = (status: number): Response => new Response(null, { status })
 
 export interface Route extends RouteSpec {
-  /** Returns a `Response`, or the JSON of one with the status 200. */
+  /** Returns a `Response`, or a value to send as JSON with status 200. */
   readonly run: (call: Call) => unknown
 }
 
@@ -86,7 +86,7 @@ const connectorRoutes: readonly Route[] = [
     path: '/connectors/:connector/restart',
     run: async (call) => {
       const [includeTasks, onlyFailed] = [isSet(call, 'includeTasks'), isSet(call, 'onlyFailed')]
-      // After the restart, a part that has failed may run again.
+      // Read the status first, because failed instances may be running again after the restart.
       const planned = call.connectors.status(name(call), { includeTasks, onlyFailed })
       await call.connectors.restart(name(call), includeTasks, onlyFailed)
       return includeTasks || onlyFailed ? json(202, planned) : empty(204)

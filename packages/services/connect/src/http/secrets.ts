@@ -1,6 +1,4 @@
-/**
- * Answers hide the secrets of connectors. A tool can send such a response back, and the connector keeps its secrets.
- */
+/** Redacts connector secrets in responses. If a tool sends a redacted config back, the stored secrets are kept. */
 import { configReferencesIn, HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import type { Plugins } from '../worker/plugins.ts'
@@ -10,17 +8,17 @@ export function withoutSecrets(plugins: Plugins, props: Props): Props {
   const shown = (name: string, value: string): string => {
     // A reference only says where the secret is.
     if (configReferencesIn(value)[0]?.text === value) return value
-    // A setting stays when `connector.class` changes, so the passwords of all connectors count.
+    // Settings survive a change of `connector.class`, so the password settings of every connector are redacted.
     if (plugins.connectors.some(({ config }) => config[name]?.type === 'PASSWORD')) return HIDDEN
     // The worker has no definition for settings of converters, of clients, and of connectors that only other workers
     // have.
     return !Object.hasOwn(known, name) && isSecretName(name) ? HIDDEN : hidePasswords(value)
   }
-  // A worker of Apache Kafka can store null as a value.
+  // An Apache Kafka worker can store null as a value.
   return Object.fromEntries(Object.entries(props).map(([name, value]) => [name, value && shown(name, value)]))
 }
 
-/** Puts the stored value in place of each hidden one that comes back unchanged. */
+/** Restores the stored value of each redacted setting that was sent back unchanged. */
 export function withStoredSecrets(plugins: Plugins, given: Props, stored: Props = {}): Props {
   const shown = withoutSecrets(plugins, stored)
   return Object.fromEntries(

@@ -48,8 +48,8 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
 ]
 
 /**
- * The values of references decide which settings are wrong. But every text of the response comes from `given`. A search
- * for the values in a string would not be enough, because a message can have a part of a value, or a changed one.
+ * Validates the resolved settings, but builds the response only from the unresolved ones. Redacting afterwards would
+ * not suffice, because a message may contain a partial or transformed secret.
  */
 export async function validated({ plugins, resolve, reach, host }: Worker, given: Props): Promise<Validation> {
   const props = await resolve(given)
@@ -87,7 +87,7 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
   return { name: given['connector.class'] ?? '', error_count: [...errors.values()].flat().length, groups, configs }
 }
 
-/** A definition of the connector replaces a common one with the same name. */
+/** A connector's own definition overrides a common one of the same name. */
 export function describedKeys(connector: Connector | null, props: Props): Described[] {
   const all = sectionsOf(connector, props).flatMap(({ group, config }) =>
     Object.entries(config).map(([name, key]): Described => {

@@ -1,4 +1,4 @@
-/** What a flow has not copied yet, and how long the source can keep it. It asks only the source. */
+/** Estimates a flow's backlog, and how long the source can retain it. Queries only the source. */
 
 import type { Logger } from '@ottla/base'
 import { type Kafka, type LogDirectory, partial, type TopicPartition } from '@ottla/client'
@@ -11,23 +11,25 @@ import { copyConfig } from '../connectors/mirror/settings.ts'
 import { cappedTimeout } from '../timers.ts'
 import type { Flow } from './flows.ts'
 
-/** What the source of a flow has, and the target has not. Counts are offsets, so they include transaction markers. */
+/** The records that a flow has yet to copy. Counts are offset differences, so they include transaction markers. */
 export interface Backlog {
   /** `source->target` */
   readonly flow: string
-  /** The records that wait in the source. */
+  /** The number of uncopied records in the source. */
   readonly records: number
   /** The growth of the copied topics in the last hour. null if the source does not show their size. */
   readonly bytesPerSecond: number | null
-  /** The time in ms until a disk of the source is full at that rate. null: it does not fill, or its size is unknown. */
+  /**
+   * The time in ms until a disk of the source is full at that rate. null if it does not fill, or its size is unknown.
+   */
   readonly diskLastsMs: number | null
   /** The time in ms until retention may delete a record if nothing is copied from now on. null: never. */
   readonly retentionLastsMs: number | null
-  /** The records that the source has deleted, and that were not copied. They leave this list when the copy goes on. */
+  /** Records that the source deleted before they were copied. Listed until replication resumes. */
   readonly lost: readonly LostRecords[]
 }
 
-/** Both offsets belong to the range. */
+/** An inclusive offset range. */
 export interface LostRecords {
   readonly topic: string
   readonly partition: number
@@ -43,7 +45,7 @@ interface Partition extends TopicPartition {
   readonly end: number
   /** The offset after the last copied record. */
   readonly copied: number
-  /** The records of each ms in the window. */
+  /** The rate over the window, in records per millisecond. */
   readonly rate: number
 }
 
@@ -114,7 +116,7 @@ async function partitionsOf(
   return Array.from(starts, ([key, { topic, partition, offset: start }]) => {
     const [end, first] = [ends.get(key)!.offset, recent.get(key)]
     const count = first === undefined || first.timestamp === null ? 0 : end - first.offset
-    // A partition that begins inside the window has had less time for its records.
+    // If the log starts inside the window, the rate is measured over a shorter period.
     const windowMs = first?.offset === start ? Math.max(now - (first.timestamp ?? 0), 60_000) : RATE_WINDOW_MS
     return { topic, partition, start, end, copied: syncs.copiedTo({ topic, partition }) ?? 0, rate: count / windowMs }
   })

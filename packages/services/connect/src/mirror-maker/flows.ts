@@ -30,7 +30,7 @@ const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
 const OF_CLIENTS = /^(producer|consumer|admin)\./
 const OF_CONNECTIONS = /^(bootstrap\.servers$|security\.protocol$|sasl\.|ssl\.)/
 const OF_WORKERS = /^((offset|config|status)\.storage\.|(key|value|header)\.converter|task\.|worker\.)/
-/** The processes need no REST API, because they only talk through their group and their topics. */
+/** No REST API is needed, because the processes coordinate through their group and internal topics. */
 const UNUSED = /^(clusters$|dedicated\.mode\.enable\.internal\.rest$|listeners|rest\.|config\.providers)/
 const OF_CONNECTORS = {
   ...commonConfig,
@@ -67,7 +67,7 @@ export function flowsOf(file: Props, targets: readonly string[] = []): Flow[] {
   return running
 }
 
-/** Messages about the settings at the top of the file that nothing reads. */
+/** Returns warnings about unused top-level settings. */
 export function unusedSettings(file: Props): string[] {
   const clusters = clustersOf(file)
   const prefixes = clusters.flatMap((a) => [`${a}.`, ...clusters.map((b) => `${a}->${b}.`)])
@@ -142,14 +142,14 @@ export function propsOf(flow: Flow, connector: Connector): Props {
 const isSecret = (name: string): boolean => /(^|\.)(sasl|ssl)\./.test(name) || isSecretName(name)
 const ADDRESS = /(^|\.)(bootstrap\.servers|security\.protocol)$/
 
-/** What the topic of the configurations gets. */
+/** The settings to store in the config topic. */
 export function withoutSecrets(props: Props): Props {
   return only(props, (name) => !isSecret(name))
 }
 
 /**
- * Adds the secrets of the file to stored settings. The addresses are those of the file, too, and only MirrorMaker's
- * connectors run. So who can write to the topic gets neither the passwords nor the files of this machine.
+ * Adds the file's secrets to stored settings. Addresses also come from the file, and only MirrorMaker's connectors run,
+ * so write access to the config topic exposes neither passwords nor local files.
  */
 export function withSecrets(flow: Flow, stored: Props): Props {
   if (!CONNECTORS.some((one) => one.class === stored['connector.class']))

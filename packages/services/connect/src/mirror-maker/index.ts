@@ -1,4 +1,4 @@
-/** MirrorMaker 2 as a program of its own, from an `mm2.properties`. */
+/** Dedicated MirrorMaker 2 mode, configured by an `mm2.properties`. */
 import { hidePasswords, type Logger, type LogLevel, sleep } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
@@ -63,7 +63,7 @@ export async function startMirrorMaker(
 }
 
 /**
- * Resolves to the backlog of each flow that is enabled. MirrorMaker need not run. It asks only the sources, unless
+ * Resolves to the backlog of each flow that is enabled. MirrorMaker need not run. It queries only the sources, unless
  * `offset-syncs.topic.location` is `target`. Rejects with a KafkaError if one of them does not respond.
  */
 export async function mirrorMakerStatus(
@@ -75,7 +75,7 @@ export async function mirrorMakerStatus(
   return await Promise.all(flows.map((flow) => backlogOf(flow, logger, new AbortController().signal)))
 }
 
-/** Finds wrong settings now, and not days later when the target responds. Resolves to the options for the target. */
+/** Validates the settings up front, as the target may be unreachable for days. Resolves to its client options. */
 async function checked(flow: Flow): Promise<KafkaOptions> {
   try {
     const target = await connectionOf(flow.worker)

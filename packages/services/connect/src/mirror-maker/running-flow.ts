@@ -9,14 +9,14 @@ import { Worker } from '../worker/worker.ts'
 import { CONNECTORS, type Flow, propsOf, withoutSecrets, withSecrets } from './flows.ts'
 
 const PROBE_EVERY_MS = 5000
-/** A target that does not respond for this time is away. Then the worker stops, or it would fill the log. */
+/** After this timeout the target counts as unreachable, and the worker stops so as not to flood the log. */
 const PROBE_LIMIT_MS = 30_000
 const PAUSES_MS = [500, 10_000] as const
 const STOP_LIMIT_MS = 10_000
 
 export class RunningFlow {
   readonly flow: Flow
-  /** Why the flow does not run. null: it runs, or has just started. */
+  /** Why the flow does not run. null if it runs, or has just started. */
   problem: string | null = null
   /** Resolves after `signal`. */
   readonly done: Promise<void>
@@ -35,7 +35,7 @@ export class RunningFlow {
 
   async #keep(): Promise<void> {
     const said = new Set<string>()
-    // Its failures are logged here, once. And its requests do not wait behind records.
+    // A separate, silent client: failures are logged once here, and probes do not queue behind records.
     await using prober = new Kafka({ ...this.#target, logger: silentLogger, tracing: false })
     while (!this.#signal.aborted) {
       const kafka = new Kafka({ ...this.#target, logger: this.#logger, tracing: false })
@@ -45,7 +45,7 @@ export class RunningFlow {
         if (this.#signal.aborted) return
         if (this.problem === null) said.clear()
         this.problem = hidePasswords((error as Error).message)
-        // One line for each kind of problem in an outage, which may last for days.
+        // Log each kind of error once per outage, which may last for days.
         const kind = (error as { code?: string }).code ?? this.problem
         if (!said.has(kind))
           this.#logger.log('warn', 'a flow waits for its target', { flow: this.flow.name, reason: this.problem })

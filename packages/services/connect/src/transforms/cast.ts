@@ -102,7 +102,7 @@ function valueAs(value: unknown, type: SchemaType, schema: Schema | null): unkno
   return bits === undefined ? floatOf(plain, type) : integerOf(plain, type, bits)
 }
 
-/** A number of days for a date, otherwise of milliseconds. */
+/** Days for a date, otherwise milliseconds. */
 function timeOf(date: Date, schema: Schema | null): number {
   return schema?.name === LogicalType.date ? Math.floor(date.getTime() / MS_PER_DAY) : date.getTime()
 }
@@ -121,7 +121,7 @@ function floatOf(value: number | bigint | boolean | string, type: SchemaType): n
   return type === 'float' ? Math.fround(number) : number
 }
 
-/** Numbers that are too large lose their highest bits, as in Java. Texts must fit. */
+/** Numbers overflow as in Java. Strings must be in range. */
 function integerOf(value: number | bigint | boolean | string, type: SchemaType, bits: number): number | bigint {
   if (typeof value !== 'string') {
     const whole = typeof value === 'bigint' ? value : BigInt(Math.trunc(Number(value)))

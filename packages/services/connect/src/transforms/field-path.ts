@@ -1,4 +1,4 @@
-/** Paths to nested fields (KIP-821): `address.city`. A name that contains a dot stands in backticks. */
+/** Paths to nested fields (KIP-821): `address.city`. A name that contains a dot is quoted with backticks. */
 import { type ConfigKey, string } from '../config/key.ts'
 import type { Field, Schema } from '../data/schema.ts'
 import { fieldOf } from '../data/schema.ts'

@@ -1,4 +1,4 @@
-/** What the transformations of fields have in common. */
+/** Helpers for transformations that modify fields. */
 import { boolean, type ConfigKey } from '../config/key.ts'
 import type { Data, Schema } from '../data/schema.ts'
 import { type Fields, fieldsOf, valueOf } from '../data/values.ts'
@@ -16,7 +16,7 @@ export interface FieldsChange {
   readonly name: string
   readonly useDefaults: boolean
   readonly schema?: (schema: Schema) => Schema
-  /** Gets the fields, with nulls for those that are missing, and the schema before the change, if there is one. */
+  /** Receives the fields, with null for missing ones, and the original schema, if any. */
   readonly value: (fields: Fields, schema: Schema | null, record: ConnectRecord) => Fields
 }
 

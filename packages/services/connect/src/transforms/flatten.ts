@@ -5,7 +5,7 @@ import { DataError } from '../errors.ts'
 import { changeFields } from './fields.ts'
 import { onPart, type TransformationType } from './transformation.ts'
 
-const config = { delimiter: string('It stands between the names of nested fields.', { default: '.' }) }
+const config = { delimiter: string('The delimiter between the names of nested fields.', { default: '.' }) }
 
 /** `{ address: { city } }` becomes `{ 'address.city': city }`. */
 export const flatten: readonly TransformationType[] = onPart('Flatten', config, ({ delimiter }) => {

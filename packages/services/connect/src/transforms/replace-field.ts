@@ -7,15 +7,15 @@ import { onPart, type TransformationType } from './transformation.ts'
 const config = {
   exclude: list('Fields to remove.', { default: [] }),
   include: list('Fields to keep. All others are removed.', { default: [] }),
-  blacklist: list('The older name of `exclude`.', { default: [], importance: 'LOW' }),
-  whitelist: list('The older name of `include`.', { default: [], importance: 'LOW' }),
+  blacklist: list('The legacy name of `exclude`.', { default: [], importance: 'LOW' }),
+  whitelist: list('The legacy name of `include`.', { default: [], importance: 'LOW' }),
   renames: list('New names, such as `old:new,other:another`.', { default: [] }),
   ...useDefaults,
 } satisfies ConfigDef
 
 /** Removes and renames fields. */
 export const replaceField: readonly TransformationType[] = onPart('ReplaceField', config, (values) => {
-  // Apache Kafka 4 ignores the older names. Then fields would stay that the user wants to hide.
+  // Apache Kafka 4 ignores the legacy names, which would leak fields that the user meant to remove.
   const exclude = [...values.exclude, ...values.blacklist]
   const include = values.include.length > 0 ? values.include : values.whitelist
   const renames = renamesOf(values.renames)

@@ -36,7 +36,7 @@ export function onPart<D extends ConfigDef>(
   return [type('Key', 'key'), type('Value', 'value')]
 }
 
-/** Computes the new schema only once for all records with the same schema, and the same `name` if there is one. */
+/** Memoizes a schema change by input schema and `name`. */
 export function oncePerSchema(
   change: (schema: Schema, name: string) => Schema,
 ): (schema: Schema, name?: string) => Schema {

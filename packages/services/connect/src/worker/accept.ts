@@ -1,4 +1,4 @@
-/** The checks that keep a worker or a connector from starting with settings that it would not obey. */
+/** Prevents a worker or connector from starting with settings that it would not honour. */
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { misspelledSecuritySettings } from '../config/security-names.ts'
 import type { Connector } from '../connector.ts'
@@ -20,7 +20,7 @@ interface Findings {
 /** Returns the warnings. Throws a ConfigError. */
 export function acceptWorker(host: Cluster): readonly string[] {
   const { worker, workerProps } = host
-  // Files for Apache Kafka repeat the settings of the connection for each client.
+  // Apache Kafka worker files commonly repeat the connection settings for each client.
   const isCopy = ([name, value]: [string, string]): boolean =>
     workerProps[/^(?:producer|consumer|admin)\.((?:ssl|sasl)\..*)$/.exec(name)?.[1] ?? ''] === value
   const props: Props = {
@@ -45,7 +45,7 @@ export function acceptConnector(host: Cluster, connector: Connector, props: Prop
   return accepted(findingsOf(host, connector, props))
 }
 
-/** Refused and unknown settings, and those that do not fit each other or the worker. */
+/** Finds unsupported and unknown settings, and conflicts between settings or with the worker. */
 export function findingsOf(host: Cluster, connector: Connector, props: Props): Findings {
   const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
   const ofType = connector.type === 'sink' ? problemsOfSink(props) : problemsOfSource(host, props)

@@ -1,10 +1,10 @@
 /**
- * Limits the files and addresses that connectors can reach. Without it, whoever may create a connector could read the
- * credentials of the worker, or send requests into its network. It limits settings from users. It is no sandbox for the
- * code of a connector.
+ * Restricts the files and addresses that connectors can access. Otherwise anyone who may create a connector could read
+ * the worker's credentials or send requests into its network. This constrains user-supplied settings; it does not
+ * sandbox connector code.
  *
- * Addresses are checked where Node opens a socket. A check of the settings would miss redirects, the other members of a
- * replica set, and the many ways in which drivers read a URL.
+ * Addresses are checked when Node opens a socket. Checking the settings would miss redirects, other replica set
+ * members, and differences in how drivers parse URLs.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { lstatSync, realpathSync } from 'node:fs'
@@ -20,7 +20,7 @@ const ADDRESSES = 'ottla.connector.allowed.addresses'
 const ADDRESS = /^(\*|(?:\*\.)?[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/
 
 interface Scope {
-  /** null: all. */
+  /** null means unrestricted. */
   readonly paths: readonly string[] | null
   readonly addresses: readonly { readonly host: string; readonly port: number | null }[] | null
   readonly refused: AbortController
@@ -45,8 +45,8 @@ export class Allowlist {
   }
 
   /**
-   * Runs code of a connector. After a refused connection, the signal is aborted, and the result is a ConfigError.
-   * Otherwise the connector would take the refusal for an outage, and retry forever.
+   * Runs connector code. A denied connection aborts the signal and rejects with a ConfigError, because the connector
+   * would otherwise mistake it for an outage and retry forever.
    */
   async run<T>(work: (refused: AbortSignal) => Promise<T>): Promise<T> {
     const refused = new AbortController()
@@ -56,7 +56,7 @@ export class Allowlist {
   }
 }
 
-/** Returns the path that the running connector must open in place of `path`. Throws a ConfigError. */
+/** Returns the path that the running connector must open instead of `path`. Throws a ConfigError. */
 export function allowedPath(path: string): string {
   const paths = scopes.getStore()?.paths ?? null
   if (paths === null) return path
@@ -84,7 +84,7 @@ export function problemOfPath(setting: string, path: string): Readonly<Record<st
   }
 }
 
-/** Follows links. The end of the path need not exist yet. null if that is not possible, as for a link to nothing. */
+/** Resolves symlinks. Trailing components need not exist. Returns null on failure, as for a dangling link. */
 function realOf(given: string): string | null {
   const missing: string[] = []
   try {
@@ -121,7 +121,7 @@ function checkConnect({ addresses }: Scope, args: readonly unknown[]): void {
   throw new ConfigError(`connectors may not reach ${shown}: it is not in ${ADDRESSES} in the settings of the worker`)
 }
 
-/** TLS, `fetch` and all drivers connect with this method. Code outside of `Reach.run` is not affected. */
+/** TLS, `fetch` and all drivers connect with this method. Code outside `Allowlist.run` is not affected. */
 function guardSockets(): void {
   if (isGuarded) return
   isGuarded = true
@@ -131,7 +131,7 @@ function guardSockets(): void {
     try {
       if (scope !== undefined) checkConnect(scope, args)
     } catch (error) {
-      // As for any failed connection, writes wait, and the error comes when the caller has added its listeners.
+      // Mimic a failed connection: writes are buffered, and the error is emitted after the caller has added listeners.
       Reflect.set(this, 'connecting', true)
       setImmediate(() => {
         this.destroy(error as Error)
@@ -143,7 +143,7 @@ function guardSockets(): void {
   }
 }
 
-/** The client connects on demand, so also while a task runs. */
+/** The worker's client connects lazily, possibly from within a task's scope. */
 function exempt(network: Network): void {
   const connect = network.connect.bind(network)
   network.connect = (address) => {

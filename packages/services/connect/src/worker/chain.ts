@@ -58,7 +58,7 @@ export function predicateOf(props: Props, name: string): Predicate {
   return made(predicates, props, `predicates.${name}.`, silentLogger)
 }
 
-/** `transforms.mask.type` has the class, and the other settings with this prefix are its own. */
+/** Instantiates the class in a setting such as `transforms.mask.type`, with the other settings under its prefix. */
 function made<T>(types: readonly Type<T>[], props: Props, prefix: string, logger: Logger): T {
   const type = typeOf(types, props, prefix)
   try {

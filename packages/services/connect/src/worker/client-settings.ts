@@ -1,6 +1,6 @@
 /**
- * The settings of the clients of a task. The worker has them as `producer.NAME`, and a connector replaces them with
- * `producer.override.NAME` (KIP-458). The same is true for `consumer` and `admin`.
+ * The client settings of a task. The worker sets `producer.NAME`, and a connector overrides it with
+ * `producer.override.NAME` (KIP-458). Likewise for `consumer` and `admin`.
  */
 import { atLeast } from '@ottla/base/config-def'
 import { boolean, type ConfigKey, int, list, long, password, string } from '../config/key.ts'
@@ -10,7 +10,7 @@ import type { ConfigDef } from '../config/read.ts'
 
 export type Role = 'producer' | 'consumer' | 'admin'
 
-/** A setting for an option of Ottla's client. Its value is that of the option, or null for the default. */
+/** A setting that maps to an option of Ottla's client. A null value selects the default. */
 export type ClientKey = ConfigKey<unknown> & { readonly option?: string }
 
 const unset = { default: null, importance: 'LOW' } as const
@@ -44,10 +44,10 @@ const assignors = list('The assignors for the protocol `classic`.', {
     names.every((one) => ASSIGNORS.has(one)) ? null : `The assignors are ${[...ASSIGNORS.keys()].join(', ')}`,
 })
 
-/** With one of these, the task has connections of its own. */
+/** Setting any of these gives the task its own connections. */
 export const connectionConfig: Readonly<Record<string, ClientKey>> = {
   'client.id': name('clientId', 'The name of the client, for logs and quotas.'),
-  'request.timeout.ms': amount('requestTimeoutMs', 'The time for a response.', 1),
+  'request.timeout.ms': amount('requestTimeoutMs', 'The request timeout.', 1),
   'sasl.jaas.config': password('A login module with `username` and `password`: the task acts as this user.', unset),
   'sasl.mechanism': string('The mechanism for this user. Default: that of the worker.', {
     ...unset,
@@ -91,10 +91,10 @@ export const consumerConfig: Readonly<Record<string, ClientKey>> = {
     'Whether the sink gets records of aborted transactions. Default: read_committed.',
     same('read_committed', 'read_uncommitted'),
   ),
-  'max.poll.records': int('The most records that the sink gets at once.', { ...unset, check: atLeast(1) }),
+  'max.poll.records': int('The maximum number of records per call to the sink.', { ...unset, check: atLeast(1) }),
   'max.poll.interval.ms': amount('maxPollIntervalMs', 'The longest time for one batch of records.', 1),
   'session.timeout.ms': amount('sessionTimeoutMs', 'The time without a heartbeat that ends a membership.', 1),
-  'heartbeat.interval.ms': amount('heartbeatIntervalMs', 'The time between two heartbeats.', 1),
+  'heartbeat.interval.ms': amount('heartbeatIntervalMs', 'The interval between heartbeats.', 1),
   'fetch.min.bytes': amount('fetchMinBytes', 'The broker waits for this number of bytes.'),
   'fetch.max.wait.ms': amount('fetchMaxWaitMs', 'The longest time that it waits for them.'),
   'fetch.max.bytes': amount('fetchMaxBytes', 'The size of a response.', 1),
@@ -104,7 +104,7 @@ export const consumerConfig: Readonly<Record<string, ClientKey>> = {
   'allow.auto.create.topics': flag('allowAutoTopicCreation', 'Whether the broker may create missing topics.'),
 }
 
-/** The worker has these also without a prefix. */
+/** The worker also accepts these without a prefix. */
 export const TUNING: OtherSettings = noEffect('The client chooses buffers, retries and metrics itself.', [
   'client.dns.lookup',
   'bootstrap.resolve.timeout.ms',

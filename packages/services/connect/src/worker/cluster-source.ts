@@ -1,4 +1,4 @@
-/** What the worker offers to the sources that read another Kafka cluster. It is not for the connectors of users. */
+/** The internal API for sources that read another Kafka cluster. It is not available to user connectors. */
 import type { ConsumerRecord, Kafka, RecordMetadata } from '@ottla/client'
 import type { ConfigDef, Props } from '../config/read.ts'
 import type {
@@ -16,7 +16,7 @@ export type RawRecord = Pick<ConsumerRecord, 'partition' | 'offset' | 'timestamp
 export interface RawRecords extends SourceProgress {
   readonly topic: string
   readonly records: readonly RawRecord[]
-  /** About the memory that the records need. */
+  /** The approximate memory of the records. */
   readonly bytes: number
   /** True for records about the task itself. They are never transformed or converted. */
   readonly isReport?: boolean
@@ -30,7 +30,7 @@ export interface WorkerClient {
 }
 
 export interface ReadContext extends WorkerClient {
-  /** Resolves when `onPlaced` was called for the records so far, or after the time for a graceful shutdown. */
+  /** Resolves when all records so far are acknowledged, or after the graceful shutdown timeout. */
   readonly whenSent: () => Promise<void>
 }
 
@@ -38,7 +38,7 @@ export type PlanContext<D extends ConfigDef> = TaskContext<D> & WorkerClient & {
 
 export interface ClusterSource<D extends ConfigDef = ConfigDef>
   extends Omit<SourceConnector<D>, 'type' | 'taskConfigs' | 'read'> {
-  /** Runs as long as the connector, on one worker. Each result replaces the tasks. After an error, it starts again. */
+  /** Runs on one worker for the connector's lifetime, and restarts on errors. Each yield replaces the task configs. */
   readonly plan: (context: PlanContext<D>) => AsyncIterable<readonly Props[]>
   readonly read: (
     context: SourceContext<D> & ReadContext,
@@ -49,7 +49,7 @@ export function clusterSource<D extends ConfigDef>(connector: ClusterSource<D>):
   return { type: 'source', ...connector } as unknown as Connector
 }
 
-/** undefined for a connector that divides its work once. */
+/** undefined for connectors with static task configs. */
 export function planOf(connector: Connector): ClusterSource['plan'] | undefined {
   return (connector as Partial<Pick<ClusterSource, 'plan'>>).plan
 }

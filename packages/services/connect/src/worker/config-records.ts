@@ -1,15 +1,15 @@
-/** The records of the topic with configurations. They have the form that Apache Kafka writes and reads. */
+/** The records of the config topic, in Apache Kafka's format. */
 import { parseJson } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import { type Fields, isFields, settingsOf } from '../data/values.ts'
 
-/** What a user wants: a stopped connector has no tasks, a paused one keeps them. */
+/** A stopped connector has no tasks, whereas a paused one keeps them. */
 export type TargetState = 'STARTED' | 'PAUSED' | 'STOPPED'
 
 export type ConfigRecord =
   | { readonly type: 'connector'; readonly connector: string; readonly config: Props | null }
   | { readonly type: 'task'; readonly connector: string; readonly task: number; readonly config: Props }
-  /** The task configurations before it belong together, and take effect. */
+  /** Atomically activates the preceding task configs. */
   | { readonly type: 'commit'; readonly connector: string; readonly tasks: number }
   | { readonly type: 'target-state'; readonly connector: string; readonly state: TargetState | null }
   | {
@@ -19,7 +19,7 @@ export type ConfigRecord =
       readonly includeTasks: boolean
     }
   | { readonly type: 'log-level'; readonly logger: string; readonly level: string }
-  /** Only workers that check their peers write these two. They are tombstones, so compaction removes them. */
+  /** Only workers that authenticate their peers write these two. They are tombstones, so compaction removes them. */
   | { readonly type: 'proof'; readonly hash: string }
   | { readonly type: 'restart-task'; readonly connector: string; readonly task: number }
   | { readonly type: 'session-key'; readonly key: string; readonly algorithm: string; readonly createdAt: number }
@@ -65,7 +65,7 @@ function stateJson(state: TargetState): string {
   return json({ state: state === 'STOPPED' ? 'PAUSED' : state, 'state.v2': state })
 }
 
-/** Returns null for records that this program does not need. Throws an error if the value is not valid. */
+/** Returns null for record types that the worker does not use. Throws if the value is invalid. */
 export function readConfig(key: string, text: string | null): ConfigRecord | null {
   const value = text === null ? null : fields(parseJson(text))
   const connector = (prefix: string): string => key.slice(prefix.length)

@@ -18,7 +18,7 @@ export interface StoredConnector {
   readonly tasksVersion: number
 }
 
-/** A record that asks the running workers to do something once. */
+/** A one-off command to the running workers. */
 export type Request = Extract<ConfigRecord, { type: 'restart' | 'restart-task' | 'log-level' }>
 
 export class ConfigStore {
@@ -40,10 +40,7 @@ export class ConfigStore {
     this.#onChange = onChange
   }
 
-  /**
-   * `onChange` is called after each change, also for those of other workers, with the request of a user, if
-   * there is one.
-   */
+  /** `onChange` is called after every change by any worker, with the command if the record is one. */
   static async open(
     { kafka, worker: config, workerProps }: Cluster,
     onChange: (request: Request | null) => void,
@@ -76,12 +73,12 @@ export class ConfigStore {
     return this.#connectors.get(name)
   }
 
-  /** Writes records in this order. Resolves when this store has them. */
+  /** Writes records in order, and resolves when they have been read back. */
   async write(...records: readonly ConfigRecord[]): Promise<void> {
     await this.#log!.append(records.map(writeConfig))
   }
 
-  /** Resolves when this store has all configurations that any worker has written. */
+  /** Reads to the end of the config topic. */
   async catchUp(): Promise<void> {
     await this.#log!.catchUp()
   }

@@ -20,7 +20,7 @@ const aliases = (doc: string): ConfigKey<readonly string[]> =>
     check: (names: readonly string[]) => (new Set(names).size < names.length ? 'Duplicate alias provided.' : null),
   })
 
-/** What is wrong with a setting. */
+/** A validation error. */
 export type Problem = readonly [name: string, message: string]
 
 export interface CommonConfig {
@@ -53,11 +53,11 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   'header.converter': converter('headers'),
   transforms: aliases('Names of transformations. They change each record, in this order.'),
   predicates: aliases('Names of predicates for transformations.'),
-  'errors.tolerance': string('`all`: the connector goes on if a record cannot be converted or transformed.', {
+  'errors.tolerance': string('`all`: the connector continues if a record cannot be converted or transformed.', {
     default: 'none',
     oneOf: ['none', 'all'],
   }),
-  'errors.retry.timeout': long('The time for new attempts after such an error, in ms. -1: for ever.', { default: 0 }),
+  'errors.retry.timeout': long('How long to retry after such an error, in ms. -1: forever.', { default: 0 }),
   'errors.retry.delay.max.ms': long('The longest pause between two attempts.', { default: 60_000 }),
   'errors.log.enable': boolean('Whether each such error is logged.', { default: false }),
   'errors.log.include.messages': boolean('Whether the log contains the topic, partition and offset.', {
@@ -83,7 +83,7 @@ export interface SinkConfig extends CommonConfig {
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ...commonConfig,
   topics: list('The topics to read.', { default: [] }),
-  'topics.regex': string('A pattern for the names of topics, in place of `topics`.', { default: '' }),
+  'topics.regex': string('A pattern for the names of topics, instead of `topics`.', { default: '' }),
   'errors.deadletterqueue.topic.name': string('The topic for records that cannot be processed.', { default: '' }),
   'errors.deadletterqueue.topic.replication.factor': int('The replication factor of that topic.', { default: 3 }),
   'errors.deadletterqueue.context.headers.enable': boolean('Whether headers say why the record is there.', {
@@ -93,7 +93,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
 
 const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
-/** What is wrong with the choice of topics, by setting. A sink that read its own dead letters would never end. */
+/** Validates the topic selection. A sink that consumed its own dead letter queue would loop forever. */
 export function problemsOfSink(props: Props): Problem[] {
   const [regex, dead] = [props['topics.regex']?.trim() ?? '', props[DEAD_LETTERS]?.trim() ?? '']
   const topics = sinkConfig.topics.read(props['topics'] ?? '')
@@ -155,7 +155,7 @@ export interface Converters {
   readonly key: Converter
   readonly value: Converter
   readonly header: Converter
-  /** Their classes, by the stage of a record. */
+  /** The converter classes, by processing stage. */
   readonly classes: Readonly<Partial<Record<Stage, string>>>
 }
 

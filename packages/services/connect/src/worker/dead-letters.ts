@@ -1,4 +1,4 @@
-/** Keeps the records that a sink could not process. */
+/** The dead letter queue for records that a sink could not process. */
 import { type ConsumerRecord, KafkaError, type Producer } from '@ottla/client'
 import type { Converters, SinkConfig } from './connector-config.ts'
 import type { TaskClients } from './task-clients.ts'
@@ -78,7 +78,7 @@ export class DeadLetters {
     return Object.fromEntries(Object.entries(details).map(([name, detail]) => [PREFIX + name, String(detail)]))
   }
 
-  /** A small cluster gets as many replicas as it has brokers. */
+  /** The replication factor is capped at the number of brokers. */
   async #prepare(): Promise<void> {
     const { cluster, topics } = this.#clients.admin()
     const { brokers } = await cluster.describe()

@@ -1,4 +1,4 @@
-/** Finds all that is wrong with the settings of a connector. */
+/** Collects all validation errors of a connector config. */
 import { check, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { converterOf } from '../converters/types.ts'

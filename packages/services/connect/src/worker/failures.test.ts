@@ -39,7 +39,7 @@ async function failureOf(
   )
 }
 
-it('a sink that cannot store its records fails, also if no new records come', async () => {
+it('a sink that cannot store its records fails, even if no new records come', async () => {
   const sink = sinkConnector({
     class: 'Broken',
     version: '1',
@@ -54,7 +54,7 @@ it('a sink that cannot store its records fails, also if no new records come', as
   expect(await failureOf(sink, { topics: 't' })).toBe('Error: the database is away')
 })
 
-it('stores how far a source is, also without a record', async () => {
+it('commits source progress even without a record', async () => {
   const source = sourceConnector({
     class: 'Quiet',
     version: '1',
@@ -68,7 +68,7 @@ it('stores how far a source is, also without a record', async () => {
   expect(await failureOf(source, {})).toBe('Error: stored 7')
 })
 
-it('a source fails if its last record cannot be stored, also if it has no further ones', async () => {
+it('a source fails if its last record cannot be stored, even if it has no further ones', async () => {
   const source = sourceConnector({
     class: 'Large',
     version: '1',
@@ -81,7 +81,7 @@ it('a source fails if its last record cannot be stored, also if it has no furthe
   expect(await failureOf(source, {})).toMatch(/MESSAGE_TOO_LARGE/)
 })
 
-it('waits for a schema registry that is away, and shows it, also if bad records may be dropped', async () => {
+it('waits for an unavailable schema registry and reports it, even if errors are tolerated', async () => {
   const settings = {
     'kafka.topic': 't',
     quickstart: 'users',

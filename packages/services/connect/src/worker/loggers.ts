@@ -1,11 +1,11 @@
 import { type Clock, type Logger, LogLevels } from '@ottla/base'
 import { ConfigError } from '../errors.ts'
 
-/** Users choose the names. */
+/** Logger names are user input, so they are bounded. */
 const MAX_LOGGERS = 1000
 const MAX_NAME_LENGTH = 200
 
-/** The levels of the log of a worker, and when they were changed. */
+/** A worker's log levels, and when they were last changed. */
 export class Loggers {
   readonly #levels: LogLevels | undefined
   readonly #clock: Clock
@@ -20,7 +20,7 @@ export class Loggers {
     return this.#levels?.names() ?? []
   }
 
-  /** `changedAt` is in ms since 1970. */
+  /** `changedAt` is in epoch milliseconds. */
   get(name: string): { readonly level: string; readonly changedAt: number | null } | undefined {
     if (this.#levels?.has(name) !== true) return undefined
     return { level: this.#levels.levelOf(name), changedAt: this.#changedAt.get(name) ?? null }

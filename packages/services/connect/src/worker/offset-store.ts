@@ -1,4 +1,4 @@
-/** How far each source has read, from a compacted topic that all workers share. */
+/** Source offsets, backed by a compacted topic that all workers share. */
 import { parseJson, stringifyJson } from '@ottla/base'
 import { TopicLog } from '@ottla/client/internal'
 import type { Props } from '../config/read.ts'
@@ -6,10 +6,7 @@ import { type Fields, isFields } from '../data/values.ts'
 import { topicConfigsOf } from './settings.ts'
 import type { Cluster } from './task.ts'
 
-/**
- * A part of a source, such as a file or a table, and the place where the next record begins. Connectors choose the
- * fields.
- */
+/** A source partition, such as a file or table, and the offset to resume from. Connectors define the fields. */
 export interface SourceOffset {
   readonly partition: Fields
   /** null: from the start. */
@@ -27,7 +24,7 @@ export class OffsetStore {
   readonly #offsets = new Map<string, StoredOffset>()
   #log: TopicLog | null = null
 
-  /** Only in the store of one connector: that of the worker. */
+  /** The worker's global store, if this store is specific to a connector. */
   readonly #shared: OffsetStore | null
 
   private constructor(topic: string, shared: OffsetStore | null) {
@@ -41,7 +38,7 @@ export class OffsetStore {
 
   /**
    * Runs `work` with the store of a connector. If it has `offsets.storage.topic`, its offsets go to both topics, and
-   * those in its own topic count first (KIP-618).
+   * those in its own topic take precedence (KIP-618).
    */
   async using<T>(cluster: Cluster, props: Props, work: (store: OffsetStore) => T | Promise<T>): Promise<T> {
     const topic = props['offsets.storage.topic']?.trim() || this.topic
@@ -65,7 +62,7 @@ export class OffsetStore {
     return this
   }
 
-  /** null if nothing of this part was read yet. */
+  /** null if the source partition has no committed offset. */
   offset(connector: string, partition: Fields): Fields | null {
     const own = this.#offsets.get(sortedText([connector, partition]))?.offset
     return own ?? this.#shared?.offset(connector, partition) ?? null
@@ -90,7 +87,7 @@ export class OffsetStore {
     await this.#log!.append(this.records(connector, offsets))
   }
 
-  /** Resolves when this store has all offsets that any worker has written. */
+  /** Reads to the end of the offsets topic. */
   async catchUp(): Promise<void> {
     await Promise.all([this.#log!.catchUp(), this.#shared?.catchUp()])
   }
@@ -108,7 +105,7 @@ export class OffsetStore {
   }
 }
 
-/** The same text for the same fields, in any order. */
+/** A canonical serialization that is independent of field order. */
 function sortedText(value: unknown): string {
   return JSON.stringify(value, (_key, one: unknown) => {
     if (typeof one === 'bigint') return String(one)

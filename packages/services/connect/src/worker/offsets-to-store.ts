@@ -1,4 +1,4 @@
-/** Stores the offsets of a source regularly, but never before the records in front of them. */
+/** Commits source offsets periodically, but only after all preceding records are acknowledged. */
 import type { Clock, Timer } from '@ottla/base'
 import type { Fields } from '../data/values.ts'
 import type { SourceOffset } from './offset-store.ts'
@@ -9,7 +9,7 @@ export class OffsetsToStore {
   readonly #write: (offsets: readonly SourceOffset[]) => Promise<void>
   /** Called with each stored offset. */
   readonly listeners: ((source: Fields, offset: Fields) => void)[] = []
-  /** The offsets whose records are stored, by part of the source. */
+  /** The committable offsets, by source partition. */
   #ready = new Map<string, SourceOffset>()
   /** Resolves when all earlier records are stored. */
   #records: Promise<void> = Promise.resolve()
@@ -28,8 +28,8 @@ export class OffsetsToStore {
   }
 
   /**
-   * `stored` resolves when the records in front of the offsets are stored. Waits if too many records are on their way.
-   * `onStored` is called when all earlier records are stored too.
+   * `stored` resolves when the records preceding the offsets are acknowledged, and `onStored` is called once all
+   * earlier records are too. Applies backpressure if too many records are in flight.
    */
   async add(
     stored: Promise<unknown>,
@@ -54,11 +54,11 @@ export class OffsetsToStore {
       }
     }
     this.#records = finish()
-    // The newest records stay on their way, so that the producer has work while the source reads.
+    // Keep the newest records in flight, so that the producer stays busy while the source reads.
     if (this.#unstored > limit) await earlier
   }
 
-  /** The offsets were stored with their records. */
+  /** Reports offsets that were committed in the same transaction as their records. */
   stored(offsets: readonly SourceOffset[]): void {
     for (const { partition, offset } of offsets) for (const listener of this.listeners) listener(partition, offset!)
   }

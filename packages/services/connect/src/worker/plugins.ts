@@ -1,4 +1,4 @@
-/** The connectors that this worker knows. */
+/** The connector plugins available to this worker. */
 import { shortName } from '../config/plugin.ts'
 import type { Connector } from '../connector.ts'
 import { connectors as builtIn } from '../connectors/index.ts'
@@ -7,20 +7,17 @@ import { ConfigError } from '../errors.ts'
 export class Plugins {
   readonly connectors: readonly Connector[]
 
-  /** `others` are connectors of the user. They come first, so they can replace built-in ones. */
+  /** `others` are user connectors, which take precedence over built-in ones. */
   constructor(others: readonly Connector[] = []) {
     this.connectors = [...others, ...builtIn]
   }
 
-  /**
-   * Finds a connector by its class or an alias. As in Apache Kafka, the last part of the name is enough, also without
-   * `Connector`.
-   */
+  /** Finds a connector by class or alias. As in Apache Kafka, the package and the `Connector` suffix are optional. */
   find(name: string): Connector | null {
     return this.connectors.find((one) => namesOf(one).includes(name)) ?? null
   }
 
-  /** The same, but throws a ConfigError if there is none. */
+  /** Like `find`, but throws a ConfigError if there is no match. */
   connector(name: string): Connector {
     const found = this.find(name)
     if (found !== null) return found

@@ -2,10 +2,7 @@ import type { ConsumerRecord } from '@ottla/client'
 import type { SinkRecord } from '../connector.ts'
 import type { ConnectRecord } from '../record.ts'
 
-/**
- * A record for a sink. It keeps its original for the dead letter topic. A WeakMap for the originals made the garbage
- * collector slow.
- */
+/** A sink record that retains the consumed original for the dead letter queue. A WeakMap was too costly in GC time. */
 export class ReadRecord implements SinkRecord {
   readonly topic: string
   readonly originalTopic: string
@@ -34,10 +31,7 @@ export class ReadRecord implements SinkRecord {
     this.#original = original
   }
 
-  /**
-   * Calls `drop` with the original, unless an earlier call has succeeded. If a sink writes the same records again, it
-   * also rejects the same ones again.
-   */
+  /** Calls `drop` with the original unless an earlier call succeeded, because a retrying sink rejects records again. */
   static async reject(record: SinkRecord, drop: (original: ConsumerRecord) => Promise<void>): Promise<void> {
     if (!(#original in record) || record.#original === null) return
     await drop(record.#original)

@@ -1,4 +1,4 @@
-/** Work that runs until it is stopped, and one at most for each name. */
+/** Runs named, cancellable jobs, at most one per name. */
 import { type Clock, settledWithin } from '@ottla/base'
 
 interface Run {
@@ -12,7 +12,7 @@ export class Running {
   readonly #graceMs: number
   readonly #runs = new Map<string, Run>()
 
-  /** `graceMs` is the time to stop. After it, the work is left alone. */
+  /** A job that does not stop within `graceMs` is abandoned. */
   constructor(clock: Clock, graceMs: number) {
     this.#clock = clock
     this.#graceMs = graceMs
@@ -22,7 +22,7 @@ export class Running {
     return [...this.#runs.keys()]
   }
 
-  /** undefined if nothing runs under this name. It stays after the work has ended or failed. */
+  /** undefined if there is no such job. A job that has ended or failed keeps its version. */
   version(name: string): string | undefined {
     return this.#runs.get(name)?.version
   }

@@ -15,9 +15,9 @@ import { clients, ROLES } from './client-settings.ts'
 import { commonConfig, otherCommonSettings, otherSourceSettings, sinkConfig, sourceConfig } from './connector-config.ts'
 import { defaultGroup, topicGroup } from './topic-creation.ts'
 
-/** The names in `config` and `otherSettings` are complete, as in `transforms.mask.fields`. */
+/** The names in `config` and `otherSettings` are fully qualified, as in `transforms.mask.fields`. */
 export interface Section extends Required<Omit<Plugin, 'class'>> {
-  /** The title in forms. null: the name of a setting decides it. */
+  /** The group shown in forms. If null, it is derived from each setting's name. */
   readonly group: string | null
 }
 
@@ -67,7 +67,7 @@ function sourceSections(props: Props): Section[] {
   ]
 }
 
-/** Forms show only those of these many settings that are set. `infix` is between the role and the name. */
+/** Client settings are numerous, so forms show only those that are set. `infix` separates the role and the name. */
 export function clientSections(infix: string, props: Props): Section[] {
   return ROLES.map((role) => {
     const { group, config, otherSettings } = section(role, `${role}.${infix}`, clients[role])
@@ -79,7 +79,7 @@ export function clientSections(infix: string, props: Props): Section[] {
   })
 }
 
-/** Also for the settings of a worker. */
+/** Also used for worker configs. */
 export function converterSections(props: Props): Section[] {
   return CONVERTERS.filter((name) => props[name] !== undefined).map((name) =>
     section(name, `${name}.`, findPlugin(converters, props[name])),
@@ -102,7 +102,7 @@ export function namesIn(props: Props, setting: string): readonly string[] {
 
 function section(group: string, prefix: string, plugin: Plugin | undefined, own: ConfigDef = {}): Section {
   const keys = Object.entries({ ...own, ...plugin?.config })
-  // An unknown class is an error of its own.
+  // An unknown class is reported separately.
   const others = plugin === undefined ? [noEffect('', ['*'])] : (plugin.otherSettings ?? [])
   return {
     group,

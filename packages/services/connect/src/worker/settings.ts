@@ -42,14 +42,14 @@ export interface WorkerConfig {
 
 export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'group.id': string('Workers with the same group share the connectors.', { default: 'connect-cluster' }),
-  'session.timeout.ms': int('The group replaces a worker after this time without a sign of life.', { default: 10_000 }),
-  'heartbeat.interval.ms': int('The time between two signs of life.', { default: 3000 }),
+  'session.timeout.ms': int('The group replaces a worker after this time without a heartbeat.', { default: 10_000 }),
+  'heartbeat.interval.ms': int('The heartbeat interval.', { default: 3000 }),
   'rebalance.timeout.ms': int('The time that workers have to stop tasks when the group changes.', { default: 60_000 }),
   'config.storage.topic': string('The topic with the configurations of the connectors.', {
     default: CONNECT_CONFIG_TOPIC,
   }),
   'config.storage.replication.factor': replicas('this topic'),
-  'offset.storage.topic': string('The topic that says how far each source has read.', {
+  'offset.storage.topic': string('The topic that stores source offsets.', {
     default: CONNECT_OFFSETS_TOPIC,
   }),
   'offset.storage.partitions': int('The partitions of this topic.', { default: 25, importance: 'LOW' }),
@@ -59,19 +59,19 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   }),
   'status.storage.partitions': int('The partitions of this topic.', { default: 5, importance: 'LOW' }),
   'status.storage.replication.factor': replicas('this topic'),
-  'key.converter': className('The form of keys, if a connector has none of its own.', {
+  'key.converter': className('The default converter for keys.', {
     default: 'org.apache.kafka.connect.json.JsonConverter',
   }),
-  'value.converter': className('The form of values, if a connector has none of its own.', {
+  'value.converter': className('The default converter for values.', {
     default: 'org.apache.kafka.connect.json.JsonConverter',
   }),
-  'header.converter': className('The form of headers, if a connector has none of its own.', {
+  'header.converter': className('The default converter for headers.', {
     default: 'org.apache.kafka.connect.storage.SimpleHeaderConverter',
   }),
-  'offset.flush.interval.ms': long('The time between two commits of offsets.', { default: 60_000, importance: 'LOW' }),
+  'offset.flush.interval.ms': long('The interval between commits of offsets.', { default: 60_000, importance: 'LOW' }),
   'task.shutdown.graceful.timeout.ms': long('The time that tasks have to stop.', { default: 5000, importance: 'LOW' }),
   'topic.tracking.enable': boolean('Whether the worker remembers which topics a connector uses.', { default: true }),
-  'topic.tracking.allow.reset': boolean('Whether users may make it forget them.', { default: true }),
+  'topic.tracking.allow.reset': boolean('Whether users may reset the tracked topics.', { default: true }),
   'topic.creation.enable': boolean('Whether sources create their topics.', { default: true }),
   'connector.client.config.override.policy': className(
     'The settings of clients that connectors may override: `All`, `None`, those of the `Principal`, or an `Allowlist`.',
@@ -88,7 +88,7 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     oneOf: ['disabled', 'preparing', 'enabled'],
   }),
   'ottla.trust.group.members': boolean(
-    'With authentication: whether every member of the group counts as a worker. Workers of Apache Kafka need it.',
+    'With authentication: whether every member of the group counts as a worker. Apache Kafka workers need it.',
     { default: false },
   ),
   'ottla.connector.allowed.paths': list(
@@ -130,7 +130,7 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
   ]),
   noEffect('The topics of the worker always have JSON.', ['internal.key.converter*', 'internal.value.converter*']),
   noEffect('A task waits until its offsets are stored.', ['offset.flush.timeout.ms']),
-  noEffect('They tune the rebalances and the requests between workers of Apache Kafka.', [
+  noEffect('They tune the rebalances and the requests between Apache Kafka workers.', [
     'connect.protocol',
     'scheduled.rebalance.max.delay.ms',
     'worker.sync.timeout.ms',

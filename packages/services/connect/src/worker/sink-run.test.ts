@@ -6,7 +6,7 @@ import { RetriableError } from '../errors.ts'
 import { Plugins } from './plugins.ts'
 import { Worker } from './worker.ts'
 
-it('a sink goes on after a refused commit, and a record that it rejects in each attempt is one dead letter', async () => {
+it('a sink continues after a failed commit, and a repeatedly rejected record yields one dead letter', async () => {
   let attempts = 0
   const sink = sinkConnector({
     class: 'Picky',

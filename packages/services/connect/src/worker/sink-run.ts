@@ -1,7 +1,4 @@
-/**
- * Runs a task of a sink: reads records, converts and transforms them, gives them to the connector, and commits the
- * offsets.
- */
+/** Runs a sink task: consumes, converts and transforms records, passes them to the connector, and commits offsets. */
 
 import { backoffMs, Mutex, sleep } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
@@ -55,7 +52,7 @@ class SinkRun {
   /** The offsets after the last written records. */
   readonly #written = new Map<string, TopicOffset>()
   #committedAt: number
-  /** The connector does one thing at a time. */
+  /** Serializes calls to the connector. */
   readonly #mutex = new Mutex()
 
   constructor(host: TaskHost, task: Task, clients: TaskClients, defaults: Props = {}) {
@@ -83,7 +80,7 @@ class SinkRun {
         for (const { topic, partition } of partitions) this.#written.delete(`${topic}-${partition}`)
         await this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
-      // Another task gets the records from the last commit on.
+      // Another task resumes from the last committed offsets.
       onPartitionsLost: (partitions) => {
         this.#written.clear()
         return this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
@@ -171,7 +168,7 @@ class SinkRun {
     }
   }
 
-  /** Repeats while the connector asks for it. */
+  /** Retries for as long as the connector throws RetriableError. */
   async #write(records: readonly SinkRecord[], batch: RecordBatch): Promise<void> {
     for (let retries = 0; ; retries++) {
       try {
@@ -234,7 +231,7 @@ class SinkRun {
     })
   }
 
-  /** Without new records, nothing else commits the last ones. */
+  /** Commits the last records of an idle task, which no new batch would trigger. */
   async #commitWhileIdle(signal: AbortSignal): Promise<void> {
     const { clock } = this.#host.kafka.engine.world
     while (!signal.aborted) {
@@ -259,7 +256,7 @@ class SinkRun {
 
   async #commitNow(): Promise<void> {
     this.#committedAt = this.#host.kafka.engine.world.clock.monotonic()
-    // A sink that stores records later may have some of them even if no new ones came.
+    // A buffering sink may have offsets to commit even if no new records arrived.
     if (this.#sink === null || (this.#written.size === 0 && this.#sink.flush === undefined)) return
     const written = [...this.#written.values()]
     const offsets = (await this.#sink.flush?.()) ?? written
@@ -267,7 +264,7 @@ class SinkRun {
       if (offsets.length > 0) await this.#consumer.commit(offsets)
       this.#written.clear()
     } catch (error) {
-      // For example, the group refuses commits while its members change. The next commit includes the same records.
+      // Commits can fail during a rebalance, for example. The next commit covers the same records.
       if (!(error instanceof KafkaError)) throw error
       const message = 'offsets are not committed; if this task ends now, some records are written again'
       this.#host.logger.log('warn', message, { connector: this.#task.connector, error: error.message })

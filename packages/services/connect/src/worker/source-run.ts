@@ -1,4 +1,4 @@
-/** Runs a task of a source: reads records, transforms and converts them, sends them, and stores the offsets. */
+/** Runs a source task: reads, transforms, converts and produces records, and commits offsets. */
 import { settledWithin } from '@ottla/base'
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from '@ottla/client'
 import { readConfig } from '../config/read.ts'
@@ -20,10 +20,10 @@ import { TaskClients } from './task-clients.ts'
 import { during, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
 import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
 
-/** The source waits if more records than this are not stored yet. */
+/** The source is paused while more records than this are unacknowledged. */
 const MAX_UNSTORED = 5000
 
-/** Raw records count by their size: so many bytes are like one record. */
+/** Raw records count towards the limit by size, at this many bytes per record. */
 const BYTES_PER_RECORD = 2048
 const BYTES: Schema = { type: 'bytes', optional: true }
 const BAD_RECORD = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP'])
@@ -58,7 +58,7 @@ class SourceRun {
   readonly #tolerance: Tolerance
   readonly #producer: Producer
   readonly #isExactlyOnce: boolean
-  /** True if bytes would come out of the transformations and converters as they went in. */
+  /** True if the transformations and converters pass bytes through unchanged. */
   readonly #keepsBytes: boolean
   readonly #offsets: OffsetsToStore
   readonly #topics = new Set<string>()
@@ -86,8 +86,7 @@ class SourceRun {
 
   async read(connector: SourceConnector): Promise<void> {
     const { signal, connector: name } = this.#task
-    // From here on, the brokers refuse an earlier task that still runs somewhere. So nobody writes offsets that this
-    // task has not read.
+    // Fence any zombie task first, so that it cannot commit offsets after this task has read them.
     if (this.#isExactlyOnce) {
       await (await this.#producer.beginTransaction()).abort()
       // A task that starts late must not undo the fencing of `storeTasks`.
@@ -113,7 +112,7 @@ class SourceRun {
         ),
     }
     const chunks = connector.read(context)
-    // A source may wait for its next record for a long time. A record that could not be stored must end the task now.
+    // The source may block for a long time, but a failed send must end the task immediately.
     this.#offsets.onFailure = () => failed.abort()
     for await (const chunk of chunks) {
       if (signal.aborted) return
@@ -144,7 +143,7 @@ class SourceRun {
       if (one !== null) sent.push(one)
     }
     for (const { topic } of sent) if (!this.#topics.has(topic)) await this.#prepareTopic(topic)
-    // Only the last offset of a part counts.
+    // Only the last offset of each source partition matters.
     const lasts = records.filter(({ source }, at) => source !== records[at + 1]?.source)
     const offsets = lasts.map(({ source, offset }) => ({ partition: source, offset }))
     const waiting = (records as readonly SourceRecord[]).filter((one) => one.acknowledge !== undefined)
@@ -180,7 +179,7 @@ class SourceRun {
       const placed = await this.#producer.sendBatch(topic, records)
       onPlaced?.(placed)
     } catch (error) {
-      // The other system keeps a good record while Kafka is away, but only if nobody acknowledges it.
+      // Fail rather than skip: the external system retains a valid record only while it is unacknowledged.
       if (isAcknowledged && !(error instanceof KafkaError && BAD_RECORD.has(error.code))) throw error
       this.#tolerance.drop(new StageError('KAFKA_PRODUCE', error as Error), { topic })
     }

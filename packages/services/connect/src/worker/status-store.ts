@@ -11,7 +11,7 @@ export interface Status {
   readonly worker: string
   /** The version of the connector. */
   readonly version?: string
-  /** Why it has failed. */
+  /** The reason for a failure. */
   readonly trace?: string
 }
 
@@ -43,7 +43,7 @@ export class StatusStore {
     return this.#statuses.get(keyOf(connector, task))
   }
 
-  /** The parts of a connector that have a status. */
+  /** The task numbers that have a status, with null for the connector itself. */
   parts(connector: string): TaskNumber[] {
     const isKnown = (task: TaskNumber): boolean => this.#statuses.has(keyOf(connector, task))
     const tasks: TaskNumber[] = []

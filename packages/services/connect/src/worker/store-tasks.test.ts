@@ -3,7 +3,7 @@ import { startConnect } from '../connect.test-support.ts'
 import { generated } from '../connectors/generated.ts'
 import { storeTasks } from './store-tasks.ts'
 
-it('with exactly-once, an old task cannot commit after its work has gone to a task with another number', async () => {
+it('with exactly-once, an old task cannot commit after its work has moved to a different task id', async () => {
   const { kafka, worker } = await startConnect({ 'exactly.once.source.support': 'enabled' })
   await kafka.admin().topics.create('out')
   const old = await kafka.producer({ transactionalId: 'connect-cluster-c-1' }).beginTransaction()

@@ -1,4 +1,4 @@
-/** Replaces the tasks of a connector in the topic of the configurations. */
+/** Replaces a connector's task configs in the config topic. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
@@ -14,14 +14,14 @@ export function transactionalIdOf({ worker }: Cluster, connector: string, task: 
 export interface NewTasks {
   readonly name: string
   readonly connector: Connector
-  /** The settings of the connector, with the values of references. */
+  /** The connector config, with references resolved. */
   readonly resolved: Props
   readonly tasks: readonly Props[]
 }
 
 /**
- * A new task fences the old one with its number. But work may also move to a task with another number. So with
- * exactly-once, all old tasks are removed and fenced before the new ones exist.
+ * A new task fences only its predecessor with the same id, but work can move between ids. With exactly-once, all old
+ * tasks are therefore removed and fenced before the new ones are written.
  */
 export async function storeTasks(host: Cluster, configs: ConfigStore, wanted: NewTasks): Promise<void> {
   const { name, connector, resolved, tasks } = wanted

@@ -77,7 +77,7 @@ it('a sink obeys the settings of the worker for its consumer, and its own overri
   expect(await ask('GET', '/connectors/out/topics')).toEqual([200, { out: { topics: ['in'] } }])
 })
 
-it('the policy of the worker limits overrides, and none leads a task or a password elsewhere', () => {
+it('enforces the override policy, and no override can redirect a task or its password', () => {
   const accept = (worker: Props, props: Props) => () =>
     acceptConnector(hostOf(worker), fileSink, { topics: 'a', ...props })
   const policy = (name: string): Props => ({ 'connector.client.config.override.policy': name })
@@ -104,7 +104,7 @@ it('the policy of the worker limits overrides, and none leads a task or a passwo
   }
 })
 
-it('a worker accepts a usual file of Apache Kafka, and refuses what it would not obey', () => {
+it('a worker accepts a typical Apache Kafka file, and refuses settings that it would not honour', () => {
   const connection = { 'security.protocol': 'SASL_SSL', 'sasl.jaas.config': jaas('a'), 'ssl.truststore.location': 'ca' }
   const copies = Object.fromEntries(Object.entries(connection).map(([name, value]) => [`producer.${name}`, value]))
   const usual = { ...connection, ...copies, 'plugin.path': '/jars', 'key.converter.schemas.enable': 'false' }

@@ -51,7 +51,7 @@ export class TaskClients {
     return this.kafka('admin').admin()
   }
 
-  /** A client of its own shares the network of the worker, and so its TLS settings. */
+  /** A dedicated client shares the worker's network, and therefore its TLS settings. */
   kafka(role: Role): Kafka {
     const settings = this.#settings(role)
     const options = optionsOf(connectionConfig, settings)
@@ -92,7 +92,7 @@ export function optionsOf(config: Readonly<Record<string, ClientKey>>, settings:
   return Object.fromEntries(given.map(([name, { option }]) => [option!, values[name]]))
 }
 
-/** null: the user of the worker. No message contains the credentials. */
+/** Returns null to use the worker's principal. Errors never contain credentials. */
 function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   const entry = settings['sasl.jaas.config']
   if (entry === undefined) return null
@@ -110,7 +110,7 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
   return { mechanism: mechanism as 'plain', username, password, ...delegationTokenOption(options) }
 }
 
-/** What is wrong with the overrides of a connector, beyond the form of their values. */
+/** Validates a connector's client overrides beyond their syntax. */
 export function problemsOfOverrides(host: Cluster, props: Props): Problem[] {
   const policy = host.worker[POLICY].replace(/^.*\.|ConnectorClientConfigOverridePolicy$/g, '')
   const allowlist = host.worker['connector.client.config.override.allowlist']
@@ -120,7 +120,7 @@ export function problemsOfOverrides(host: Cluster, props: Props): Problem[] {
     const own = withPrefix(props, prefix)
     const forbidden = Object.keys(own)
       .filter((name) => allowed?.includes(name) === false)
-      .map((name): Problem => [name, `The '${policy}' policy of the worker does not allow to override ${name}`])
+      .map((name): Problem => [name, `The '${policy}' policy of the worker does not allow overriding ${name}`])
     const problems = forbidden.length > 0 ? forbidden : problemsOfClient(host, own, settingsOf(host, props, role))
     return problems.map(([name, message]): Problem => [prefix + name, message])
   })
@@ -140,7 +140,7 @@ export function problemsOfClient({ worker, workerProps }: Cluster, own: Props, a
   }
   // Otherwise a connector could make the worker send its own password as plain text.
   if (differs('sasl.mechanism') && own['sasl.jaas.config'] === undefined) {
-    problems.push(['sasl.mechanism', 'Another mechanism than that of the worker needs sasl.jaas.config beside it'])
+    problems.push(['sasl.mechanism', "A mechanism other than the worker's also requires sasl.jaas.config"])
   }
   if (own['group.id']?.trim() === worker['group.id']) problems.push(['group.id', 'This is the group of the workers'])
   try {

@@ -3,29 +3,26 @@ import { type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { commonConfig } from './connector-config.ts'
 
-/**
- * Returns the settings of each task. They are stored, so they have the references of `props`, and not the values of
- * `resolved`. Throws a ConfigError.
- */
+/** Returns the task configs. They are persisted, so they keep references unresolved. Throws a ConfigError. */
 export async function taskConfigsOf(connector: Connector, props: Props, resolved: Props): Promise<readonly Props[]> {
   const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
   const config = readConfig(connector.config, resolved)
   const problems = Object.entries((await connector.validate?.(config, resolved)) ?? {})
   if (problems.length > 0) throw new Error(problems.map(([name, problem]) => `${name}: ${problem}`).join('. '))
-  // The partitions of the topics divide the work of a sink.
+  // The consumer group distributes a sink's work.
   if (connector.type === 'sink') return Array.from({ length: maxTasks }, () => taskProps(connector, props, {}))
   const divide = async (tasks: number): Promise<readonly Props[]> =>
     (await connector.taskConfigs?.(config, tasks)) ?? [{}]
   const references = Object.fromEntries(Object.entries(props).filter(([name, value]) => value !== resolved[name]))
   const parts = await divide(maxTasks)
-  // Nobody may see a piece of the value of a reference. So one task gets the whole reference.
+  // Splitting a resolved value would leak parts of it, so a single task receives the whole reference.
   const splitsReference = parts.some((part) => Object.keys(part).some((name) => Object.hasOwn(references, name)))
   return (splitsReference ? await divide(1) : parts).map((part) =>
     taskProps(connector, props, { ...part, ...references }),
   )
 }
 
-/** A worker of Apache Kafka finds the task by its class. */
+/** An Apache Kafka worker finds the task by its class. */
 export function taskProps({ class: name }: Connector, props: Props, own: Props): Props {
   return { ...props, ...own, 'task.class': name.replace(/Connector$/, 'Task') }
 }

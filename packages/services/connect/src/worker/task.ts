@@ -9,18 +9,17 @@ import type { StatusStore } from './status-store.ts'
 export interface Cluster {
   readonly kafka: Kafka
   readonly worker: WorkerConfig
-  /** The settings of the worker as the user has written them. */
+  /** The worker's raw settings. */
   readonly workerProps: Props
 }
 
-/** What a task gets from its worker. */
+/** The services that a worker provides to its tasks. */
 export interface TaskHost extends Cluster {
   readonly offsets: OffsetStore
   readonly statuses: StatusStore
   readonly logger: Logger
 }
 
-/** A task of a connector. */
 export interface Task {
   readonly connector: string
   readonly task: number
@@ -29,6 +28,6 @@ export interface Task {
   readonly signal: AbortSignal
   /** Resolves to false if the connector has newer tasks than this one. */
   readonly isCurrent: () => Promise<boolean>
-  /** Shows in the status of the task why it waits for another system. null: it works again. */
+  /** Reports in the task status why the task is retrying. Pass null once it has recovered. */
   readonly reportRetry: (reason: string | null) => void
 }

@@ -1,10 +1,10 @@
-/** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
+/** Error handling for conversions and transformations: retry, then fail or skip the record. */
 import { backoffMs, sleep } from '@ottla/base'
 import { ConfigError, DataError, RetriableError, RuleFailedError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import type { Task, TaskHost } from './task.ts'
 
-/** Kafka's names for the steps of a record. */
+/** Kafka's names for the processing stages. */
 export type Stage =
   | 'KEY_CONVERTER'
   | 'VALUE_CONVERTER'
@@ -16,7 +16,7 @@ export type Stage =
 const FIRST_PAUSE_MS = 300
 const LONGEST_WAIT_MS = 10_000
 
-/** The step in which a record has failed. */
+/** A record failure, tagged with its processing stage. */
 export class StageError extends Error {
   override name = 'StageError'
   readonly stage: Stage
@@ -54,10 +54,7 @@ export class Tolerance {
     this.#config = config
   }
 
-  /**
-   * Returns null if the record was dropped. `where` is for the log. `onDropped` takes the failed record, for example
-   * into a dead letter queue.
-   */
+  /** Returns null if the record was dropped. `where` is log context. `onDropped` can send it to a dead letter queue. */
   async attempt<T>(
     work: () => T | Promise<T>,
     where: object,
@@ -74,7 +71,7 @@ export class Tolerance {
         return result
       } catch (error) {
         if (!(error instanceof StageError)) throw error
-        // The record is good if the schema registry is away or refuses the login, so it must not be dropped.
+        // An unavailable registry or a failed login is not the record's fault, so the record must not be dropped.
         if (error.reason instanceof ConfigError) throw error
         if (error.reason instanceof RetriableError) {
           if (signal.aborted) throw error
@@ -108,10 +105,7 @@ export class Tolerance {
   }
 }
 
-/**
- * Names the step in the error. Returns a promise only if the work does, or if it fails, because a promise for each step
- * of each record is slow.
- */
+/** Tags errors with the stage. Stays synchronous where possible, because a promise per stage and record is slow. */
 export function during<T>(stage: Stage, work: () => T | Promise<T>): T | Promise<T> {
   try {
     const result = work()

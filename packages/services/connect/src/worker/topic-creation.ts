@@ -6,7 +6,7 @@ import { implemented, noEffect } from '../config/other-settings.ts'
 import type { Plugin } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 
-/** Errors of a creation after which the topic may be there. */
+/** CreateTopics errors after which the topic may nevertheless exist. */
 export const MAY_EXIST: ReadonlySet<string> = new Set([
   'TOPIC_ALREADY_EXISTS',
   'TOPIC_AUTHORIZATION_FAILED',
@@ -32,7 +32,7 @@ export function problemOfPatterns(sources: readonly string[]): string | null {
 
 const sizes = { partitions: count('number of partitions'), 'replication.factor': count('replication factor') }
 const groupConfig = {
-  include: patterns('Patterns for the topics of this group. The first group that has a topic counts.'),
+  include: patterns('Patterns for the topics of this group. The first matching group wins.'),
   exclude: patterns('Patterns for topics that are not in this group.'),
   ...sizes,
 }

@@ -28,15 +28,17 @@ export interface WorkerOptions {
   readonly kafka: Kafka
   readonly props: Props
   readonly plugins: Plugins
-  /** `host:port` of the HTTP interface. It names this worker in the states of connectors. */
+  /** The `host:port` of the REST API, which is also the worker id in statuses. */
   readonly address: string
-  /** True if the HTTP interface has TLS. Default: false. */
+  /** True if the REST API has TLS. Default: false. */
   readonly hasTls?: boolean
   /** False: the worker stays out of its group, so users can repair a connector that would crash it. Default: true. */
   readonly runsConnectors?: boolean
-  /** True: a task that has failed starts again after a pause. Default: false, as in Apache Kafka. */
+  /** Whether failed tasks restart after a backoff. Default: false, as in Apache Kafka. */
   readonly restartsTasks?: boolean
-  /** True if users must authenticate. Then the worker checks its peers, and limits connectors. Default: false. */
+  /**
+   * Whether users must authenticate. If so, the worker authenticates peers and restricts connectors. Default: false.
+   */
   readonly hasAuthentication?: boolean
   /**
    * Resolves references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: the config
@@ -60,13 +62,13 @@ export function partName(connector: string, task: TaskNumber): string {
 
 export class Worker {
   readonly address: string
-  /** True if only a client that may write the topic with configurations counts as another worker. */
+  /** Whether group members must prove write access to the config topic to count as workers. */
   readonly checksPeers: boolean
   readonly plugins: Plugins
-  /** Never store or show its result. */
+  /** The result contains secrets, and must never be stored or shown. */
   readonly resolve: (props: Props) => Promise<Props>
   readonly hasTls: boolean
-  /** All code of connectors runs inside it. */
+  /** All connector code runs within this allowlist. */
   readonly reach: Allowlist
   readonly host: TaskHost
   readonly configs: ConfigStore
@@ -75,13 +77,13 @@ export class Worker {
   readonly #plans: Running
   readonly #restartsTasks: boolean
   readonly #runsConnectors: boolean
-  /** The connectors whose tasks are known, with the version of their configuration. */
+  /** The config version for which each connector's task configs were generated. */
   readonly #divided = new Map<string, string>()
   readonly #pump: Pump
   readonly #group: WorkerGroup
-  /** The connectors and tasks that the group has given to this worker. */
+  /** The connectors and tasks assigned to this worker. */
   #owned: ReadonlySet<string> = new Set()
-  /** All connectors and tasks at the last round of the group. */
+  /** All connectors and tasks as of the last rebalance. */
   #known = ''
   #closed = false
 
@@ -121,11 +123,11 @@ export class Worker {
         await this.#pump.whenIdle()
       },
       failed: (error) =>
-        host.logger.log('error', 'this worker has left its group, and joins it again', { error: error.message }),
+        host.logger.log('error', 'this worker left its group, and is rejoining', { error: error.message }),
     })
   }
 
-  /** Resolves when the worker knows all connectors. Then it starts them. Throws a ConfigError. */
+  /** Resolves once the configs are loaded; connectors start afterwards. Throws a ConfigError. */
   static async start(options: WorkerOptions): Promise<Worker> {
     const { kafka, props } = options
     const config = readConfig(workerConfig, props)
@@ -163,12 +165,12 @@ export class Worker {
     return problem === null ? null : `this worker runs no connectors, because ${problem}`
   }
 
-  /** False if another worker of the group runs this part. */
+  /** Whether the connector or task is assigned to this worker. */
   owns(connector: string, task: TaskNumber): boolean {
     return this.#owned.has(partName(connector, task))
   }
 
-  /** Starts a connector (null), one task, or `all` again, if they run here. */
+  /** Restarts the connector (null), one task, or `all`, if they run on this worker. */
   async restart(connector: string, part: TaskNumber | 'all', onlyFailed: boolean = false): Promise<void> {
     const isWanted = (task: TaskNumber): boolean =>
       !onlyFailed || this.host.statuses.get(connector, task)?.state === 'FAILED'
@@ -179,7 +181,7 @@ export class Worker {
     this.#pump.pump()
   }
 
-  /** Removes the states of a connector that was deleted. Its offsets stay, so a new one with the same name goes on. */
+  /** Removes a deleted connector's statuses. Its offsets remain, so a new connector of the same name resumes. */
   async forget(connector: string): Promise<void> {
     const { statuses } = this.host
     await this.#pump.whenIdle()
@@ -195,7 +197,7 @@ export class Worker {
     await Promise.all([this.configs.close(), this.host.offsets.close(), this.host.statuses.close()])
   }
 
-  /** Brings what runs in line with the configurations. */
+  /** Reconciles the running connectors and tasks with the configs. */
   async #step(): Promise<boolean> {
     if (this.#closed) return false
     try {
@@ -321,7 +323,7 @@ export class Worker {
   }
 
   async #run({ name, config, tasks, tasksVersion }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
-    // A connector of Apache Kafka need not copy the settings that are meant for the worker into those of its tasks.
+    // A Java connector does not necessarily copy framework settings into its task configs.
     const given = { ...config, ...tasks[task] }
     let host = this.#hostFor(given, given)
     const isCurrent = async (): Promise<boolean> => {
@@ -334,7 +336,7 @@ export class Worker {
       host = this.#hostFor(given, props)
       const reportRetry = this.#retryReporter(name, task, signal, host)
       const connector = this.plugins.connector(props['connector.class']!)
-      // A worker of Apache Kafka may have accepted these settings, and stored the tasks.
+      // An Apache Kafka worker may have accepted these settings, and stored the tasks.
       acceptConnector(this.host, connector, props)
       await this.reach.run((refused) => {
         const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), isCurrent, reportRetry }
@@ -345,7 +347,7 @@ export class Worker {
     }
   }
 
-  /** An error can have the value of a reference in any form, so the state of such a connector gets no text of it. */
+  /** An error may contain a resolved secret in any form, so the status omits the trace if the config has references. */
   async #fail(connector: string, task: TaskNumber, why: unknown, host: ConnectorHost): Promise<void> {
     const { message, stack = message } = why instanceof Error ? why : { message: String(why) }
     host.logger.log('error', 'a connector has failed', {
@@ -362,7 +364,7 @@ export class Worker {
     await statuses
       .set(connector, task, { state, worker: this.address, ...version, ...trace })
       .catch((problem: unknown) => {
-        logger.log('warn', 'the state of a connector was not stored', { connector, error: String(problem) })
+        logger.log('warn', 'failed to store a connector status', { connector, error: String(problem) })
       })
   }
 

@@ -1,4 +1,4 @@
-/** What happens to the changes of a log before the worker gets them: incremental snapshots, heartbeats and offsets. */
+/** Adds incremental snapshots, heartbeats and offsets to the changes from a database log. */
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
@@ -13,12 +13,12 @@ const named = (name: string) => ({ name: `io.debezium.connector.common.${name}`,
 const HEARTBEAT_KEY = struct({ serverName: { type: 'string' } }, named('ServerNameKey'))
 const HEARTBEAT_VALUE = struct({ ts_ms: { type: 'int64' } }, named('Heartbeat'))
 
-/** It lives as long as the task, also if the connection to the database is lost. */
+/** Lives as long as the task, across database reconnections. */
 export class ChangeStream {
   readonly #context: CaptureContext
   readonly #source: Fields
   readonly #snapshots: IncrementalSnapshots
-  /** The position in the log, and the whole offset that the worker got last. */
+  /** The log position, and the complete offset last passed to the worker. */
   #position: Fields = {}
   #offset: Fields = {}
   #heartbeatMs = 0
@@ -31,8 +31,8 @@ export class ChangeStream {
   }
 
   /**
-   * `start` is the offset at which `batches` begins. Batches may be empty. Each one is passed on before the database is
-   * used, so a lost connection loses none of it.
+   * `start` is the offset at which `batches` begins. Batches may be empty. Each is yielded before the next query, so a
+   * connection failure cannot lose it.
    */
   async *follow(
     batches: AsyncIterable<readonly Logged[]>,

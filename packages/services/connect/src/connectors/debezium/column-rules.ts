@@ -35,13 +35,13 @@ type Warn = (message: string, fields: Props) => void
 interface Rule {
   readonly patterns: readonly string[]
   readonly matches: (column: string) => boolean
-  /** null: the rule cannot change values of this type. */
+  /** null if the rule cannot change values of this type. */
   readonly apply: (column: CapturedColumn) => CapturedColumn | null
 }
 
 export class ColumnRules {
   readonly #warn: Warn
-  /** The first one that matches counts, so those that hide more come first. */
+  /** The first match wins, so stricter rules come first. */
   readonly #rules: readonly Rule[]
   readonly #showsTypeOf: (column: string) => boolean
   readonly #showsType: (type: string) => boolean
@@ -79,7 +79,7 @@ export class ColumnRules {
       return changed
     }
     const { type } = column.declared
-    // A pattern with wildcards may mean only the strings among its columns.
+    // A wildcard pattern may be intended only for the string columns that it matches.
     if (rule.patterns.some((pattern) => !/[*+]/.test(pattern) && anyOf([pattern])(name))) {
       throw new ConfigError(
         `${name} has the type ${type}, which cannot be masked, hashed or truncated. Leave it out with column.exclude.list`,
@@ -119,7 +119,7 @@ function truncated([limit]: string[], column: CapturedColumn): CapturedColumn | 
   return replaced(column, isShort ? null : parameters, (value) => (value === null ? null : cut(value as string)))
 }
 
-/** For strings. The result is no UUID or JSON any more, so its schema loses such a name. */
+/** For string columns. The result is no longer a valid UUID or JSON, so the schema loses its logical type. */
 function replaced(
   column: CapturedColumn,
   parameters: Props | null,
@@ -136,7 +136,7 @@ function withParameters(schema: Schema, parameters: Props): Schema {
   return { ...schema, parameters: { ...schema.parameters, ...parameters } }
 }
 
-/** Takes the names of Java, such as `SHA-512/256`. */
+/** Accepts Java's algorithm names, such as `SHA-512/256`. */
 function hashOf(algorithm: string): Hash {
   return createHash(algorithm.replace(/^SHA$/i, 'sha1').replace(/^SHA-512\//i, 'sha512-'))
 }

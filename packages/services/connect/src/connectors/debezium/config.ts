@@ -1,4 +1,4 @@
-/** The settings of all connectors that follow the log of a database. */
+/** The settings shared by all change data capture connectors. */
 
 import type { Logger } from '@ottla/base'
 import { atLeast } from '@ottla/base/config-def'
@@ -44,7 +44,7 @@ export interface CaptureConfig {
   readonly 'incremental.snapshot.watermarking.strategy': string
 }
 
-/** The part of a task's context that decides about the records. */
+/** The part of the task context that determines the records. */
 export interface CaptureContext<C extends CaptureConfig = CaptureConfig> {
   readonly config: C
   readonly props: Props
@@ -81,22 +81,25 @@ export const SNAPSHOT_MODES = [
 
 export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'topic.prefix': string('The first part of the names of all topics.'),
-  'topic.delimiter': string('What stands between the parts of the name of a topic.', { default: '.' }),
+  'topic.delimiter': string('The delimiter between the parts of a topic name.', { default: '.' }),
   'table.include.list': patterns('tables to read, such as `public.orders`'),
   'table.exclude.list': patterns('tables to leave out'),
   'column.include.list': patterns('columns to read, such as `public.orders.id`'),
   'column.exclude.list': patterns('columns to leave out of the value'),
   'column.propagate.source.type': patterns('columns whose schema names their type in the database'),
   'datatype.propagate.source.type': patterns('types that schemas name, such as `public.orders.varchar`'),
-  'message.key.columns': string('Other keys for some tables, such as `public.orders:shop,number;public.items:code`.', {
-    default: '',
-    check: (text: string) => {
-      const found = keyPatternsOf(text)
-      return found === null ? 'Write TABLE:COLUMN,COLUMN, with ; between tables' : problemOfPatterns(found)
+  'message.key.columns': string(
+    'Custom key columns per table, such as `public.orders:shop,number;public.items:code`.',
+    {
+      default: '',
+      check: (text: string) => {
+        const found = keyPatternsOf(text)
+        return found === null ? 'Write TABLE:COLUMN,COLUMN, with ; between tables' : problemOfPatterns(found)
+      },
     },
-  }),
+  ),
   'snapshot.mode': mode(
-    'When the connector reads whole tables before it follows the log. initial: once. when_needed: also if the log is lost.',
+    'When the connector reads whole tables before it follows the log. initial: once. when_needed: even if the log is lost.',
     SNAPSHOT_MODES,
   ),
   'snapshot.mode.configuration.based.snapshot.data': planned('reads the tables at each start'),
@@ -106,19 +109,18 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'snapshot.select.statement.overrides': list('Tables that the snapshot reads with a query of their own.', {
     default: [],
   }),
-  'snapshot.fetch.size': int('The number of rows that are read at once.', { default: 10_240, check: atLeast(1) }),
-  'skipped.operations': list('Changes that get no record: c (insert), u (update), d (delete), t (truncate), or none.', {
+  'snapshot.fetch.size': int('The number of rows to read per batch.', { default: 10_240, check: atLeast(1) }),
+  'skipped.operations': list('Operations to skip: c (insert), u (update), d (delete), t (truncate), or none.', {
     default: ['t'],
     check: (all: readonly string[]) =>
       all.every((one) => /^(?:[cudt]|none)$/.test(one)) ? null : 'Use only c, u, d, t and none',
   }),
-  'skip.messages.without.change': boolean('Whether an update that changes no chosen column gets no record.', {
+  'skip.messages.without.change': boolean('Whether to skip updates that change no captured column.', {
     default: false,
   }),
-  'tombstones.on.delete': boolean(
-    'Whether a record without a value follows each deletion, so that compaction removes the row.',
-    { default: true },
-  ),
+  'tombstones.on.delete': boolean('Whether a tombstone follows each deletion, so that compaction removes the row.', {
+    default: true,
+  }),
   'decimal.handling.mode': mode('Decimals as exact numbers, as strings, or as double, which loses digits.', [
     'precise',
     'string',
@@ -145,9 +147,9 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   ),
   'heartbeat.interval.ms': int('How often the connector sends a heartbeat record. 0: never.', { default: 0 }),
   'heartbeat.action.query': string('A statement that runs with each heartbeat.', { default: '' }),
-  'heartbeat.topics.prefix': string('The older name of topic.heartbeat.prefix.', { default: '__debezium-heartbeat' }),
-  'topic.heartbeat.prefix': string('What stands before topic.prefix in the topic of heartbeats.', { default: null }),
-  'topic.heartbeat.name': string('The whole name of the topic of heartbeats.', { default: null }),
+  'heartbeat.topics.prefix': string('The legacy name of topic.heartbeat.prefix.', { default: '__debezium-heartbeat' }),
+  'topic.heartbeat.prefix': string("The prefix before topic.prefix in the heartbeat topic's name.", { default: null }),
+  'topic.heartbeat.name': string('The full name of the heartbeat topic.', { default: null }),
   'signal.data.collection': string('The table whose rows start incremental snapshots, such as `public.signals`.', {
     default: '',
     check: (name: string) => (/^(?:[^.,]+\.[^,]+)?$/.test(name) ? null : 'Name one table, with its schema or database'),
@@ -162,7 +164,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   ]),
 }
 
-/** `owner` is the beginning of the settings `X.include.list` and `X.exclude.list` for the owners of tables. */
+/** `owner` is the prefix of the include and exclude lists for table namespaces. */
 export function problemsOfCapture(
   config: CaptureConfig,
   props: Props,

@@ -37,11 +37,11 @@ describe('hidden columns', () => {
     ['column.truncate.to.3.chars', undefined, 'unavailable'],
     ['column.mask.hash.v2.MD5.with.salt.a', 'bc', '900150983cd24fb0d6963f7d28e17f72'],
     ['column.mask.hash.v2.MD5.with.salt.a', null, null],
-  ])('%s makes %s %s', (setting, text, value) => {
+  ])('%s turns %s into %s', (setting, text, value) => {
     expect(rowOf({ [setting]: 'SHOP.goods.pin' }, ['1', text, '2'])).toEqual({ id: '1', pin: value, n: 2 })
   })
 
-  it('hides the old row too, also if another rule shows the type', () => {
+  it('hides the old row too, even if another rule shows the type', () => {
     const settings = { 'column.mask.hash.MD5.with.salt.a': '.*pin', 'column.propagate.source.type': '.*' }
     const [record] = send(settings, 'u', ['1', 'secret', '2'], ['1', 'secret', '3'])
     expect(JSON.stringify(record, (_name, value: unknown) => (typeof value === 'bigint' ? 0 : value))).not.toContain(
@@ -49,7 +49,7 @@ describe('hidden columns', () => {
     )
   })
 
-  it('refuses to send a number in clear text that a mask names', () => {
+  it('refuses to send a masked numeric column in clear text', () => {
     expect(() => rowOf({ 'column.mask.with.4.chars': 'shop.goods.n' }, ['1', 'a', '2'])).toThrow('cannot be masked')
     expect(rowOf({ 'column.mask.with.1.chars': 'shop.goods.*' }, ['1', 'a', '2'])).toEqual({ id: '*', pin: '*', n: 2 })
   })
@@ -67,7 +67,7 @@ describe('hidden columns', () => {
 })
 
 describe('keys', () => {
-  it('keep a column that the value leaves out or masks', () => {
+  it('keep a column that the value omits or masks', () => {
     const [left] = send({ 'column.include.list': 'shop.goods.n' }, 'c', null, ['1', 'a', '2'])
     expect([left!.key, (left!.value as Fields)['after']]).toEqual([{ id: '1' }, { n: 2 }])
     expect(send({ 'column.mask.with.1.chars': '.*id' }, 'c', null, ['1', 'a', '2'])[0]!.key).toEqual({ id: '1' })
@@ -80,7 +80,7 @@ describe('keys', () => {
     expect(keyOf('shop.other:n')).toEqual(['id', '1'])
   })
 
-  it('are never made up for a deleted row', () => {
+  it('are never fabricated for a deleted row', () => {
     const columns = [COLUMNS[0]!, { ...COLUMNS[2]!, lacksOldValue: true }]
     const settings = { 'message.key.columns': 'shop.goods:n' }
     expect(() => send(settings, 'd', ['1', null], null, columns)).toThrow('REPLICA IDENTITY FULL')
@@ -104,7 +104,7 @@ it('skips operations, also as parts of a changed key', () => {
   ])
 })
 
-it('skips an update of columns that are left out', () => {
+it('skips an update of columns that are omitted', () => {
   const settings = { 'skip.messages.without.change': 'true', 'column.exclude.list': '.*pin' }
   expect(ops(send(settings, 'u', ['1', 'a', '2'], ['1', 'b', '2']))).toEqual([])
   expect(ops(send(settings, 'u', ['1', 'a', '2'], ['1', 'a', '3']))).toEqual(['u'])

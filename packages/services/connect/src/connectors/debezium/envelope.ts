@@ -1,4 +1,4 @@
-/** The records of Debezium: `before` and `after` are the row, and `source` says where the change comes from. */
+/** Debezium's change event envelope: the row `before` and `after` the change, and its `source`. */
 import { isDeepStrictEqual } from 'node:util'
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { optional, type Schema, struct } from '../../data/schema.ts'
@@ -39,7 +39,7 @@ export const COMMON_SOURCE: Readonly<Record<string, Schema>> = {
   ts_ns: optional(LONG),
 }
 
-/** `us` is in µs since 1970. */
+/** `us` is in epoch microseconds. */
 export function times(us: bigint): Fields {
   return { ts_ms: Number(us / 1000n), ts_us: Number(us), ts_ns: us * 1000n }
 }
@@ -49,19 +49,19 @@ export interface CapturedColumn {
   readonly schema: Schema
   /** The type in the database, such as `varchar`, with the length and scale that JDBC reports for it. */
   readonly declared: { readonly type: string; readonly length: number | null; readonly scale: number | null }
-  /** Reads the text of a value. */
+  /** Parses a value from its text form. */
   readonly read: (text: string) => unknown
   /** Masks or truncates a value, which may be null. */
   readonly hide?: (value: unknown) => unknown
-  /** The value if the log does not have it, because it is large and has not changed. */
+  /** The placeholder for a large, unchanged value that the log omits. */
   readonly unavailable: unknown
   /** The value of a required column if the log does not have it. */
   readonly empty: unknown
-  /** True if the log has only other columns of the old row. */
+  /** True if the log's before image omits this column. */
   readonly lacksOldValue?: boolean
 }
 
-/** The texts of a row. null: NULL. undefined: the log does not have the value. */
+/** A row's values in text form. null is SQL NULL, and undefined a value that the log omits. */
 export type TextRow = readonly (string | null | undefined)[]
 
 export interface Change {
@@ -77,23 +77,23 @@ export interface Place {
   readonly offset: Fields
 }
 
-/** A change of the log, for incremental snapshots. `isSent` is false if the settings gave it no record. */
+/** A change as observed by incremental snapshots. `isSent` is false if the config suppressed its record. */
 export interface SeenChange extends Place {
   readonly table: CapturedTable
   readonly change: Change
   readonly isSent: boolean
 }
 
-/** What a log gives to `ChangeStream`. Those that belong to one change have the same object `offset`. */
+/** The input of `ChangeStream`. Items of the same change share one `offset` object. */
 export type Logged = SourceRecord | SourceProgress | SeenChange
 
 export interface TableLayout {
   readonly name: Name
-  /** The names of all values of a row. */
+  /** All column names, in row order. */
   readonly names: readonly string[]
-  /** Each value of a row has a column here. null: the connector does not need it. */
+  /** One entry per column, or null if the connector does not need the column. */
   readonly columns: readonly (CapturedColumn | null)[]
-  /** The same columns as they are in `before` and `after`. null: it is left out there. */
+  /** The columns as they appear in `before` and `after`, or null if excluded. */
   readonly values: readonly (CapturedColumn | null)[]
   readonly primaryKey: readonly string[]
   /** The columns in the key of a record. */
@@ -108,7 +108,7 @@ export class CapturedTable {
   readonly #topic: string
   readonly #key: RowReader | null
   readonly #value: RowReader
-  /** The indexes of key columns that the log may not have for an old row. */
+  /** The indexes of key columns that a before image may omit. */
   readonly #doubtfulKeys: readonly number[]
   readonly #schema: Schema
 
@@ -138,14 +138,14 @@ export class CapturedTable {
     this.#schema = struct(fields, { name: named('Envelope'), version: 2 })
   }
 
-  /** The records for a change of the log. */
+  /** Converts a streamed change to the items for `ChangeStream`. */
   logged(change: Change, place: Place): readonly Logged[] {
     const records = this.records(change, place)
     if (this.#context.config['signal.data.collection'] === '') return records
     return [...records, { ...place, table: this, change, isSent: records.length > 0 }]
   }
 
-  /** A row that gets another key becomes a deletion and a new row. */
+  /** A key change becomes a delete followed by a create. */
   records(change: Change, place: Place): SourceRecord[] {
     const { config, logger } = this.#context
     try {
@@ -153,7 +153,7 @@ export class CapturedTable {
     } catch (error) {
       const mode = config['event.processing.failure.handling.mode']
       if (mode === 'fail' || !(error instanceof DataError)) throw error
-      if (mode === 'warn') logger.log('warn', 'a change is left out', { reason: error.message })
+      if (mode === 'warn') logger.log('warn', 'skipped a change event', { reason: error.message })
       return []
     }
   }

@@ -1,8 +1,8 @@
-/** Messages of a database that wait until the connector has time for them. */
+/** Buffers replication messages until the connector consumes them. */
 
-/** The connection pauses if more messages wait. */
+/** Beyond this backlog, the connection is paused. */
 const MAX_WAITING = 2000
-/** Without messages, an empty batch comes after this time, so that the connector can send heartbeats. */
+/** An idle queue yields an empty batch at this interval, so that the connector can send heartbeats. */
 const IDLE_MS = 200
 
 export interface FlowControl {
@@ -31,13 +31,13 @@ export class EventQueue<T> {
     this.#wake()
   }
 
-  /** No more messages come. */
+  /** Ends the stream with an error. */
   fail(error: Error): void {
     this.#error ??= error
     this.#wake()
   }
 
-  /** Ends after `signal`. Throws the error of the connection after the last message. */
+  /** Ends when `signal` aborts. Throws a connection error only after yielding all buffered messages. */
   async *batches(flow: FlowControl, signal: AbortSignal): AsyncIterable<readonly T[]> {
     const stop = (): void => this.#wake()
     signal.addEventListener('abort', stop)

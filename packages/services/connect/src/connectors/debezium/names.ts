@@ -15,7 +15,7 @@ export function topicName(parts: readonly string[], delimiter: string): string {
 
 function adjusted(name: string, mode: string, hasDots: boolean): string {
   if (mode === 'none') return name
-  // With avro_unicode, an underscore begins the code of a character, so it needs a code itself.
+  // With avro_unicode, the underscore is the escape character, so it must be escaped too.
   return name.replaceAll(/^\d|[^a-zA-Z\d]/g, (char, at: number) => {
     if (char === '.' && hasDots && at > 0) return char
     if (mode === 'avro') return /\d/.test(char) ? `_${char}` : '_'

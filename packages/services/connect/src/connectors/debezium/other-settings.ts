@@ -37,7 +37,7 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'snapshot.mode.configuration.based.snapshot.schema',
     'snapshot.mode.configuration.based.snapshot.on.schema.error',
   ]),
-  noEffect('The connector connects again until it succeeds, and its status shows the reason.', [
+  noEffect('The connector reconnects until it succeeds, and its status shows the reason.', [
     'errors.max.retries',
     'retriable.restart.connector.wait.ms',
     'connection.validation.timeout.ms',
@@ -49,7 +49,7 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'custom.sanitize.pattern',
     'statistics.metrics.enabled',
   ]),
-  noEffect('It belongs to another setting that is refused.', [
+  noEffect('It depends on an unsupported setting.', [
     'snapshot.mode.custom.name',
     'snapshot.query.mode.custom.name',
     'snapshot.locking.mode.custom.name',
@@ -74,7 +74,11 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
   ),
   refused('Use field.name.adjustment.mode=avro.', ['sanitize.field.names'], ['false']),
   refused('It needs Java classes. Use a transformation.', ['converters', 'post.processors']),
-  refused('It needs a Java class. Use snapshot.select.statement.overrides.', ['snapshot.query.mode'], ['select_all']),
+  refused(
+    'It requires a Java class. Use snapshot.select.statement.overrides.',
+    ['snapshot.query.mode'],
+    ['select_all'],
+  ),
   refused('The records have no headers about the connector.', ['extended.headers.enabled'], ['false']),
   refused('The connector does not read the tables of the system.', ['table.ignore.builtin'], ['true']),
   refused('Limit the tables with table.include.list.', ['guardrail.collections.max'], ['0']),
@@ -82,7 +86,7 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
   refused('The log of the worker shows the progress of snapshots.', ['notification.enabled.channels'], ['log']),
   refused('The field source of each record names its transaction.', ['provide.transaction.metadata'], ['false']),
   refused(
-    'It needs a Java class.',
+    'It requires a Java class.',
     ['transaction.metadata.factory'],
     ['io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory'],
   ),

@@ -7,7 +7,7 @@ export function patternsIn(text: string): string[] {
   return parts.map((part) => part.trim().replaceAll('\\,', ',')).filter((part) => part !== '')
 }
 
-/** `a.b:x,y;a.c:z` becomes `a.b.x`, `a.b.y` and `a.c.z`. null: the string has another form. */
+/** `a.b:x,y;a.c:z` becomes `a.b.x`, `a.b.y` and `a.c.z`. Returns null if the syntax is invalid. */
 export function keyPatternsOf(text: string): string[] | null {
   const tables = text.split(';').filter((one) => one.trim() !== '')
   const pairs = tables.map((one) => one.split(':').map((part) => part.trim()))
@@ -19,7 +19,7 @@ export function patternOf(pattern: string): Pattern {
   return Pattern.ofConfig(pattern, { ignoreCase: true })
 }
 
-/** Tells whether one of the patterns matches a whole name. */
+/** Tests whether one of the patterns matches a whole name. */
 export function anyOf(patterns: readonly string[]): (name: string) => boolean {
   const compiled = patterns.map(patternOf)
   return (name) => compiled.some((pattern) => pattern.matches(name))

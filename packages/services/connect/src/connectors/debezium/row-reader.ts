@@ -1,4 +1,4 @@
-/** Turns the texts of a row into the struct of a key or of a value. */
+/** Converts a row in text form to a key or value struct. */
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError, DataError } from '../../errors.ts'
@@ -14,10 +14,10 @@ export class RowReader {
   readonly #table: string
   readonly #fields: readonly { readonly name: string; readonly at: number; readonly column: CapturedColumn }[]
   readonly #isKey: boolean
-  /** Each column gets one warning, because all rows may have such a value. */
+  /** Warns once per column, because every row may be affected. */
   readonly #warned = new Set<string>()
 
-  /** `places` are the indexes of the struct's fields in `columns` and in a row. */
+  /** `indexes` locates the struct's fields in `columns` and in a row. */
   constructor(
     context: CaptureContext,
     table: Name,

@@ -1,4 +1,4 @@
-/** The tables and columns that the settings of a connector choose, and the topics for them. */
+/** Selects the tables and columns to capture, and their topics. */
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ColumnRules } from './column-rules.ts'
@@ -43,14 +43,14 @@ export class TableFilter {
     return this.#hasOwner(owner)
   }
 
-  /** For a fact about a table, which the connector may describe many times. */
+  /** Deduplicates warnings, because a table may be described many times. */
   warnOnce(message: string, fields: Fields): void {
     const warning = JSON.stringify([message, fields])
     if (!this.#warnings.has(warning)) this.#context.logger.log('warn', message, fields)
     this.#warnings.add(warning)
   }
 
-  /** The chosen tables, in the order of `table.include.list`. */
+  /** The captured tables, in the order of `table.include.list`. */
   among<T>(tables: readonly T[], nameOf: (table: T) => Name): T[] {
     const patterns = this.#context.config['table.include.list'].map(patternOf)
     const place = (table: T): number => patterns.findIndex((pattern) => pattern.matches(nameOf(table).join('.')))
@@ -69,8 +69,8 @@ export class TableFilter {
   }
 
   /**
-   * `describe` gets only the chosen columns and those of a key, so the others may have a type that the connector cannot
-   * read. It returns null for a column that records do not have.
+   * `describe` is called only for captured and key columns, so other columns may have unsupported types. It returns
+   * null to omit a column.
    */
   capture<C extends { readonly name: string }>(
     name: Name,
@@ -111,7 +111,7 @@ function plain(table: string): string {
   return table.replaceAll(/["`]/g, '').trim().toLowerCase()
 }
 
-/** Tells whether a setting `X.include.list` or `X.exclude.list` chooses a name. */
+/** Builds a predicate from an include list and an exclude list. */
 function chooser(included: readonly string[], excluded: readonly string[]): Chooser {
   const [isWanted, isUnwanted] = [anyOf(included), anyOf(excluded)]
   return (name) => (included.length === 0 || isWanted(name)) && !isUnwanted(name)

@@ -5,18 +5,18 @@ const SECOND = 1_000_000n
 export const DAY_US: bigint = 86_400n * SECOND
 /** 365.25 / 12 days. */
 const MONTH = (DAY_US * 487n) / 16n
-/** The calendar repeats after 400 years. With this, a Date can compute years that it cannot hold. */
+/** The calendar repeats every 400 years, which allows computing years outside the range of a Date. */
 const ERA = DAY_US * 146_097n
 
 const TIMESTAMP =
   /^(?<year>\d+)-(?<month>\d\d)-(?<day>\d\d)(?: (?<clock>[\d:.]+))?(?<zone>[+-]\d\d(?::\d\d)*)?(?<bc> BC)?$/
 const INTERVAL = /^P(?:(-?\d+)Y)?(?:(-?\d+)M)?(?:(-?\d+)D)?(?:T(?:(-?\d+)H)?(?:(-?\d+)M)?(?:(-?)(\d+)(?:\.(\d+))?S)?)?$/
 
-/** The numbers of PostgreSQL's Java driver. */
+/** The values that PostgreSQL's JDBC driver uses. */
 const INFINITY_US = 9_223_372_036_825_200_000n
 const MINUS_INFINITY_US = -9_223_372_036_832_400_000n
 
-/** In days since 1970. Infinity is the largest number of an int32. */
+/** In days since the epoch. Infinity maps to the maximum int32. */
 export function dayOf(text: string): bigint {
   if (text === 'infinity') return 2n ** 31n - 1n
   return text === '-infinity' ? -(2n ** 31n) : microsOf(text) / DAY_US
@@ -53,7 +53,7 @@ export function floorDivided(value: bigint, by: bigint): bigint {
   return value / by - (value % by < 0n ? 1n : 0n)
 }
 
-/** The day of a time, as Java writes it: a year with more than four digits has a sign. */
+/** Formats the date like Java: years with more than four digits are signed. */
 export function isoDate(us: bigint): string {
   const eras = floorDivided(us, ERA)
   const date = new Date(Number((us - eras * ERA) / 1000n))
@@ -62,7 +62,7 @@ export function isoDate(us: bigint): string {
   return `${sign}${String(Math.abs(year)).padStart(4, '0')}${date.toISOString().slice(4, 10)}`
 }
 
-/** The time of day, with `digits` digits after the second. 0: as many as needed. */
+/** The time of day, with `digits` fractional-second digits. 0: as many as needed. */
 export function isoClock(us: bigint, digits: number = 0): string {
   const inDay = us - floorDivided(us, DAY_US) * DAY_US
   const all = String(inDay % SECOND).padStart(6, '0')

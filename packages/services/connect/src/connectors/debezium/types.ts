@@ -1,4 +1,4 @@
-/** What the types of all databases share. */
+/** Type conversions shared by all databases. */
 import { exactNumber } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
@@ -10,11 +10,11 @@ export interface TypeModes {
   readonly 'time.precision.mode': string
 }
 
-/** What becomes of the values of a column. */
+/** The schema and parser for a column's values. */
 export interface ColumnType {
   readonly schema: Schema
   readonly read: (text: string) => unknown
-  /** Stands for zero or nothing. By default, it depends on the type of the schema. */
+  /** The type's zero value. By default, it is derived from the schema type. */
   readonly empty?: unknown
 }
 
@@ -35,7 +35,7 @@ export function binaryType(bytesOf: (text: string) => Buffer, modes: TypeModes):
 }
 
 /**
- * A type without a time zone. `digits` is its number of digits after the second, and `mode` is the value of
+ * A type without a time zone. `digits` is its number of fractional-second digits, and `mode` is the value of
  * `time.precision.mode`. `micros` reads a value in µs since 1970 or since midnight.
  */
 export function temporalType(

@@ -10,11 +10,11 @@ export interface ServerReply {
 
 export class SearchClient {
   readonly #servers: readonly WebAddress[]
-  /** Of the settings. Without it, an address can have a login. */
+  /** From the settings. If null, the credentials in the URL apply. */
   readonly #authorization: string | null
   readonly #timeoutMs: number
   readonly #signal: AbortSignal
-  /** The server that has answered last. */
+  /** The index of the server that last responded. */
   #current = 0
 
   constructor(config: SearchConfig, signal: AbortSignal) {
@@ -26,7 +26,7 @@ export class SearchClient {
     this.#signal = signal
   }
 
-  /** Throws a RetriableError if no server can answer now. */
+  /** Throws a RetriableError if the server is unavailable. */
   async ask(method: string, path: string, body: string | null = null): Promise<ServerReply> {
     const type = path === '/_bulk' ? 'application/x-ndjson' : 'application/json'
     const server = this.#servers[this.#current]!
@@ -56,7 +56,7 @@ export class SearchClient {
   }
 }
 
-/** Throws if the server has refused. */
+/** Throws on an error response. */
 export function accepted(answer: ServerReply, purpose: string): ServerReply {
   if (answer.status < 300) return answer
   throw new Error(`the server refuses ${purpose}: ${reasonOf(answer)}`)

@@ -8,13 +8,13 @@ import type { SearchConfig } from './config.ts'
 
 const MAX_NAME_BYTES = 255
 
-/** Indexes have no capital letters. */
+/** Index names must be lower case. */
 export function indexOf(config: SearchConfig, topic: string): string {
   const mapped = config['topic.index.map'].find((pair) => pair.startsWith(`${topic}:`))?.slice(topic.length + 1)
   return (mapped ?? topic).toLowerCase().slice(0, MAX_NAME_BYTES)
 }
 
-/** The lines for a request with many operations. null: the record changes nothing. Throws a DataError. */
+/** The bulk request lines for a record, or null if it changes nothing. Throws a DataError. */
 export function operationOf(config: SearchConfig, record: SinkRecord): string | null {
   const ignoresKey = config['key.ignore'] || config['topic.key.ignore'].includes(record.topic)
   const { topic, partition, offset, value, valueSchema } = record
@@ -25,7 +25,7 @@ export function operationOf(config: SearchConfig, record: SinkRecord): string | 
     if (behavior === 'FAIL') throw new DataError('the record has no value. See behavior.on.null.values')
   }
   const place = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
-  // A record that arrives again is older than the document, and changes nothing.
+  // External versioning makes a redelivered record a no-op.
   const version = ignoresKey ? {} : { version: versionOf(config, record), version_type: 'external' }
   if (value === null) return `${JSON.stringify({ delete: { ...place, ...version } })}\n`
   const document = toJson(valueSchema, value, { decimals: 'NUMERIC' })

@@ -1,4 +1,4 @@
-/** The types of fields for the schema of a record. */
+/** Derives an index mapping from a record schema. */
 import { LogicalType, type Schema } from '../../data/schema.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -16,7 +16,7 @@ const TYPES: Readonly<Record<string, string>> = {
   [LogicalType.timestamp]: 'date',
 }
 
-/** Texts can be searched by their words, and sorted by the field `keyword`. */
+/** Strings support full-text search, and sorting by the `keyword` subfield. */
 const TEXT = { type: 'text', fields: { keyword: { type: 'keyword', ignore_above: 256 } } }
 
 export function mappingOf(schema: Schema): object {

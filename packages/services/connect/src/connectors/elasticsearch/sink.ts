@@ -1,4 +1,4 @@
-/** Stores records as documents in Elasticsearch or OpenSearch. The settings are those of Confluent's connector. */
+/** Stores records as documents in Elasticsearch or OpenSearch. Accepts the settings of Confluent's connector. */
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
 import { accepted, SearchClient } from './client.ts'
@@ -29,7 +29,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     const client = new SearchClient(config, signal)
     const known = new Set<string>()
 
-    /** An index gets its types when it is created. */
+    /** The mapping is set when the index is created. */
     const prepare = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
       if (known.has(topic)) return
       const path = `/${encodeURIComponent(indexOf(config, topic))}`
@@ -67,7 +67,7 @@ export const elasticsearchSink: Connector = sinkConnector({
       }
     }
 
-    // A wrong address or password shows when the task starts, and not with the first record.
+    // Fail at startup on a wrong address or password, rather than at the first record.
     accepted(await client.ask('GET', '/'), 'the connection')
     return {
       write: async (all) => {

@@ -1,4 +1,4 @@
-/** Makes the requests of the HTTP sink, and repeats them. */
+/** Sends and retries the requests of the HTTP sink. */
 
 import { createHash } from 'node:crypto'
 import { responseText, type WebAddress, webAddress } from '@ottla/base'
@@ -9,11 +9,11 @@ import { cappedTimeout, pause } from '../../timers.ts'
 import { formats, signed } from './formats.ts'
 import type { HttpSinkConfig } from './sink-config.ts'
 
-/** The limits for the pause that a server asks for. */
+/** The bounds for a Retry-After delay. */
 const MIN_PAUSE_MS = 100
 const MAX_PAUSE_MS = 600_000
 
-/** The server has failed because of a record of the request. */
+/** A failure attributed to a record in the request. */
 export class RefusedError extends DataError {
   readonly isTooLarge: boolean
 
@@ -28,7 +28,7 @@ export class Endpoint {
   readonly #address: WebAddress
   readonly #headers: Readonly<Record<string, string>>
   readonly #reportRetry: (reason: string | null) => void
-  /** No request begins before this time of `performance.now`, because the server has asked for that. */
+  /** The `performance.now()` time until which the server has asked us to back off. */
   #busyUntil = 0
   #awsSigner: AwsSigner | null = null
 
@@ -44,8 +44,8 @@ export class Endpoint {
   }
 
   /**
-   * Resolves when the server has taken the records. Rejects with a DataError if one of them is the reason.
-   * `retriesRefused`: whether a request is also repeated after such a failure.
+   * Resolves when the server has accepted the records. Rejects with a DataError if a record caused the failure, which
+   * is retried only with `retriesRefused`.
    */
   async send(records: readonly SinkRecord[], retriesRefused: boolean, signal: AbortSignal): Promise<void> {
     const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
@@ -67,12 +67,12 @@ export class Endpoint {
     }
   }
 
-  /** Returns false if the server is busy. That is no failure. */
+  /** Returns false if the server is busy, which does not count as a failed attempt. */
   async #post(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<boolean> {
     const { host } = this.#address
     const response = await this.#fetch(await this.#forAws(headers, body), body, signal)
     const { status } = response
-    // The API of Lambda responds with 200 also if the function has thrown.
+    // Lambda responds with 200 even if the function threw.
     if (response.headers.has('x-amz-function-error')) throw new RefusedError(`the function at ${host} has failed`)
     if (response.ok) return true
     const message = `${host} responded with ${status}`
@@ -104,10 +104,10 @@ export class Endpoint {
     const seconds = this.#config['http.timeout']
     const timeout = AbortSignal.timeout(cappedTimeout(seconds * 1000))
     try {
-      // A redirect could lead into the network of the worker. And after 301 or 302, the request would lose its body.
+      // A redirect could point into the worker's network, and a 301 or 302 would drop the body.
       const options = { method: 'POST', headers, body, redirect: 'manual' } as const
       const response = await fetch(this.#address.url, { ...options, signal: AbortSignal.any([signal, timeout]) })
-      // The connection is free for the next request when the response was read.
+      // Draining the response frees the connection for reuse.
       await responseText(response)
       return response
     } catch (error) {
@@ -118,7 +118,7 @@ export class Endpoint {
   }
 }
 
-/** The ms that the header Retry-After asks for. It has seconds or a date. null if it has neither. */
+/** Parses Retry-After, in seconds or as a date, to milliseconds. Returns null if it is missing or invalid. */
 export function pauseOf(retryAfter: string | null, nowMs: number): number | null {
   if (retryAfter === null) return null
   if (/^\d+$/.test(retryAfter)) return Number(retryAfter) * 1000

@@ -13,7 +13,7 @@ export interface Content {
   readonly body: string | Buffer
 }
 
-/** Makes one request of records of one partition. Throws a DataError if a record does not fit the format. */
+/** Builds a request from records of one partition. Throws a DataError if a record does not fit the format. */
 type Format = (records: readonly SinkRecord[], config: HttpSinkConfig) => Content
 
 const STRUCTURED = 'application/cloudevents+json'
@@ -35,7 +35,7 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   'cloudevents-binary': ([record], config) => {
     const { attributes, contentType, data } = cloudEvent(record!, config)
-    // A record that is a whole event stays one. Each receiver knows both modes.
+    // A record that is already a structured event is passed through. Receivers support both modes.
     const named = isEvent(contentType) ? [] : [...attributes].map(([name, text]) => [`ce-${name}`, escaped(text)])
     if (data !== null) named.push(['content-type', contentType])
     return { headers: Object.fromEntries(named) as Record<string, string>, body: data ?? Buffer.alloc(0) }
@@ -47,7 +47,7 @@ export const formats: Readonly<Record<string, Format>> = {
   },
 }
 
-/** The headers of Standard Webhooks. The same records always have the same id, so that a receiver finds repeats. */
+/** The Standard Webhooks headers. The id is deterministic, so that receivers can deduplicate. */
 export function signed(
   secrets: string,
   records: readonly SinkRecord[],
@@ -81,7 +81,7 @@ function decimalsOf(config: HttpSinkConfig): JsonOptions['decimals'] {
   return config['decimal.format'].toUpperCase() as JsonOptions['decimals']
 }
 
-/** As in Lambda, a key or value that is null is left out. */
+/** As in Lambda, a key or value that is null is omitted. */
 function lambdaRecord(record: SinkRecord, config: HttpSinkConfig): object {
   const { topic, partition, offset, timestamp } = record
   return {
@@ -102,7 +102,7 @@ interface CloudEvent {
   readonly data: Buffer | null
 }
 
-/** The headers of the Kafka binding of CloudEvents replace the attributes that the sink would choose. */
+/** Headers of the CloudEvents Kafka binding override the default attributes. */
 function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
   const attributes = new Map([
     ['specversion', '1.0'],
@@ -120,15 +120,16 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
     const text = utf8Of(bytesOf(null, value, config)!, `the header ${name}`)
     if (name === 'content-type' || name === 'ce_datacontenttype') contentType = text
     else if (/^ce_[a-z\d]+$/.test(name) && name !== 'ce_data') attributes.set(name.slice('ce_'.length), text)
-    else throw new DataError(`the header ${name} is no attribute of CloudEvents: use small letters and digits`)
+    else
+      throw new DataError(`the header ${name} is not a valid CloudEvents attribute: use lower-case letters and digits`)
   }
-  if (!/^[ -~]+$/.test(contentType)) throw new DataError('the header content-type is no media type')
+  if (!/^[ -~]+$/.test(contentType)) throw new DataError('the header content-type is not a media type')
   return { attributes, contentType, data: bytesOf(record.valueSchema, record.value, config) }
 }
 
 const isEvent = (contentType: string): boolean => contentType.toLowerCase().startsWith('application/cloudevents')
 
-/** JSON data goes in as text, so that large numbers keep their digits. */
+/** JSON data is spliced in as text, so that large numbers keep their precision. */
 function structured({ attributes, contentType, data }: CloudEvent): string {
   if (data === null) return JSON.stringify(Object.fromEntries(attributes))
   if (isEvent(contentType)) return jsonOf(data)

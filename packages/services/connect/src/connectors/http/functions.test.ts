@@ -60,7 +60,7 @@ it('splits a failed batch, and only its bad record becomes a dead letter', async
   expect(await dead()).toEqual(['bad'])
 })
 
-it('splits a batch that is too large, also if errors are not tolerated', async () => {
+it('splits a batch that is too large, even if errors are not tolerated', async () => {
   const { bodies, done } = await start(['a', 'b', 'c'], BATCHES, (body, response) =>
     response.writeHead(body.length > 3 ? 413 : 200).end(),
   )
@@ -68,7 +68,7 @@ it('splits a batch that is too large, also if errors are not tolerated', async (
   expect(bodies).toEqual(['a,b,c', 'a,b', 'c'])
 })
 
-it.each([401, 404, 503, 302])('the status %i fails the task, and makes no dead letters', async (status) => {
+it.each([401, 404, 503, 302])('status %i fails the task without writing dead letters', async (status) => {
   const { shows, dead, bodies } = await start(['a', 'b'], TOLERANT, (_, response) =>
     response.writeHead(status, { location: '/inner' }).end(),
   )
@@ -98,7 +98,7 @@ it('makes no request while the pause of Retry-After lasts, and shows why', async
   expect(bodies).toEqual(['a'])
 })
 
-it('calls in parallel up to the limit, but never twice at once for a key', async () => {
+it('sends concurrently up to the limit, but serially for each key', async () => {
   const records = Array.from({ length: 24 }, (_, n) => ({ key: `k${n % 6}`, value: `k${n % 6} ${n}` }))
   const open = new Map<string, ServerResponse>()
   const { bodies, done } = await start(records, { 'http.concurrency': '3', 'max.retries': '0' }, (body, response) => {
@@ -119,7 +119,7 @@ it('a call that takes longer than max.poll.interval.ms is not repeated', async (
   expect(bodies).toEqual(['a'])
 })
 
-it('an error of a Lambda function and a chosen timeout make dead letters', async () => {
+it('sends Lambda function errors and configured timeouts to the dead letter queue', async () => {
   const settings = { ...TOLERANT, 'max.retries': '0', 'http.timeout': '1', 'http.record.errors': 'timeout' }
   const { done, dead } = await start(['slow', 'throws'], settings, (body, response) => {
     if (body === 'throws') response.writeHead(200, { 'x-amz-function-error': 'Unhandled' }).end()

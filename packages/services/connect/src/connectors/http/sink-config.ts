@@ -1,4 +1,4 @@
-/** The settings of Aiven's HTTP sink, and ours for functions. */
+/** The settings of Aiven's HTTP sink, plus Ottla's extensions for serverless functions. */
 import { atLeast, between } from '@ottla/base/config-def'
 import { boolean, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
@@ -53,13 +53,16 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
           : 'Write whsec_ and at least 24 random bytes as base64',
     },
   ),
-  'http.timeout': int('The time for a response, in seconds.', { default: 30 }),
-  'http.concurrency': int('The requests that a task makes at the same time. The records of a key keep their order.', {
-    default: 1,
-    check: between(1, MAX_CONCURRENCY),
-  }),
+  'http.timeout': int('The request timeout, in seconds.', { default: 30 }),
+  'http.concurrency': int(
+    'The maximum number of concurrent requests per task. Records with the same key stay in order.',
+    {
+      default: 1,
+      check: between(1, MAX_CONCURRENCY),
+    },
+  ),
   'http.record.errors': list(
-    'The statuses which say that a record is bad, and `timeout` if that does. `errors.tolerance` applies only to them.',
+    'The statuses, and optionally `timeout`, that indicate a bad record. `errors.tolerance` applies only to them.',
     {
       default: ['400', '413', '422', '500'],
       check: (all: readonly string[]) =>
@@ -82,13 +85,13 @@ export const httpSinkConfig: ConfigDefOf<HttpSinkConfig> = {
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),
   'batching.enabled': boolean('Whether one request has many records.', { default: false }),
-  'batch.max.size': int('The largest number of records in a request.', {
+  'batch.max.size': int('The maximum number of records in a request.', {
     default: 500,
     check: atLeast(1),
   }),
   'batch.prefix': string('The string before the records, in the format `value`.', { default: '' }),
-  'batch.separator': string('The string between two records, in the format `value`.', { default: '\n' }),
+  'batch.separator': string('The separator between two records, in the format `value`.', { default: '\n' }),
   'batch.suffix': string('The string after the records, in the format `value`.', { default: '\n' }),
-  'max.retries': int('The number of new attempts if a request fails.', { default: 1 }),
-  'retry.backoff.ms': long('The pause before a new attempt.', { default: 3000 }),
+  'max.retries': int('The number of retries if a request fails.', { default: 1 }),
+  'retry.backoff.ms': long('The backoff before a retry.', { default: 3000 }),
 }

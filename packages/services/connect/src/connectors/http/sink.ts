@@ -12,11 +12,11 @@ export const httpSink: Connector = sinkConnector({
   class: 'io.aiven.kafka.connect.http.HttpSinkConnector',
   version: '1.0.0',
   config: httpSinkConfig,
-  // The usual converter guesses types, and would make "1" of the version "1.0".
+  // The default converter infers types, and would turn the version "1.0" into "1".
   defaults: { 'header.converter': 'org.apache.kafka.connect.converters.ByteArrayConverter' },
   otherSettings: [
     noEffect('`retry.backoff.ms` is the pause before each new attempt.', ['kafka.retry.backoff.ms']),
-    noEffect('They belong to features that are refused.', [
+    noEffect('They configure features that are unsupported.', [
       'oauth2.*',
       'http.proxy.port',
       'http.ssl.truststore.password',
@@ -24,7 +24,7 @@ export const httpSink: Connector = sinkConnector({
     refused('Put a token into http.headers.authorization.', ['http.authorization.type'], ['none', 'static']),
     refused('The worker connects directly.', ['http.proxy.host']),
     refused(
-      'Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',
+      'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',
       ['http.ssl.trust.all.certs', 'http.ssl.truststore.location'],
       ['false'],
     ),
@@ -51,7 +51,7 @@ function open({ config, props, signal, reject, reportRetry, touch }: SinkContext
   const endpoint = new Endpoint(config, reportRetry)
   const isTolerant = props['errors.tolerance'] === 'all'
   const size = config['batching.enabled'] ? config['batch.max.size'] : 1
-  /** Halves a failed batch until the bad records are alone. Only whole batches and single records are repeated. */
+  /** Bisects a failed batch to isolate bad records. Only full batches and single records are retried. */
   const deliver = async (records: readonly SinkRecord[], isWhole: boolean, stop: AbortSignal): Promise<void> => {
     try {
       await endpoint.send(records, isWhole || records.length === 1, stop)
@@ -82,7 +82,7 @@ function open({ config, props, signal, reject, reportRetry, touch }: SinkContext
   }
 }
 
-/** Divides the records into lists that can be sent at the same time. All records of a key are in one list. */
+/** Splits records into lists that can be sent concurrently. Records with the same key share a list. */
 function lanesOf(records: readonly SinkRecord[], config: HttpSinkConfig): (readonly SinkRecord[])[] {
   const count = config['http.concurrency']
   if (count === 1) return [records]

@@ -5,7 +5,7 @@ import { readConfig } from '../../config/read.ts'
 import type { SourceConnector, SourceRecord } from '../../connector.ts'
 import { httpSource } from './source.ts'
 
-it('goes on after the stored offset, waits for a busy server, and fails if the server refuses', async () => {
+it('resumes after the stored offset, waits for a busy server, and fails if the server refuses', async () => {
   const responses: [number, number[]][] = [
     [200, [8, 9]],
     [503, []],

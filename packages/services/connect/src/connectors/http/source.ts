@@ -1,4 +1,4 @@
-/** Asks an HTTP address for JSON again and again, and sends each item of the response. */
+/** Polls an HTTP endpoint for JSON, and emits each item of the response. */
 
 import { Decimal, parseJson, responseText, webAddress } from '@ottla/base'
 import { int, long, password, string } from '../../config/key.ts'
@@ -16,7 +16,7 @@ const config = {
     check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a URL'),
   }),
   'http.headers.authorization': password('The header `authorization`.', { default: null }),
-  'http.timeout': int('The time for a response, in seconds.', { default: 30 }),
+  'http.timeout': int('The request timeout, in seconds.', { default: 30 }),
   topic: string('The topic for the items.'),
   'items.field': string(
     'The field of the response that has the list of items, such as `data.orders`. Default: the whole response.',

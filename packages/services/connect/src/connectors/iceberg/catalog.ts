@@ -21,7 +21,7 @@ export function usesSigV4(config: IcebergConfig): boolean {
   return config['iceberg.catalog.rest.sigv4-enabled'] || config['iceberg.catalog.rest.auth.type'] === 'sigv4'
 }
 
-/** After a RetriableError, a change may have happened, or may happen later. No change is sent twice. */
+/** After a RetriableError, the outcome of an update is unknown, and it may still apply. Updates are never resent. */
 export class Catalog {
   readonly #config: IcebergConfig
   readonly #headers: Props
@@ -29,7 +29,7 @@ export class Catalog {
   readonly #sign: AwsSigner | null
   readonly #uri: string
   #token: string | null
-  /** Those of the connector, between the defaults and the overrides of the catalog. */
+  /** The catalog's defaults, then the connector's settings, then the catalog's overrides. */
   #settings: Properties | null = null
   readonly #own: Props
 
@@ -49,8 +49,8 @@ export class Catalog {
     if (this.#settings !== null) return this.#settings
     const warehouse = this.#config['iceberg.catalog.warehouse']
     const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
-    const { body, isJson } = accepted(await this.#ask('GET', `/v1/config${query}`), 'to tell its settings')
-    if (!isJson) throw new ConfigError('the server is no REST catalog of Iceberg. Check iceberg.catalog.uri')
+    const { body, isJson } = accepted(await this.#ask('GET', `/v1/config${query}`), 'to return its configuration')
+    if (!isJson) throw new ConfigError('the server is not an Iceberg REST catalog. Check iceberg.catalog.uri')
     this.#settings = { ...settingsOf(part(body['defaults'])), ...this.#own, ...settingsOf(part(body['overrides'])) }
     return this.#settings
   }
@@ -61,7 +61,7 @@ export class Catalog {
     return reply.status === 404 ? null : await this.#table(name, accepted(reply, `to load ${name}`))
   }
 
-  /** Also creates its namespace. If another task is faster, the result is its table. */
+  /** Also creates the namespace. If another task wins the race, returns that task's table. */
   async create(name: string, definition: Fields): Promise<Table> {
     const levels = name.split('.')
     const path = (await this.#pathOf(name)).replace(/\/[^/]*$/, '')

@@ -1,4 +1,4 @@
-/** Finds the columns that records need: from their schemas, or from their values if they have none. */
+/** Infers columns from record schemas, or from values if the records are schemaless. */
 import { Decimal } from '@ottla/base'
 import type { SinkRecord } from '../../connector.ts'
 import { scaleOf } from '../../data/decimal.ts'
@@ -35,7 +35,7 @@ interface Sample {
   readonly value?: unknown
 }
 
-/** Changes a schema so that it holds more records. Columns keep their ids, and none is removed. */
+/** Evolves a table schema to accommodate records. Columns keep their ids and are never removed. */
 export class SchemaDraft {
   schema: TableSchema
   lastId: number
@@ -44,7 +44,7 @@ export class SchemaDraft {
   readonly #storedId: number
   readonly #seen = new Set<Schema>()
 
-  /** Without `schema`, it is for a new table. */
+  /** Omit `schema` for a new table. */
   constructor(options: ColumnOptions, schema?: TableSchema, lastId = 0) {
     this.#options = options
     this.schema = schema ?? { type: 'struct', 'schema-id': 0, fields: [] }
@@ -69,7 +69,7 @@ export class SchemaDraft {
     }
   }
 
-  /** `type` is null for a new column. So is the result, if a null or an empty array does not tell the type. */
+  /** `type` is null for a new column. Returns null if no type can be inferred, as from null or an empty array. */
   #widened(type: Type | null, sample: Sample, id: number, depth: number): Type | null {
     if (depth > MAX_DEPTH) throw new DataError(`the value has more than ${MAX_DEPTH} levels`)
     const kind = kindOf(sample)

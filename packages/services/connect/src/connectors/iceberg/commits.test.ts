@@ -69,7 +69,7 @@ it.each(['lost', 'applied', 'late', 'repeated by a proxy'])('a commit that is %s
   expect(await lake.numbers()).toEqual(numbers(0, 5))
 })
 
-it.each([1, 2, 3])('has each record once with three tasks and random faults, seed %i', async (seed) => {
+it.each([1, 2, 3])('writes each record exactly once with three tasks and random faults, seed %i', async (seed) => {
   const random = new SimRandom(seed)
   const lake = await Lake.start()
   const settings = { [`${PROPERTY}commit.manifest.min-count-to-merge`]: '3' }
@@ -139,7 +139,7 @@ it('drops the rows of a revoked partition, and takes them again', async () => {
   expect(await lake.numbers()).toEqual([0, 1, 7])
 })
 
-it('stops if the topic or the table is not the same any more', async () => {
+it('stops if the topic or table was recreated', async () => {
   const lake = await Lake.start()
   const task = await lake.task()
   await store(task, 0, 5)

@@ -51,7 +51,7 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'iceberg.tables.dynamic-enabled': boolean('Whether the route field has the name of the table.', off),
   'iceberg.tables.route-field': string('The field that chooses the table. Without it, all tables get a record.', unset),
   'iceberg.tables.auto-create-enabled': boolean('Whether to create missing tables and namespaces.', off),
-  'iceberg.tables.evolve-schema-enabled': boolean('Whether new fields become columns. If not, they are left out.', off),
+  'iceberg.tables.evolve-schema-enabled': boolean('Whether new fields become columns. If not, they are omitted.', off),
   'iceberg.tables.schema-force-optional': boolean('Whether all new columns are optional.', off),
   'iceberg.tables.schema-case-insensitive': boolean('Whether the case of the names of fields does not matter.', off),
   'iceberg.tables.default-partition-by': string('The partitions of new tables, such as `day(at), bucket(id, 8)`.', {
@@ -62,8 +62,8 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
     'The compression of data files. Default: that of the table, or zstd.',
     { ...unset, oneOf: ['zstd', 'snappy', 'gzip', 'uncompressed'] },
   ),
-  'iceberg.control.commit.interval-ms': long('The time between two commits.', { default: 300_000, check: duration }),
-  'iceberg.control.commit.timeout-ms': long('The time for a request to the catalog.', {
+  'iceberg.control.commit.interval-ms': long('The interval between commits.', { default: 300_000, check: duration }),
+  'iceberg.control.commit.timeout-ms': long('The timeout for catalog requests.', {
     default: 30_000,
     check: duration,
   }),
@@ -87,7 +87,7 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'iceberg.catalog.rest.access-key-id': string('The key for SigV4. Default: the credentials of the worker.', unset),
   'iceberg.catalog.rest.secret-access-key': password('The secret of the key for SigV4.', unset),
   'iceberg.catalog.client.region': string('The region of the bucket.', unset),
-  'iceberg.catalog.s3.endpoint': string('The address of a server that is not from AWS.', { ...unset, check: url }),
+  'iceberg.catalog.s3.endpoint': string('The address of an S3-compatible server.', { ...unset, check: url }),
   'iceberg.catalog.s3.path-style-access': boolean('Whether the bucket is in the path, and not in the host.', unset),
   'iceberg.catalog.s3.access-key-id': string('The key for S3. Default: the credentials of the worker.', unset),
   'iceberg.catalog.s3.secret-access-key': password('The secret of the key for S3.', unset),

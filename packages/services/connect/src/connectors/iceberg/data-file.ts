@@ -18,7 +18,7 @@ import { primitiveOf, rangeOf, truncated, type Value } from './primitives.ts'
 import { valueAt } from './rows.ts'
 import { locationOf, type Storage } from './storage.ts'
 
-/** The worker answers heartbeats between two row groups. */
+/** The writer yields between row groups, so that the worker can send heartbeats. */
 const VALUES_PER_GROUP = 500_000
 const CODECS = ['ZSTD', 'SNAPPY', 'GZIP', 'UNCOMPRESSED'] as const
 
@@ -39,7 +39,7 @@ export interface DataFile extends Metrics {
   readonly file_size_in_bytes: number
 }
 
-/** `schema` is the one of the rows. `codec` replaces that of the table. */
+/** `schema` describes the rows. `codec` overrides the table's codec. */
 export async function writeDataFile(
   storage: Storage,
   table: Table,
@@ -51,7 +51,9 @@ export async function writeDataFile(
   const wanted = codec ?? table.properties['write.parquet.compression-codec'] ?? 'zstd'
   const known = CODECS.find((one) => one === wanted.toUpperCase())
   if (known === undefined || (table.properties['write.format.default'] ?? 'parquet').toLowerCase() !== 'parquet') {
-    throw new ConfigError(`${table.name} asks for other files than Parquet with zstd, snappy, gzip or no compression`)
+    throw new ConfigError(
+      `${table.name} requires an unsupported file format. The sink writes Parquet with zstd, snappy, gzip or no compression`,
+    )
   }
   const writer = new ByteWriter()
   const elements = [{ name: 'table', num_children: schema.fields.length }, ...schema.fields.flatMap(elementsOf)]
@@ -125,7 +127,7 @@ async function metricsOf(table: Table, leaves: readonly Leaf[], rows: readonly F
   return metrics
 }
 
-/** A short value that is not less than `value`. null if there is none. */
+/** A truncated upper bound for `value`, or null if there is none. */
 function roundedUp(value: string | Uint8Array, length: number): Value | null {
   const start = truncated(value, length)
   if (start.length === value.length) return value
@@ -133,7 +135,7 @@ function roundedUp(value: string | Uint8Array, length: number): Value | null {
   const units = isText ? Array.from(start, (one) => one.codePointAt(0)!) : [...start]
   const last = units.findLastIndex((unit) => unit < (isText ? 0x10ffff : 0xff))
   if (last === -1) return null
-  // Surrogates are no characters.
+  // Skip the surrogate range.
   const next = [...units.slice(0, last), units[last] === 0xd7ff ? 0xe000 : units[last]! + 1]
   return isText ? next.map((unit) => String.fromCodePoint(unit)).join('') : Buffer.from(next)
 }

@@ -1,4 +1,4 @@
-/** Manifests name data files, and the manifest list of a snapshot names manifests. Both are Avro files. */
+/** Manifests list data files, and a snapshot's manifest list lists manifests. Both are Avro files. */
 import { createHash, randomUUID } from 'node:crypto'
 import { Decimal } from '@ottla/base'
 import { encodeAvro, parseAvro } from '@ottla/schema/avro'
@@ -61,7 +61,7 @@ export interface Manifest extends Fields {
   readonly added_snapshot_id: Long
 }
 
-/** An entry of a manifest. What is null comes from the manifest list. */
+/** A manifest entry. Null fields are inherited from the manifest list. */
 interface Entry {
   readonly status: number
   readonly snapshot_id: Long | null
@@ -75,7 +75,7 @@ export interface PartitionFile {
   readonly partition: readonly (Value | null)[]
 }
 
-/** The snapshot that is being made. */
+/** The snapshot under construction. */
 export interface NewSnapshot {
   readonly storage: Storage
   readonly table: Table
@@ -91,7 +91,7 @@ export class ManifestFormat {
   readonly #specId: number
   readonly #header: Properties
   readonly #schema: string
-  /** The start of the names of its files. */
+  /** The file name prefix of this format's manifests. */
   readonly #mark: string
 
   constructor(table: Table) {
@@ -155,7 +155,7 @@ export class ManifestFormat {
     return this.#write(snapshot, entries)
   }
 
-  /** Replaces many small manifests of this format with one. Those of other programs stay as they are. */
+  /** Merges small manifests of this format. Manifests from other writers are left untouched. */
   async merged(snapshot: NewSnapshot, manifests: readonly Manifest[]): Promise<readonly Manifest[]> {
     const { table, storage } = snapshot
     if (table.properties['commit.manifest-merge.enabled']?.toLowerCase() === 'false') return manifests
@@ -242,13 +242,13 @@ export async function writeManifestList(
 
 export async function readManifestList(storage: Storage, path: string): Promise<Manifest[]> {
   const { schema, records } = await readFile(storage, path)
-  // Only the ids of the fields are the same for all programs.
+  // Writers agree on field ids, but not on field names.
   const { fields = [] } = JSON.parse(schema) as { fields?: readonly Fields[] }
   const names = LIST_FIELDS.flatMap((ours) => {
     const theirs = fields.find((one) => one['field-id'] === ours['field-id'])
     return theirs === undefined ? [] : [[ours['name'] as string, theirs['name'] as string] as const]
   })
-  if (names[0]?.[0] !== 'manifest_path') throw new Error(`${path} is no manifest list`)
+  if (names[0]?.[0] !== 'manifest_path') throw new Error(`${path} is not a manifest list`)
   // Format version 1 did not have these.
   const defaults = { content: 0, sequence_number: 0, min_sequence_number: 0 }
   return (records as Fields[]).map(

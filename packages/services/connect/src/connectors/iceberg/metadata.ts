@@ -1,4 +1,4 @@
-/** The metadata of a table, as Iceberg's specification writes it in JSON. Only what the sink reads. */
+/** The subset of Iceberg's table metadata JSON that the sink reads. */
 import * as v from 'valibot'
 
 export interface Column {
@@ -98,7 +98,7 @@ const nested = v.variant('type', [
 ])
 const partitionField = v.object({ 'source-id': int, 'field-id': int, name: v.string(), transform: v.string() })
 
-// What is sent back to the catalog keeps its unknown keys.
+// Objects that are sent back to the catalog preserve unknown keys.
 const metadata = v.object({
   'format-version': v.literal(2, 'the sink writes only tables of format version 2'),
   'table-uuid': v.string(),
@@ -145,7 +145,7 @@ export interface Table extends Metadata {
   readonly name: string
   readonly schema: TableSchema
   readonly spec: readonly PartitionField[]
-  /** Settings for its files, maybe with credentials. */
+  /** Storage settings, which may include vended credentials. */
   readonly config: Properties
 }
 
@@ -176,7 +176,7 @@ export function headOf(table: Table, branch: string): Snapshot | undefined {
   if (!Object.hasOwn(table.refs, branch)) return undefined
   const ref = table.refs[branch]!
   const head = table.snapshots.find((one) => one['snapshot-id'] === ref['snapshot-id'])
-  if (head === undefined || ref.type !== 'branch') throw new Error(`${branch} of ${table.name} is no valid branch`)
+  if (head === undefined || ref.type !== 'branch') throw new Error(`${branch} of ${table.name} is not a valid branch`)
   return head
 }
 
@@ -198,7 +198,7 @@ export function childrenOf(of: Exclude<Type, string>): readonly Column[] {
   ]
 }
 
-/** A primitive column that is in no list and no map. */
+/** A primitive column outside any list or map. */
 export interface Leaf {
   readonly id: number
   readonly type: string

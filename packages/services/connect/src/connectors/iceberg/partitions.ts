@@ -10,7 +10,7 @@ const MICROS_PER_HOUR = 3_600_000_000n
 const OF_TIME = /^(year|month|day|hour)$/
 
 interface Transform {
-  /** Of the result. */
+  /** The result type. */
   readonly type: string
   readonly apply: (value: Value) => Value | null
 }
@@ -28,13 +28,13 @@ export function readPartitionBy(text: string): { column: string; transform: stri
     const [, name, column, width] = /^(\w+?)s?\(([^(),]+)(?:,\s*([1-9]\d{0,8})\s*)?\)$/.exec(term.trim()) ?? []
     if (name === undefined || !(width === undefined ? OF_TIME : /^(bucket|truncate)$/).test(name)) {
       const forms = 'COLUMN, year(COLUMN), month, day, hour, bucket(COLUMN, COUNT) or truncate(COLUMN, WIDTH)'
-      throw new ConfigError(`"${term.trim()}" is no partition. Write ${forms}`)
+      throw new ConfigError(`"${term.trim()}" is not a partition field. Write ${forms}`)
     }
     return { column: column!.trim(), transform: width === undefined ? name : `${name}[${width}]` }
   })
 }
 
-/** The schema and spec of a new table. A string or a long with a transform for times becomes a timestamp. */
+/** The schema and spec of a new table. A string or a long with a temporal transform becomes a timestamp. */
 export function partitioned(draft: TableSchema, partitionBy: string): [TableSchema, PartitionField[]] {
   let schema = draft
   const spec = readPartitionBy(partitionBy).map(({ column, transform }, at) => {

@@ -1,16 +1,16 @@
-/** How far a table has the records of each partition. It is a property of the table, and changes with each commit. */
+/** The consumed position of each Kafka partition, kept in a table property that every commit updates. */
 import * as v from 'valibot'
 import type { SinkRecord } from '../../connector.ts'
 import type { Table } from './metadata.ts'
 
 export interface Position {
-  /** Of the next record. */
+  /** The offset of the next record. */
   readonly offset: number
-  /** The highest timestamp before it, in ms. A newer record with a lower offset is from another topic. */
+  /** The highest timestamp so far, in ms. A newer record at a lower offset indicates a recreated topic. */
   readonly timestamp: number
 }
 
-/** By `TOPIC-PARTITION`. */
+/** Keyed by `TOPIC-PARTITION`. */
 export type Positions = Map<string, Position>
 
 const stored = v.pipe(

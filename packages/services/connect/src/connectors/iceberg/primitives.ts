@@ -8,7 +8,7 @@ import { ConfigError } from '../../errors.ts'
 export type Value = boolean | number | bigint | string | Uint8Array
 
 export interface Primitive {
-  /** Converts the value of a record. undefined: it does not fit without a loss. */
+  /** Converts a record value. Returns undefined if the conversion would be lossy. */
   readonly read: (value: unknown) => Value | undefined
   readonly parquet: Omit<SchemaElement, 'name'>
   /** Without the name that a `fixed` needs. */
@@ -17,7 +17,7 @@ export interface Primitive {
   readonly bytes: (value: Value) => Buffer
 }
 
-/** The years 1 to 9999. Beyond that, a number has most likely another unit than ms. */
+/** The years 1 to 9999. A number outside this range is probably not in milliseconds. */
 const [MIN_MS, MAX_MS] = [-62_135_596_800_000, 253_402_300_799_999]
 const MAX_NUMBER_LENGTH = 100
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
@@ -44,7 +44,7 @@ function real(value: unknown): number | undefined {
   return Number.isFinite(number) ? number : undefined
 }
 
-/** From a Date, ms since 1970, or ISO 8601. A text without a zone is in UTC. */
+/** From a Date, epoch milliseconds, or ISO 8601. A text without a zone is in UTC. */
 function micros(value: unknown, hasZone = true): bigint | undefined {
   if (typeof value !== 'string') {
     const ms = value instanceof Date ? value.getTime() : value
@@ -80,7 +80,7 @@ function text(value: unknown): string | undefined {
   }
 }
 
-/** JSON has bytes as Base64. A copy lets go of the fetched batch. */
+/** JSON carries bytes as Base64. Buffers are copied so that they do not retain the fetched batch. */
 function binary(value: unknown, size?: number): Buffer | undefined {
   const bytes = typeof value === 'string' ? Buffer.from(value, 'base64') : value
   if (!(bytes instanceof Uint8Array) || bytes.length !== (size ?? bytes.length)) return undefined
@@ -198,7 +198,7 @@ function decimalPrimitive(precision: number, scale: number): Primitive {
 
 const SURROGATE = /[\ud800-\udfff]/
 
-/** Strings are in the order of their UTF-8, and -0 is before 0. */
+/** Strings sort by their UTF-8 bytes, and -0 sorts before 0. */
 function isBefore(a: Value, b: Value): boolean {
   if (typeof a === 'object' || (typeof a === 'string' && (SURROGATE.test(a) || SURROGATE.test(b as string)))) {
     return Buffer.compare(raw(a), raw(b)) < 0

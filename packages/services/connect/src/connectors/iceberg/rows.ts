@@ -4,12 +4,12 @@ import { DataError } from '../../errors.ts'
 import { type Column, childrenOf, type StructType } from './metadata.ts'
 import { primitiveOf, type Value } from './primitives.ts'
 
-/** About the memory for one value, without its characters or bytes. */
+/** The approximate memory overhead per value. */
 const VALUE_BYTES = 32
 
 export interface RowOptions {
   readonly ignoresCase: boolean
-  /** Gets the path of a field that has a value, but no column. */
+  /** Called with the path of a field that has a value but no column. */
   readonly onUnknown: (path: string) => void
 }
 

@@ -68,7 +68,7 @@ it('follows a schema that widens, adds and removes fields', async () => {
   expect(await lake.numbers()).toEqual([0, 1])
 })
 
-it('without evolution, warns once of a field that it leaves out', async () => {
+it('without evolution, warns once of a field that it omits', async () => {
   const lake = await Lake.start()
   const task = await lake.task({
     'iceberg.tables.evolve-schema-enabled': 'false',
@@ -140,7 +140,9 @@ it('logs in with a token or OAuth2, and takes new credentials from the catalog',
 it('refuses tables and settings that it cannot follow', async () => {
   const lake = await Lake.start()
   await expect(lake.task({ 'iceberg.tables.auto-create-enabled': 'false' })).rejects.toThrow('there is no table')
-  await expect(lake.task({ 'iceberg.tables.default-partition-by': 'week(at)' })).rejects.toThrow('is no partition')
+  await expect(lake.task({ 'iceberg.tables.default-partition-by': 'week(at)' })).rejects.toThrow(
+    'is not a partition field',
+  )
   await expect(lake.task({ 'iceberg.table.shop.typo.partition-by': 'n' })).rejects.toThrow('Add shop.typo')
   await (await lake.task()).write([recordOf(0)])
   lake.orders['format-version'] = 3

@@ -1,4 +1,4 @@
-/** Appends records to Iceberg tables, exactly once. The settings are those of Apache Iceberg's own sink. */
+/** Appends records to Iceberg tables, exactly once. Accepts the settings of Apache Iceberg's own sink. */
 
 import { backoffMs, drained, Mutex } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
@@ -41,18 +41,18 @@ export class IcebergTask implements SinkTask {
   readonly #ofWriters: WriterContext
   readonly #routes: readonly (readonly [table: string, values: Pattern | null])[]
   readonly #writers = new Map<string, TableWriter>()
-  /** The offsets after the last records, and after those that all tables have. */
+  /** The offsets after the last received records, and after the records committed to all tables. */
   readonly #received = new Map<string, TopicOffset>()
   #committed = new Map<string, TopicOffset>()
   readonly #closed = new AbortController()
-  /** Of a commit in the background. The next call from the worker gets it. */
+  /** The error of a background commit, thrown by the worker's next call. */
   #failure: Error | null = null
   /** After a failed commit, the task takes no records, and its status shows why. */
   #isOverdue = false
-  /** The task does one thing at a time. */
+  /** Serializes writes, commits and revocations. */
   readonly #mutex = new Mutex()
 
-  /** A wrong address, login or table fails here. A catalog that is away does not. */
+  /** Fails on a wrong address, credentials or table, but not on an unavailable catalog. */
   static async open(context: Context, openStore: OpenStore): Promise<IcebergTask> {
     const [problem] = Object.entries(problemsOf(context.config, context.props))
     if (problem !== undefined) throw new ConfigError(problem.join(': '))
@@ -109,7 +109,7 @@ export class IcebergTask implements SinkTask {
 
   onPartitionsRevoked(partitions: readonly Omit<TopicOffset, 'offset'>[]): void {
     const sources = new Set(partitions.map(partitionKey))
-    // A running commit needs its rows. Later calls wait for this one.
+    // Queued behind a running commit, which still needs its rows, and ahead of later calls.
     void this.#mutex.runExclusive(() => {
       for (const writer of this.#writers.values()) writer.drop(sources)
       for (const source of sources) {
@@ -119,14 +119,14 @@ export class IcebergTask implements SinkTask {
     })
   }
 
-  /** The next task reads the waiting rows again. */
+  /** Discards buffered rows, which the next task reads again. */
   async close(): Promise<void> {
     this.#closed.abort()
     await drained(this.#mutex)
     for (const writer of this.#writers.values()) await writer.close()
   }
 
-  /** Commits the waiting rows now. */
+  /** Commits the buffered rows now. */
   commit(): Promise<void> {
     return this.#runExclusive(() => this.#commit())
   }
@@ -189,7 +189,7 @@ export class IcebergTask implements SinkTask {
   }
 }
 
-/** Settings that do not fit each other. */
+/** Validates settings that depend on each other. */
 function problemsOf(config: IcebergConfig, props: Props): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const { 'iceberg.tables': tables, 'iceberg.tables.dynamic-enabled': isDynamic } = config

@@ -20,11 +20,11 @@ export interface Append {
   /** For the table, and for the summary of the snapshot. */
   readonly properties: Properties
   readonly nowMs: number
-  /** Gets the locations of the new metadata files. */
+  /** Collects the locations of the new metadata files. */
   readonly written: string[]
 }
 
-/** Commits only if the branch is still as in `table`. Otherwise the result is false. */
+/** Resolves to false, without committing, if the branch has moved since `table` was loaded. */
 export async function append(catalog: Catalog, storage: Storage, table: Table, change: Append): Promise<boolean> {
   const { branch, files, properties, nowMs, written } = change
   const parent = headOf(table, branch)
@@ -107,7 +107,7 @@ export async function expire(catalog: Catalog, storage: Storage, table: Table, n
     })
   await visit(expired, (path) => unused.add(path))
   await visit(after.snapshots, (path) => unused.delete(path))
-  // A manifest list could name any object.
+  // Manifest lists are untrusted, and could point to any object.
   const folder = locationOf(table, 'metadata', '')
   const own = [...unused].filter((path) => path.startsWith(folder) && path.endsWith('.avro'))
   await inParallel(own, (path) => storage.delete(path))

@@ -21,7 +21,7 @@ export class Storage {
     this.#open = open
   }
 
-  /** Takes the settings of the table. A catalog may send new credentials each time. */
+  /** Applies the table's storage settings. The catalog may vend new credentials on every load. */
   async use({ name, config, properties }: Table): Promise<void> {
     const isEncrypted = properties['encryption.key-id'] !== undefined || (config['s3.sse.type'] ?? 'none') !== 'none'
     if (isEncrypted) throw new ConfigError(`${name} asks for encryption. Use the default encryption of the bucket`)
@@ -77,7 +77,7 @@ export function locationOf(table: Table, folder: 'data' | 'metadata', file: stri
   return `${path.replace(/\/+$/, '')}/${file}`
 }
 
-/** Works on a few items at a time. Nothing runs on after a failure. */
+/** Processes items with bounded concurrency. No work is still running when it rejects. */
 export async function inParallel<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
   await forEachConcurrently(items, PARALLEL_CALLS, work)
 }

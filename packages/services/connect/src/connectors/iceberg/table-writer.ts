@@ -1,9 +1,9 @@
 /**
- * Brings records into one table, exactly once.
+ * Writes records to one table, exactly once.
  *
- * The waiting rows of a partition have no gaps, and begin at or before the position in the table. Each attempt to
- * commit loads the table, drops the rows before its positions, and requires that the branch has not moved since. So it
- * does not matter whether an earlier attempt has succeeded, or whether another task has the same records.
+ * Invariant: a partition's buffered rows are contiguous, and start at or before the table's position. Each commit
+ * attempt reloads the table, drops rows below its positions, and requires that the branch has not moved since. It is
+ * therefore safe if an earlier attempt succeeded, or if another task holds the same records.
  */
 
 import { backoffMs, type Logger } from '@ottla/base'
@@ -27,7 +27,7 @@ import { inParallel, type OpenStore, Storage } from './storage.ts'
 
 const MAX_ATTEMPTS = 10
 const MAX_WARNINGS = 100
-/** Expiry reads all manifest lists. So it runs only this often within the age that snapshots may reach. */
+/** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
 const EXPIRIES_PER_AGE = 100
 
 export interface WriterContext {
@@ -40,7 +40,7 @@ export interface WriterContext {
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
 }
 
-/** One schema with one partition spec. Rows keep the one that they were made for. */
+/** A schema and partition spec. Rows keep the layout that they were converted for. */
 interface Layout {
   readonly key: string
   readonly schema: TableSchema
@@ -60,12 +60,12 @@ interface Group {
   readonly layout: Layout
   readonly partition: readonly (Value | null)[]
   rows: Row[]
-  /** null until the rows are stored, and again when they change. */
+  /** null until the rows are written, and reset when they change. */
   file: DataFile | null
 }
 
 export class TableWriter {
-  /** About the memory of the waiting rows. */
+  /** The approximate memory of the buffered rows. */
   bytes = 0
   readonly #name: string
   readonly #context: WriterContext
@@ -73,7 +73,7 @@ export class TableWriter {
   readonly #branch: string
   readonly #property: string
   readonly #groups = new Map<string, Group>()
-  /** The positions after the waiting rows. */
+  /** The positions after the buffered rows. */
   readonly #waiting: Positions = new Map()
   readonly #unknownFields = new Set<string>()
   #stored: Positions = new Map()
@@ -96,7 +96,7 @@ export class TableWriter {
     return this.#table !== null || this.#context.config['iceberg.tables.auto-create-enabled']
   }
 
-  /** After a RetriableError, it may get the same records again. */
+  /** May be called with the same records again after a RetriableError. */
   async add(records: readonly SinkRecord[]): Promise<void> {
     const failures = await this.#prepare(records.filter((record) => this.#isNew(record)))
     for (const record of records) {
@@ -104,7 +104,7 @@ export class TableWriter {
       const source = partitionKey(record)
       try {
         if (failures.has(record)) throw failures.get(record)!
-        if (this.#layout === null) throw new DataError(`no field of the value tells a column for ${this.#name}`)
+        if (this.#layout === null) throw new DataError(`no column of ${this.#name} can be inferred from the value`)
         this.#addRow(this.#layout, source, record)
       } catch (error) {
         if (!(error instanceof DataError)) throw error
@@ -121,18 +121,19 @@ export class TableWriter {
     this.#keep(({ source }) => !sources.has(source))
   }
 
-  /** When it resolves, the table has all rows. */
+  /** Resolves when all buffered rows are committed. */
   async commit(): Promise<void> {
     const { catalog } = this.#context
     let written: string[] = []
     for (let attempt = 0; this.#groups.size > 0; attempt++) {
-      if (attempt === MAX_ATTEMPTS) throw new RetriableError(`other writers change ${this.#name} all the time`)
+      if (attempt === MAX_ATTEMPTS)
+        throw new RetriableError(`commits to ${this.#name} keep conflicting with other writers`)
       const { bytes } = this
       await this.#load()
-      // A proxy may have sent the commit twice. Only rows that still wait show that it has failed.
+      // A proxy may have sent the commit twice, so only rows that remain buffered prove that it failed.
       if (this.bytes === bytes) await inParallel(written, (path) => this.#storage.delete(path))
       if (this.#groups.size === 0) break
-      // The files take long, so the table is loaded again after them.
+      // Writing files is slow, so reload the table afterwards.
       if (await this.#writeFiles()) await this.#load()
       await this.#writeFiles()
       if (this.#groups.size === 0) break
@@ -185,7 +186,7 @@ export class TableWriter {
     }
   }
 
-  /** Creates the table or changes its schema, as far as that is allowed. Returns the records that cannot have a row. */
+  /** Creates the table or evolves its schema, where allowed. Returns the records that cannot be converted. */
   async #prepare(records: readonly SinkRecord[]): Promise<ReadonlyMap<SinkRecord, DataError>> {
     const { config, catalog } = this.#context
     const options = {
@@ -225,7 +226,7 @@ export class TableWriter {
       )
       await this.#load()
     }
-    throw new RetriableError(`other writers change the schema of ${this.#name} all the time`)
+    throw new RetriableError(`schema changes to ${this.#name} keep conflicting with other writers`)
   }
 
   async #create(draft: TableSchema): Promise<void> {
@@ -242,7 +243,7 @@ export class TableWriter {
   async #load(): Promise<void> {
     const table = await this.#context.catalog.load(this.#name)
     if (this.#table !== null && table?.['table-uuid'] !== this.#table['table-uuid']) {
-      throw new ConfigError(`the table ${this.#name} was dropped. Restart the connector to go on with a new one`)
+      throw new ConfigError(`the table ${this.#name} was dropped. Restart the connector to continue with a new one`)
     }
     if (table !== null) await this.#use(table)
   }
@@ -270,7 +271,7 @@ export class TableWriter {
     logger.log('warn', message, { connector: name, table: this.#name, field: field.slice(0, 200) })
   }
 
-  /** Returns whether it had to write one. */
+  /** Returns whether any file was written. */
   async #writeFiles(): Promise<boolean> {
     const codec = this.#context.config['iceberg.tables.write-props.write.parquet.compression-codec']
     const groups = [...this.#groups.values()].filter(({ file }) => file === null)
@@ -298,7 +299,7 @@ export class TableWriter {
       await expire(catalog, this.#storage, this.#table!, Date.now())
     } catch (error) {
       const details = { connector: name, table: this.#name, error: (error as Error).message }
-      logger.log('warn', 'the expiry of snapshots has failed, and runs again later', details)
+      logger.log('warn', 'snapshot expiry failed, and will be retried', details)
     }
   }
 }

@@ -1,7 +1,4 @@
-/**
- * The databases that the JDBC connectors know. Their settings have the names of Java's connectors, but no Java is
- * needed.
- */
+/** The database abstraction of the JDBC connectors, which use the Java connectors' settings but need no JVM. */
 
 import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
@@ -10,18 +7,15 @@ import { ConfigError } from '../../errors.ts'
 import { allowedPath } from '../../worker/allowlist.ts'
 import { problemOfParameters } from './url-parameters.ts'
 
-/**
- * `record`: the data of one record breaks a rule of the table. `passing`: the same statement may work later. `lasting`:
- * a person must change something.
- */
+/** `record`: one record violates a constraint. `transient`: a retry may succeed. `permanent`: needs an operator. */
 export type Failure = 'record' | 'passing' | 'lasting'
 
 export interface Column {
   readonly name: string
   readonly schema: Schema
-  /** Reads a value of a page that is not null. */
+  /** Converts a non-null value of a page. */
   readonly read: (raw: unknown) => unknown
-  /** `moment` is a timestamp in UTC, `local` one without a time zone, and `clock` a time of day. */
+  /** `instant` is a timestamp in UTC, `local` one without a time zone, and `clock` a time of day. */
   readonly time?: 'moment' | 'local' | 'clock'
   /** For the type NUMERIC. Both are infinite if it has no limit. */
   readonly numeric?: { readonly precision: number; readonly scale: number }
@@ -33,9 +27,9 @@ export interface DeclaredColumn {
   /** The database's own name, such as `text[]`. */
   readonly type: string
   readonly isRequired: boolean
-  /** True if the database gives each new row the next number. */
+  /** Whether the column is auto-incremented. */
   readonly isCounter: boolean
-  /** True if a time in it means the same moment in all time zones. */
+  /** Whether the column stores instants rather than local times. */
   readonly hasZone: boolean
 }
 
@@ -47,13 +41,13 @@ export interface ListedTable {
   readonly name: string
   /** As in JDBC, such as `TABLE` or `VIEW`. */
   readonly type: string
-  /** True if its name alone means this table. */
+  /** Whether the unqualified name resolves to this table. */
   readonly isVisible: boolean
   /** False if the URL chooses another schema or database. */
   readonly isInScope: boolean
 }
 
-/** Names of schemas for strings that have a type of their own in SQL. Times have µs. */
+/** Logical type names for strings that map to a dedicated SQL type. Times have microsecond precision. */
 export const SqlType = {
   time: 'sql.Time',
   zonedTime: 'sql.ZonedTime',
@@ -67,15 +61,15 @@ export const SqlType = {
   bits: 'sql.Bits',
 } as const
 
-/** Some rows of a result, as the database sends them. */
+/** A page of raw result rows. */
 export interface Page {
   readonly columns: readonly Column[]
   readonly rows: readonly (readonly unknown[])[]
 }
 
-/** A connection. The first statement opens it, also after `close`. */
+/** A lazy connection: the next statement opens it, even after `close`. */
 export interface Database {
-  /** True if the case of the name of a column does not matter. Otherwise a name without quotes is in lower case. */
+  /** Whether column names are case-insensitive. If not, unquoted names are folded to lower case. */
   readonly ignoresCase: boolean
   /** Parameters are `$1`, `$2` and so on. */
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
@@ -85,17 +79,17 @@ export interface Database {
   write(sql: string, values: readonly unknown[]): Promise<void>
   /** The name of a table for SQL, in quotes. */
   table(name: string): string
-  /** The columns of a query that has no rows. */
+  /** Returns the result columns of a query that yields no rows. */
   describe(sql: string): Promise<readonly Column[]>
-  /** The tables and views of users. */
+  /** Lists user tables and views. */
   tables(): Promise<readonly ListedTable[]>
   /** The columns of a table. Empty if there is no such table. */
   columns(table: string): Promise<readonly DeclaredColumn[]>
-  /** The type of a column for values of this schema. null: there is none. */
+  /** The type of a column for values of this schema. null if there is none. */
   typeOf(schema: Schema, isKey: boolean): string | null
-  /** The end of an INSERT that changes the row if there is one with the same key. */
+  /** The clause that turns an INSERT into an upsert. */
   onConflict(keys: readonly string[], others: readonly string[]): string
-  /** The value as a parameter of a statement. `type` is that of its column. */
+  /** Converts a value to a statement parameter. `type` is the column type. */
   parameter(schema: Schema | null, value: unknown, type: string): unknown
   failure(error: unknown): Failure
   close(): Promise<void>
@@ -113,10 +107,10 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'connection.url': string(
     'The database: `jdbc:postgresql://HOST:PORT/DATABASE`, `jdbc:mysql://…`, `jdbc:mariadb://…` or `jdbc:sqlite:FILE`.',
   ),
-  'connection.user': string('The name of the user.', { default: null }),
+  'connection.user': string('The user name.', { default: null }),
   'connection.password': password('The password of the user.', { default: null }),
-  'max.retries': int('The number of new attempts if the database cannot be reached.', { default: 10 }),
-  'retry.backoff.ms': int('The pause before a new attempt.', { default: 3000 }),
+  'max.retries': int('The number of retries if the database cannot be reached.', { default: 10 }),
+  'retry.backoff.ms': int('The backoff before a retry.', { default: 3000 }),
 }
 
 /** The URL may contain a password, so no error shows it. */
@@ -161,7 +155,7 @@ export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`
 }
 
-/** For the databases that know `ON CONFLICT`. */
+/** For databases that support `ON CONFLICT`. */
 export function onConflict(keys: readonly string[], others: readonly string[]): string {
   const target = `ON CONFLICT (${keys.map(quoted).join(', ')})`
   if (others.length === 0) return `${target} DO NOTHING`

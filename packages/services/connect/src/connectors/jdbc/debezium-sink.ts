@@ -1,4 +1,4 @@
-/** Writes the change events of Debezium, or plain rows, into tables. The settings are those of Debezium's JDBC sink. */
+/** Writes the change events of Debezium, or plain rows, into tables. Accepts the settings of Debezium's JDBC sink. */
 import { boolean, int, list, password, string } from '../../config/key.ts'
 import type { Config } from '../../config/read.ts'
 import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
@@ -32,12 +32,12 @@ const definition = {
     'The name of the table. `${topic}` is the topic with `_` for each dot, and `${source.table}` is a field of the event.',
     { default: '${topic}' },
   ),
-  'table.name.format': string('The older name of collection.name.format.', { default: null }),
+  'table.name.format': string('The legacy name of collection.name.format.', { default: null }),
   'field.include.list': fieldList('to store'),
   'field.exclude.list': fieldList('to leave out'),
   'quote.identifiers': boolean('Whether names keep their case in PostgreSQL.', { default: false }),
   'use.time.zone': timeZone('The time zone in which a moment is written into a column that has none.'),
-  'database.time_zone': timeZone('The older name of use.time.zone.'),
+  'database.time_zone': timeZone('The legacy name of use.time.zone.'),
   'batch.size': { ...sinkConfig['batch.size'], default: 500 },
   'flush.max.retries': int(connectionConfig['max.retries'].doc, { default: 5 }),
   'flush.retry.delay.ms': int(connectionConfig['retry.backoff.ms'].doc, { default: 1000 }),
@@ -117,12 +117,12 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
   const row = { table, keys: keysOf(rule, record).map(plainCell), others: null }
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', false)
-  // A large value that has not changed stays as it is in the table.
+  // Columns with the unavailable-value placeholder keep their current value.
   const kept = cells.filter((cell) => isChosen(config, record.topic, cell) && !isUnavailable(cell))
   return withValue(row, kept.map(plainCell), record.value, config['field.include.list'])
 }
 
-/** null: the record is a plain row or a tombstone. */
+/** null if the record is a plain row or a tombstone. */
 function eventOf({ value, valueSchema }: SinkRecord): Fields | null {
   if (value === null) return null
   if (valueSchema === null) {

@@ -1,4 +1,4 @@
-/** Turns the values of Debezium's own types into values for columns. */
+/** Converts values of Debezium's logical types to column values. */
 import { decimalToText } from '../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { type Fields, itemsOf } from '../../data/values.ts'
@@ -30,11 +30,11 @@ function clock(us: bigint): string {
   return `${us < 0n ? '-' : ''}${String(size / HOUR_US).padStart(2, '0')}${isoClock(size, 6).slice(2)}`
 }
 
-/** The first byte has the last bits. */
+/** Little-endian. */
 function bits(bytes: Uint8Array, { parameters }: Schema): string {
   const length = Number(parameters?.['length'])
   const digits = BigInt(`0x0${Buffer.from(bytes).reverse().toString('hex')}`).toString(2)
-  // A column with a varying length has the largest int32 as its length.
+  // A variable-length column reports the maximum int32 as its length.
   return length < 2 ** 16 ? digits.padStart(length, '0') : digits
 }
 
@@ -85,7 +85,7 @@ export function plainCell(cell: Cell): Cell {
 
 const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER)
 
-/** An array has the placeholder as its only string, or its bytes as numbers. */
+/** In an array, the placeholder is either the only string or a sequence of byte values. */
 export function isUnavailable({ value }: Cell): boolean {
   if (value instanceof Uint8Array) return PLACEHOLDER_BYTES.equals(value)
   if (!Array.isArray(value)) return value === PLACEHOLDER

@@ -1,4 +1,4 @@
-/** The columns of MySQL's results. Their types have fixed numbers. */
+/** Maps MySQL result columns to schemas, by type code. */
 import type { FieldPacket } from 'mysql2'
 import { exactNumber } from '../../converters/simple.ts'
 import { dateSchema, decimalSchema, type Schema, timeSchema, timestampSchema } from '../../data/schema.ts'
@@ -7,10 +7,10 @@ import type { Column } from './database.ts'
 type Type = readonly [schema: Schema, read: (text: string) => unknown]
 
 const UNSIGNED = 32
-/** The number of the character set of columns that have bytes. */
+/** The character set id of binary columns. */
 const BINARY = 63
 const DECIMAL = 246
-/** MySQL says that JSON has bytes, but it is a text in UTF-8. */
+/** MySQL reports JSON as binary, although it is UTF-8 text. */
 const JSON_TYPE = 245
 const TEXT: Type = [{ type: 'string' }, (text) => text]
 const INT64: Type = [{ type: 'int64' }, (text) => exactNumber(BigInt(text))]
@@ -30,20 +30,20 @@ const TYPES: Readonly<Record<number, Type>> = {
   10: [dateSchema, date],
   11: [timeSchema, (text) => new Date(`1970-01-01T${text}Z`)],
   12: TIMESTAMP,
-  // A year is its first day, as with JDBC.
+  // As in JDBC, a YEAR maps to its first day.
   13: [dateSchema, date],
 }
 
 const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 7: 'moment', 11: 'clock', 12: 'local' }
 
-/** They need the next larger type. */
+/** Unsigned integers need the next wider type. */
 const UNSIGNED_TYPES: Readonly<Record<number, Type>> = {
   1: [{ type: 'int16' }, Number],
   2: [{ type: 'int32' }, Number],
   3: INT64,
 }
 
-/** Texts, JSON, enums and all other types become texts. */
+/** JSON, enums and all unlisted types map to strings. */
 export function columnOf({ name, columnType: type = 0, characterSet, decimals, flags }: FieldPacket): Column {
   const optional = (schema: Schema): Schema => ({ ...schema, optional: true })
   if (type === DECIMAL) return { name, schema: optional(decimalSchema(decimals)), read: String }

@@ -50,16 +50,16 @@ WHERE table_schema = coalesce($1, database()) AND table_name = $2 ORDER BY ordin
 /** Keys need a limited length. */
 const KEY_TYPES: Readonly<Record<string, string>> = { string: 'VARCHAR(255)', bytes: 'VARBINARY(255)' }
 
-/** Wrong data without a class of its own: 1364 no default, 1366 wrong value. */
+/** Data errors without a specific SQLSTATE: 1364 (no default) and 1366 (incorrect value). */
 const RECORD_ERRORS = [1364, 1366]
-/** The first characters of SQL's codes: wrong data, and broken constraints. */
+/** SQLSTATE classes: data exception and constraint violation. */
 const RECORD_STATES = ['22', '23']
-/** Waited too long for a lock, and a table that was changed during a snapshot. */
+/** Lock wait timeout, and table definition changed during a snapshot. */
 const RETRIABLE_ERRORS = [1205, 1412]
-/** Lost connections, conflicts of transactions, and a server that stops. */
+/** Connection failures, transaction rollbacks and server shutdown. */
 const RETRIABLE_STATES = ['08', '40', '70100']
 
-/** Names are in double quotes, as in the other databases. */
+/** ANSI_QUOTES allows double-quoted identifiers, as in the other databases. */
 const SETTINGS = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
 
 export class MySql implements Database {
@@ -222,13 +222,13 @@ export class MySql implements Database {
       connectTimeout: CONNECT_LIMIT_MS,
       charset: 'utf8mb4',
       supportBigNumbers: true,
-      // MySQL makes its own certificate. As with its driver for Java, nobody checks that unless the mode asks for it.
+      // MySQL generates a self-signed certificate. As in Connector/J, only the verify modes check it.
       ...(mode === 'disabled'
         ? {}
         : { ssl: { rejectUnauthorized: mode.startsWith('verify'), verifyIdentity: mode === 'verify_identity' } }),
     })
-    // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new
-    // connection.
+    // Without a listener, a lost connection would crash the worker. The next statement fails, and its caller opens a
+    // new connection.
     connection.on('error', () => {})
     this.#connection = connection
     try {
@@ -242,7 +242,7 @@ export class MySql implements Database {
   }
 }
 
-/** The names of MariaDB's driver, and the older settings of MySQL's. */
+/** The mode names of MariaDB's driver, and the legacy values of MySQL's. */
 const TLS_MODES: Readonly<Record<string, string>> = {
   disable: 'disabled',
   false: 'disabled',
@@ -263,7 +263,7 @@ function tlsModeOf(parameters: URLSearchParams): string {
   return TLS_MODES[mode] ?? mode
 }
 
-/** MySQL has only `?` for parameters. */
+/** MySQL supports only `?` placeholders. */
 function bound(sql: string, values: readonly unknown[]): { sql: string; values: unknown[] } {
   if (values.length === 0) return { sql, values: [] }
   const used: unknown[] = []
@@ -274,7 +274,7 @@ function bound(sql: string, values: readonly unknown[]): { sql: string; values: 
   return { sql: text, values: used }
 }
 
-/** All errors that the server has not sent come from the network. */
+/** Any error that the server did not send is treated as a network error. */
 function wrapped(error: unknown): Error {
   const { message, sqlState } = error as Error & { sqlState?: string }
   return sqlState === undefined ? new RetriableError(message, { cause: error }) : (error as Error)

@@ -1,4 +1,4 @@
-/** The settings of Confluent's, Aiven's and Debezium's JDBC connectors that Ottla's definitions do not have. */
+/** The settings of Confluent's, Aiven's and Debezium's JDBC connectors that Ottla does not define. */
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
 const RETRIES = 'max.retries and retry.backoff.ms say how the connector tries again.'
@@ -9,7 +9,7 @@ const COMMON: readonly OtherSettings[] = [
   refused('The URL chooses the database: PostgreSQL, MySQL, MariaDB or SQLite.', ['dialect.name'], DIALECTS),
   refused('Dates before 1582 are in the Gregorian calendar too.', ['date.calendar.system'], ['PROLEPTIC_GREGORIAN']),
   refused(
-    'It needs a Java class. Use connection.password with a config provider.',
+    'It requires a Java class. Use connection.password with a config provider.',
     ['jdbc.credentials.provider.*'],
     ['io.confluent.connect.jdbc.util.DefaultJdbcCredentialsProvider'],
   ),
@@ -64,11 +64,11 @@ export const otherDebeziumSinkSettings: readonly OtherSettings[] = [
     'dialect.starrocks.*',
     'cloud.events.schema.name.pattern',
   ]),
-  noEffect('It belongs to another setting that is refused.', ['openlineage.integration.*']),
+  noEffect('It depends on an unsupported setting.', ['openlineage.integration.*']),
   refused('The connector does not have this feature.', ['enable.sces', 'openlineage.integration.enabled'], ['false']),
   refused('Use collection.name.format.', ['collection.table.format'], ['${table}']),
   refused(
-    'It needs a Java class. Use collection.name.format or a transformation.',
+    'It requires a Java class. Use collection.name.format or a transformation.',
     ['collection.naming.*', 'table.naming.*', 'column.naming.*'],
     [
       'io.debezium.sink.naming.DefaultCollectionNamingStrategy',

@@ -1,4 +1,4 @@
-/** The columns of PostgreSQL's results. Their types have fixed numbers. */
+/** Maps PostgreSQL result columns to schemas, by type OID. */
 import type { FieldDef } from 'pg'
 import { exactNumber } from '../../converters/simple.ts'
 import { dateSchema, decimalSchema, type Schema, timeSchema, timestampSchema } from '../../data/schema.ts'
@@ -26,7 +26,7 @@ const TYPES: Readonly<Record<number, Type>> = {
 
 const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 1083: 'clock', 1114: 'local', 1184: 'moment' }
 
-/** Texts, JSON, UUIDs and all other types become texts. */
+/** JSON, UUIDs and all unlisted types map to strings. */
 export function columnOf({ name, dataTypeID: id, dataTypeModifier: modifier }: FieldDef): Column {
   const [schema, read] = id === NUMERIC ? decimalOf(modifier) : (TYPES[id] ?? TEXT)
   const column: Column = { name, schema: { ...schema, optional: true }, read: (raw) => read(String(raw)) }
@@ -47,7 +47,7 @@ function dateOf(text: string): Date {
   return new Date(`${year < 0 ? '-' : '+'}${String(Math.abs(year)).padStart(6, '0')}${day}T${clock}Z`)
 }
 
-/** Without a fixed number of digits after the point, only a string keeps all of them. */
+/** Without a fixed scale, only a string preserves all digits. */
 function decimalOf(modifier: number): Type {
   return modifier < 4 ? TEXT : [decimalSchema((modifier - 4) & 0x7ff), (text) => text]
 }

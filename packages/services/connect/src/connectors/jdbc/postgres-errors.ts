@@ -1,9 +1,9 @@
 import { RetriableError } from '../../errors.ts'
 import type { Failure } from './database.ts'
 
-/** The first characters of PostgreSQL's error codes: wrong data, and broken constraints. */
+/** SQLSTATE classes: data exception and constraint violation. */
 const RECORD_ERRORS = ['22', '23']
-/** Lost connections, conflicts of transactions, full disks, locks, things in use, and a server that starts or stops. */
+/** Connection failures, rollbacks, insufficient resources, locks, objects in use, and startup or shutdown. */
 const RETRIABLE_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']
 
 export function failureOf(error: unknown): Failure {
@@ -13,7 +13,7 @@ export function failureOf(error: unknown): Failure {
   return RETRIABLE_ERRORS.some((start) => code.startsWith(start)) ? 'passing' : 'lasting'
 }
 
-/** For errors of `pg`. All that the server has not sent come from the network. */
+/** Any `pg` error that the server did not send is treated as a network error. */
 export function wrapped(error: unknown): unknown {
   return codeOf(error) === null ? new RetriableError(messageOf(error), { cause: error }) : error
 }
@@ -24,7 +24,7 @@ function codeOf(error: unknown): string | null {
   return severity === undefined ? null : (code ?? null)
 }
 
-/** If a host has several addresses, the error of Node has no text of its own. */
+/** If a host has several addresses, Node throws an AggregateError without a message. */
 function messageOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '') return error.errors.map(messageOf).join(', ')
   return error instanceof Error ? error.message : String(error)

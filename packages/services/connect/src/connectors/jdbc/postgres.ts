@@ -50,7 +50,7 @@ SELECT current_database() AS catalog, nspname AS schema, relname AS name, pg_tab
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 2, 3`
 
-/** A domain counts as the type below it. */
+/** Domains resolve to their base type. */
 const COLUMNS = `
 SELECT attname AS name, format_type(base, NULL) AS type, attnotnull AS "isRequired",
   attidentity <> '' OR coalesce(pg_get_expr(adbin, adrelid) LIKE 'nextval(%', false) AS "isCounter",
@@ -59,7 +59,7 @@ FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum,
   LATERAL (SELECT coalesce(nullif(typbasetype, 0), oid) AS base FROM pg_type WHERE oid = atttypid) AS t
 WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 
-/** Values stay texts, because a Date would lose the microseconds. */
+/** Values remain strings, because a Date would lose the microseconds. */
 const RAW_ROWS = { rowMode: 'array', types: { getTypeParser: () => (text: string) => text } } as const
 
 export class Postgres implements Database {
@@ -75,7 +75,7 @@ export class Postgres implements Database {
     const full = new URL(url)
     if (user !== null) full.searchParams.set('user', user)
     if (password !== null) full.searchParams.set('password', password)
-    // `sslmode` then has the meaning that it has in PostgreSQL's own programs.
+    // Gives `sslmode` the same meaning as in libpq.
     if (full.searchParams.has('sslmode')) full.searchParams.set('uselibpqcompat', 'true')
     this.#url = full.href
     this.#currentSchema = full.searchParams.get('currentSchema')
@@ -172,8 +172,8 @@ export class Postgres implements Database {
       connectionTimeoutMillis: CONNECT_LIMIT_MS,
       keepAlive: true,
     })
-    // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new
-    // connection.
+    // Without a listener, a lost connection would crash the worker. The next statement fails, and its caller opens a
+    // new connection.
     client.on('error', () => {})
     await client.connect()
     await client.query(`SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'`)

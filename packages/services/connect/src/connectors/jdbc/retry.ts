@@ -6,7 +6,7 @@ interface Context extends Pick<TaskContext<never>, 'signal' | 'reportRetry'> {
   readonly config: ConnectionConfig
 }
 
-/** Repeats `work` with a new connection while its failure can pass. */
+/** Retries `work` on a new connection after transient failures. */
 export async function retrying<T>(database: Database, context: Context, work: () => Promise<T>): Promise<T> {
   for (let left = context.config['max.retries']; ; left--) {
     try {
@@ -19,7 +19,7 @@ export async function retrying<T>(database: Database, context: Context, work: ()
   }
 }
 
-/** Closes the connection and waits. Throws if a new attempt has no sense, or if none is left. */
+/** Closes the connection and backs off. Throws if the error is not retriable, or no retries remain. */
 export async function waitAfter(
   error: unknown,
   database: Database,

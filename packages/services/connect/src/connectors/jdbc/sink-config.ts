@@ -46,7 +46,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   'table.name.format': string('The name of the table. It may contain `${topic}`.', { default: '${topic}' }),
   'auto.create': boolean('Whether to create missing tables.', { default: false }),
   'auto.evolve': boolean('Whether to add missing columns.', { default: false }),
-  'delete.enabled': boolean('Whether a record without a value deletes its row.', { default: false }),
+  'delete.enabled': boolean('Whether a tombstone deletes its row.', { default: false }),
   'table.name.normalize': boolean('Whether all characters but letters and digits become `_` in the name of a table.', {
     default: false,
   }),
@@ -59,7 +59,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   'replace.null.with.default': boolean('Whether null becomes the default of its field.', { default: true }),
   'string.output.value.column.name': string('The column for a value that is one string.', { default: null }),
   'db.timezone': timeZone('The time zone of the columns that have none.'),
-  'date.timezone': mode('db_timezone: a date becomes the day that db.timezone has at its midnight in UTC.', [
+  'date.timezone': mode('db_timezone: a date is taken as midnight UTC, and converted to the day in db.timezone.', [
     'utc',
     'db_timezone',
   ]),
@@ -68,13 +68,13 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     'microseconds',
     'nanoseconds',
   ]),
-  'batch.size': int('The largest number of records in a transaction.', {
+  'batch.size': int('The maximum number of records in a transaction.', {
     default: 3000,
     check: atLeast(1),
   }),
 }
 
-/** Settings that do not fit each other. */
+/** Validates settings that depend on each other. */
 export function problemsOf(config: SinkConfig): Readonly<Record<string, string>> {
   const { 'pk.mode': keys, 'pk.fields': names } = config
   const problems: Record<string, string> = {}

@@ -1,4 +1,4 @@
-/** The row of a table for a record. */
+/** Converts records to table rows. */
 import type { SinkRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import { fieldsOf, isFields, valueOf } from '../../data/values.ts'
@@ -8,7 +8,7 @@ export interface Cell {
   readonly column: string
   readonly value: unknown
   readonly schema: Schema | null
-  /** In µs since 1970. It replaces the value when the time zone of the column is known. */
+  /** In epoch microseconds. It replaces the value when the time zone of the column is known. */
   readonly moment?: bigint
   /** The type of the column, when it is known. */
   readonly type?: string
@@ -33,7 +33,7 @@ export interface KeyRule {
 
 const POSITION_COLUMNS = ['__connect_topic', '__connect_partition', '__connect_offset']
 
-/** `cells` are the fields of `value` that `wanted` has chosen. */
+/** `cells` are the fields of `value` that the field list selects. */
 export function withValue(row: SinkRow, cells: readonly Cell[], value: unknown, wanted: readonly string[]): SinkRow {
   const others = cells.filter(({ column }) => !row.keys.some((key) => key.column === column))
   if (row.keys.length + others.length === 0) throw new DataError(noColumn(value, wanted))

@@ -40,7 +40,7 @@ export function createTable(database: Database, { table, keys, others }: SinkRow
   return `CREATE TABLE ${database.table(table)} (${columns.join(', ')})`
 }
 
-/** The rows that exist have no value for the column, so it may be null. */
+/** The column must be nullable, because existing rows have no value for it. */
 export function addColumn(database: Database, table: string, cell: Cell): string {
   return `ALTER TABLE ${database.table(table)} ADD COLUMN ${definition(database, cell, false)}`
 }
@@ -51,7 +51,7 @@ function definition(database: Database, { column, schema }: Cell, isKey: boolean
   }
   const type = database.typeOf(schema, isKey)
   if (type === null) {
-    throw new ConfigError(`the column ${column} cannot be created: no type of the database is for ${schema.type}`)
+    throw new ConfigError(`the column ${column} cannot be created: the database has no type for ${schema.type}`)
   }
   return `${quoted(column)} ${type}`
 }

@@ -1,4 +1,4 @@
-/** Writes rows into tables. Both JDBC sinks use it, and differ in the rows that they make of records. */
+/** The task shared by both JDBC sinks, which differ only in how they convert records to rows. */
 import type { SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
 import { DataError } from '../../errors.ts'
 import { type ConnectionConfig, type Database, openDatabase } from './database.ts'
@@ -11,7 +11,7 @@ export interface SinkPlan extends TableRules {
   readonly connection: ConnectionConfig
   readonly mode: string
   readonly batchSize: number
-  /** null: the record changes no row. Throws a DataError if the record does not fit the settings. */
+  /** null if the record changes no row. Throws a DataError if the record does not fit the settings. */
   readonly rowOf: (record: SinkRecord) => SinkRow | null
 }
 
@@ -50,7 +50,7 @@ export async function openSink(
     }
     await transact(database, plan.mode, kept, reject)
   }
-  // A wrong password shows when the task starts, and not with the first record.
+  // Fail at startup on a wrong password, rather than at the first record.
   await retrying(database, context, () => database.query('SELECT 1'))
   return {
     write: async (records) => {
@@ -63,7 +63,7 @@ export async function openSink(
   }
 }
 
-/** Stores all records or none. If the data of a record is wrong, a second run finds that record and rejects it. */
+/** Writes all records in one transaction. After a data error, a second pass isolates and rejects the bad records. */
 async function transact(database: Database, mode: string, entries: readonly Entry[], reject: Reject): Promise<void> {
   const write = ({ row }: Entry): Promise<void> => database.write(...statementOf(database, mode, row))
   try {

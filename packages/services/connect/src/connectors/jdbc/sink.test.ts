@@ -96,7 +96,7 @@ it('says what to do if a table or a column is missing', async () => {
   await expect(write(record(1, { name: 'tea' }))).rejects.toThrow('has no column price. Add it, or set auto.evolve')
 })
 
-it('uses the place of the record as the key', async () => {
+it('uses the topic, partition and offset as the key', async () => {
   const { write, rows } = await openSink({
     'pk.mode': 'kafka',
     'auto.create': 'true',
@@ -108,7 +108,7 @@ it('uses the place of the record as the key', async () => {
   expect(rows('all_orders')).toEqual([{ ...place, name: 'tea' }])
 })
 
-it('says why a record has nothing for the table', async () => {
+it('explains why a record yields no columns', async () => {
   const { write, run, rejected } = await openSink({ 'fields.whitelist': 'id,name' })
   run('CREATE TABLE orders (id INTEGER, name TEXT)')
   const plain = { valueSchema: null }
@@ -127,7 +127,7 @@ it('changes only rows that exist with insert.mode=update', async () => {
   expect(rows()).toEqual([{ id: 1, name: 'cup' }])
 })
 
-it('puts only the bad records aside', async () => {
+it('rejects only the bad records', async () => {
   const { write, rows, rejected } = await openSink({
     'pk.mode': 'record_key',
     'pk.fields': 'id',
@@ -148,7 +148,7 @@ it('stores nothing of a transaction if it does not tolerate its bad record', asy
   expect(rows()).toEqual([])
 })
 
-it('refuses settings that do not fit each other, and shows no password', async () => {
+it('refuses conflicting settings without revealing the password', async () => {
   const props = { 'connection.url': 'jdbc:postgresql://ann:sec#ret@host/db', 'insert.mode': 'upsert' }
   const problems = await confluentSink.validate?.(
     readConfig(confluentSink.config, { ...props, 'delete.enabled': 'true' }),

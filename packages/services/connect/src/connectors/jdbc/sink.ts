@@ -1,4 +1,4 @@
-/** Writes records into tables. The settings are those of Confluent's JDBC sink. */
+/** Writes records into tables. Accepts the settings of Confluent's JDBC sink. */
 import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { LogicalType, timestampSchema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
@@ -77,7 +77,7 @@ function withTime(config: SinkConfig, zone: DatabaseZone, cell: Cell): Cell {
   return { ...cell, value: new Date(Number(zone.local(BigInt(value.getTime()) * 1000n) / 1000n)) }
 }
 
-/** A number since 1970, or a time of ISO 8601 in UTC. */
+/** Parses an epoch number, or an ISO 8601 time in UTC. */
 function momentIn(config: SinkConfig, { value }: Cell): bigint {
   const text = String(value)
   if (!/^-?\d+$/.test(text))

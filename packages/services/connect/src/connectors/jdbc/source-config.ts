@@ -61,7 +61,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     oneOf: ['bulk', 'incrementing', 'timestamp', 'timestamp+incrementing'],
   }),
   'table.whitelist': list('The tables or views to read. Default: all tables.', { default: [] }),
-  'table.blacklist': list('The tables to leave out.', { default: [] }),
+  'table.blacklist': list('The tables to exclude.', { default: [] }),
   'table.include.list': patterns('tables to read, such as `public.orders`'),
   'table.exclude.list': patterns('tables to leave out'),
   'table.types': list(`Without table.whitelist: the kinds of tables to read, of ${TABLE_TYPES.join(', ')}.`, {
@@ -70,22 +70,19 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
       all.every((one) => TABLE_TYPES.includes(one.toUpperCase())) ? null : `Use only ${TABLE_TYPES.join(', ')}`,
   }),
   'table.poll.interval.ms': long('How often the connector looks for new and dropped tables.', { default: 60_000 }),
-  tables: list('The share of one task. A worker of Apache Kafka sets it.', { default: [], importance: 'LOW' }),
+  tables: list('The tables assigned to a task. Set by Apache Kafka workers.', { default: [], importance: 'LOW' }),
   'schema.pattern': string('The schemas with the tables, as a pattern for LIKE.', { default: '' }),
   'catalog.pattern': string('The databases with the tables, as a pattern for LIKE.', { default: '' }),
-  query: string('A SELECT to read in place of tables.', { default: '' }),
+  query: string('A SELECT to read instead of tables.', { default: '' }),
   'query.masked': password('The same as query, but responses hide it.', { default: '' }),
   'query.suffix': string('The end of each SELECT, such as `LIMIT 1000`.', { default: '' }),
   'topic.prefix': string(
     'The name of the topic is this text and the name of the table. For a query, it is only this text.',
     { default: '', importance: 'HIGH' },
   ),
-  'incrementing.column.name': string(
-    'A column whose value is larger in each new row. Default: the one that counts by itself.',
-    {
-      default: '',
-    },
-  ),
+  'incrementing.column.name': string('A strictly increasing column. Default: the auto-increment column.', {
+    default: '',
+  }),
   'incrementing.column.mapping': mappings('This column for each table, as `PATTERN:COLUMN`.'),
   'incrementing.initial': exactLong('Without an offset, the connector begins after this value.', { default: -1n }),
   'timestamp.column.name': list(
@@ -93,12 +90,15 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     { default: [] },
   ),
   'timestamp.columns.mapping': mappings('These columns for each table, as `PATTERN:[COLUMN|COLUMN]`.'),
-  'timestamp.initial': long('Without an offset, the connector begins after this time, in ms since 1970. -1: now.', {
-    default: null,
-  }),
+  'timestamp.initial': long(
+    'Without an offset, the connector begins after this time, in epoch milliseconds. -1: now.',
+    {
+      default: null,
+    },
+  ),
   'timestamp.initial.ms': long("Aiven's name for timestamp.initial.", { default: 0 }),
   'timestamp.delay.interval.ms': long(
-    'Younger rows wait, because a transaction that ends later may have an earlier time.',
+    'How long to wait before reading a row, because a transaction that commits later may have an earlier timestamp.',
     { default: 0 },
   ),
   'timestamp.granularity': mode('The type of timestamps in records. connect_logical has only ms.', [
@@ -114,14 +114,14 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     'Whether the task fails if the columns that show new rows allow NULL. Otherwise it warns. Rows with NULL are never sent.',
     { default: false },
   ),
-  'db.timezone': timeZone('The time zone of the times that have none.'),
+  'db.timezone': timeZone('The time zone of timestamps that are stored without one.'),
   'numeric.mapping': mode(
     "PostgreSQL's NUMERIC as a decimal, or as an integer if it fits. best_fit also uses double up to 18 digits, and best_fit_eager_double for all fractions.",
     ['none', 'precision_only', 'best_fit', 'best_fit_eager_double'],
   ),
-  'numeric.precision.mapping': boolean('The older name of numeric.mapping=precision_only.', { default: false }),
-  'poll.interval.ms': int('The pause between two looks at the tables.', { default: 5000 }),
-  'batch.max.rows': int('The number of rows that are read at once.', {
+  'numeric.precision.mapping': boolean('The legacy name of numeric.mapping=precision_only.', { default: false }),
+  'poll.interval.ms': int('The interval between polls.', { default: 5000 }),
+  'batch.max.rows': int('The number of rows to read per batch.', {
     default: 100,
     check: atLeast(1),
   }),

@@ -1,4 +1,4 @@
-/** A table or the query of a source, and where its records go. */
+/** Polls one table, or the custom query, of a JDBC source. */
 import type { SourceContext, SourceRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
@@ -22,7 +22,7 @@ export class Part {
   readonly #zone: DatabaseZone
   #position: Position | null = null
 
-  /** Without a table, it reads the query. Its offset does not depend on its text, so users can edit it. */
+  /** Without a table, polls the custom query. The offset is independent of the query text, so users can edit it. */
   constructor(context: Context, database: Database, table: ListedTable | null) {
     this.#context = context
     this.#database = database
@@ -52,7 +52,7 @@ export class Part {
     return microsOf(String(row!['now']))
   }
 
-  /** Depending on its version and its driver, Confluent's connector has other names for a table. */
+  /** Confluent's connector keys offsets by different table names, depending on its version and driver. */
   #offset(): Fields | null {
     const [, withCatalog, alone] = this.#table === null ? [] : namesOf(this.#table)
     const others = alone === undefined ? [] : [{ protocol: '1', table: withCatalog }, { table: alone }]
@@ -77,7 +77,7 @@ export class Part {
       ? named('incrementing.column.mapping', counter === undefined ? [] : [counter])
       : []
     if (id === null && config.mode.includes('incrementing'))
-      throw new ConfigError(`no column of ${label} counts by itself. Set incrementing.column.name`)
+      throw new ConfigError(`${label} has no auto-increment column. Set incrementing.column.name`)
     const times = config.mode.includes('timestamp')
       ? named('timestamp.columns.mapping', config['timestamp.column.name'])
       : []
@@ -86,7 +86,7 @@ export class Part {
     }
     const allowsNull = ({ name }: Column): boolean => declared.some((one) => one.name === name && !one.isRequired)
     if ((id !== null && allowsNull(id)) || (times.length > 0 && times.every(allowsNull))) {
-      const reason = `the columns that show new rows of ${label} allow NULL`
+      const reason = `the incrementing or timestamp columns of ${label} allow NULL`
       if (config['validate.non.null'])
         throw new ConfigError(`${reason}. Make them NOT NULL, or set validate.non.null=false`)
       logger.log('warn', 'rows with NULL are not sent', { reason })
@@ -109,7 +109,7 @@ export class Part {
   }
 }
 
-/** A setting may have another case, or the alias of a table in front. */
+/** The configured name may differ in case, or be qualified with a table alias. */
 function columnNamed(columns: readonly Column[], name: string, label: string): Column {
   const short = name.slice(name.lastIndexOf('.') + 1).toLowerCase()
   const found = columns.find((one) => one.name === name) ?? columns.find((one) => one.name.toLowerCase() === short)

@@ -7,20 +7,20 @@ import type { SourceConfig } from './source-config.ts'
 import { momentOf } from './source-values.ts'
 import { type DatabaseZone, sqlTime } from './times.ts'
 
-/** The columns that show new rows. They are empty or null if the mode does not use them. */
+/** The incrementing and timestamp columns. Null or empty if the mode does not use them. */
 export interface Marks {
   readonly id: Column | null
   readonly times: readonly Column[]
 }
 
-/** How far a table was read. Times are moments, in µs since 1970. */
+/** The read position in a table. Times are in epoch microseconds. */
 export class Position {
   readonly #config: SourceConfig
   readonly #marks: Marks
   readonly #zone: DatabaseZone
   #lastId: string
   #lastTime: bigint | null
-  /** Rows may have the same time. Only when the next time begins, a restart may skip all of them. */
+  /** The last fully read timestamp. Rows can share one, so it is complete only when a later one appears. */
   #finished: bigint | null
 
   constructor(config: SourceConfig, marks: Marks, zone: DatabaseZone, offset: Fields | null) {
@@ -40,10 +40,10 @@ export class Position {
     const isLarger = id === null ? '' : `${quoted(id.name)} > ${this.#lastId}`
     if (times.length === 0) return id === null ? all : `${all} WHERE ${isLarger} ORDER BY ${quoted(id.name)}`
     this.#finished ??= now
-    // After a failure in the middle of a result, its last time begins again.
+    // After a failure partway through a result, the rows with its last timestamp are read again.
     if (id === null || this.#lastTime === null) this.#lastTime = this.#finished
     const names = times.map(({ name }) => quoted(name))
-    // A database uses an index only for a plain column.
+    // COALESCE prevents the use of an index, so avoid it for a single column.
     const time = names.length === 1 ? names[0] : `COALESCE(${names.join(', ')})`
     const literal = (us: bigint): string => `'${sqlTime(times[0]!.time === 'local' ? this.#zone.local(us) : us)}'`
     const last = literal(this.#lastTime)
@@ -52,7 +52,7 @@ export class Position {
     return `${all} WHERE (${time} > ${last} OR (${time} = ${last} AND ${isLarger})) AND ${end} ORDER BY ${time}, ${quoted(id.name)}`
   }
 
-  /** Moves behind a row, and returns the offset to store with it. */
+  /** Advances past a row, and returns its offset. */
   after(columns: readonly Column[], row: readonly unknown[]): Fields {
     const { id, times } = this.#marks
     const valueOf = ({ name }: Column): unknown => {
@@ -70,13 +70,13 @@ export class Position {
     return { ...counted, ...offsetOf(id === null ? this.#finished! : time) }
   }
 
-  /** All rows of the query were read. */
+  /** Called when the result is exhausted. */
   end(): void {
     this.#finished = this.#lastTime
   }
 }
 
-/** The offset becomes JSON, which keeps all digits of this number. */
+/** Returns a number that keeps its full precision in the offset's JSON. */
 function numberOf(text: string): unknown {
   if (!/^-?\d+(?:\.\d+)?$/.test(text))
     throw new ConfigError('incrementing.column.name must name a column that has a number in each row')
@@ -85,7 +85,7 @@ function numberOf(text: string): unknown {
 
 const SECOND_US = 1_000_000n
 
-/** As Java stores a time: ms, and the nanoseconds of its second. */
+/** Like java.sql.Timestamp: epoch milliseconds, and the nanoseconds within the second. */
 function offsetOf(us: bigint): Fields {
   const micros = us - floorDivided(us, SECOND_US) * SECOND_US
   return { timestamp: Number(floorDivided(us, 1000n)), timestamp_nanos: Number(micros) * 1000 }

@@ -1,10 +1,10 @@
-/** The tables that the settings of the source choose. */
+/** Selects the tables that the JDBC source reads. */
 import { ConfigError } from '../../errors.ts'
 import { anyOf } from '../debezium/patterns.ts'
 import type { ListedTable } from './database.ts'
 import { mappingOf, type SourceConfig } from './source-config.ts'
 
-/** The names with which a setting may mean the table. The first one is that of its offset. */
+/** The names by which settings can refer to a table. The first is used in its offset. */
 export function namesOf({ catalog, schema, name }: ListedTable): readonly string[] {
   return [[schema, name], [catalog, schema, name], [name]].map((parts) => parts.filter((one) => one !== '').join('.'))
 }
@@ -38,7 +38,7 @@ function namedTable(name: string, tables: readonly ListedTable[], hasPatterns: b
   if (visible !== undefined || (only !== undefined && other === undefined)) return visible ?? only!
   if (only === undefined) throw new ConfigError(`there is no table ${name}`)
   throw new ConfigError(
-    `${name} may be ${namesOf(only)[0]} or ${namesOf(other!)[0]}. Write it so, or set schema.pattern`,
+    `${name} may be ${namesOf(only)[0]} or ${namesOf(other!)[0]}. Qualify the name, or set schema.pattern`,
   )
 }
 

@@ -7,7 +7,7 @@ import type { Column } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
 import { type DatabaseZone, timeOfDay } from './times.ts'
 
-/** The moment of a timestamp, in µs since 1970. */
+/** Converts a timestamp to epoch microseconds. */
 export function momentOf({ time }: Column, raw: unknown, zone: DatabaseZone): bigint {
   const us = microsOf(String(raw))
   return time === 'local' ? zone.moment(us) : us
@@ -27,7 +27,7 @@ export function mappedColumn(column: Column, config: SourceConfig, zone: Databas
   }
   if (column.time === undefined) return column
   const dateOf = (us: bigint): Date => new Date(Number(floorDivided(us, 1000n)))
-  // Zero dates stay null, and invalid dates stay an error of the converter.
+  // Zero dates remain null, and invalid dates are left for the converter to reject.
   const ifValid = (read: Column['read']) => (raw: unknown) => {
     const plain = column.read(raw) as Date | null
     return plain === null || (Number.isNaN(plain.getTime()) && isLogical) ? plain : read(raw)
@@ -55,7 +55,7 @@ export function mappedColumn(column: Column, config: SourceConfig, zone: Databas
   )
 }
 
-/** null: it stays as it is. */
+/** Returns null if the type is unchanged. */
 function numericType(
   { precision, scale }: NonNullable<Column['numeric']>,
   config: SourceConfig,

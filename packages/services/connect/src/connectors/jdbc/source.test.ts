@@ -46,7 +46,7 @@ async function read(
 
 const GOODS = `CREATE TABLE goods (id INTEGER, name TEXT); INSERT INTO goods VALUES (2, 'cup'), (1, 'tea'), (3, NULL)`
 
-it('reads new rows in the order of a column, and goes on after the stored offset', async () => {
+it('reads new rows in the order of a column, and resumes after the stored offset', async () => {
   const { run, url } = database()
   run(GOODS)
   const props = {
@@ -77,7 +77,7 @@ it('stores all digits of a large number', async () => {
   expect(JSON.stringify(record!.offset)).toBe('{"incrementing":9007199254740993}')
 })
 
-it('reads the result of a query again and again', async () => {
+it('reads the result of a query repeatedly', async () => {
   const { run, url } = database()
   run(GOODS)
   const found = await read({ 'connection.url': url, mode: 'bulk', query: 'SELECT name FROM goods WHERE id < 3' }, 4)
@@ -97,7 +97,7 @@ it('keeps its offset if the query is edited', async () => {
   expect(found).toMatchObject([{ source: { query: 'query' }, value: { id: 3 } }])
 })
 
-it('reads all tables without a list, and finds the column that counts', async () => {
+it('reads all tables by default, and detects the auto-increment column', async () => {
   const { run, url } = database()
   for (const name of ['a', 'b', 'c'])
     run(`CREATE TABLE ${name} (n INTEGER PRIMARY KEY); INSERT INTO ${name} VALUES (1)`)

@@ -1,7 +1,4 @@
-/**
- * Reads tables again and again, and sends new rows. The settings and the stored offsets are those of Confluent's JDBC
- * source.
- */
+/** Polls tables for new rows, compatible with the settings and offsets of Confluent's JDBC source. */
 
 import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import { pause } from '../../timers.ts'
@@ -51,7 +48,7 @@ export const jdbcSource: Connector = sourceConnector({
 class Parts {
   readonly #context: SourceContext<typeof sourceConfig>
   readonly #database: Database
-  /** A table that comes back goes on where it was. */
+  /** Retained so that a table that reappears resumes from its position. */
   readonly #known = new Map<string, Part>()
   #current: readonly Part[] = []
   #nextLookMs = 0
@@ -74,7 +71,7 @@ class Parts {
     return this.#current
   }
 
-  /** A table that was dropped since the last look is no failure, unless table.whitelist names it. */
+  /** A table dropped since the last refresh is not an error, unless table.whitelist names it. */
   async hasLostOne(): Promise<boolean> {
     const before = this.#current
     this.#nextLookMs = 0

@@ -31,9 +31,9 @@ const TYPES: Readonly<Record<string, string>> = {
   [LogicalType.timestamp]: 'NUMERIC',
 }
 
-/** SQLite's numbers: too big, constraint, mismatch. */
+/** SQLITE_TOOBIG, SQLITE_CONSTRAINT and SQLITE_MISMATCH. */
 const RECORD_ERRORS = [18, 19, 20]
-/** Busy and locked. */
+/** SQLITE_BUSY and SQLITE_LOCKED. */
 const RETRIABLE_ERRORS = [5, 6]
 
 export async function openSqlite(file: string): Promise<Database> {
@@ -94,7 +94,7 @@ class Sqlite implements Database {
     return rows.map(({ name, type }) => ({ ...place, name: String(name), type: String(type) }))
   }
 
-  /** A primary key that is one INTEGER counts by itself. Times are numbers, so they need no time zone. */
+  /** A single INTEGER primary key auto-increments. Times are numbers, so they need no time zone. */
   async columns(table: string): Promise<readonly DeclaredColumn[]> {
     const rows = await this.query('SELECT * FROM pragma_table_info($1)', [table])
     return rows.map(({ name, type, notnull, pk }) => {
@@ -117,7 +117,7 @@ class Sqlite implements Database {
     return onConflict(keys, others)
   }
 
-  /** Times are in ms since 1970, as Java's driver writes them. */
+  /** Times are in epoch milliseconds, as Java's driver writes them. */
   parameter(schema: Schema | null, value: unknown): unknown {
     if (value instanceof Date) return BigInt(value.getTime())
     if (typeof value === 'boolean') return value ? 1n : 0n
@@ -127,7 +127,7 @@ class Sqlite implements Database {
   }
 
   failure(error: unknown): Failure {
-    // The lower byte is the kind of the error. The others give details.
+    // The low byte is the primary result code.
     const kind = ((error as { errcode?: number }).errcode ?? 0) & 0xff
     if (RECORD_ERRORS.includes(kind)) return 'record'
     return RETRIABLE_ERRORS.includes(kind) ? 'passing' : 'lasting'
@@ -139,7 +139,7 @@ class Sqlite implements Database {
   }
 }
 
-/** SQLite's own rules for the type of a column. A value may have another type, and then its record fails. */
+/** Follows SQLite's type affinity rules. A value of a different type fails its record. */
 function columnOf(name: string, type: string): Column {
   const column = (of: SchemaType, read: (raw: unknown) => unknown): Column => ({
     name,

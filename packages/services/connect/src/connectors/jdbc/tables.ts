@@ -10,13 +10,13 @@ export interface TableRules {
   readonly mayEvolve: boolean
   /** The settings that allow these changes. */
   readonly remedies: { readonly create: string; readonly evolve: string }
-  /** False: names mean what they mean in SQL without quotes. */
+  /** If false, names are treated as unquoted SQL identifiers. */
   readonly isQuoted: boolean
-  /** Of the columns without a time zone. */
+  /** The time zone of columns that store local times. */
   readonly zone: DatabaseZone
 }
 
-/** Knows the columns of the tables, and adds what is missing if the settings allow it. */
+/** Caches table columns, and creates missing tables and columns where allowed. */
 export class Tables {
   readonly #database: Database
   readonly #rules: TableRules
@@ -27,7 +27,7 @@ export class Tables {
     this.#rules = rules
   }
 
-  /** Returns the row with the names and times of its table. null: the row to delete has no table yet. */
+  /** Adapts a row's names and times to its table. Returns null for a delete from a table that does not exist yet. */
   async prepare(given: SinkRow): Promise<SinkRow | null> {
     const named = (name: string): string =>
       this.#rules.isQuoted || this.#database.ignoresCase ? name : name.toLowerCase()

@@ -1,4 +1,4 @@
-/** Times of databases, in µs since 1970, and the time zone of those that have none. */
+/** Database timestamps in epoch microseconds, and time zone conversion for local times. */
 import { TimeZone } from '@ottla/base/dates'
 import { type ConfigKey, string } from '../../config/key.ts'
 import { DAY_US, floorDivided, isoClock, isoDate } from '../debezium/times.ts'
@@ -15,7 +15,7 @@ export function timeZone(doc: string): ConfigKey<string> {
   return string(doc, { default: 'UTC', check })
 }
 
-/** A Date ends a little later. */
+/** Slightly below the maximum of a Date. */
 const MAX_MS = 8.6e15
 
 /** A time zone for microseconds. Times beyond the range of a Date, such as `infinity`, stay unchanged. */
@@ -26,12 +26,12 @@ export class DatabaseZone {
     this.#zone = TimeZone.of(name)
   }
 
-  /** What the clocks of the zone show at this moment. */
+  /** Converts an instant to local time. */
   local(us: bigint): bigint {
     return shifted(us, (ms) => this.#zone.toLocal(ms))
   }
 
-  /** The moment at which the clocks show this time. */
+  /** Converts a local time to an instant. */
   moment(local: bigint): bigint {
     return shifted(local, (ms) => this.#zone.fromLocal(ms, 'later'))
   }

@@ -1,8 +1,8 @@
-/** The parameters of a URL are settings of the driver. Those that could change data are not ignored. */
+/** Validates the driver parameters of a JDBC URL. Those that could affect data are never ignored. */
 
 const words = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '))
 
-/** In each list, the first line is implemented, and the others are about speed and waiting. */
+/** The first line of each list is implemented. The others only tune performance and timeouts. */
 const POSTGRES = words(
   'user password currentSchema ssl sslmode sslcert sslkey sslrootcert options application_name',
   'ApplicationName connectTimeout connect_timeout loginTimeout socketTimeout tcpKeepAlive',
@@ -13,7 +13,7 @@ const MYSQL = words(
   'allowPublicKeyRetrieval autoReconnect connectTimeout socketTimeout tcpKeepAlive rewriteBatchedStatements',
   'cachePrepStmts prepStmtCacheSize prepStmtCacheSqlLimit useServerPrepStmts useCursorFetch defaultFetchSize',
 )
-/** These ask for what Ottla does anyway. */
+/** These values match Ottla's behaviour anyway. */
 const SAME = words(
   'stringtype=unspecified useunicode=true characterencoding=utf8 characterencoding=utf-8',
   'servertimezone=utc connectiontimezone=utc nullcatalogmeanscurrent=true nulldatabasemeanscurrent=true',

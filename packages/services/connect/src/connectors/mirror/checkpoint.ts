@@ -21,7 +21,7 @@ import {
 } from './settings.ts'
 
 const GROUPS = 'task.assigned.groups'
-/** So many groups are read or committed at the same time. */
+/** The maximum number of groups that are read or committed concurrently. */
 const AT_ONCE = 50
 
 type Context = TaskContext<ConfigDefOf<CheckpointConfig>> & WorkerClient
@@ -43,7 +43,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
     const isChosen = filterOf(config.groups, config['groups.exclude'])
     const find = async () => {
       const all = await (await clusters.admin('source')).groups.list(clusters.call)
-      // Workers, registries and share groups have no offsets of this kind.
+      // Connect, registry and share groups have no consumer offsets.
       const names = all
         .filter(({ protocolType }) => /^(consumer|streams|)$/.test(protocolType))
         .map((one) => one.groupId)
@@ -65,7 +65,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
     ),
 })
 
-/** The list of a task has commas between its groups. */
+/** A task's group list is comma-separated. */
 const escaped = (group: string): string => group.replaceAll(',', '\0')
 
 async function* checkpoints(context: Context): AsyncIterable<readonly SourceRecord[]> {
@@ -132,7 +132,7 @@ class Groups {
           if (old?.upstream !== upstream) this.#warn(group, 'source', 'an offset is older than all offset syncs')
           continue
         }
-        // After a compaction of the syncs, a translation can go back although the group has not.
+        // Once offset syncs are compacted, a translated offset can regress although the group has not.
         const isBetter = old === undefined || upstream < old.upstream || downstream > old.downstream
         if (!isBetter && (downstream < old.downstream || upstream === old.upstream)) continue
         changed.push({ ...one, downstream })

@@ -1,6 +1,6 @@
 /**
- * Gathers the batches of a consumer into chunks. With exactly-once, a chunk is a transaction. Large ones are efficient,
- * but on a slow link they would time out again and again. So their size follows the time that the last one took.
+ * Collects consumer batches into chunks, each of which is a transaction with exactly-once. Large chunks are efficient
+ * but would keep timing out on a slow link, so the size adapts to the duration of the previous chunk.
  */
 import type { Clock } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
@@ -78,7 +78,7 @@ function take(waiting: Piece[], limit: number): Piece[] {
   return [...chunk, head]
 }
 
-/** The first records, until they have `limit` bytes. */
+/** Takes leading records until they reach `limit` bytes. */
 function pieceOf(records: readonly ConsumerRecord[], limit: number): Piece {
   let [count, bytes] = [0, 0]
   while (count < records.length && bytes < limit) {

@@ -15,14 +15,14 @@ export type Side = 'source' | 'target'
 const CONNECTION = /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms)$/
 const CLOSE_MS = 2000
 
-/** Takes the settings of the connection from those of a client. Throws a ConfigError. */
+/** Extracts the connection options from client settings. Throws a ConfigError. */
 export async function connectionOf(settings: Props): Promise<KafkaOptions> {
   const given = new Map(Object.entries(settings).filter(([name]) => CONNECTION.test(name)))
-  // For Java, the empty value turns the check off.
+  // In Java clients, an empty value disables host name verification.
   if (given.get('ssl.endpoint.identification.algorithm') === '')
     given.set('ssl.endpoint.identification.algorithm', 'none')
   given.set('bootstrap.servers', (given.get('bootstrap.servers') ?? '').replaceAll(/\s/g, ''))
-  // A file for several clusters may have settings at its top that only some of them use.
+  // Top-level settings of a multi-cluster file may apply to only some clusters.
   const protocol = (given.get('security.protocol') ?? '').toLowerCase()
   for (const name of given.keys()) {
     const [, layer] = /^(sasl|ssl)\./.exec(name) ?? []
@@ -120,7 +120,7 @@ export class Clusters {
     return optionsOf(consumerConfig, Object.fromEntries(given.filter(([name]) => !OF_GROUPS.test(name))))
   }
 
-  /** Creates a compacted topic with one partition, unless it exists. That needs no permission to create it. */
+  /** Creates a compacted, single-partition topic. If it already exists, no CREATE permission is needed. */
   async prepare(side: Side, name: string, replicationFactor: number): Promise<void> {
     const { topics } = await this.admin(side)
     try {

@@ -1,4 +1,4 @@
-/** The records of MirrorMaker's own topics, with the bytes of Apache Kafka. The readers return null for other bytes. */
+/** The records of MirrorMaker's internal topics, in Apache Kafka's format. Readers return null for invalid input. */
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 
 interface Written {
@@ -22,7 +22,7 @@ export interface Checkpoint extends TopicPartition {
   readonly metadata: string
 }
 
-/** Apache Kafka ignores headers, and does not write this one. Without it, a sync is about one record. */
+/** An Ottla extension that Apache Kafka ignores. Without this header, a sync covers one record. */
 const COUNT_HEADER = 'ottla.count'
 const VERSION = 0
 

@@ -1,4 +1,4 @@
-/** Writes a record to `heartbeats` in the target at intervals. Other flows copy it, and so show that they work. */
+/** Periodically writes to `heartbeats` in the target. Other flows replicate these records, which proves liveness. */
 import type { Connector } from '../../connector.ts'
 import { clusterSource } from '../../worker/cluster-source.ts'
 import { Clusters, problemsOfClusters } from './clusters.ts'

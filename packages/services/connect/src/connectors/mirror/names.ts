@@ -9,7 +9,7 @@ export function filterOf(include: readonly string[], exclude: readonly string[] 
   return (name) => wanted!.some((one) => one.matches(name)) && !unwanted!.some((one) => one.matches(name))
 }
 
-/** The name of a topic of the source in the target. Heartbeats always get the alias, because it shows their path. */
+/** The target name of a source topic. Heartbeat topics are always prefixed, to record their path. */
 export function remoteName(config: FlowConfig, topic: string): string {
   if (keepsName(config, topic)) return topic
   return config['source.cluster.alias'] + config['replication.policy.separator'] + topic
@@ -19,13 +19,13 @@ export function checkpointsTopic(config: FlowConfig): string {
   return [config['source.cluster.alias'], 'checkpoints', 'internal'].join(internalSeparator(config))
 }
 
-/** The name has the alias of the cluster that does not have the topic. */
+/** The name contains the alias of the opposite cluster. */
 export function offsetSyncsTopic(config: TopicsConfig): string {
   const other = config['offset-syncs.topic.location'] === 'source' ? 'target' : 'source'
   return ['mm2-offset-syncs', config[`${other}.cluster.alias`], 'internal'].join(internalSeparator(config))
 }
 
-/** Never internal topics, and never a topic that has come from the target, on any path. */
+/** Excludes internal topics, and topics that originated in the target, even indirectly. */
 export function copiedTopics(config: CopyConfig): (topic: string) => boolean {
   const isChosen = filterOf(config.topics, config['topics.exclude'])
   const [target, separator] = [config['target.cluster.alias'], config['replication.policy.separator']]

@@ -1,6 +1,6 @@
 /**
- * Offset syncs say where records of the source are in the target. Ours are about a whole run of records without a gap
- * on either side, so an offset inside a run is translated exactly.
+ * Offset syncs map source offsets to target offsets. Ottla's cover a run of records that is contiguous on both sides,
+ * so offsets within a run translate exactly.
  */
 import type { Clock, Timer } from '@ottla/base'
 import type { Kafka, RecordMetadata, TopicPartition } from '@ottla/client'
@@ -9,7 +9,7 @@ import type { RawRecord } from '../../worker/cluster-source.ts'
 import { type OffsetSync, type Run, readOffsetSync } from './formats.ts'
 
 const FLUSH_MS = 1000
-/** For each partition. Beyond that, old runs are thinned out, and offsets between them are translated too low. */
+/** Per partition. Beyond this, old runs are thinned out, and offsets between them translate conservatively. */
 const MAX_RUNS = 512
 
 /** The form of `task.assigned.partitions`. */
@@ -19,7 +19,7 @@ export class OffsetSyncWriter {
   readonly #clock: Clock
   readonly #maxLag: number
   readonly #write: (syncs: readonly OffsetSync[]) => void
-  /** The newest run of each partition, and how many of its records the last sync had. */
+  /** The latest run of each partition, and how many of its records the last sync covered. */
   readonly #open = new Map<string, { run: OffsetSync; written: number }>()
   #timer: Timer | null = null
 
@@ -29,7 +29,7 @@ export class OffsetSyncWriter {
     this.#write = write
   }
 
-  /** `records` of the partition `from` are stored at `placed`. */
+  /** Records that `records` of the source partition `from` were written at the given target offsets. */
   add(from: TopicPartition, records: readonly RawRecord[], placed: readonly Pick<RecordMetadata, 'offset'>[]): void {
     const syncs: OffsetSync[] = []
     const open = this.#open.get(keyOf(from))
@@ -73,7 +73,7 @@ export class OffsetSyncs {
   readonly #runs = new Map<string, Run[]>()
   #reader: TopicReader | null = null
 
-  /** Reads the records that the topic has got since the last call. */
+  /** Reads the syncs appended since the last call. */
   async catchUp(kafka: Kafka, topic: string, signal: AbortSignal): Promise<void> {
     this.#reader ??= new TopicReader(kafka.engine, {
       topic,
@@ -90,13 +90,13 @@ export class OffsetSyncs {
     const { upstream, downstream, count } = sync
     const [first, firstCopy] = [upstream - count + 1, downstream - count + 1]
     let runs = this.#runs.get(keyOf(sync)) ?? []
-    // A run has grown, or records were copied again after a restart. Then their newest copy counts.
+    // A run has grown, or records were copied again after a restart. The latest copy wins.
     while (runs.length > 0 && runs.at(-1)!.upstream >= first) {
       const old = runs.pop()!
       const cut = old.upstream - first + 1
       if (cut < old.count) runs.push({ upstream: first - 1, downstream: old.downstream - cut, count: old.count - cut })
     }
-    // The target has lost records, so nothing that was known about it holds.
+    // The target has lost records, which invalidates all earlier runs.
     if ((runs.at(-1)?.downstream ?? -1) >= firstCopy) runs = []
     runs.push({ upstream, downstream, count })
     if (runs.length > MAX_RUNS) runs = runs.filter((_, at) => at % 2 === 0 || at > MAX_RUNS / 2)

@@ -1,4 +1,4 @@
-/** Gives the target the topics, partitions, configs and ACLs of the source. */
+/** Replicates topics, partition counts, configs and ACLs to the target. */
 import type { Logger } from '@ottla/base'
 import { type Acl, type ConfigEntry, type KafkaError, partial, type TopicInfo } from '@ottla/client'
 import type { Clusters, Side } from './clusters.ts'
@@ -7,7 +7,7 @@ import { keyOf } from './offset-syncs.ts'
 import type { CopyConfig } from './settings.ts'
 
 export class RemoteTopics {
-  /** True after a `refresh` that has left nothing out. */
+  /** True if the last `refresh` covered every topic. */
   isComplete = false
   readonly #config: CopyConfig
   readonly #clusters: Clusters

@@ -1,8 +1,8 @@
-/** What the three connectors share: periodic work, and the division into tasks. */
+/** Periodic scheduling and task assignment for the three MirrorMaker connectors. */
 import { type Clock, sleep } from '@ottla/base'
 import type { Props } from '../../config/read.ts'
 
-/** Yields the names of the jobs that are due, at first all of them. A job with the interval Infinity never is. */
+/** Yields the names of due jobs, starting with all of them. An interval of Infinity disables a job. */
 export async function* rounds<N extends string>(
   clock: Clock,
   signal: AbortSignal,
@@ -19,7 +19,7 @@ export async function* rounds<N extends string>(
   }
 }
 
-/** Gives the items to the tasks in turn, as a list in the setting `name`. */
+/** Distributes items round-robin across tasks, as a list in the setting `name`. */
 export function divided(name: string, items: readonly string[], maxTasks: number): Props[] {
   const count = Math.min(maxTasks, items.length)
   return Array.from({ length: count }, (_, task) => ({

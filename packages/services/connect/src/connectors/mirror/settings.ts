@@ -8,7 +8,7 @@ import { problemOfPatterns } from '../../worker/topic-creation.ts'
 
 export const PACKAGE = 'org.apache.kafka.connect.mirror.'
 
-/** The same for all heartbeats and checkpoints. They have no place in the source, so their offset says nothing. */
+/** Shared by heartbeats and checkpoints. They have no source position, so the offset is a constant. */
 export const AS_BYTES: Pick<SourceRecord, 'partition' | 'keySchema' | 'valueSchema' | 'offset'> = {
   partition: 0,
   keySchema: { type: 'bytes' },
@@ -26,14 +26,14 @@ type Periodic<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}
 function periodic<N extends string>(name: N, what: string, seconds: number, isOn = true): ConfigDefOf<Periodic<N>> {
   return {
     [`${name}.enabled`]: boolean(`Whether it ${what}.`, { default: isOn }),
-    [`${name}.interval.seconds`]: long('The time between two rounds of that.', { default: seconds }),
+    [`${name}.interval.seconds`]: long('The interval of that job.', { default: seconds }),
   } as unknown as ConfigDefOf<Periodic<N>>
 }
 
-/** Infinity if the work is off. */
+/** Infinity if the job is disabled. */
 export function intervalMs<N extends string>(config: Periodic<NoInfer<N>>, name: N): number {
   const seconds = config[`${name}.interval.seconds`] as number
-  // Timers take 32 bits.
+  // Timer delays are limited to 32 bits.
   return config[`${name}.enabled`] && seconds >= 0 ? Math.min(Math.max(seconds * 1000, 100), 2 ** 31 - 1) : Infinity
 }
 
@@ -51,12 +51,12 @@ const flowConfig: ConfigDefOf<FlowConfig> = {
   enabled: boolean('false: nothing is copied, but heartbeats are still written.', { default: true }),
   'source.cluster.alias': string('The name of the cluster that is read.'),
   'target.cluster.alias': string('The name of the cluster that is written.', { default: 'target' }),
-  'admin.timeout.ms': long('The time for an admin call.', { default: 60_000 }),
+  'admin.timeout.ms': long('The timeout for admin requests.', { default: 60_000 }),
   'replication.policy.class': className('The default puts the alias of the source before the names of topics.', {
     default: `${PACKAGE}DefaultReplicationPolicy`,
     oneOf: [`${PACKAGE}DefaultReplicationPolicy`, `${PACKAGE}IdentityReplicationPolicy`],
   }),
-  'replication.policy.separator': string('What is between the alias and the name.', {
+  'replication.policy.separator': string('The separator between the alias and the topic name.', {
     default: '.',
     check: (text: string) => (text === '' ? 'String may not be empty' : null),
   }),
@@ -75,7 +75,7 @@ export interface TopicsConfig extends FlowConfig {
 const topicsConfig: ConfigDefOf<TopicsConfig> = {
   ...flowConfig,
   topics: patterns('Patterns for the topics to copy.', '.*'),
-  'topics.exclude': patterns('Patterns for topics to leave out.', 'mm2.*\\.internal .*\\.replica __.*'),
+  'topics.exclude': patterns('Patterns for topics to exclude.', 'mm2.*\\.internal .*\\.replica __.*'),
   'offset-syncs.topic.location': string('The cluster with the topic of the offset syncs.', {
     default: 'source',
     oneOf: ['source', 'target'],
@@ -116,7 +116,7 @@ export const copyConfig: ConfigDefOf<CopyConfig> = {
   }),
   'emit.offset-syncs.enabled': boolean('Whether it writes offset syncs. Checkpoints need them.', { default: true }),
   'offset-syncs.topic.replication.factor': replicas('their topic', 3),
-  'offset.lag.max': long('After so many records, an offset sync is written at once, and otherwise within a second.', {
+  'offset.lag.max': long('An offset sync is written after this many records, or else within a second.', {
     default: 100,
   }),
   'ottla.lost.records.topic': string(
@@ -138,7 +138,7 @@ export interface CheckpointConfig
 export const checkpointConfig: ConfigDefOf<CheckpointConfig> = {
   ...topicsConfig,
   groups: patterns('Patterns for the groups whose offsets are translated.', '.*'),
-  'groups.exclude': patterns('Patterns for groups to leave out.', 'console-consumer-.* connect-.* __.*'),
+  'groups.exclude': patterns('Patterns for groups to exclude.', 'console-consumer-.* connect-.* __.*'),
   ...periodic('refresh.groups', 'looks for new groups', 600),
   ...periodic('emit.checkpoints', 'writes checkpoints', 60),
   ...periodic(
@@ -165,7 +165,7 @@ const TUNED = { producer: producerConfig, consumer: consumerConfig, admin: {} }
 /** The consumers of the connectors are in no group, and create no topics. */
 export const OF_GROUPS: RegExp = /^(group|partition|max\.poll|session|heartbeat|allow)\./
 
-/** `source.consumer.NAME` replaces `consumer.NAME`, which replaces `source.cluster.NAME`. */
+/** `source.consumer.NAME` overrides `consumer.NAME`, which overrides `source.cluster.NAME`. */
 const ofClients = ROLES.flatMap((role): OtherSettings[] => {
   const inAll = (names: readonly string[]): string[] =>
     ['', 'source.', 'target.'].flatMap((side) => names.map((name) => `${side}${role}.${name}`))
@@ -221,7 +221,7 @@ export const otherMirrorSettings: readonly OtherSettings[] = [
     'metric.names.formats',
     'add.source.alias.to.metrics',
   ]),
-  refused('Write `exclude` in place of `blacklist`.', [
+  refused('Write `exclude` instead of `blacklist`.', [
     'topics.blacklist',
     'groups.blacklist',
     'config.properties.blacklist',

@@ -22,9 +22,9 @@ type Context = SourceContext<ConfigDefOf<CopyConfig>> & ReadContext
 type Chunk = readonly (RawRecords | SourceProgress)[]
 
 interface Place extends TopicPartition {
-  /** The part of the source, as Apache Kafka stores it with the offset of the last copied record. */
+  /** The source partition under which Apache Kafka stores the offset of the last copied record. */
   readonly source: Fields
-  /** The offset of the next record. null: nothing was copied yet. */
+  /** The offset of the next record. null if nothing was copied yet. */
   next: number | null
 }
 
@@ -50,7 +50,7 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
       }
     }
   } finally {
-    // Without the syncs of the last records, a group that stands among them might never be translated.
+    // Without syncs for the last records, a group offset among them might never be translated.
     if (syncs !== null) await context.whenSent()
     syncs?.flush()
   }
@@ -68,7 +68,7 @@ async function syncWriterOf(context: Context, clusters: Clusters): Promise<Offse
     producer.sendBatch(topic, records).then(
       () => (hasFailed = false),
       ({ message: reason }: Error) => {
-        if (!hasFailed && !signal.aborted) logger.log('warn', 'offset syncs are not stored', { topic, reason })
+        if (!hasFailed && !signal.aborted) logger.log('warn', 'failed to write offset syncs', { topic, reason })
         hasFailed = true
       },
     )
@@ -94,7 +94,7 @@ class MirrorSourceTask {
     }
   }
 
-  /** Resolves to the partitions that can be read now, and to what the source has deleted in front of them. */
+  /** Resolves to the readable partitions, and to reports of records that were deleted before being copied. */
   async findStarts(): Promise<[Place[], Chunk]> {
     const { logger, reportRetry } = this.#context
     const { offsets } = await this.#clusters.admin('source')
@@ -124,11 +124,11 @@ class MirrorSourceTask {
     return [places, gaps]
   }
 
-  /** The report is stored with the offset behind the gap. So with exactly-once, the target has it once. */
+  /** The report is committed with the offset after the gap, so exactly-once also applies to it. */
   #lost({ topic, partition, source, next }: Place, start: number): Chunk {
     const { config, logger, kafka } = this.#context
     const [cluster, reports] = [config['source.cluster.alias'], config['ottla.lost.records.topic']]
-    // Most topics are older than their flow. That is a loss only for those who have asked for reports.
+    // Most topics predate their flow. Records deleted before then count as lost only if reports are enabled.
     if (next === null && reports === null) return []
     const lost = {
       cluster,
@@ -146,7 +146,7 @@ class MirrorSourceTask {
     return [{ ...progress, topic: reports, records: [record], bytes: value.length, isReport: true }]
   }
 
-  /** Ends after a while if some partitions are missing in `places`, so that they are tried again. */
+  /** If some assigned partitions are unreadable, returns after a while so that they are retried. */
   async *read(source: Kafka, places: readonly Place[]): AsyncIterable<Chunk> {
     const { signal, kafka } = this.#context
     const options = { ...this.#clusters.fetchOptions('source'), autoOffsetReset: 'none', isTraced: false } as const

@@ -74,7 +74,7 @@ it('runs on any worker, with transformations, and follows topics, partitions and
   await ask('DELETE', '/connectors/m')
 })
 
-it('writes the offset syncs of records that are on their way when its task stops', async () => {
+it('writes the offset syncs of in-flight records when its task stops', async () => {
   await using source = await startKafka({ topics: ['orders'] })
   await using from = new Kafka({ brokers: source.brokers })
   await from.producer().send('orders', { value: 'x' })

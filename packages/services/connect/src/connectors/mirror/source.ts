@@ -1,4 +1,4 @@
-/** Copies topics from another cluster. The connector keeps the topics of the target in line, and its tasks copy. */
+/** Replicates topics from another cluster. The connector syncs topic metadata, and its tasks copy the records. */
 import type { Connector } from '../../connector.ts'
 import { clusterSource } from '../../worker/cluster-source.ts'
 import { Clusters, problemsOfClusters, settingsOf } from './clusters.ts'

@@ -1,4 +1,4 @@
-/** What the connectors to MongoDB share. Their settings are those of MongoDB's own connector. */
+/** Connection handling for the MongoDB connectors, with the settings of MongoDB's own connector. */
 import type * as mongodb from 'mongodb'
 import { type ConfigKey, password } from '../../config/key.ts'
 import { allowedPath } from '../../worker/allowlist.ts'
@@ -6,7 +6,7 @@ import { installed } from '../installed.ts'
 
 export type Driver = typeof mongodb
 
-/** The driver waits for so long before it says that no server answers. The address can change it. */
+/** The server selection timeout. The URI can override it. */
 const SERVER_WAIT_MS = 5000
 const ADDRESS = /^(mongodb(?:\+srv)?:\/\/)(?:.*@)?([^/?@]+)(?:\/([^?]*))?/
 
@@ -15,7 +15,7 @@ export const uriKey: ConfigKey<string> = password('The address of the servers, m
   check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
 })
 
-/** `servers` has no name and no password. */
+/** `servers` contains no credentials. */
 export function partsOf(uri: string): { readonly servers: string; readonly database: string } {
   const [, scheme = '', hosts = '', database = ''] = ADDRESS.exec(uri) ?? []
   return { servers: scheme + hosts.toLowerCase(), database: decodeURIComponent(database) }
@@ -36,13 +36,13 @@ export function clientOf({ MongoClient }: Driver, uri: string): mongodb.MongoCli
   )
 }
 
-/** True if the servers are away, or choose a new primary. */
+/** True if the servers are unreachable or electing a primary. */
 export function isRetriable(
   { MongoError, MongoNetworkError, MongoServerSelectionError }: Driver,
   error: unknown,
 ): boolean {
   const { errorResponse } = error as { readonly errorResponse?: unknown }
-  // A write of many documents wraps the error of the network.
+  // A bulk write wraps network errors.
   const isAway = [error, errorResponse].some(
     (one) => one instanceof MongoNetworkError || one instanceof MongoServerSelectionError,
   )

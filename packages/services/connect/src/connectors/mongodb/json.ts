@@ -1,6 +1,4 @@
-/**
- * Documents as JSON and back. The texts are those of MongoDB's driver for Java, because keys must have the same bytes.
- */
+/** Converts documents to and from JSON. The output matches MongoDB's Java driver, because keys must be identical. */
 import { parseJsonNumbers } from '@ottla/base'
 import type * as mongodb from 'mongodb'
 import { isFields } from '../../data/values.ts'
@@ -27,7 +25,7 @@ export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): st
     .join(', ')}}`
 }
 
-/** null: the value has the form of Extended JSON. */
+/** Returns null if the Extended JSON form applies. */
 function strict({ Int32, Binary, BSONRegExp }: Driver, value: object): string | null {
   if (value instanceof Int32) return String(value.value)
   if (value instanceof Date) return `{"$date": ${value.getTime()}}`

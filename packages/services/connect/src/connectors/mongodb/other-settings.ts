@@ -1,4 +1,4 @@
-/** The settings of MongoDB's own connectors that Ottla's do not have. */
+/** The settings of MongoDB's own connectors that Ottla does not define. */
 import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { Props } from '../../config/read.ts'
 
@@ -13,7 +13,7 @@ const SHARED: readonly OtherSettings[] = [
   refused('Put the credentials into connection.uri.', ['mongo.custom.auth.mechanism.*', 'mongodbaws.*'], ['false']),
 ]
 
-/** These can also be set for one topic. */
+/** These can also be overridden per topic. */
 const REFUSED_BY_SINK: readonly OtherSettings[] = [
   refused(
     'Put the id into the key.',
@@ -55,7 +55,7 @@ export const otherMongoSinkSettings: readonly OtherSettings[] = [
     'max.num.retries',
     'retries.defer.timeout',
   ]),
-  noEffect('They belong to features that are refused.', ['namespace.mapper.*', 'timeseries.*']),
+  noEffect('They configure features that are unsupported.', ['namespace.mapper.*', 'timeseries.*']),
 ]
 
 export const otherMongoSourceSettings: readonly OtherSettings[] = [
@@ -73,7 +73,7 @@ export const otherMongoSourceSettings: readonly OtherSettings[] = [
     'heartbeat.interval.ms',
     'heartbeat.topic.name',
   ]),
-  noEffect('They belong to features that are refused.', [
+  noEffect('They configure features that are unsupported.', [
     'output.schema.*',
     'startup.mode.timestamp.start.at.operation.time',
     'errors.deadletterqueue.topic.name',

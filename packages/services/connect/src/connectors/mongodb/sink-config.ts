@@ -62,7 +62,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'UpdateOneTimestamps',
     'ReplaceOneBusinessKey',
   ]),
-  'delete.on.null.values': boolean('Whether a record without a value deletes the document of its key.', {
+  'delete.on.null.values': boolean('Whether a tombstone deletes the document of its key.', {
     default: false,
   }),
   'change.data.capture.handler': className('Set it if the records are the events of MongoSourceConnector.', {

@@ -1,4 +1,4 @@
-/** Decides how a record changes a collection. All functions throw a DataError. */
+/** Converts records to write operations. All functions can throw a DataError. */
 
 import { randomUUID } from 'node:crypto'
 import { Decimal } from '@ottla/base'
@@ -13,7 +13,7 @@ import { type MongoSinkConfig, strategyOf } from './sink-config.ts'
 
 export type Write = AnyBulkWriteOperation
 
-/** null: the record changes nothing. */
+/** null if the record changes nothing. */
 export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRecord): Write | null {
   const key = (): Document => documentOf(driver, record.key, record.keySchema, 'key')
   const isEvent = config['change.data.capture.handler'] !== ''
@@ -57,7 +57,7 @@ export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRec
   }
 }
 
-/** A record must not bring operators such as `$ne` into a filter. */
+/** Prevents a record from injecting operators such as `$ne` into a filter. */
 function exactly(fields: Document): Document {
   return Object.fromEntries(Object.entries(fields).map(([name, value]: [string, unknown]) => [name, { $eq: value }]))
 }
@@ -108,7 +108,7 @@ interface Event {
   }
 }
 
-/** Repeats a change of another collection. */
+/** Replays a change stream event from another collection. */
 function writeOfEvent(event: Document): Write | null {
   const { operationType, documentKey, fullDocument, updateDescription } = event as Event
   if (operationType === undefined)

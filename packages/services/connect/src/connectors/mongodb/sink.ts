@@ -1,4 +1,4 @@
-/** Stores records as documents in MongoDB. The settings are those of MongoDB's own connector. */
+/** Stores records as documents in MongoDB. Accepts the settings of MongoDB's own connector. */
 
 import type { Collection, WriteError } from 'mongodb'
 import { type Connector, type SinkContext, type SinkRecord, sinkConnector } from '../../connector.ts'

@@ -59,19 +59,19 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     default: '',
   }),
   'topic.suffix': string('The last part of the names of topics.', { default: '' }),
-  'topic.separator': string('The text between these parts.', { default: '.' }),
+  'topic.separator': string('The separator between these parts.', { default: '.' }),
   'topic.namespace.map': json('Other names for databases and collections, such as `{"shop.orders": "orders"}`.', '{'),
   'startup.mode': string('`copy_existing`: the connector first sends the documents that are there.', {
     default: 'latest',
     oneOf: ['', 'latest', 'copy_existing'],
   }),
-  'copy.existing': boolean('The older form of `startup.mode=copy_existing`.', { default: false, importance: 'LOW' }),
+  'copy.existing': boolean('The legacy form of `startup.mode=copy_existing`.', { default: false, importance: 'LOW' }),
   'startup.mode.copy.existing.pipeline': json('Stages that choose the documents to copy.', '['),
   'startup.mode.copy.existing.namespace.regex': string('A pattern for the collections to copy, with their database.', {
     default: '',
   }),
-  'copy.existing.pipeline': json('The older name of `startup.mode.copy.existing.pipeline`.', '['),
-  'copy.existing.namespace.regex': string('The older name of `startup.mode.copy.existing.namespace.regex`.', {
+  'copy.existing.pipeline': json('The legacy name of `startup.mode.copy.existing.pipeline`.', '['),
+  'copy.existing.namespace.regex': string('The legacy name of `startup.mode.copy.existing.namespace.regex`.', {
     default: '',
   }),
   'change.stream.full.document': string('Whether the event of an update has the whole document.', {
@@ -88,7 +88,7 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   'publish.full.document.only': boolean('Whether the value is the document, and not the whole event.', {
     default: false,
   }),
-  'publish.full.document.only.tombstone.on.delete': boolean('Whether a deleted document is a record without a value.', {
+  'publish.full.document.only.tombstone.on.delete': boolean('Whether a deleted document is a tombstone.', {
     default: false,
   }),
   'output.format.key': format('keys'),
@@ -97,11 +97,11 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     default: FORMATTER_CLASSES[0]!,
     oneOf: FORMATTER_CLASSES,
   }),
-  'poll.max.batch.size': int('The number of documents that are read at once.', { default: 1000 }),
+  'poll.max.batch.size': int('The number of documents to read per batch.', { default: 1000 }),
   'poll.await.time.ms': long('The time that the server waits for the next change before it responds.', {
     default: 5000,
   }),
-  'offset.partition.name': string('The name of the stored offset. With a new name, the connector begins again.', {
+  'offset.partition.name': string('The name of the stored offset. With a new name, the connector starts over.', {
     default: '',
   }),
 }

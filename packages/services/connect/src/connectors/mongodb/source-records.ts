@@ -18,7 +18,7 @@ interface Event {
 }
 
 export class MongoRecords {
-  /** The name of the stored offset. */
+  /** The source partition. */
   readonly source: Fields
   readonly #driver: Driver
   readonly #config: MongoSourceConfig
@@ -33,7 +33,7 @@ export class MongoRecords {
     this.source = { ns: config['offset.partition.name'] || place }
   }
 
-  /** `token` says where a change stream goes on. */
+  /** `token` is the change stream's resume token. */
   progress(token: unknown, isCopy = false): SourceProgress {
     const _id = jsonOf(this.#driver, token, 'DefaultJson')
     return { source: this.source, offset: isCopy ? { _id, copy: 'true' } : { _id } }

@@ -1,7 +1,4 @@
-/**
- * Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own
- * connector.
- */
+/** Change data capture for MongoDB, compatible with the settings, records and offsets of MongoDB's own connector. */
 
 import { Pattern } from '@ottla/base/pattern'
 import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
@@ -22,9 +19,9 @@ import { MongoRecords } from './source-records.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
 
-/** Numbers and patterns keep their types. */
+/** Preserves the BSON types of numbers and regular expressions. */
 const EXACT = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
-/** A task that must stop waits for the response of the server. */
+/** Bounds how long a stopping task waits for the server. */
 const LONGEST_AWAIT_MS = 1000
 const HISTORY_LOST = 286
 const OWN_DATABASES: readonly string[] = ['admin', 'config', 'local']
@@ -54,7 +51,7 @@ class Changes {
   readonly #config: MongoSourceConfig
   readonly #signal: AbortSignal
   readonly #records: MongoRecords
-  /** Where a new connection goes on. null: the connector has not begun, or its copy is not complete. */
+  /** Where to resume after reconnecting. null before the first start, or while the initial copy is incomplete. */
   #start: Pick<ChangeStreamOptions, 'startAfter' | 'startAtOperationTime'> | null
 
   constructor(driver: Driver, { config, signal, offsetOf }: SourceContext<typeof mongoSourceConfig>) {
@@ -112,7 +109,7 @@ class Changes {
           const event = await stream.tryNext()
           if (event !== null) events.push(event)
         } while (stream.bufferedCount() > 0)
-        // The token also moves without events, so the stored one does not become too old.
+        // The resume token advances even without events, which keeps the stored one from expiring.
         const token: unknown = events.at(-1)?.['_id'] ?? stream.resumeToken
         if ((token ?? null) === null) continue
         this.#start = { startAfter: token }

@@ -1,4 +1,4 @@
-/** One connection to an MQTT broker. The settings are those of Confluent's connectors. */
+/** One connection to an MQTT broker. Accepts the settings of Confluent's connectors. */
 
 import type * as mqtt from 'mqtt'
 import { boolean, int, list, password, string } from '../../config/key.ts'
@@ -24,7 +24,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'mqtt.server.uri': list('The brokers: `tcp://HOST:PORT`, or `ssl://` for TLS.', {
     check: (uris: readonly string[]) => (uris.length > 0 && uris.every(isAddress) ? null : 'Must be tcp://HOST:PORT'),
   }),
-  'mqtt.username': string('The name of the user.', { default: '' }),
+  'mqtt.username': string('The user name.', { default: '' }),
   'mqtt.password': password('The password of the user.', { default: '' }),
   'mqtt.qos': int(
     '0: messages may be lost. 1: they may be doubled. 2, only for the sink: neither, as far as the MQTT broker is concerned.',
@@ -33,20 +33,20 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
       oneOf: ['0', '1', '2'],
     },
   ),
-  'mqtt.clean.session.enabled': boolean('If false, the broker keeps messages while the connector is away.', {
+  'mqtt.clean.session.enabled': boolean('If false, the broker keeps messages while the connector is unavailable.', {
     default: true,
   }),
-  'mqtt.connect.timeout.seconds': int('The time for a new connection.', { default: 30 }),
-  'mqtt.keepalive.interval.seconds': int('The time between two signs of life.', { default: 60 }),
+  'mqtt.connect.timeout.seconds': int('The connection timeout.', { default: 30 }),
+  'mqtt.keepalive.interval.seconds': int('The keep-alive interval.', { default: 60 }),
 }
 
 export const otherMqttSettings: readonly OtherSettings[] = [
   noEffect('The connector needs no license.', ['confluent.license', 'confluent.topic', 'confluent.topic.*']),
-  noEffect('The connector has its own limit for waiting messages, and connects again until it succeeds.', [
+  noEffect('The connector has its own limit for waiting messages, and reconnects until it succeeds.', [
     'records.buffer.queue.*',
     'max.retry.time.ms',
   ]),
-  refused('Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.', [
+  refused('Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.', [
     'mqtt.ssl.*',
   ]),
 ]
@@ -54,8 +54,8 @@ export const otherMqttSettings: readonly OtherSettings[] = [
 type Context = Pick<TaskContext<ConfigDef>, 'name' | 'signal' | 'logger'>
 
 /**
- * Resolves when the client is connected, or after `signal`. Later it connects again by itself. Its name is the same
- * after a restart, so the broker knows the session.
+ * Resolves once connected, or when `signal` aborts. The client reconnects automatically, and its id is stable across
+ * restarts, so the broker resumes the session.
  */
 export async function connectMqtt(
   config: ConnectionConfig,
@@ -71,14 +71,14 @@ export async function connectMqtt(
     keepalive: config['mqtt.keepalive.interval.seconds'],
     ...(config['mqtt.username'] === '' ? {} : { username: config['mqtt.username'], password: config['mqtt.password'] }),
   })
-  // The messages of an old session arrive together with the connection.
+  // Messages from a resumed session arrive immediately on connecting.
   if (onMessage !== null) client.handleMessage = (packet, done) => onMessage(client, packet, done)
   await new Promise<void>((resolve, reject) => {
     client.once('connect', () => resolve())
     signal.addEventListener('abort', () => resolve(), { once: true })
     client.on('error', (error) => {
       logger.log('warn', 'the MQTT broker cannot be used', { connector: name, error: messageOf(error) })
-      // Only the broker sends numbers, for example for a wrong password.
+      // Numeric codes are refusals by the broker, such as for a wrong password.
       if (typeof (error as { code?: unknown }).code === 'number') reject(error)
     })
   }).catch((error: unknown) => {
@@ -97,7 +97,7 @@ function serverOf(uri: string): { protocol: 'mqtt'; host: string; port: number }
   }
 }
 
-/** If a host has several addresses, the error of Node has no text of its own. */
+/** If a host has several addresses, Node throws an AggregateError without a message. */
 function messageOf(error: Error): string {
   return error.message === '' ? String((error as { code?: unknown }).code) : error.message
 }

@@ -1,4 +1,4 @@
-/** Publishes records with MQTT. The settings are those of Confluent's connector. */
+/** Publishes records with MQTT. Accepts the settings of Confluent's connector. */
 import { boolean } from '../../config/key.ts'
 import { type Connector, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
@@ -28,12 +28,12 @@ export const mqttSink: Connector = sinkConnector({
             value instanceof Uint8Array ? Buffer.from(value) : value === null ? '' : textOf(valueSchema, value)
           await client.publishAsync(topic, payload, options)
         })
-        // The client sends unanswered messages again when it is connected again.
+        // The client resends unacknowledged messages after reconnecting.
         await Promise.race([Promise.all(sent), stopped])
         if (signal.aborted) throw new RetriableError('the connector stops before all messages are acknowledged')
       },
       close: async () => {
-        // Without acknowledgements, the last messages may still be on their way.
+        // With QoS 0, the last messages may still be in flight.
         await client.endAsync(!client.connected || config['mqtt.qos'] > 0)
       },
     }

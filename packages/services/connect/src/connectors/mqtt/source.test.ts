@@ -41,7 +41,7 @@ it('acknowledges each message once, in order', async () => {
   await vi.waitFor(() => expect(acks()).toEqual(Array.from({ length: COUNT }, (_, at) => at + 1)), WAIT)
 })
 
-it('acknowledges nothing that Kafka has not stored, also if errors are tolerated', async () => {
+it('acknowledges nothing that Kafka has not stored, even if errors are tolerated', async () => {
   const [{ ask, kafka }, { uri, acks, closed }] = await Promise.all([startConnect(), startBroker()])
   const producer = Object.getPrototypeOf(kafka.producer()) as Producer
   const sendBatch = Reflect.get(producer, 'sendBatch') as (...args: unknown[]) => Promise<never>

@@ -1,16 +1,16 @@
-/** Messages of MQTT as records. The settings are those of Confluent's connector. */
+/** Imports MQTT messages, with the settings of Confluent's connector. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { IPublishPacket, MqttClient } from 'mqtt'
 import { list, string } from '../../config/key.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
 import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
 
-/** The connector reads no more from the socket while so many messages, or bytes, wait for the worker. */
+/** Reading from the socket pauses while this many messages or bytes are buffered. */
 const MAX_WAITING = 1000
 const MAX_WAITING_BYTES = 4 * 2 ** 20
-/** A task that stops waits so long for its last acknowledgements. Without them, the messages come again. */
+/** How long a stopping task waits for its last acknowledgements. Unacknowledged messages are redelivered. */
 const LAST_ACKS_MS = 2000
-/** With an error, the library goes on to the next message, and does not acknowledge this one. */
+/** Passing an error makes the library continue without acknowledging the message. */
 const NOT_YET = new Error('the message is acknowledged later')
 
 export const mqttSource: Connector = sourceConnector({
@@ -35,7 +35,7 @@ export const mqttSource: Connector = sourceConnector({
     signal.addEventListener('abort', () => inbox.wake())
     const client = await connectMqtt(config, context, (...message) => inbox.add(...message))
     let failure: Error | null = null
-    // The response can come after messages of an old session, and the client reads it only when they are taken.
+    // Not awaited: the SUBACK can be queued behind messages of a resumed session, which must be consumed first.
     client.subscribe([...config['mqtt.topics']], { qos: config['mqtt.qos'] as 0 }, (error) => {
       failure = error
       inbox.wake()
@@ -62,7 +62,7 @@ export const mqttSource: Connector = sourceConnector({
     } finally {
       await Promise.race([acknowledged, sleep(LAST_ACKS_MS, null, { ref: false })])
       inbox.close()
-      // The library waits for open responses without a limit.
+      // The library would wait indefinitely for outstanding responses.
       await Promise.race([client.endAsync(!client.connected), sleep(LAST_ACKS_MS, null, { ref: false })])
       client.stream.destroy()
     }
@@ -86,7 +86,7 @@ class Inbox {
   add({ stream }: MqttClient, message: IPublishPacket, done: (error?: Error) => void): void {
     if (this.#isClosed) return done(NOT_YET)
     const { topic, payload, qos, retain, dup, messageId = 0 } = message
-    // A PUBACK on the connection of the message. On a later one, the id could belong to another message.
+    // Acknowledge on the original connection. After a reconnect, the id could belong to another message.
     const puback = (): void => void (stream.writable && stream.write(Buffer.of(0x40, 2, messageId >> 8, messageId)))
     this.#records.push({
       topic: this.#topic,
@@ -97,7 +97,7 @@ class Inbox {
       headers: { 'mqtt.qos': qos, 'mqtt.retained': retain, 'mqtt.duplicate': dup },
       source: { topic },
       offset: {},
-      // Only an old session has messages of QoS 2.
+      // QoS 2 messages can only come from a resumed session.
       ...(qos > 0 && { acknowledge: qos === 1 ? puback : () => done() }),
     })
     this.#bytes += payload.length

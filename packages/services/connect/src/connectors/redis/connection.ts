@@ -1,4 +1,4 @@
-/** One connection to Redis. The settings are those of the connectors from Redis. */
+/** One connection to Redis. Accepts the settings of the connectors from Redis. */
 import { formatAddress } from '@ottla/base'
 import type * as ioredis from 'ioredis'
 import { boolean, int, password, string } from '../../config/key.ts'
@@ -28,7 +28,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'redis.port': int('Its port.', { default: 6379 }),
   'redis.database': int('The number of the database, if `redis.uri` has none.', { default: 0 }),
   'redis.tls': boolean('Whether the connection has TLS.', { default: false }),
-  'redis.username': string('The name of the user.', { default: null }),
+  'redis.username': string('The user name.', { default: null }),
   'redis.password': password('The password of the user.', { default: null }),
 }
 
@@ -36,7 +36,7 @@ export const otherRedisSettings: readonly OtherSettings[] = [
   noEffect('A task has one connection, and waits for its responses.', ['redis.pool', 'redis.timeout']),
   refused('The connector talks to one server.', ['redis.cluster'], ['false']),
   refused(
-    'Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.',
+    'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.',
     ['redis.insecure', 'redis.cacert', 'redis.key.file', 'redis.key.cert', 'redis.key.password'],
     ['false'],
   ),
@@ -45,7 +45,7 @@ export const otherRedisSettings: readonly OtherSettings[] = [
 /** An error that the server has sent as the response to one command. */
 export type Refusal = Error & { readonly name: 'ReplyError' }
 
-/** Answers of a server that cannot work now. */
+/** Error replies that indicate temporary unavailability. */
 const RETRIABLE = /^(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
 
 export type Command = readonly [name: string, ...parameters: readonly (string | Uint8Array | number)[]]
@@ -67,7 +67,7 @@ export class RedisConnection {
       ...(username === null ? {} : { username }),
       ...(secret === null ? {} : { password: secret }),
       lazyConnect: true,
-      // The worker tries again, and then this class connects again.
+      // The worker retries, and this class then reconnects.
       retryStrategy: () => null,
       maxRetriesPerRequest: 0,
     })
@@ -78,14 +78,14 @@ export class RedisConnection {
     return connection
   }
 
-  /** Throws a RetriableError if the server cannot be used now, and otherwise its refusal. */
+  /** Throws a RetriableError if the server is unavailable, or else its error reply. */
   async run(command: Command): Promise<unknown> {
     const [response] = await this.runAll([command])
     if (isRefusal(response)) throw response
     return response
   }
 
-  /** Sends all commands at once. A response may be a refusal. */
+  /** Pipelines the commands. Individual results may be error replies. */
   async runAll(commands: readonly Command[]): Promise<readonly unknown[]> {
     try {
       if (this.#redis.status === 'wait' || this.#redis.status === 'end') await this.#redis.connect()

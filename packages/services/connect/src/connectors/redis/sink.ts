@@ -1,4 +1,4 @@
-/** Writes records into Redis. The settings are those of the sink from Redis. */
+/** Writes records into Redis. Accepts the settings of the sink from Redis. */
 
 import { long, string } from '../../config/key.ts'
 import { noEffect, refused } from '../../config/other-settings.ts'
@@ -47,10 +47,10 @@ const config: ConfigDefOf<SinkConfig> = {
   'redis.keyspace': string('The newer name of `redis.key`. If it is empty, the key is that of the record.', {
     default: null,
   }),
-  'redis.key.ttl': long('A key expires after this time, in seconds. A header with this name counts first.', {
+  'redis.key.ttl': long('The time to live of keys, in seconds. A header with this name takes precedence.', {
     default: -1,
   }),
-  'redis.separator': string('The text between `redis.key` and the key of the record.', { default: ':' }),
+  'redis.separator': string('The separator between `redis.key` and the key of the record.', { default: ':' }),
 }
 
 export const redisSink: Connector = sinkConnector({
@@ -98,7 +98,7 @@ function ttlOf(settings: SinkConfig, { headers }: SinkRecord): number {
   return Number.isSafeInteger(own) && own > 0 ? own : settings['redis.key.ttl']
 }
 
-/** null: the record changes nothing. Throws a DataError. */
+/** null if the record changes nothing. Throws a DataError. */
 export function commandOf(settings: SinkConfig, record: SinkRecord): Command | null {
   const command = TYPES[settings['redis.type'] ?? ''] ?? settings['redis.command']
   const place = (settings['redis.keyspace'] ?? settings['redis.key']).replaceAll('${topic}', record.topic)
@@ -125,7 +125,7 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
   }
 }
 
-/** Fields without a value are left out, because Redis has no null. */
+/** Fields without a value are omitted, because Redis has no null. */
 function pairsOf({ value, valueSchema }: SinkRecord): (string | Uint8Array)[] {
   const fields = Object.entries(fieldsOf(value, 'Redis')).filter(([, one]) => (one ?? null) !== null)
   if (fields.length === 0) throw new DataError('the value has no fields')

@@ -1,4 +1,4 @@
-/** Reads a stream of Redis. The settings are those of the stream source from Redis. */
+/** Reads a stream of Redis. Accepts the settings of the stream source from Redis. */
 
 import { int, string } from '../../config/key.ts'
 import { noEffect } from '../../config/other-settings.ts'
@@ -13,7 +13,7 @@ const VALUE = struct({ id: TEXT, stream: TEXT, body: { type: 'map', keys: TEXT, 
 const RETRY_MS = 1000
 
 type Entry = readonly [id: string, fields: readonly string[] | null]
-/** null: there are no new entries. */
+/** null if there are no new entries. */
 type ServerReply = readonly [readonly [stream: string, entries: readonly Entry[]]] | null
 
 export const redisStreamSource: Connector = sourceConnector({
@@ -28,7 +28,7 @@ export const redisStreamSource: Connector = sourceConnector({
       default: 'consumer-${task}',
     }),
     'redis.stream.block': int('The time that the server waits for new entries, in ms.', { default: 100 }),
-    'redis.stream.count': int('The largest number of entries that are read at once.', { default: 50 }),
+    'redis.stream.count': int('The maximum number of entries to read per batch.', { default: 50 }),
     'redis.stream.delivery': string('When entries are acknowledged: after they are stored, or when they are read.', {
       default: 'at-least-once',
       oneOf: ['at-least-once', 'at-most-once'],
@@ -52,14 +52,14 @@ export const redisStreamSource: Connector = sourceConnector({
     onStored((_source, { offset }) => {
       stored = offset
       const ids = waiting.splice(0, waiting.indexOf(String(offset)) + 1)
-      // Entries without an acknowledgement come again after a restart.
+      // Unacknowledged entries are redelivered after a restart.
       acknowledge(ids).catch((error: Error) => {
-        logger.log('warn', 'entries of a stream are not acknowledged', { connector: name, error: error.message })
+        logger.log('warn', 'failed to acknowledge stream entries', { connector: name, error: error.message })
       })
     })
     try {
       await createGroup(redis, stream, group, config['redis.stream.offset'])
-      // First the entries that the last worker has read, but not acknowledged, and then new ones.
+      // Read the consumer's pending entries first, then new ones.
       for (let next = '0'; !signal.aborted; ) {
         const limits = ['COUNT', config['redis.stream.count'], 'BLOCK', config['redis.stream.block']]
         let fresh: readonly Entry[]
@@ -76,7 +76,7 @@ export const redisStreamSource: Connector = sourceConnector({
           if (!(error instanceof RetriableError)) throw error
           reportRetry(error.message)
           await pause(RETRY_MS, signal)
-          // The lost response may have had entries. Redis does not send them as new ones again.
+          // The lost response may have contained entries, which are now pending and no longer delivered as new.
           next = '0'
           continue
         }

@@ -40,7 +40,7 @@ export interface S3Config {
 export const s3Config: ConfigDefOf<S3Config> = {
   's3.bucket.name': string('The bucket for the files.'),
   's3.region': string('The region of the bucket.', { default: 'us-west-2' }),
-  'store.url': string('The address of a server that is not from AWS, such as `http://localhost:9000`.', {
+  'store.url': string('The address of an S3-compatible server, such as `http://localhost:9000`.', {
     default: null,
     check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
   }),
@@ -55,16 +55,16 @@ export const s3Config: ConfigDefOf<S3Config> = {
   's3.ssea.name': string('How the server encrypts the files, such as `AES256` or `aws:kms`.', { default: null }),
   's3.sse.kms.key.id': string('The key for `aws:kms`.', { default: null }),
   'topics.dir': string('The folder for the folders of topics.', { default: 'topics' }),
-  'directory.delim': string('The text between folders.', { default: '/' }),
-  'file.delim': string('The text between topic, partition and offset in the name of a file.', { default: '+' }),
+  'directory.delim': string('The separator between folders.', { default: '/' }),
+  'file.delim': string('The separator between topic, partition and offset in the name of a file.', { default: '+' }),
   'filename.offset.zero.pad.width': int('The smallest number of digits for the offset in the name.', { default: 10 }),
   'format.class': className('The form of the files: `JsonFormat`, `AvroFormat`, `ParquetFormat` or `ByteArrayFormat`.'),
   's3.compression.type': string('Whether to compress files. Avro and Parquet have settings of their own.', {
     default: 'none',
     oneOf: ['none', 'gzip'],
   }),
-  'avro.codec': string('The compression in files of Avro.', { default: 'null', oneOf: ['null', 'deflate'] }),
-  'parquet.codec': string('The compression in files of Parquet.', {
+  'avro.codec': string('The compression in Avro files.', { default: 'null', oneOf: ['null', 'deflate'] }),
+  'parquet.codec': string('The compression in Parquet files.', {
     default: 'snappy',
     oneOf: ['none', 'snappy', 'gzip', 'zstd'],
   }),
@@ -81,14 +81,14 @@ export const s3Config: ConfigDefOf<S3Config> = {
   }),
   'timestamp.field': string('The field for `RecordField`.', { default: 'timestamp' }),
   'flush.size': int('The number of records of a partition after which its files are stored.', { check: atLeast(1) }),
-  'rotate.interval.ms': long('The time that files of a partition cover at most, by the times of the records.', {
+  'rotate.interval.ms': long("The maximum time span of a partition's files, by record timestamp.", {
     default: -1,
   }),
   'rotate.schedule.interval.ms': long(
-    'Stores files at fixed times of the clock, also if they are not full. After a crash, some records can then be in two files.',
+    'Uploads files on a wall-clock schedule, even if they are not full. After a crash, some records can then be in two files.',
     { default: -1 },
   ),
-  'behavior.on.null.values': string('What happens with records that have no value.', {
+  'behavior.on.null.values': string('How to handle tombstones.', {
     default: 'fail',
     oneOf: ['fail', 'ignore'],
   }),

@@ -1,4 +1,4 @@
-/** The forms of files. */
+/** The file formats of the S3 sink. */
 import type { SinkRecord } from '../../connector.ts'
 import { toJson } from '../../converters/json-value.ts'
 import type { Schema } from '../../data/schema.ts'
@@ -10,7 +10,7 @@ import { shortClass } from './partitioner.ts'
 
 /** The records of one file. */
 export interface FileContent {
-  /** Throws a DataError. Then the file stays as it was. */
+  /** Throws a DataError, leaving the file unchanged. */
   add(record: SinkRecord): void
   /** May be called again if the file could not be stored. */
   bytes(): Buffer | Promise<Buffer>
@@ -18,7 +18,7 @@ export interface FileContent {
 
 export interface FileFormat {
   readonly extension: string
-  /** All records of a file have the same schema. */
+  /** Whether all records in a file must share one schema. */
   readonly hasSchema: boolean
   /** Throws a DataError if it cannot store records with this schema. */
   readonly create: (schema: Schema | null, config: S3Config) => FileContent

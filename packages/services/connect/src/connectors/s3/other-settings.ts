@@ -1,4 +1,4 @@
-/** The settings of Confluent's S3 sink that Ottla's does not have. */
+/** The settings of Confluent's S3 sink that Ottla does not define. */
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
 export const otherS3Settings: readonly OtherSettings[] = [
@@ -24,7 +24,7 @@ export const otherS3Settings: readonly OtherSettings[] = [
     'enable.conditional.writes',
     'max.files.scan.limit',
   ]),
-  noEffect('They belong to features that are refused, or that the original does not have either.', [
+  noEffect('They configure features that are unsupported, or that the original does not have either.', [
     'keys.format.class',
     'headers.format.class',
     'tombstone.encoded.partition',
@@ -55,7 +55,7 @@ export const otherS3Settings: readonly OtherSettings[] = [
   refused('Use s3.ssea.name and s3.sse.kms.key.id.', ['s3.sse.customer.key']),
   refused('The worker connects directly. store.url can name a reverse proxy.', ['s3.proxy.*']),
   refused(
-    'The connector behaves as with false.',
+    'The connector always behaves as if this were false.',
     ['s3.object.tagging', 'report.null.values.to.dlq', 'allow.optional.map.keys', 'hive.integration'],
     ['false'],
   ),

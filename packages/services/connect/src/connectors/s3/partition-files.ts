@@ -1,7 +1,6 @@
 /**
- * The files of one partition that are not stored yet. All of them are stored together, and then the next ones begin
- * with the next record. The name of a file contains the offset of its first record. So if the worker dies between the
- * storage and the commit, the next worker writes the same files again.
+ * The open files of one partition. They are uploaded together, and each is named after its first offset. If a worker
+ * dies between upload and commit, its successor therefore writes the same files again.
  */
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -11,7 +10,7 @@ import type { S3Config } from './config.ts'
 import type { FileContent, FileFormat } from './format.ts'
 import { type Partitioner, zoneOf } from './partitioner.ts'
 
-/** Many folders should not mean many connections. */
+/** Bounds the connections when a partition spans many folders. */
 const UPLOADS_AT_ONCE = 8
 
 export interface FileSettings {
@@ -19,7 +18,7 @@ export interface FileSettings {
   readonly format: FileFormat
   readonly partitioner: Partitioner
   readonly store: (name: string, bytes: Buffer) => Promise<void>
-  /** The time now, in ms since 1970. */
+  /** The time now, in epoch milliseconds. */
   readonly now: () => number
 }
 
@@ -43,7 +42,7 @@ export class PartitionFiles {
   /** The time at which the files are stored even if they are not full. */
   #dueAt = Number.POSITIVE_INFINITY
   #next = 0
-  /** The offset after the stored records. null: nothing was stored since the start. */
+  /** The offset after the stored records. null if nothing was stored since the start. */
   #stored: number | null = null
 
   constructor(topic: string, partition: number, settings: FileSettings) {
@@ -86,7 +85,7 @@ export class PartitionFiles {
     this.#next = record.offset + 1
   }
 
-  /** The record has no place in a file. */
+  /** Advances past a record without writing it. */
   skip(record: SinkRecord): void {
     this.#next = Math.max(this.#next, record.offset + 1)
   }
@@ -124,7 +123,7 @@ export class PartitionFiles {
     return this.#count >= this.#settings.config['flush.size']
   }
 
-  /** The record belongs to a later time than the open files. */
+  /** Whether the record's time requires rotating the open files. */
   #isOver(folder: string, time: number): boolean {
     const interval = this.#settings.config['rotate.interval.ms']
     if (interval <= 0 || this.#count === 0) return false

@@ -1,4 +1,4 @@
-/** The folders below a topic. Names and settings are those of Confluent's partitioners. */
+/** Chooses the folders below a topic, with the names and settings of Confluent's partitioners. */
 import { TimeZone } from '@ottla/base/dates'
 import type { SinkRecord } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
@@ -10,14 +10,11 @@ import type { S3Config } from './config.ts'
 export interface Partitioner {
   /** Throws a DataError. */
   folderOf(record: SinkRecord): string
-  /** The time that decides when a file is full, in ms since 1970. Throws a DataError. */
+  /** The timestamp used for rotation, in epoch milliseconds. Throws a DataError. */
   timeOf(record: SinkRecord): number
-  /** True if the folders depend on the time. Then a file of an earlier folder is complete when the next one begins. */
+  /** Whether folders are time-based. If so, files are rotated when the next folder begins. */
   readonly isTimeBased: boolean
-  /**
-   * True if the time of a record is the time at which it arrives. Then a file becomes full also if no more records
-   * come.
-   */
+  /** Whether records are timed by arrival. If so, files are rotated even while no records arrive. */
   readonly isWallClock: boolean
 }
 
@@ -77,7 +74,7 @@ function timeBased(config: S3Config, pattern: string, duration: number): Partiti
   }
 }
 
-/** In these patterns, `Y` is the year of the date, as `y` is. */
+/** In these patterns, `Y` is the calendar year, like `y`. */
 function formatOf(pattern: string): DateFormat {
   try {
     return dateFormat(pattern.replaceAll(/'[^']*'|Y/g, (part) => (part === 'Y' ? 'y' : part)))

@@ -19,7 +19,7 @@ export const s3Sink: Connector = sinkConnector({
   validate: problemsOf,
   open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
     const store = await openStore(`s3://${config['s3.bucket.name']}`, optionsOf(config), signal)
-    // A role may be allowed to write only. So the check may be denied.
+    // A write-only role may be denied this check.
     await checkObjectStore(store, { write: false }).catch((error: Error) => {
       if (!(error instanceof ObjectStoreError) || error.serviceCode !== 'AccessDenied') connectorErrorOf(error)
     })
@@ -63,7 +63,7 @@ export const s3Sink: Connector = sinkConnector({
             await files.storeIfDue()
           } catch (error) {
             if (!(error instanceof RetriableError)) throw error
-            logger.log('warn', 'a file is stored later', { connector: name, error: error.message })
+            logger.log('warn', 'a file upload failed, and will be retried', { connector: name, error: error.message })
           }
         }
         return [...partitions.values()].flatMap(({ stored }) => stored)
@@ -91,7 +91,7 @@ function optionsOf(config: S3Config): ObjectStoreOptions {
   }
 }
 
-/** Settings that do not fit each other. */
+/** Validates settings that depend on each other. */
 function problemsOf(config: S3Config): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const hasNames = /MMM|[EaGz]/.test((config['path.format'] ?? '').replaceAll(/'[^']*'/g, ''))

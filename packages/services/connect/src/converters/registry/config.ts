@@ -33,12 +33,12 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
         ? null
         : 'Write addresses such as http://127.0.0.1:8081',
   }),
-  'basic.auth.credentials.source': string('Where the name and the password are.', {
+  'basic.auth.credentials.source': string('The source of the credentials.', {
     default: 'URL',
     oneOf: ['URL', 'USER_INFO'],
   }),
   'basic.auth.user.info': password('NAME:PASSWORD for the registry.', { default: null }),
-  'schema.registry.basic.auth.user.info': password('The older name of `basic.auth.user.info`.', {
+  'schema.registry.basic.auth.user.info': password('The legacy name of `basic.auth.user.info`.', {
     default: null,
     importance: 'LOW',
   }),
@@ -51,7 +51,7 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
   'value.subject.name.strategy': strategy('values'),
 }
 
-/** The addresses, with the name and the password in them. */
+/** The registry URLs, including credentials. */
 export function addressesOf(config: RegistryConfig): readonly string[] {
   const login = config['basic.auth.user.info'] ?? config['schema.registry.basic.auth.user.info']
   if (login === null) return config['schema.registry.url']

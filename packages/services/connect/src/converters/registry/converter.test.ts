@@ -128,7 +128,7 @@ it('writes with the latest schema of a subject that has the name of the struct',
   expect(asked[0]).toBe('GET /subjects/t-shop.Row/versions/latest')
 })
 
-it('tells a bad record from a registry that is away, and then asks the next registry', async () => {
+it('distinguishes a bad record from an unavailable registry, and fails over', async () => {
   const [first, second] = [await startRegistry(), await startRegistry()]
   const one = converter(AVRO, `${first.url},${second.url}`)
   const write = async (): Promise<unknown> => await one.toBytes('t', { schema: ROW, value: { id: 1 } })
@@ -148,7 +148,7 @@ it('delivers JSON without a schema if a field may have several types', async () 
   expect(await converter(JSON_SCHEMA, url).fromBytes('t', bytes)).toEqual({ schema: null, value: { id: 1 } })
 })
 
-it('AvroConverter leaves out the annotations of Connect, and names the members of a union in full', async () => {
+it('AvroConverter omits the annotations of Connect, and names the members of a union in full', async () => {
   const event = (name: string): object => ({
     type: 'record',
     name,

@@ -1,4 +1,4 @@
-/** What Confluent's converters share: a record has the id of its schema, and the schema is in a registry. */
+/** The base of Confluent's converters, whose records refer to a schema in the registry by id. */
 import type { ConsumerRecord } from '@ottla/client'
 import {
   type Framed,
@@ -29,16 +29,16 @@ import { addressesOf, type RegistryConfig, subjectOf } from './config.ts'
 
 /** Avro, JSON Schema or Protobuf. */
 export interface Format {
-  /** The name in the registry. */
+  /** The registry's name for the format. */
   readonly schemaType: string
-  /** The text for the registry. */
+  /** Generates the schema text to register. */
   readonly textOf: (schema: Schema) => string
   /**
-   * Returns a function that writes values of `schema` in the form of `known`. `indexes` is the path to a message of
-   * Protobuf.
+   * Returns an encoder for values of `schema` under the registered schema `known`. `indexes` locates a Protobuf
+   * message.
    */
   readonly writer: (schema: Schema, known: KnownSchema) => Writer
-  /** Returns a function that reads all values with the schema of this one. */
+  /** Returns a decoder for all values with the same schema as `first`. */
   readonly reader: (first: Framed) => (value: Framed) => Data
 }
 
@@ -55,13 +55,13 @@ export class RegistryConverter implements Converter {
   readonly #format: Format
   readonly #config: RegistryConfig
   readonly #part: 'key' | 'value'
-  /** The first one has answered last. */
+  /** The client that last succeeded comes first. */
   readonly #clients: RegistryClient[]
-  /** By schema and topic. */
+  /** Keyed by schema and topic. */
   readonly #writers = new WeakMap<Schema, Map<string, Write>>()
-  /** By the schema of the registry, or by its message. */
+  /** Keyed by registry schema, or by Protobuf message. */
   readonly #readers = new WeakMap<object, (value: Framed) => Data>()
-  /** By the schema that wrote a record, and by subject. */
+  /** Keyed by writer schema and subject. */
   readonly #migrations = new WeakMap<KnownSchema, Map<string, Migration | null>>()
 
   constructor(format: Format, config: RegistryConfig, part: 'key' | 'value') {
@@ -166,7 +166,7 @@ export class RegistryConverter implements Converter {
     )
   }
 
-  /** If a registry is away, the next attempt asks the next one. */
+  /** If a registry is unavailable, the next attempt fails over to the next one. */
   async #ask<T>(question: (client: RegistryClient) => Promise<T>): Promise<T> {
     try {
       return await question(this.#clients[0]!)
@@ -175,7 +175,7 @@ export class RegistryConverter implements Converter {
       if (error.status === 401 || error.status === 403) {
         throw new ConfigError(`${error.message}. Check ${this.#part}.converter.basic.auth.user.info`)
       }
-      // Without the key, every record would be dropped.
+      // A missing encryption key must fail the task, or error tolerance would drop every record.
       if ((error as { readonly code?: string }).code === 'NO_KEY') throw new ConfigError(error.message)
       if (error instanceof RuleError) throw new RuleFailedError(error.message)
       if (!error.retriable) throw new DataError(error.message)

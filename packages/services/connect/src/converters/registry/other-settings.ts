@@ -1,11 +1,11 @@
-/** The settings of Confluent's converters that Ottla's do not have. */
+/** The settings of Confluent's converters that Ottla does not define. */
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
 /** The client of the registry takes its settings with and without this prefix. */
 const ofClient = (...names: readonly string[]): string[] => names.flatMap((name) => [name, `schema.registry.${name}`])
 const IDS = 'io.confluent.kafka.serializers.schema.id'
 
-/** Many configurations have it for every converter. */
+/** Many configs set this regardless of the converter. */
 export const OF_JSON: OtherSettings = noEffect('Only JsonConverter has this setting.', ['schemas.enable'])
 
 const SHARED: readonly OtherSettings[] = [
@@ -27,8 +27,8 @@ const SHARED: readonly OtherSettings[] = [
     'id.compatibility.strict',
     'latest.compatibility.strict',
   ]),
-  noEffect('They are for classes of Java.', ['schema.reflection', 'schema.format']),
-  refused('Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.', ofClient('ssl.*')),
+  noEffect('They apply only to Java classes.', ['schema.reflection', 'schema.format']),
+  refused('Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.', ofClient('ssl.*')),
   refused('Use basic.auth.user.info.', [...ofClient('bearer.auth.*'), 'request.header.*']),
   refused('The worker connects directly to the registry.', ofClient('proxy.host', 'proxy.port')),
   refused('Use use.schema.id or use.latest.version.', ['use.schema.guid', 'use.latest.with.metadata']),
@@ -59,7 +59,7 @@ const SINGLETONS = refused('A union with one type is this type.', ['flatten.sing
 
 export const otherAvroSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('They are for classes of Java.', [
+  noEffect('They apply only to Java classes.', [
     'specific.avro.*',
     'avro.reflection.allow.null',
     'avro.use.logical.type.converters',
@@ -68,7 +68,7 @@ export const otherAvroSettings: readonly OtherSettings[] = [
   SCRUB,
   SINGLETONS,
   refused(
-    'The converter behaves as with false.',
+    'The converter always behaves as if this were false.',
     ['allow.optional.map.keys', 'discard.type.doc.default', 'avro.fail.on.trailing.data'],
     ['false'],
   ),
@@ -76,7 +76,7 @@ export const otherAvroSettings: readonly OtherSettings[] = [
 
 export const otherJsonSchemaSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('They are for classes of Java.', [
+  noEffect('They apply only to Java classes.', [
     'json.fail.unknown.properties',
     'json.key.type',
     'json.value.type',
@@ -96,7 +96,7 @@ export const otherJsonSchemaSettings: readonly OtherSettings[] = [
   ),
   refused('Register the schema yourself, and set use.latest.version.', ['object.additional.properties'], ['true']),
   refused(
-    'The converter behaves as with false.',
+    'The converter always behaves as if this were false.',
     ['use.optional.for.nonrequired', 'ignore.modern.dialects', 'preserve.additional.properties', 'json.indent.output'],
     ['false'],
   ),
@@ -104,17 +104,17 @@ export const otherJsonSchemaSettings: readonly OtherSettings[] = [
 
 export const otherProtobufSettings: readonly OtherSettings[] = [
   ...SHARED,
-  noEffect('They are for classes of Java.', ['specific.protobuf.*', 'derive.type']),
+  noEffect('They apply only to Java classes.', ['specific.protobuf.*', 'derive.type']),
   noEffect('The schemas of the converter import only known types.', ['reference.*', 'skip.known.types']),
   SCRUB,
   refused('Each member of a oneof is a field of its own.', ['flatten.unions'], ['true']),
   refused(
-    'The converter behaves as with true.',
+    'The converter always behaves as if this were true.',
     ['optional.for.proto2', 'wrapper.for.raw.primitives', 'generate.index.for.unions'],
     ['true'],
   ),
   refused(
-    'The converter behaves as with false.',
+    'The converter always behaves as if this were false.',
     ['enhanced.protobuf.schema.support', 'int.for.enums', 'generate.struct.for.nulls'],
     ['false'],
   ),

@@ -55,7 +55,8 @@ function withProtobufValues({ schema, read }: Typed, { logical }: DataType): Typ
 function epochMs(kind: TimeKind, parts: Numbers): number {
   const { year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, nanos = 0 } = parts
   if (kind !== 'date') return (hours * 3600 + minutes * 60 + seconds) * 1000 + Math.floor(nanos / 1e6)
-  if (month === 0 || day === 0) throw new DataError('a google.type.Date has no month or no day, so it is no date')
+  if (month === 0 || day === 0)
+    throw new DataError('a google.type.Date without a month or day cannot be converted to a date')
   // `Date.UTC` would put the years up to 99 into the 20th century.
   return new Date(0).setUTCFullYear(year, month - 1, day)
 }

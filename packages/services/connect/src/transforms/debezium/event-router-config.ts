@@ -45,7 +45,7 @@ export const outboxConfig: ConfigDefOf<OutboxConfig> = {
     },
   ),
   'table.field.additional.missing': choice('What happens if the table lacks such a column.', 'error', 'ignore'),
-  'table.fields.additional.error.on.missing': boolean('The older form of `table.field.additional.missing`.', {
+  'table.fields.additional.error.on.missing': boolean('The legacy form of `table.field.additional.missing`.', {
     default: true,
     importance: 'LOW',
   }),

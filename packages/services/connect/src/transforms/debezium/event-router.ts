@@ -11,7 +11,7 @@ import { isEnvelope } from './envelope.ts'
 import { type OutboxConfig, otherOutboxSettings, outboxConfig } from './event-router-config.ts'
 import { expandedJson } from './expand-json.ts'
 
-/** The payloads come from outside, and each one can have a new schema. */
+/** Payloads are untrusted, and each may have a different schema. */
 const MAX_SCHEMAS = 1000
 
 const UNITS_PER_MS: Readonly<Record<string, bigint>> = {
@@ -108,7 +108,7 @@ class EventRouter {
       const { schema, value } = expandedJson(payload.value, this.#config)
       return { schema: this.#shared(schema!), value }
     } catch (error) {
-      // The message of a SyntaxError has a part of the payload.
+      // A SyntaxError's message quotes the payload.
       const reason = error instanceof DataError ? error.message : 'it is not JSON, or too deep'
       this.#logger.log('warn', 'the payload of an outbox event stays a string', { reason })
       return payload

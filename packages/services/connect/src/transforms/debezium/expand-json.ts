@@ -31,7 +31,7 @@ export function expandedJson(text: string, config: OutboxConfig): Data {
   return data
 }
 
-/** null: it is left out. `name` is for the schema of a struct. */
+/** Returns null to omit the value. `name` names the schema of a struct. */
 function dataOf(json: unknown, name: string, config: OutboxConfig): Data | null {
   if (json === null) return config['table.json.payload.null.behavior'] === 'ignore' ? null : typed('bytes', null)
   if (typeof json !== 'object') return typed(typeof json as 'string' | 'boolean', json)
@@ -69,7 +69,7 @@ function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): 
   return typed('array', values, { items: merged(schemas) })
 }
 
-/** One schema for the items of an array. Bytes stand for null, so they fit every type. */
+/** Merges the schemas of array items. `bytes` represents null, so it is compatible with every type. */
 function merged(all: readonly Schema[]): Schema {
   const schemas = all.filter(({ type }) => type !== 'bytes')
   const [first = all[0]!] = schemas

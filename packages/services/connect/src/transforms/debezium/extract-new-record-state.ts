@@ -1,4 +1,4 @@
-/** Debezium's transformation for the records of its connectors: only the new row stays. */
+/** Debezium's transformation that unwraps a change event to the new row. */
 
 import { boolean, list, string } from '../../config/key.ts'
 import { noEffect, refused } from '../../config/other-settings.ts'
@@ -13,7 +13,7 @@ import { isEnvelope } from './envelope.ts'
 
 const config = {
   'delete.tombstone.handling.mode': string(
-    'What becomes of a deleted row: `rewrite` keeps the old row with `__deleted`, `tombstone` a record without a value. Default: `tombstone`.',
+    'What becomes of a deleted row: `rewrite` keeps the old row with `__deleted`, `tombstone` a tombstone. Default: `tombstone`.',
     { default: null, oneOf: ['drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'] },
   ),
   'delete.handling.mode': string(
@@ -48,7 +48,7 @@ const DELETED: Field = { name: '__deleted', schema: { type: 'string', optional: 
 
 const DELETE = { schema: { type: 'string' }, value: 'd' } as const
 
-/** A part of the original record, and its new name. */
+/** A field of the change event, and its new name. */
 interface Reference {
   readonly path: readonly string[]
   readonly name: string
@@ -89,7 +89,7 @@ export const extractNewRecordState: TransformationType = {
       if (isDeleted && (value['before'] ?? null) === null) return null
       if (isDeleted && mode === 'drop') return null
       const part = isDeleted ? 'before' : 'after'
-      // Debezium adds its mark with InsertField, which puts defaults in place of nulls.
+      // Debezium adds `__deleted` with InsertField, which replaces nulls with defaults.
       const row = isMarked
         ? structFields(fieldOf(schema, part)!.schema, value[part], 'ExtractNewRecordState', values[USE_DEFAULTS])
         : (value[part] as Fields)
@@ -113,7 +113,7 @@ export const extractNewRecordState: TransformationType = {
   },
 }
 
-/** Debezium 3 ignores the older settings. But whoever has written them wants what they say. */
+/** Debezium 3 ignores the legacy settings. They are honoured here, because the user set them deliberately. */
 function deletionsOf(values: Config<typeof config>): { mode: string; keepsTombstones: boolean } {
   const { 'delete.tombstone.handling.mode': mode, 'delete.handling.mode': old, 'drop.tombstones': drops } = values
   if (mode !== null || (old === null && drops === null)) {

@@ -1,4 +1,4 @@
-/** Asks MySQL or MariaDB for its tables as they are now. */
+/** Queries the current table definitions of MySQL or MariaDB. */
 import { ConfigError } from '../../../errors.ts'
 import { quoted } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
@@ -47,7 +47,7 @@ export class MySqlCatalog {
     return !BUILT_IN.includes(name[0]) && this.#chosen.has(name)
   }
 
-  /** The chosen tables, in the order of `table.include.list`. */
+  /** The captured tables, in the order of `table.include.list`. */
   async names(): Promise<readonly Name[]> {
     const tables = (await this.#all()).filter(({ type }) => type === 'BASE TABLE')
     return this.#chosen.among(tables, ({ name }) => name).map(({ name }) => name)
@@ -58,7 +58,7 @@ export class MySqlCatalog {
     return rows.map(({ database, table, type }) => ({ name: [String(database), String(table)], type }))
   }
 
-  /** null: it was just dropped. */
+  /** null if it was just dropped. */
   async table(name: Name): Promise<CurrentTable | null> {
     const rows = await this.#database
       .query(`SHOW CREATE TABLE ${name.map(quoted).join('.')}`)
@@ -75,7 +75,7 @@ export class MySqlCatalog {
     throw new ConfigError(`the definition of ${name.join('.')} cannot be read. Leave it out with table.exclude.list`)
   }
 
-  /** The chosen tables. */
+  /** The captured tables. */
   async tables(): Promise<readonly CurrentTable[]> {
     const tables: (CurrentTable | null)[] = []
     for (const name of await this.names()) tables.push(await this.table(name))
@@ -83,8 +83,8 @@ export class MySqlCatalog {
   }
 
   /**
-   * Gives the history the definitions that it lacks. A table is now as it was at `position` if the log has no statement
-   * about it after that. The others stay unknown.
+   * Fills in the definitions missing from the history. A current definition is valid at `position` only if no later
+   * statement in the log changes the table. Other tables remain unknown.
    */
   async complete(history: SchemaHistory, position: MySqlPosition, current?: readonly CurrentTable[]): Promise<void> {
     const isNew = history.isEmpty

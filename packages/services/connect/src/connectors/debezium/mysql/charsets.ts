@@ -1,6 +1,6 @@
 /** The character sets of MySQL and MariaDB. */
 
-/** Their names for `TextDecoder`. */
+/** The corresponding `TextDecoder` labels. */
 const ENCODINGS: Readonly<Record<string, string>> = {
   utf8mb4: 'utf-8',
   utf8mb3: 'utf-8',
@@ -35,7 +35,7 @@ const ENCODINGS: Readonly<Record<string, string>> = {
   euckr: 'euc-kr',
 }
 
-/** null: the character set cannot be read. */
+/** null if the character set cannot be read. */
 export function decoderOf(charset: string): ((bytes: Buffer) => string) | null {
   if (charset === 'utf32') return utf32
   const encoding = ENCODINGS[charset]

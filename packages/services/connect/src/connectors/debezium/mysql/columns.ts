@@ -28,7 +28,7 @@ export function declaredType({ type, isUnsigned }: MySqlColumn): string {
 const NUMBERS = /int$|^(?:boolean|float|double|decimal|year|enum|set)$/
 const DATES = /^(?:date|datetime|timestamp)$/
 
-/** null: no default. A default that the connector does not understand is left out, because it could replace NULL. */
+/** null: no default. A default that the connector does not understand is omitted, because it could replace NULL. */
 function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: ColumnType): unknown {
   const { type, labels, charset } = column
   const { kind, text } = literal
@@ -45,10 +45,10 @@ function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: Colum
   }
 }
 
-/** The literal as the log has such a value. */
+/** Converts a literal to the form in which the log would carry the value. */
 function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }: Literal): string | null {
   if (DATES.test(type)) {
-    // The time of the change counts as zero, as in Debezium.
+    // As in Debezium, CURRENT_TIMESTAMP maps to the epoch.
     const given = kind === 'now' ? '1970-01-01' : text === '0' ? '0000-00-00' : text
     const [, day, clock = '00:00:00', digits = ''] =
       /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d:\d\d)(?:\.(\d+))?)?$/.exec(given) ?? []
@@ -79,21 +79,21 @@ function rounded(text: string, scale: number): string | null {
   return `${sign === '-' && size > 0n ? '-' : ''}${digits.slice(0, point)}${scale === 0 ? '' : '.'}${digits.slice(point)}`
 }
 
-/** What a SELECT must ask for to get the same string as from the log. */
+/** The SELECT expression that yields the same string as the log. */
 export function selected({ name, type, charset }: MySqlColumn): string {
   const column = quoted(name)
   const size = BINARY_TEXTS[type]?.size
-  // The log has no zeros at the end of a value with a fixed size.
+  // The log strips trailing zeros from fixed-size values.
   if (size !== undefined) return `TRIM(TRAILING x'00' FROM CAST(${column} AS BINARY(${size})))`
   if (type === 'binary') return `TRIM(TRAILING x'00' FROM ${column})`
   if (charset !== undefined) return `CAST(${column} AS BINARY)`
-  // The server shows only six digits of a float, and zeros in front for ZEROFILL.
+  // The server would print only six digits of a float, and pad ZEROFILL columns.
   if (type === 'float' || type === 'double') return `${column} + 0e0`
   if (type === 'set') return `CAST(${column} AS UNSIGNED)`
   return type === 'enum' || type === 'decimal' ? `${column} + 0` : column
 }
 
-/** How SQL writes a value that a SELECT has returned. */
+/** Formats a selected value as an SQL literal. */
 export function literalOf({ type, charset, length = 0 }: MySqlColumn, text: string): string {
   const hex = (bytes: string): string => `x'${Buffer.from(bytes, 'latin1').toString('hex')}'`
   const binary = BINARY_TEXTS[type]

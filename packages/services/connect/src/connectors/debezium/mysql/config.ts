@@ -29,7 +29,7 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'database.port': int('The port of the server.', { default: 3306 }),
   'database.user': string('The name of a user who may read the tables and the binary log.'),
   'database.password': password('The password of the user.', { default: null }),
-  'database.server.id': long('A number that no other server and no other client of the binary log has.', {
+  'database.server.id': long('A server id that is unique among all servers and replication clients.', {
     check: between(1, 2 ** 32 - 1),
   }),
   'database.ssl.mode': mode('Whether the connector uses TLS. Only the modes with verify check the certificate.', [

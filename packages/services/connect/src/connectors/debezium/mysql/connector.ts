@@ -1,7 +1,4 @@
-/**
- * Changes of the tables of MySQL and MariaDB. The settings, the records and the stored offsets are those of Debezium's
- * connectors.
- */
+/** Change data capture for MySQL and MariaDB, compatible with Debezium's settings, records and offsets. */
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import { ConfigError } from '../../../errors.ts'
 import { MySql } from '../../jdbc/mysql.ts'
@@ -49,7 +46,7 @@ class Capture {
   readonly #database: MySql
   readonly #chosen: TableFilter
   readonly #stream: ChangeStream
-  /** Where a new connection goes on. null: it begins with a snapshot. */
+  /** Where to resume after reconnecting, or null to start with a snapshot. */
   #position: MySqlPosition | null
 
   constructor(connector: ConnectorName, context: SourceContext<typeof mySqlConfig>) {
@@ -84,7 +81,7 @@ class Capture {
       const { readsRows, followsLog } = snapshotPlan(config)
       this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
       if (!followsLog) return
-      // The offset is Debezium's, or a user has changed it.
+      // There is no history if Debezium wrote the offset, or a user edited it.
       if (tables.history.isEmpty) await catalog.complete(tables.history, this.#position)
       const start = { ...this.#position, history: tables.history.text }
       const offset = mySqlOffsetOf(start, Math.floor(Date.now() / 1000))

@@ -1,4 +1,4 @@
-/** The transactions that a connector has read, by their global ids. */
+/** The set of global transaction ids (GTIDs) that a connector has read. */
 import { ConfigError } from '../../../errors.ts'
 
 type Range = [first: number, last: number]
@@ -38,7 +38,7 @@ export class Gtids {
     return [...this.#domains.values(), ...sets].join(',')
   }
 
-  /** The set in MySQL's protocol. There, a range ends after its last number. */
+  /** The set in MySQL's wire format, where range ends are exclusive. */
   get bytes(): Buffer {
     const number = (value: number): Buffer => {
       const bytes = Buffer.alloc(8)

@@ -92,7 +92,7 @@ async function read(offset: Fields, events = LOG, settings: Props = {}): Promise
 const rowsOf = (all: readonly Sent[]): unknown[] =>
   all.flatMap((one) => ('topic' in one ? [(one.value as Fields)['after']] : []))
 
-it('reads each row with the columns of its time, also after a restart at any offset', async () => {
+it('decodes each row with its historical columns, even after a restart at any offset', async () => {
   const events = [
     [begin(10), statement(11, `ALTER TABLE goods ADD state enum('open', 'paid') FIRST`)],
     [begin(20), mapped(21, [Type.enum, Type.varchar]), row(22, '2', 'a')],
@@ -128,7 +128,7 @@ it.each([
   expect(rowsOf(await read(START, events, { 'event.processing.failure.handling.mode': 'warn' }))).toEqual([{ id: 'b' }])
 })
 
-it('goes on after a statement that changes the rows of another table', async () => {
+it('continues after a statement that changes the rows of another table', async () => {
   const events = [begin(10), statement(11, 'REPLACE INTO tools.sums SELECT id FROM goods'), mapped(12), row(13, 'b')]
   expect(rowsOf(await read(START, events))).toEqual([{ id: 'b' }])
 })
@@ -140,7 +140,7 @@ it('takes the columns from the log if the server writes them', async () => {
   expect(all).toMatchObject([{ key: { n: 200 }, value: { after: { n: 200, e: 'y' } } }])
 })
 
-it('goes on after each stored offset without a loss or a double', async () => {
+it('resumes from any stored offset without loss or duplicates', async () => {
   const all = await read(START)
   const ids = (records: readonly (SourceRecord | SourceProgress)[]): unknown[] =>
     records.map((one) => ('topic' in one ? (one.key as Fields)['id'] : 'next file'))

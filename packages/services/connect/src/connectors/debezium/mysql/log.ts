@@ -12,7 +12,7 @@ import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
 import type { MySqlOrigin } from './source-info.ts'
 import type { MySqlTables } from './tables.ts'
 
-/** Each file begins with four bytes that say what it is. The server refuses to begin before them. */
+/** Each file starts with a four-byte magic number. The server rejects earlier positions. */
 const FIRST_POSITION = 4
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
@@ -21,7 +21,7 @@ export class MySqlLog {
   readonly #config: MySqlConfig
   readonly #tables: MySqlTables
   readonly #source: Fields
-  /** By the ids of the current transaction. null: the connector does not read this table. */
+  /** Keyed by the table ids of the current transaction. null for tables that are not captured. */
   readonly #known = new Map<number, CapturedTable | null>()
   /** The transactions before the current one. */
   readonly #gtids: Gtids
@@ -33,7 +33,7 @@ export class MySqlLog {
   #event = 0
   #position: MySqlPosition
 
-  /** The history of `tables` must be that of `start`. */
+  /** The schema history of `tables` must correspond to `start`. */
   constructor(config: MySqlConfig, tables: MySqlTables, start: MySqlPosition) {
     this.#config = config
     this.#tables = tables
@@ -42,14 +42,14 @@ export class MySqlLog {
     this.#gtids = new Gtids(start.gtids)
   }
 
-  /** Where a new connection must go on. */
+  /** Where to resume after reconnecting. */
   get position(): MySqlPosition {
     return this.#position
   }
 
   async records(event: BinlogEvent): Promise<readonly Logged[]> {
     const { body, position, second } = event
-    // MariaDB sends the statement of rows only on request, so it must not change the numbers of the other events.
+    // MariaDB sends annotate-rows events only on request, so they must not affect event numbering.
     if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#event++
     switch (body?.kind) {
       case undefined:
@@ -58,7 +58,7 @@ export class MySqlLog {
         if (body.file === this.#position.file) return []
         this.#end()
         this.#moveTo(body.file, FIRST_POSITION)
-        // The server may remove the earlier file before one of the chosen tables changes.
+        // Report progress, because the server may purge the previous file before a captured table changes.
         return [this.#place(second)]
       case 'begin':
         this.#begin(position, body.gtid)
@@ -88,12 +88,12 @@ export class MySqlLog {
     this.#end()
     this.#gtid = gtid
     this.#event = 0
-    // After a new start, the first transaction is the one that was read before, and its sent rows are left out.
+    // A restart rereads the interrupted transaction, and skips the rows that were already sent.
     if (position === this.#position.position) return
     this.#moveTo(this.#position.file, position)
   }
 
-  /** The last transaction has ended. */
+  /** Completes the current transaction. */
   #end(): void {
     if (this.#gtid !== null) this.#gtids.add(this.#gtid)
     this.#gtid = null
@@ -129,7 +129,7 @@ export class MySqlLog {
 
   #changed(event: BinlogEvent, { kind, table: id, changes }: RowsEvent): readonly Logged[] {
     const table = this.#known.get(id)
-    if (table === undefined) throw new Error('the binary log has a change of an unknown table')
+    if (table === undefined) throw new Error('the binary log has a row event for an unknown table')
     if (table === null) return []
     return this.#unsent(event, changes, ({ before, after }, origin, place) => {
       const source = this.#tables.source(table.layout.name, origin)
@@ -137,7 +137,7 @@ export class MySqlLog {
     })
   }
 
-  /** Tools and hosted servers log statements for their own tables, so only a chosen table stops the task. */
+  /** Tools and hosted servers log statements for their own tables, so only a captured table stops the task. */
   #checkFormat(statement: Statement): void {
     const { catalog, chosen } = this.#tables
     const names = writtenTables(statement)
@@ -149,7 +149,7 @@ export class MySqlLog {
         `${reason} of ${name.join('.')}. To leave out these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
       )
     }
-    // A trigger or a view of another table can still change a chosen one.
+    // A trigger or a view of another table can still change a captured one.
     chosen.warnOnce('changes may be missing', { reason, database: statement.database })
   }
 

@@ -16,7 +16,7 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
     'resolve.create.table.like.schema',
     'ddl.parser.type',
   ]),
-  noEffect('The topic of schema changes has only statements about the chosen tables and databases.', [
+  noEffect('The topic of schema changes has only statements about the captured tables and databases.', [
     'schema.history.internal.store.only.captured.tables.ddl',
     'schema.history.internal.store.only.captured.databases.ddl',
   ]),
@@ -28,7 +28,7 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
     'Each column is read in its own character set.',
     ofDriver('characterEncoding', 'characterSetResults', 'useUnicode'),
   ),
-  noEffect('The connector has its own driver, which connects again by itself and streams all results.', [
+  noEffect('The connector has its own driver, which reconnects by itself and streams all results.', [
     'connect.keep.alive',
     'connect.keep.alive.*',
     'connect.timeout.ms',
@@ -42,12 +42,9 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
     ...ofDriver('allowPublicKeyRetrieval', 'autoReconnect', 'connectTimeout', 'socketTimeout'),
   ]),
   noEffect('The connector needs whole rows in the log, so no value is unavailable.', ['unavailable.value.placeholder']),
-  noEffect('It belongs to another setting that is refused.', [
-    'gtid.source.filter.dml.events',
-    'database.ssl.*.password',
-  ]),
+  noEffect('It depends on an unsupported setting.', ['gtid.source.filter.dml.events', 'database.ssl.*.password']),
   refused('The connector reads the transactions of all servers.', ['gtid.source.includes', 'gtid.source.excludes']),
-  refused('To go on at a position in a file, remove gtids from the offset.', ['gtid.ignore.on.recovery'], ['false']),
+  refused('To resume at a position in a file, remove gtids from the offset.', ['gtid.ignore.on.recovery'], ['false']),
   refused('The connector does not look ahead for transactions that are rolled back.', ['binlog.buffer.size'], ['0']),
   refused(
     'Leave out the table whose events cannot be read.',
@@ -61,12 +58,12 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
   ]),
   refused('The connector authenticates with a password.', ['database.ssl.keystore']),
   refused(
-    'It needs a Java class. Use topic.delimiter or a transformation.',
+    'It requires a Java class. Use topic.delimiter or a transformation.',
     ['topic.naming.strategy'],
     ['io.debezium.schema.SchemaTopicNamingStrategy', 'io.debezium.schema.DefaultTopicNamingStrategy'],
   ),
   refused(
-    'It needs a Java class.',
+    'It requires a Java class.',
     ['sourceinfo.struct.maker'],
     [
       'io.debezium.connector.mysql.MySqlSourceInfoStructMaker',

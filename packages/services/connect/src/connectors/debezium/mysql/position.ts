@@ -7,7 +7,7 @@ export interface MySqlPosition {
   readonly position: number
   /** The earlier transactions, as a string for `Gtids`. */
   readonly gtids: string
-  /** The number of the last event of the transaction whose rows were sent, and how many of its rows. */
+  /** The index of the last sent event within the transaction, and the number of its rows that were sent. */
   readonly event: number
   readonly row: number
   /** The schema history where the transaction begins. Empty: there is none yet. */
@@ -15,12 +15,12 @@ export interface MySqlPosition {
 }
 
 /**
- * The history is a part of the offset, so both are always stored together. It names its place in the log, because users
- * can edit offsets. Debezium ignores the field.
+ * The history is embedded in the offset, so both are committed atomically. It records its own log position, because
+ * users can edit offsets. Debezium ignores the field.
  */
 const HISTORY = 'ottla_schema_history'
 
-/** null: no snapshot was completed. */
+/** null if no snapshot was completed. */
 export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
   if (offset === null || (offset['snapshot'] ?? null) !== null) return null
   const [place, history] = [

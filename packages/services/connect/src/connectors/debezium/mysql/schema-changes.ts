@@ -42,7 +42,7 @@ const TABLE = struct(
 )
 const CHANGE = struct({ type: TEXT, id: TEXT, table: TABLE }, named('schema.Change'))
 
-/** The numbers of `java.sql.Types`. The first pattern counts. */
+/** The `java.sql.Types` codes. The first matching pattern wins. */
 const JDBC_TYPES: readonly (readonly [RegExp, number])[] = [
   [/^(?:tiny|small)int/, 5],
   [/^(?:mediumint|int|year)/, 4],

@@ -1,4 +1,4 @@
-/** What MySQL and MariaDB do in different ways. */
+/** Detects the server's capabilities, and the differences between MySQL and MariaDB. */
 import { ConfigError } from '../../../errors.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
 import type { HistoryOptions } from './ddl/history.ts'
@@ -7,10 +7,7 @@ import type { MySqlPosition } from './position.ts'
 export interface Server extends HistoryOptions {
   /** The character set of each collation, by its id. */
   readonly charsets: ReadonlyMap<number, string>
-  /**
-   * True if the connector goes on after the transactions that it has read, and not at a place in a file. This also
-   * works with another server.
-   */
+  /** Whether the connector resumes by GTID instead of file position, which survives a failover. */
   readonly findsGtids: boolean
   /** The statement that shows the end of the log. */
   readonly showsEnd: string

@@ -1,4 +1,4 @@
-/** Reads whole tables of MySQL or MariaDB, as they were at one moment. */
+/** Takes a consistent snapshot of MySQL or MariaDB tables. */
 import { ConfigError } from '../../../errors.ts'
 import { quoted } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
@@ -14,10 +14,7 @@ import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
 import { endOfLog } from './server.ts'
 import type { MySqlTables } from './tables.ts'
 
-/**
- * Returns the place in the log that belongs to the snapshot. Later changes are in the log, and earlier ones in the
- * tables. It fills the history of `tables`.
- */
+/** Populates the schema history of `tables`, and returns the log position that the snapshot is consistent with. */
 export async function* readMySqlSnapshot(
   database: MySql,
   catalog: MySqlCatalog,
@@ -26,7 +23,7 @@ export async function* readMySqlSnapshot(
   isRead: boolean,
 ): AsyncGenerator<Records, MySqlPosition> {
   const locking = isRead ? config['snapshot.locking.mode'] : 'none'
-  // For a moment nobody can write, so the position in the log is exact.
+  // Briefly blocks writers, so that the log position is exact.
   if (locking !== 'none') await lock(database)
   const end = await endOfLog(database, catalog.server)
   await database.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ')
@@ -51,7 +48,7 @@ export async function* readMySqlSnapshot(
   }
   await database.query('COMMIT')
   await database.query('UNLOCK TABLES')
-  // Also without rows, a restart must go on here.
+  // A restart must resume here even if the snapshot had no rows.
   yield [after]
   return position
 }
@@ -100,12 +97,12 @@ function textsOf(row: readonly unknown[]): TextRow {
 
 /** A user's query may have only some of the columns. */
 async function namesIn(database: MySql, from: string): Promise<string[]> {
-  // The join gives one row with all columns, also if the query has no rows.
+  // The join gives one row with all columns, even if the query has no rows.
   const [row] = await database.query(`SELECT chosen.* FROM (SELECT 1) AS one LEFT JOIN ${from} ON false`)
   return Object.keys(row!)
 }
 
-/** The server shows these types under other names than those of the statement in the log. */
+/** The server reports these types under different names than the logged DDL uses. */
 const SHOWN_AS: Readonly<Record<string, string>> = { boolean: 'tinyint', json: 'longtext' }
 
 export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables: MySqlTables): SnapshotDatabase {
@@ -114,7 +111,7 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
     names: () => catalog.names(),
     table: async (name) => {
       const current = await catalog.table(name)
-      if (current === null) throw new ConfigError('the table is gone')
+      if (current === null) throw new ConfigError('the table no longer exists')
       const asLogged = (column: MySqlColumn): MySqlColumn => {
         const type = tables.history.get(name)?.columns.find((one) => one.name === column.name)?.type ?? ''
         return SHOWN_AS[type] === column.type ? { ...column, type } : column

@@ -28,7 +28,7 @@ export const sourceSchemaOf = (connector: ConnectorName): Schema =>
 
 export interface MySqlOrigin {
   readonly snapshot: string
-  /** In microseconds since 1970. */
+  /** In epoch microseconds. */
   readonly micros: bigint
   readonly server: number
   readonly thread: number | null

@@ -1,4 +1,4 @@
-/** The tables of MySQL or MariaDB as they were at the position of the log that the connector reads. */
+/** The MySQL or MariaDB tables as of the connector's current log position. */
 import { isDeepStrictEqual } from 'node:util'
 import type { SourceRecord } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
@@ -30,7 +30,7 @@ export class MySqlTables {
   /** The last table map of each table since its last statement. */
   readonly #mapped = new Map<string, { readonly map: TableMap; readonly table: CapturedTable | null }>()
 
-  /** `history` is that of an offset, or empty. */
+  /** `history` is the serialized schema history from an offset, or empty. */
   constructor(config: MySqlConfig, connector: ConnectorName, chosen: TableFilter, catalog: Catalog, history: string) {
     this.catalog = catalog
     this.chosen = chosen
@@ -47,7 +47,7 @@ export class MySqlTables {
     return this.chosen.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
   }
 
-  /** Returns the changes of the chosen tables and their databases. */
+  /** Returns the changes of the captured tables and their databases. */
   apply(statement: Statement): readonly SchemaChange[] {
     const changes = this.history.apply(statement)
     for (const { name } of changes) this.#mapped.delete(this.history.keyOf(name))
@@ -56,7 +56,7 @@ export class MySqlTables {
     )
   }
 
-  /** The record for the topic of schema changes, if the settings ask for it. */
+  /** The record for the schema change topic, if enabled. */
   announced(change: SchemaChange, ddl: string, origin: MySqlOrigin, place: Place): SourceRecord[] {
     if (!this.#config['include.schema.changes']) return []
     const [table, source] = [this.history.get(change.name) ?? null, this.source(change.name, origin)]
@@ -64,7 +64,7 @@ export class MySqlTables {
     return [{ topic: this.#config['topic.prefix'], partition: 0, ...content, ...place }]
   }
 
-  /** null: the rows after this table map get no records. `position` is where its transaction begins. */
+  /** Resolves to null if the rows after this table map are skipped. `position` is the start of its transaction. */
   async mapped(map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
     const name: Name = [map.schema, map.table]
     const last = this.#mapped.get(this.history.keyOf(name))
@@ -86,7 +86,7 @@ export class MySqlTables {
         : `the binary log at ${position.file}:${position.position} has other columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
     const mode = this.#config['inconsistent.schema.handling.mode']
     if (mode === 'fail') throw new ConfigError(`${problem}. ${CANNOT_TELL}`)
-    if (mode === 'warn') this.chosen.warnOnce('changes are left out', { reason: problem })
+    if (mode === 'warn') this.chosen.warnOnce('skipping change events', { reason: problem })
     return null
   }
 }

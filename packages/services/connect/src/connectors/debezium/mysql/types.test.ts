@@ -62,7 +62,7 @@ it.each([
 })
 
 it('refuses a date that the calendar does not have, and keeps early years on request', () => {
-  expect(() => columnOf('date').read('2023-02-29')).toThrow('does not have this date')
+  expect(() => columnOf('date').read('2023-02-29')).toThrow('the date does not exist')
   expect(columnOf('date', { 'enable.time.adjuster': 'false' }).read('0001-01-01')).toBe(-719_162)
 })
 

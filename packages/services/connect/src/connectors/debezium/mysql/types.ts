@@ -14,7 +14,7 @@ export interface MySqlModes extends TypeModes {
   readonly 'enable.time.adjuster': boolean
 }
 
-/** The type of each size, and the one for unsigned numbers. */
+/** The width of each integer type, and its signed and unsigned schema types. */
 const INTEGERS: Readonly<Record<string, readonly [bits: number, Schema['type'], unsigned: Schema['type']]>> = {
   tinyint: [8, 'int8', 'int16'],
   smallint: [16, 'int16', 'int32'],
@@ -23,7 +23,7 @@ const INTEGERS: Readonly<Record<string, readonly [bits: number, Schema['type'], 
   bigint: [64, 'int64', 'int64'],
 }
 
-/** In the order of their numbers in the log. */
+/** Indexed by their type codes in the log. */
 export const GEOMETRIES: readonly string[] = [
   'geometry',
   'point',
@@ -38,7 +38,7 @@ export const GEOMETRIES: readonly string[] = [
 const named = (type: Schema['type'], name: string): Schema => ({ type, name, version: 1 })
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
-/** Values are strings with one character for each byte. A date with zeros is read as null. */
+/** Input values are Latin-1 strings. A zero date is read as null. */
 export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
   const { type, length, labels = [] } = column
   const integer = INTEGERS[type]
@@ -112,7 +112,7 @@ function unreadable({ name }: MySqlColumn, what: string): Error {
   )
 }
 
-/** The log has all numbers without a sign. Numbers beyond 2^63 become negative, as in Debezium. */
+/** Logged integers are read as unsigned. Values from 2^63 wrap to negative, as in Debezium. */
 function integerOf([bits, signed, unsigned]: (typeof INTEGERS)[string], isUnsigned: boolean): ColumnType {
   const isWide = bits === 64
   const read = (text: string): number | bigint => {
@@ -166,7 +166,7 @@ function dateUs(text: string, adjusts: boolean): bigint {
   const year = adjusts && given < 100 ? given + (given < 70 ? 2000 : 1900) : given
   // The mode ALLOW_INVALID_DATES lets the server store 31 February.
   if (day > 28 && new Date(Date.UTC(2000 + (year % 400), month - 1, day)).getUTCDate() !== day) {
-    throw new DataError('the calendar does not have this date')
+    throw new DataError('the date does not exist')
   }
   return microsOf(`${year}${text.slice(4)}`)
 }
@@ -183,7 +183,7 @@ function labelled(name: string, labels: readonly string[], placesOf: (text: stri
   }
 }
 
-/** The last bit is in the first byte. */
+/** Little-endian. */
 function bits(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (text) => text !== '\0' }
   const schema = { ...named('bytes', 'io.debezium.data.Bits'), parameters: { length: String(length) } }
@@ -196,11 +196,11 @@ function bits(length: number): ColumnType {
   }
 }
 
-/** The SRID comes first, and then WKB (well-known binary). The servers write both with the lowest byte first. */
+/** The SRID followed by WKB (well-known binary), both little-endian. */
 function geometry(isPoint: boolean): ColumnType {
   const read = (text: string): unknown => {
     const bytes = bytesOf(text)
-    // A new column that is required has no bytes in the old rows.
+    // A NOT NULL column that was added later is empty in older rows.
     if (bytes.length === 0) return null
     const [srid, wkb] = [bytes.readInt32LE() || null, bytes.subarray(4)]
     return isPoint ? { x: wkb.readDoubleLE(5), y: wkb.readDoubleLE(13), wkb, srid } : { wkb, srid, extensions: null }

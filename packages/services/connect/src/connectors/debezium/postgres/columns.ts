@@ -1,4 +1,4 @@
-/** The schema of a column of PostgreSQL: its type, its default, and the values that stand for missing ones. */
+/** The schema of a PostgreSQL column: its type, its default, and placeholders for missing values. */
 import { createHash } from 'node:crypto'
 import { decimalToBytes, decimalToText, scaleOf } from '../../../data/decimal.ts'
 import { LogicalType, optional, type Schema, type SchemaType } from '../../../data/schema.ts'
@@ -47,7 +47,7 @@ const EMPTY: Readonly<Partial<Record<SchemaType, unknown>>> = {
   double: 0,
 }
 
-/** Only the database can compute a function, so it counts as zero. Debezium has no defaults for other types. */
+/** Only the database can evaluate a function default, so it maps to zero. Debezium has no defaults for other types. */
 const ZEROS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     '': 'bpchar varchar text xml',
@@ -77,15 +77,12 @@ function defaultOf({ default: expression, type, typeName }: PostgresColumn, { sc
   try {
     return read(scale === undefined ? text : decimalToText(decimalToBytes(text, scale), scale))
   } catch {
-    // A default such as NaN has no value in the schema. Rows that have it are read as all others.
+    // The schema cannot represent a default such as NaN. Rows with that value are handled as usual.
     return undefined
   }
 }
 
-/**
- * Stands for a large value that is not in the log. null would look like a real value, so each type has the placeholder
- * in a form that it can hold.
- */
+/** The placeholder for an unchanged TOAST value, in a form that the type can hold. null would look like real data. */
 function markerOf(schema: Schema, placeholder: string): unknown {
   const bytes = Buffer.from(placeholder)
   const { type, name } = schema
@@ -129,7 +126,7 @@ const SIZES: ReadonlyMap<string | null, readonly [length: number, scale: number]
   ['float8', [17, 17]],
   ['date', [13, 0]],
 ])
-/** Without the digits after the second. */
+/** Excluding fractional seconds. */
 const TIME_LENGTHS: ReadonlyMap<string | null, number> = new Map([
   ['time', 8],
   ['timetz', 14],

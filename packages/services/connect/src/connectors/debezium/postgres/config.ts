@@ -52,7 +52,7 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   'database.initial.statements': string('Statements that each new connection runs. `;;` is a semicolon in one.', {
     default: '',
   }),
-  'plugin.name': string('The form of the log. Ottla reads only pgoutput.', {
+  'plugin.name': string('The logical decoding plugin. Ottla supports only pgoutput.', {
     default: 'pgoutput',
     oneOf: ['pgoutput'],
   }),
@@ -90,10 +90,12 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   'message.prefix.exclude.list': patterns('prefixes of `pg_logical_emit_message` to leave out'),
   'schema.include.list': patterns('schemas to read'),
   'schema.exclude.list': patterns('schemas to leave out'),
-  'unavailable.value.placeholder': string('Stands for a large value that has not changed and is not in the log.', {
+  'unavailable.value.placeholder': string('The placeholder for an unchanged TOAST value, which the log omits.', {
     default: '__debezium_unavailable_value',
   }),
-  'status.update.interval.ms': int('How often the database hears how far the connector is.', { default: 10_000 }),
+  'status.update.interval.ms': int('How often the connector reports its position to the database.', {
+    default: 10_000,
+  }),
 }
 
 export interface IdentityRule {
@@ -103,7 +105,7 @@ export interface IdentityRule {
   readonly index: string | null
 }
 
-/** Reads `replica.identity.autoset.values`. null: the string has another form. */
+/** Parses `replica.identity.autoset.values`. Returns null if the syntax is invalid. */
 export function identitiesIn(text: string): readonly IdentityRule[] | null {
   const parts = text.split(',').filter((part) => part.trim() !== '')
   const found = parts.map((part) => /^([^\s:]+):(default|full|nothing|index (\w+))$/i.exec(part.trim()))

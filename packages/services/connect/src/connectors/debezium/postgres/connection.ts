@@ -8,7 +8,7 @@ import type { PostgresConfig } from './config.ts'
 
 const CONNECT_LIMIT_MS = 10_000
 const TEXTS = { getTypeParser: () => (text: string) => text }
-/** Values in the log have the same form as those of queries. */
+/** Ensures that the log and query results format values identically. */
 const SETTINGS = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on`
 
 export interface TextResult {
@@ -23,7 +23,7 @@ export class PostgresConnection {
     this.client = client
   }
 
-  /** With `replication`, the connection also understands the commands of replication. */
+  /** With `replication`, the connection also accepts replication commands. */
   static async open(config: PostgresConfig, replication: boolean = false): Promise<PostgresConnection> {
     const [mode, tls] = [config['database.sslmode'], tlsOf(config)]
     try {
@@ -55,7 +55,7 @@ export class PostgresConnection {
       ...(replication ? { replication: 'database' } : {}),
     }
     const client = new pg.Client(options)
-    // Without a listener, a lost connection would end the worker. The next statement fails.
+    // Without a listener, a lost connection would crash the worker. The next statement fails.
     client.on('error', () => {})
     await client.connect()
     const initial = config['database.initial.statements'].match(/(?:[^;]|;;)+/g) ?? []

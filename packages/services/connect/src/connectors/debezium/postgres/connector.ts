@@ -1,6 +1,4 @@
-/**
- * Changes of PostgreSQL's tables. The settings, the records and the stored offsets are those of Debezium's connector.
- */
+/** Change data capture for PostgreSQL, compatible with Debezium's settings, records and offsets. */
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
@@ -43,9 +41,9 @@ class Capture {
   readonly #context: Context
   readonly #config: PostgresConfig
   readonly #stream: ChangeStream
-  /** Where a new connection goes on. null: it begins with a snapshot. */
+  /** Where to resume after reconnecting, or null to start with a snapshot. */
   #position: Position | null
-  /** The last offset that the worker got, and the last one that it has stored. */
+  /** The last offset passed to the worker, and the last one that it committed. */
   #sent: Fields | null = null
   #stored: Fields | null = null
   #replication: Replication | null = null

@@ -63,7 +63,7 @@ function polygon(ring: readonly number[]): Buffer {
   return wkbOf([3, 1, ring.length / 2], ring)
 }
 
-/** The first byte says little-endian. `header` has the type and the counts. */
+/** The first byte marks little-endian. `header` holds the type and the counts. */
 function wkbOf(header: readonly number[], coordinates: readonly number[]): Buffer {
   const wkb = Buffer.alloc(1 + header.length * 4 + coordinates.length * 8)
   let at = wkb.writeUInt8(1)

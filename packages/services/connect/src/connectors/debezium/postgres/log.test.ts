@@ -43,7 +43,7 @@ async function read(offset: Fields): Promise<SourceRecord[]> {
   return found
 }
 
-it('goes on after each stored offset without a loss or a double', async () => {
+it('resumes from any stored offset without loss or duplicates', async () => {
   const begin = { lsn: 5, snapshot: 'INITIAL', snapshot_completed: true }
   const all = await read(begin)
   const ids = (records: readonly SourceRecord[]): unknown[] => records.map(({ key }) => (key as Fields)['id'])
@@ -54,6 +54,6 @@ it('goes on after each stored offset without a loss or a double', async () => {
   expect(all[3]!.offset).toMatchObject({ lsn_commit: 21, lsn_proc: 9, txId: 6 })
 })
 
-it('begins again if the snapshot was not completed', () => {
+it('starts over if the snapshot was not completed', () => {
   expect(positionOf({ lsn: 5, snapshot: 'INITIAL', snapshot_completed: false })).toBeNull()
 })

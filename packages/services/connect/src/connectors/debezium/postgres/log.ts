@@ -14,9 +14,9 @@ const NO_TABLE: TableName = { schema: '', table: '' }
 
 interface Known {
   readonly relation: Relation
-  /** null: the connector does not read this table. */
+  /** null if the connector does not read this table. */
   readonly table: PostgresTable | null
-  /** Columns that are required today, but have NULL in the log. */
+  /** Columns that are NOT NULL now, but were NULL in a logged change. */
   readonly nullable: readonly string[]
 }
 
@@ -30,7 +30,7 @@ export class PostgresLog {
   #origin: Origin['replicated'] = null
   /** The end of the last transaction that this connection has read. */
   #lastCommit: bigint | null = null
-  /** The number of the change among those with the same place in the log. */
+  /** The index of the change among those with the same LSN. */
   #row = 0
   #lsn = 0n
   #position: Position
@@ -44,7 +44,7 @@ export class PostgresLog {
     if (start.change !== null) this.#lastCommit = start.commit
   }
 
-  /** Where a new connection must go on. */
+  /** Where to resume after reconnecting. */
   get position(): Position {
     return this.#position
   }
@@ -84,7 +84,7 @@ export class PostgresLog {
 
   #knownAs(id: number): Known {
     const known = this.#known.get(id)
-    if (known === undefined) throw new Error('the log has a change of an unknown table')
+    if (known === undefined) throw new Error('the log has a change for an unknown table')
     return known
   }
 
@@ -112,14 +112,14 @@ export class PostgresLog {
       const place = this.#next(lsn, 'message')
       return place === null ? [] : this.#messageRecords(message, this.#source(NO_TABLE, lsn), place)
     }
-    // It comes between transactions. One that was sent in part may still follow, so `change` stays.
+    // The message arrives between transactions. A partially sent transaction may still follow, so `change` is kept.
     this.#lastCommit = lsn
     this.#commitUs = BigInt(Date.now()) * 1000n
     this.#position = { ...this.#position, commit: lsn }
     return this.#messageRecords(message, { ...this.#source(NO_TABLE, lsn), txId: null }, this.#place('message'))
   }
 
-  /** Counts a change. null: it was sent before the connector started again. */
+  /** Advances past a change. Returns null if it was already sent before a restart. */
   #next(lsn: bigint, kind: string): Place | null {
     this.#row = lsn === this.#lsn ? this.#row + 1 : 0
     this.#lsn = lsn

@@ -8,7 +8,7 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
     'snapshot.isolation.mode',
     'snapshot.locking.mode',
   ]),
-  noEffect('The connector connects again until it succeeds, and it always uses TCP keep-alive.', [
+  noEffect('The connector reconnects until it succeeds, and it always uses TCP keep-alive.', [
     'slot.max.retries',
     'slot.retry.delay.ms',
     'lsn.flush.timeout.ms',
@@ -34,7 +34,7 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
     ['connector', 'connector_and_driver'],
   ),
   refused(
-    'The connector goes on at the later of both positions.',
+    'The connector resumes at the later of both positions.',
     ['offset.mismatch.strategy'],
     ['no_validation', 'trust_greater_lsn'],
   ),
@@ -50,7 +50,7 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
     ['io.debezium.schema.SchemaTopicNamingStrategy'],
   ),
   refused(
-    'It needs a Java class.',
+    'It requires a Java class.',
     ['sourceinfo.struct.maker'],
     ['io.debezium.connector.postgresql.PostgresSourceInfoStructMaker'],
   ),

@@ -1,9 +1,6 @@
 /** Reads the messages of PostgreSQL's plugin `pgoutput`, version 1 of its protocol. */
 
-/**
- * A value as its text. `undefined`: the value is stored outside the row and has not changed, so the log does not have
- * it.
- */
+/** A value in text form, or `undefined` for an unchanged TOAST value, which the log omits. */
 export type LogValue = string | null | undefined
 export type LogRow = readonly LogValue[]
 
@@ -19,11 +16,11 @@ export interface Relation {
 
 export interface RelationColumn {
   readonly name: string
-  /** The number of the type in `pg_type`. */
+  /** The type's OID. */
   readonly type: number
   /** Such as the length of a varchar. -1: none. */
   readonly modifier: number
-  /** Whether the log has this column of an old row. */
+  /** Whether the column is part of the replica identity, and so of before images. */
   readonly isIdentity: boolean
 }
 
@@ -32,7 +29,7 @@ export interface EmittedMessage {
   readonly kind: 'message'
   readonly isTransactional: boolean
   readonly prefix: string
-  /** One character for each byte. */
+  /** Decoded as Latin-1. */
   readonly content: string
 }
 
@@ -53,11 +50,11 @@ export type LogMessage =
   | Relation
   | RowChange
 
-/** 2000-01-01 in µs since 1970. */
+/** 2000-01-01 in epoch microseconds. */
 const EPOCH_US = 946_684_800_000_000n
 const CHANGES = { I: 'insert', U: 'update', D: 'delete' } as const
 
-/** null: a message that no connector needs. */
+/** null for a message that no connector needs. */
 export function readMessage(bytes: Buffer): LogMessage | null {
   const from = new Cursor(bytes)
   const type = from.letter()
@@ -145,7 +142,7 @@ class Cursor {
     return this.#bytes.readBigInt64BE(this.#skip(8))
   }
 
-  /** Ends with a zero. */
+  /** Reads a NUL-terminated string. */
   text(): string {
     const text = this.#text(this.#bytes.indexOf(0, this.#at) - this.#at)
     this.#skip(1)

@@ -3,18 +3,18 @@ import { exactNumber } from '../../../converters/simple.ts'
 import type { Fields } from '../../../data/values.ts'
 
 export interface Position {
-  /** Transactions that ended before this place are done. */
+  /** Transactions that committed before this LSN have been fully sent. */
   readonly commit: bigint
   /** The last change that was sent, in the next transaction. */
   readonly change: {
     readonly transaction: number
     readonly lsn: bigint
-    /** Several rows may have the same place in the log. This is the number of the row there. */
+    /** The index of the row among those with the same LSN. */
     readonly row: number
   } | null
 }
 
-/** null: no snapshot was completed. */
+/** null if no snapshot was completed. */
 export function positionOf(offset: Fields | null): Position | null {
   if (offset === null) return null
   const {

@@ -26,7 +26,7 @@ export async function preparePublication(
   }
 }
 
-/** The tables that hold each chosen row once: either partitioned tables or their partitions. */
+/** The tables that cover each captured row exactly once: either partitioned tables or their partitions. */
 export function distinctTables(chosen: readonly ListedTable[], viaRoot: boolean): readonly ListedTable[] {
   if (viaRoot) return chosen.filter(({ ancestors }) => !chosen.some(({ id }) => ancestors.includes(id)))
   return chosen.filter(({ id }) => !chosen.some(({ ancestors }) => ancestors.includes(id)))
@@ -45,8 +45,7 @@ async function publish(
   const distinct = distinctTables(chosen, viaRoot)
   if (!viaRoot && found?.pubviaroot !== true) await checkPartitions(connection, distinct)
   const tables = `TABLE ${distinct.map(sqlName).join(', ')}`
-  if (mode === 'filtered' && distinct.length === 0)
-    throw new ConfigError('no table of the database fits table.include.list')
+  if (mode === 'filtered' && distinct.length === 0) throw new ConfigError('no table matches table.include.list')
   const option = '(publish_via_partition_root = true)'
   if (found === undefined) {
     if (mode === 'disabled') {
@@ -65,7 +64,7 @@ async function publish(
   await connection.query(change)
 }
 
-/** The log names the partition of a row. If only its table is chosen, no row would ever arrive. */
+/** The log attributes rows to partitions. If only the parent table is captured, no row would ever arrive. */
 async function checkPartitions(connection: PostgresConnection, tables: readonly ListedTable[]): Promise<void> {
   for (const { id, schema, table } of tables.filter(({ isPartitioned }) => isPartitioned)) {
     if ((await connection.query('SELECT 1 FROM pg_inherits WHERE inhparent = $1', [id])).length === 0) continue
@@ -86,7 +85,7 @@ async function setIdentities(
     const name = `${table.schema}.${table.table}`
     const [rule, other] = rules.filter((_rule, at) => matchers[at]!(name))
     if (other !== undefined) throw new ConfigError(`two patterns of replica.identity.autoset.values match ${name}`)
-    // The statement waits for all other users of the table, so it runs only if it changes something.
+    // The statement takes an exclusive lock, so it runs only when needed.
     if (rule === undefined || (rule.index === null && rule.identity.startsWith(table.identity))) continue
     const identity = rule.index === null ? rule.identity : `USING INDEX ${rule.index}`
     await connection.query(`ALTER TABLE ${sqlName(table)} REPLICA IDENTITY ${identity}`)

@@ -6,9 +6,9 @@ import { wrapped } from '../../jdbc/postgres-errors.ts'
 import { EventQueue, type FlowControl } from '../event-queue.ts'
 import { type LogMessage, readMessage } from './pgoutput.ts'
 
-/** 2000-01-01 in ms since 1970. */
+/** 2000-01-01 in epoch milliseconds. */
 const EPOCH_MS = 946_684_800_000
-/** The first letters of the two kinds of messages. */
+/** The type byte of a replication message. */
 const DATA = 0x77
 
 export interface LogEntry {
@@ -17,7 +17,7 @@ export interface LogEntry {
   readonly message: LogMessage
 }
 
-/** What `pg` gives to a query that reads the messages of the server itself. */
+/** The connection that `pg` passes to a custom query. */
 interface Wire {
   query(text: string): void
   sendCopyFromChunk(chunk: Buffer): void
@@ -29,15 +29,12 @@ export class Replication {
   #wire: Wire | null = null
   /** The server has sent everything before this position. */
   #received = 0n
-  /** The database may forget its log up to here. */
+  /** The server may discard WAL up to this LSN. */
   #confirmed: bigint
   readonly #command: string
   readonly #isStored: () => boolean
 
-  /**
-   * `hasMessages` asks for those of `pg_logical_emit_message`.
-   * `isStored` tells whether all records of the processed messages are stored.
-   */
+  /** `hasMessages` requests logical decoding messages. `isStored` reports whether all emitted records are committed. */
   constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
     this.#confirmed = start
     this.#isStored = isStored
@@ -45,7 +42,7 @@ export class Replication {
     this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${lsnText(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
   }
 
-  /** Sends how far this program is every `intervalMs`. The server closes a connection that says nothing. */
+  /** Sends a standby status update every `intervalMs`, because the server closes silent connections. */
   async *entries(client: pg.Client, intervalMs: number, signal: AbortSignal): AsyncIterable<readonly LogEntry[]> {
     client.query(this as unknown as pg.Submittable)
     client.on('end', () => this.#inbox.fail(new RetriableError('the database has closed the connection')))
@@ -59,14 +56,13 @@ export class Replication {
     }
   }
 
-  /** The next report tells the database that it may forget its log up to here. */
+  /** The next status update allows the server to discard WAL up to `lsn`. */
   confirm(lsn: bigint): void {
     if (lsn > this.#confirmed) this.#confirmed = lsn
   }
 
   #report(): void {
-    // The log also has changes of other tables. Without this, it would grow while the tables of this connector do not
-    // change.
+    // Otherwise WAL from other tables would accumulate while the captured tables are idle.
     if (this.#inbox.isIdle && this.#isStored()) this.confirm(this.#received)
     const status = Buffer.alloc(34)
     status.write('r')
@@ -87,12 +83,12 @@ export class Replication {
   handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
     const lsn = chunk.readBigInt64BE(1)
     if (chunk[0] === DATA) {
-      // `pg` uses the buffer again after this call.
+      // `pg` reuses the buffer after this call.
       const message = readMessage(chunk.subarray(25))
       if (message !== null) this.#inbox.push({ lsn, message }, this.#wire!.stream)
       return
     }
-    // A sign of life. The last byte asks for a response.
+    // A keepalive. Its last byte requests a reply.
     this.#received = lsn
     if (chunk[17] === 1) this.#report()
   }

@@ -4,10 +4,10 @@ import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { lsnOf } from './replication.ts'
 
-/** The place in the log that belongs to a snapshot. Later changes are in the log, and earlier ones in the tables. */
+/** An exported snapshot, and the LSN that it is consistent with. */
 export interface SlotSnapshot {
   readonly lsn: bigint
-  /** Another connection can import it until this one runs its next command. */
+  /** The snapshot's name. Other connections can import it until the exporting one runs its next command. */
   readonly snapshot: string
 }
 
@@ -24,7 +24,7 @@ export async function slotState(
   return rows[0]!.lost ? 'lost' : 'ready'
 }
 
-/** The slot stays when the connection ends. From then on, the database keeps its log. */
+/** The slot outlives the connection, and makes the server retain WAL. */
 export async function createSlot(replication: PostgresConnection, name: string): Promise<SlotSnapshot> {
   return await create(replication, `"${name}"`)
 }
@@ -39,12 +39,12 @@ export async function dropSlot(connection: PostgresConnection, config: PostgresC
   }
 }
 
-/** Only gives a snapshot for a slot that is there already. */
+/** Exports a snapshot when the connector's own slot already exists. */
 export async function temporarySlot(replication: PostgresConnection, config: PostgresConfig): Promise<SlotSnapshot> {
   return await create(replication, `"${temporaryName(config)}" TEMPORARY`)
 }
 
-/** The database would keep its log for this slot too. */
+/** The temporary slot would otherwise retain WAL too. */
 export async function dropTemporarySlot(replication: PostgresConnection, config: PostgresConfig): Promise<void> {
   await replication.query(`DROP_REPLICATION_SLOT "${temporaryName(config)}"`)
 }

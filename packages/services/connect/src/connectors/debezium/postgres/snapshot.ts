@@ -1,4 +1,4 @@
-/** Reads whole tables, as they were at one moment. */
+/** Takes a consistent snapshot of PostgreSQL tables. */
 import type { SourceRecord } from '../../../connector.ts'
 import { exactNumber } from '../../../converters/simple.ts'
 import { quoted } from '../../jdbc/database.ts'
@@ -18,9 +18,7 @@ interface Row {
   readonly values: TextRow
 }
 
-/**
- * The offset of the last record says that the snapshot is complete. Without it, the next start reads everything again.
- */
+/** The last record's offset marks the snapshot as complete. Until it is committed, a restart repeats the snapshot. */
 export async function* readSnapshot(
   connection: PostgresConnection,
   config: PostgresConfig,
@@ -74,7 +72,7 @@ async function* readRows(
   for (const listed of read.filter(({ schema, table }) => tables.chosen.isInSnapshot([schema, table]))) {
     const table = await tables.current(listed)
     const { columns } = table.captured.layout
-    // The user may have no right to read a column that is left out.
+    // The user may lack permission to read excluded columns.
     const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoted(name)))
     const own = tables.chosen.snapshotQuery([table.schema, table.table])
     await connection.query(

@@ -28,9 +28,9 @@ export interface Origin {
   readonly lastCommit: bigint | null
   readonly lsn: bigint
   readonly transaction: number
-  /** When the transaction ended, in µs since 1970. */
+  /** When the transaction ended, in epoch microseconds. */
   readonly commitUs: bigint
-  /** The database from which this one has replicated the change. */
+  /** The replication origin, if the change came from another database. */
   readonly replicated: { readonly name: string; readonly lsn: bigint } | null
 }
 

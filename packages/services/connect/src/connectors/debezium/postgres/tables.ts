@@ -1,4 +1,4 @@
-/** Asks PostgreSQL for its tables. */
+/** Queries PostgreSQL's catalog for table definitions. */
 
 import { ConfigError } from '../../../errors.ts'
 import { pause } from '../../../timers.ts'
@@ -19,7 +19,7 @@ interface ColumnRow {
   readonly modifier: number
   readonly isRequired: boolean
   readonly default: string | null
-  /** The place in the key, from 0 on. */
+  /** The zero-based position in the key. */
   readonly key: number | null
 }
 
@@ -39,18 +39,18 @@ WHERE attrelid = coalesce($2::oid, to_regclass($1)) AND attnum > 0 AND NOT attis
 interface TypeRow {
   readonly id: number
   readonly name: string
-  /** False for types of users, which may have the name of a known one. */
+  /** False for user-defined types, which may share the name of a built-in type. */
   readonly isBase: boolean
-  /** For a domain: the type behind it, and its modifier. 0: no domain. */
+  /** The base type and modifier of a domain. 0 for other types. */
   readonly base: number
   readonly modifier: number
-  /** 0: no array. */
+  /** The element type of an array. 0 for other types. */
   readonly element: number
   readonly labels: string[] | null
   readonly moneyScale: number
 }
 
-/** Also the types behind domains and in arrays. */
+/** Includes the base types of domains and the element types of arrays. */
 const TYPES = `
 WITH RECURSIVE used (id) AS (
   SELECT unnest($1::oid[]) UNION SELECT unnest(ARRAY[typbasetype, typelem]) FROM used JOIN pg_type ON oid = id
@@ -71,7 +71,7 @@ WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND n
 /** A transaction holds this lock until other connections see its changes. */
 const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
 const POLL_INTERVAL_MS = 20
-/** With synchronous replication, the transaction may wait for this connector. So the connector gives up. */
+/** With synchronous replication, the transaction may be waiting for this connector, so polling is bounded. */
 const MAX_LOOKS = 250
 
 export interface TableName {
@@ -92,7 +92,7 @@ export interface ListedTable extends TableName {
 
 export interface PostgresTable extends TableName {
   readonly captured: CapturedTable
-  /** The names of all values of a row. */
+  /** All column names, in row order. */
   readonly columns: readonly string[]
 }
 
@@ -108,21 +108,21 @@ export class PostgresTables {
     this.chosen = new TableFilter(context, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
   }
 
-  /** The chosen tables, in the order of `table.include.list`. */
+  /** The captured tables, in the order of `table.include.list`. */
   async list(): Promise<readonly ListedTable[]> {
     const all = await this.#connection.query<ListedTable>(TABLES, [this.#config['publication.name']])
     return this.chosen.among(all, ({ schema, table }) => [schema, table])
   }
 
-  /** A chosen table as it is now. */
+  /** A captured table as it is now. */
   async current(name: TableName): Promise<PostgresTable> {
     const columns = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
     return await this.#described(name, columns, keyOf(columns))
   }
 
   /**
-   * A table as the log describes it in `transaction`. null: the connector does not read it. The log does not say which
-   * columns were required at that time. Those in `nullable` were not.
+   * A table as the log describes it in `transaction`, or null if it is not captured. The log omits nullability, so
+   * `nullable` lists the columns known to have allowed NULL at the time.
    */
   async logged(relation: Relation, transaction: number, nullable: readonly string[]): Promise<PostgresTable | null> {
     if (!this.chosen.has([relation.schema, relation.table])) return null
@@ -166,10 +166,7 @@ export class PostgresTables {
     return null
   }
 
-  /**
-   * The log has a transaction a moment before queries see it. Until then, they would miss its new tables, keys and
-   * defaults.
-   */
+  /** A transaction reaches the log just before it becomes visible. Until then, catalog queries would miss its DDL. */
   async #untilVisible(transaction: number): Promise<void> {
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
@@ -184,8 +181,8 @@ function keyOf(columns: readonly ColumnRow[]): string[] {
 }
 
 /**
- * `now` is the key that the table has today. With the default replica identity, the log marks the primary key of its
- * own time. So a row keeps its key if the table was changed or dropped since.
+ * `now` is the table's current key. With the default replica identity, the log flags the primary key at the time of the
+ * change, so rows keep their key even if the table has since been altered or dropped.
  */
 function loggedKey({ columns, identity }: Relation, now: readonly string[]): readonly string[] {
   const names = (some: readonly RelationColumn[]): string[] => some.map(({ name }) => name)

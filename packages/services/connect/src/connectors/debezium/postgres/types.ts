@@ -7,9 +7,9 @@ import { DAY_US, dayOf, durationUs, isoDuration, isoTime, isoTimestamp, microsOf
 import { binaryType, type ColumnType, integerOf, NotFiniteError, type TypeModes, temporalType } from '../types.ts'
 import { GEOMETRIES } from './geometry.ts'
 
-/** A type without its domains. */
+/** A type with its domains resolved. */
 export interface TypeName {
-  /** The name in `pg_type`, such as `int4`. null: a type that a user has defined. */
+  /** The name in `pg_type`, such as `int4`. null for a type that a user has defined. */
   readonly name: string | null
   /** Such as the length of a varchar. -1: none. */
   readonly modifier: number
@@ -69,7 +69,7 @@ const TYPES: ReadonlyMap<string, ColumnType> = new Map(
   } satisfies Record<string, ColumnType>),
 )
 
-/** null: the connector does not know this type, and leaves it out. */
+/** null if the connector does not know this type, and leaves it out. */
 export function typeOf(type: TypeName, modes: PostgresModes): ColumnType | null {
   const { element } = type
   if (element !== null) return arrayOf(typeOf(element, modes), element.name === 'box' ? ';' : ',')
@@ -111,7 +111,7 @@ function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): 
   }
 }
 
-/** The scale has 11 bits and a sign. null: the column takes any number. */
+/** The scale is a signed 11-bit field. Returns null for an unconstrained NUMERIC. */
 export function digitsOfNumeric(modifier: number): { precision: number; scale: number } | null {
   return modifier < 4 ? null : { precision: (modifier - 4) >> 16, scale: ((modifier - 4) << 21) >> 21 }
 }
@@ -151,7 +151,7 @@ function numeric(modifier: number, mode: string): ColumnType {
   return { schema: { ...decimalSchema(digits.scale), parameters }, read: finite, empty }
 }
 
-/** The locale chooses the symbols, so only the digits and the sign of `-$1,234.50` or `(1.234,50 €)` count. */
+/** Symbols depend on the locale, so only the digits and sign of `-$1,234.50` or `(1.234,50 €)` are used. */
 function money({
   moneyScale,
   'money.fraction.digits': scale,
@@ -183,7 +183,7 @@ function interval(mode: string): ColumnType {
   return { schema: named({ type: 'int64' }, 'time.MicroDuration'), read: (value) => integerOf(durationUs(value), 64) }
 }
 
-/** The last bit is in the first byte. Zeros before the first 1 have no bytes. */
+/** Little-endian, without leading zero bytes. */
 function bits(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (value) => value === '1' }
   const schema = named({ type: 'bytes' }, 'data.Bits')

@@ -1,4 +1,4 @@
-/** Reads a table in chunks, in the order of its key, while others change it. */
+/** Reads a table in key-ordered chunks while it is being modified. */
 import type { SourceRecord } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
@@ -6,11 +6,11 @@ import { quoted } from '../../jdbc/database.ts'
 import type { CapturedTable, SeenChange, TextRow } from '../envelope.ts'
 import type { Name } from '../table-filter.ts'
 
-/** What incremental snapshots and heartbeats need of a database. Names in SQL have double quotes. */
+/** The database access for incremental snapshots and heartbeats. SQL identifiers are double-quoted. */
 export interface SnapshotDatabase {
-  /** The chosen tables. */
+  /** The captured tables. */
   names(): Promise<readonly Name[]>
-  /** One of the tables that `names` has returned last, as it is now. */
+  /** The current definition of a table from the latest `names` call. */
   table(name: Name): Promise<SnapshotTable>
   /** The values have the same form as in the log. */
   rows(sql: string): Promise<readonly TextRow[]>
@@ -22,11 +22,11 @@ export interface SnapshotDatabase {
 
 export interface SnapshotTable {
   readonly captured: CapturedTable
-  /** What FROM must name. */
+  /** The FROM clause. */
   readonly from: string
   /** The fields of `source` that name the table. */
   readonly source: Fields
-  /** Each value of a row: its column, what SELECT must ask for, and how SQL writes such a value. */
+  /** For each column: its name, SELECT expression and literal formatter. */
   readonly columns: readonly {
     readonly name: string
     readonly selected: string
@@ -40,7 +40,7 @@ export type Key = readonly string[]
 export class Chunks {
   readonly #database: SnapshotDatabase
   readonly #table: SnapshotTable
-  /** The columns that tell rows apart, and the indexes of those that order them. */
+  /** The columns that identify a row, and the indexes of the sort columns. */
   readonly #identity: readonly string[]
   readonly #order: readonly number[]
   readonly #filter: string
@@ -62,7 +62,7 @@ export class Chunks {
     })
   }
 
-  /** Later rows are new, so the log has them. null: there are no rows. */
+  /** The highest key, or null if the table is empty. Rows beyond it are new, and arrive through the log. */
   async lastKey(): Promise<Key | null> {
     const { columns } = this.#table.captured.layout
     for (const at of this.#order.filter((one) => columns[one]?.schema.optional ?? columns[one] === null)) {
@@ -76,7 +76,7 @@ export class Chunks {
 
   async read(after: Key | null, last: Key, size: number): Promise<Chunk> {
     const range = `${after === null ? 'true' : this.#compared(after, '>', '>')} AND ${this.#compared(last, '<', '<=')}`
-    // One more row shows whether the table goes on, and whether the last key is unique.
+    // One extra row reveals whether more follow, and whether the last key is unique.
     const rows = await this.#select(range, '', size + 1)
     const byIdentity = new Map(rows.map((row) => [identityOf(this.#table.captured, this.#identity, row), row]))
     if (byIdentity.size < rows.length) throw new ConfigError(`two rows have the same ${this.#identity.join(', ')}`)
@@ -94,7 +94,7 @@ export class Chunks {
     )
   }
 
-  /** `strict` compares all columns but the last one. */
+  /** `strict` is the operator for all columns but the last. */
   #compared(key: Key, strict: string, operator: string): string {
     if (key.length !== this.#order.length) throw new ConfigError('the key of the table has changed')
     const names = this.#order.map((at) => this.#name(at))
@@ -116,9 +116,7 @@ export class Chunks {
   }
 }
 
-/**
- * Rows that were read, and wait for their watermark in the log. Until it comes, the log may have newer states of them.
- */
+/** Rows buffered until their watermark appears in the log. Changes before the watermark may supersede them. */
 export class Chunk {
   /** The key of the last row. null: this is the last chunk. */
   readonly end: Key | null
@@ -133,7 +131,7 @@ export class Chunk {
     this.end = end
   }
 
-  /** A row leaves the chunk if a record had all of it. Otherwise it takes the values that the log has. */
+  /** Drops a buffered row if a change event has carried all its values. Otherwise merges the logged values into it. */
   apply({ table, change: { op, before, after }, isSent }: SeenChange): void {
     const { name, names } = table.layout
     if (name.join('.') !== this.#table.captured.layout.name.join('.')) return
@@ -151,7 +149,7 @@ export class Chunk {
     )
   }
 
-  /** The rows are as they were at the watermark, so they get its place in the log. */
+  /** The rows are current as of the watermark, so they take its log position. */
   records({ change, source, offset }: SeenChange): SourceRecord[] {
     const origin = { ...change.source, ...this.#table.source, snapshot: 'incremental' }
     return [...this.#rows.values()].flatMap((after) =>

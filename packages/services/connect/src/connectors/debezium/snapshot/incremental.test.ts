@@ -144,7 +144,7 @@ class Shop {
 const ALL = { 'data-collections': ['main.*'] }
 
 it.each(Array.from({ length: 40 }, (_, seed) => seed))(
-  'gives an equal copy despite changes and failures: %i',
+  'produces an exact copy despite concurrent changes and failures: %i',
   async (seed) => {
     let draws = 0
     const below = (limit: number): number => (crc32(`${seed} ${draws++}`) >>> 8) % limit
@@ -172,7 +172,7 @@ it.each(Array.from({ length: 40 }, (_, seed) => seed))(
   },
 )
 
-it('goes on after the last stored chunk, and waits while it is paused', async () => {
+it('resumes after the last stored chunk, and waits while it is paused', async () => {
   const shop = new Shop()
   shop.signal('execute-snapshot', ALL)
   shop.meanwhile = () => (shop.reads.length === 8 ? shop.signal('pause-snapshot') : undefined)
@@ -199,7 +199,7 @@ it.each([
   [{ ...ALL, 'additional-conditons': [] }, 'additional-conditons is unknown'],
   [{ ...ALL, 'additional-condition': 'color = 1' }, 'no such column'],
   [{ 'data-collections': ['other'] }, 'matches no table'],
-])('logs the wrong signal %j, and goes on', async (data, reason) => {
+])('logs and skips the invalid signal %j', async (data, reason) => {
   const shop = new Shop()
   shop.signal('execute-snapshot', data)
   await shop.follow()

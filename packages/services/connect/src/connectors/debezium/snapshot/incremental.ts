@@ -13,9 +13,9 @@ import { isSignalTable } from '../table-filter.ts'
 import { type Chunk, Chunks, type Key, type SnapshotDatabase } from './chunks.ts'
 import { requestOf, type Signal } from './signals.ts'
 
-/** The field of the offset with the tables that wait. It is Debezium's, so either program can go on with them. */
+/** The offset field that lists pending tables. It is Debezium's, so either implementation can resume them. */
 const TABLES = 'incremental_snapshot_collections'
-/** Debezium stores keys in Java's serialization. After a change of the program, the current table begins again. */
+/** Debezium stores keys with Java serialization, so switching implementations restarts the current table. */
 const PROGRESS = 'ottla_incremental_snapshot'
 
 interface Job {
@@ -26,7 +26,7 @@ interface Job {
 
 interface State {
   readonly jobs: readonly Job[]
-  /** Signals that are read, but not carried out yet. */
+  /** Signals received but not yet executed. */
   readonly signals: readonly Signal[]
   /** For the first job: the last key that was sent, and the one at which it ends. */
   readonly after: Key | null
@@ -48,7 +48,7 @@ export class IncrementalSnapshots {
     if (offset !== null && context.config['signal.data.collection'] !== '') this.#set(stateOf(offset))
   }
 
-  /** The part of each offset from which a new task goes on. */
+  /** The offset fields from which a restarted task resumes. */
   get stored(): Fields {
     return this.#stored
   }
@@ -58,7 +58,7 @@ export class IncrementalSnapshots {
     this.#waiting = null
   }
 
-  /** Takes each change of the log. Returns the rows of the chunk if the change is its watermark. */
+  /** Called forevery streamed change. Returns the chunk's rows if the change is its watermark. */
   observe(seen: SeenChange): SourceRecord[] {
     const { config } = this.#context
     const { name, columns } = seen.table.layout
@@ -81,10 +81,10 @@ export class IncrementalSnapshots {
     return []
   }
 
-  /** Carries out signals, and reads the next chunk if none waits. Returns true if `stored` has changed. */
+  /** Executes signals, and reads the next chunk unless one is pending. Returns true if `stored` has changed. */
   async advance(database: SnapshotDatabase): Promise<boolean> {
     const before = this.#state
-    // Only a user can repair a wrong signal, with a new one. A failed task would meet the old one again and again.
+    // An invalid signal must not fail the task, which would encounter it again after every restart.
     const reasonOf = (error: unknown): string => {
       if (database.isRetriable(error)) throw error
       return (error as Error).message
@@ -138,7 +138,8 @@ export class IncrementalSnapshots {
       names.find((one) => one.join('.') === table),
       names.find((one) => isSignalTable(config, one)),
     ]
-    if (name === undefined || signals === undefined) throw new ConfigError('the table or the signal table is gone')
+    if (name === undefined || signals === undefined)
+      throw new ConfigError('the table or the signal table no longer exists')
     const chunks = new Chunks(database, await database.table(name), filter, surrogateKey)
     const [id, into] = [randomUUID(), signals.map(quoted).join('.')]
     const mark = (edge: string): Promise<void> =>
@@ -146,7 +147,7 @@ export class IncrementalSnapshots {
     const last = this.#state.last ?? (await chunks.lastKey())
     if (last === null) return this.#endJob('an incremental snapshot is complete')
     if (last !== this.#state.last) this.#set({ last })
-    // Queries see a commit a moment after the log has it. This later commit gives it that moment.
+    // A commit becomes visible shortly after it is logged. This extra commit lets earlier ones become visible.
     await mark('open')
     const chunk = await chunks.read(this.#state.after, last, config['incremental.snapshot.chunk.size'])
     if (this.#deletesWatermarks) await database.execute(`DELETE FROM ${into} WHERE id = '${id}-open'`)

@@ -1,9 +1,9 @@
-/** What the snapshots of all databases share. */
+/** Snapshot logic shared by all databases. */
 import { ConfigError } from '../../../errors.ts'
 import type { CaptureConfig } from '../config.ts'
 import type { CapturedTable, TextRow } from '../envelope.ts'
 
-/** What `snapshot.mode` asks for. */
+/** The behaviour that `snapshot.mode` selects. */
 export interface SnapshotPlan {
   /** Whether a stored offset is ignored. */
   readonly isRepeated: boolean
@@ -34,8 +34,7 @@ export function snapshotPlan(config: CaptureConfig): SnapshotPlan {
 }
 
 /**
- * For a user's query, whose columns are `selected`. Returns a function that puts its values into the order of the
- * table. Columns that the query does not have are NULL.
+ * Returns a function that reorders the `selected` columns of a custom query into table order. Missing ones are NULL.
  */
 export function arranging({ layout }: CapturedTable, selected: readonly string[]): (row: TextRow) => TextRow {
   const missing = layout.keys.find((key) => !selected.includes(key))
@@ -52,9 +51,7 @@ interface Row {
   readonly table: object
 }
 
-/**
- * Says of each row where it is in the snapshot, as Debezium does. Rows of a table must have the same object `table`.
- */
+/** Tags each row with Debezium's snapshot marker. Rows of one table must share the same `table` object. */
 export async function* marked<R extends Row>(
   pages: AsyncIterable<readonly R[]>,
 ): AsyncIterable<readonly { readonly row: R; readonly mark: string }[]> {

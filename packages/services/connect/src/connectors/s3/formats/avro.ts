@@ -1,4 +1,4 @@
-/** Avro's files. */
+/** Writes Avro container files. */
 import { type Avro, encodeAvro, parseAvro } from '@ottla/schema/avro'
 import { writeContainer } from '../../../avro/container.ts'
 import { avroSchemaOf, toAvro } from '../../../avro/value.ts'

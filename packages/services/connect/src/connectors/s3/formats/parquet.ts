@@ -1,4 +1,4 @@
-/** Parquet's files, for data warehouses. Each field of the value is a column. */
+/** Writes Parquet files, with a column for each field of the value. */
 
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { decimalPrecision } from '@ottla/schema/connect-schema'
@@ -10,7 +10,7 @@ import { DataError } from '../../../errors.ts'
 import type { FileContent } from '../format.ts'
 
 const MS_PER_DAY = 86_400_000
-/** More digits than this are unknown to most warehouses. */
+/** The highest precision that most warehouses support. */
 const MAX_DIGITS = 38
 /** Enough for `MAX_DIGITS`. */
 const DECIMAL_BYTES = 16
@@ -69,7 +69,7 @@ export function parquetFile(schema: Schema, codec: string): FileContent {
   }
 }
 
-/** The columns of a field, with those that contain others first. */
+/** The Parquet schema elements of a field, parents first. */
 function elementsOf(name: string, schema: Schema): SchemaElement[] {
   const element: SchemaElement = { name, repetition_type: schema.optional === true ? 'OPTIONAL' : 'REQUIRED' }
   const group = (children: readonly SchemaElement[], count: number, more: Partial<SchemaElement>): SchemaElement[] => [
@@ -148,7 +148,7 @@ function columnValue(schema: Schema, given: unknown, place: string): unknown {
   throw new DataError(`${place} is ${kindOf(value)}, but its schema needs ${schema.type}`)
 }
 
-/** null if the type of the schema alone decides. */
+/** Returns null if the schema has no logical type. */
 function logicalValue(schema: Schema, value: unknown, place: string): bigint | number | null {
   if (schema.name === LogicalType.decimal) {
     const integer = decimalToInteger(String(value), scaleOf(schema))

@@ -1,4 +1,4 @@
-/** What the binary log itself says about the columns of a table. */
+/** Derives column definitions from the table map events of the binary log. */
 import { DataError } from '../../../../errors.ts'
 import { decoderOf } from '../charsets.ts'
 import { withCharset } from '../ddl/column.ts'
@@ -65,8 +65,8 @@ function fitsAll({ columns, indexes }: TableDefinition, formats: readonly Column
 }
 
 /**
- * The definition with which the rows after `map` are read. `known` is that of the schema history, and the log overrules
- * it. null: neither can tell.
+ * The definition for decoding the rows after `map`, or null if it cannot be determined. Logged metadata takes
+ * precedence over `known`, which comes from the schema history.
  */
 export function definitionAt(map: TableMap, known: TableDefinition | null, server: Server): TableDefinition | null {
   const logged = loggedTable(map, server)
@@ -95,7 +95,7 @@ const Field = {
   labelCharsets: 11,
 } as const
 
-/** null: the server has not logged the names of the columns, which it does with `binlog_row_metadata=FULL`. */
+/** null if the server has not logged the names of the columns, which it does with `binlog_row_metadata=FULL`. */
 function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefinition | null {
   const fields = new Map<number, Buffer>()
   const from = new BinlogCursor(metadata.subarray(Math.ceil(formats.length / 8)))
@@ -138,7 +138,7 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   return { charset: 'binary', columns: shown, indexes: key.length === 0 ? [] : [index] }
 }
 
-/** The log has all collations, or a default and pairs of a place and its exception. Each call returns the next. */
+/** The log lists either all collations, or a default plus (index, collation) exceptions. Each call returns the next. */
 function charsetReader([usual, ...pairs]: number[], all: readonly number[], { charsets }: Server): () => string {
   let place = -1
   return () => {

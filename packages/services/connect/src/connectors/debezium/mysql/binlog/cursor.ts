@@ -15,7 +15,7 @@ export class BinlogCursor {
     this.#at += size
   }
 
-  /** 0 to 8 bytes, the lowest first. Larger numbers than 2^53 lose digits. */
+  /** A little-endian integer of 0 to 8 bytes. Loses precision above 2^53. */
   uint(size: number): number {
     const start = this.#at
     this.#at += size
@@ -23,21 +23,21 @@ export class BinlogCursor {
     return Number(this.#bytes.readBigUInt64LE(start))
   }
 
-  /** The highest byte first. */
+  /** Big-endian. */
   uintBE(size: number): number {
     const start = this.#at
     this.#at += size
     return size === 0 ? 0 : this.#bytes.readUIntBE(start, size)
   }
 
-  /** A number of 1 to 9 bytes. */
+  /** A length-encoded integer of 1 to 9 bytes. */
   length(): number {
     const first = this.uint(1)
     if (first < 0xfb) return first
     return this.uint({ 0xfc: 2, 0xfd: 3 }[first] ?? 8)
   }
 
-  /** Its length, the text, and a zero. */
+  /** A length-prefixed, NUL-terminated string. */
   name(): string {
     const text = this.bytes(this.uint(1)).toString()
     this.skip(1)

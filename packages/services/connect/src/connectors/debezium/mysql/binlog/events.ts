@@ -14,7 +14,7 @@ export interface TableMap {
   readonly schema: string
   readonly table: string
   readonly formats: readonly ColumnFormat[]
-  /** A bit for each column that allows NULL, and then what `binlog_row_metadata` asks for. */
+  /** The nullability bitmap, followed by the optional metadata of `binlog_row_metadata`. */
   readonly metadata: Buffer
 }
 
@@ -40,7 +40,7 @@ export interface RowsEvent {
 export type BinlogBody =
   /** The next events are in this file. */
   | { readonly kind: 'rotate'; readonly file: string }
-  /** `micros` is the time of the commit, in microseconds since 1970. */
+  /** `micros` is the time of the commit, in epoch microseconds. */
   | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
   /** In MySQL, the statement BEGIN follows. */
   | { readonly kind: 'thread'; readonly thread: number }
@@ -51,7 +51,7 @@ export type BinlogBody =
   | RowsEvent
 
 export interface BinlogEvent {
-  /** In seconds since 1970. */
+  /** In epoch seconds. */
   readonly second: number
   readonly server: number
   /** Where this event begins. */
@@ -67,13 +67,10 @@ const ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
   31: 'update',
   32: 'delete',
 }
-/** From this type on, the rows follow data that the connector does not need. MySQL uses these types. */
+/** Row events from this type on (MySQL's version 2) start with extra data, which is skipped. */
 const FIRST_WITH_EXTRA = 30
 
-/**
- * A session can ask for these events of MySQL, although the server does not. They have changes, so they must not be
- * skipped.
- */
+/** A MySQL session can enable these events regardless of global settings. They carry changes, so cannot be skipped. */
 const UNREADABLE: Readonly<Record<number, string>> = {
   39: 'the log has only a part of a JSON value, because a client has set binlog_row_value_options',
   40: 'the log has a compressed transaction, because a client has set binlog_transaction_compression',
@@ -92,19 +89,19 @@ const CHECKSUM_SIZE = 4
 const FORMAT = 15
 
 export class BinlogReader {
-  /** null: the rows are not needed. */
+  /** null if the rows are not needed. */
   readonly #formats = new Map<number, readonly ColumnFormat[] | null>()
   readonly #isRead: (name: Name) => boolean
   #hasChecksums: boolean
 
-  /** The events of other tables than those of `isRead` have no rows, so these tables may have any type. */
+  /** Rows are decoded only for tables matching `isRead`, so other tables may use unsupported types. */
   constructor(hasChecksums: boolean, isRead: (name: Name) => boolean = () => true) {
     this.#isRead = isRead
     this.#hasChecksums = hasChecksums
   }
 
   read(event: Buffer): BinlogEvent {
-    // The first event of a file always has a checksum, and says before it whether the others have one.
+    // The format description always has a checksum. The preceding byte says whether the other events do.
     if (event[4] === FORMAT) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
     const from = new BinlogCursor(event.subarray(0, event.length - (this.#hasChecksums ? CHECKSUM_SIZE : 0)))
     const [second, type, server, size, next] = [from.uint(4), from.uint(1), from.uint(4), from.uint(4), from.uint(4)]
@@ -159,7 +156,7 @@ export class BinlogReader {
     from.skip(2)
     if (form === 'extra') from.skip(from.uint(2) - 2)
     const formats = this.#formats.get(table)
-    if (formats === undefined) throw new Error('the binary log has a change of an unknown table')
+    if (formats === undefined) throw new Error('the binary log has a row event for an unknown table')
     if (formats === null) return { kind, table, changes: [] }
     const mask = Math.ceil(from.length() / 8)
     const present = from.bytes(mask)
@@ -175,7 +172,7 @@ export class BinlogReader {
   }
 }
 
-/** The sizes of the variables of a session that come before its collations. */
+/** The sizes of the status variables that precede the collations. */
 const STATUS_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
 const [SQL_MODE, COLLATIONS, CATALOG] = [1, 4, 6]
 
@@ -208,7 +205,7 @@ function mySqlGtid(from: BinlogCursor): BinlogBody {
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   const gtid = `${server}:${from.uint(8)}`
   from.skip(17)
-  // MySQL 5.7 does not log the time. The highest bit says that the time on the first server follows.
+  // MySQL 5.7 logs no commit timestamp. The highest bit indicates that the original commit timestamp follows.
   if (from.isAtEnd) return { kind: 'begin', gtid }
   const time = (): bigint => BigInt(from.uint(6)) + (BigInt(from.uint(1)) << 48n)
   const here = time()

@@ -1,8 +1,8 @@
-/** MySQL has a binary form of JSON in its log. The texts have no spaces, as with Debezium. */
+/** Decodes MySQL's binary JSON. Like Debezium's, the output has no whitespace. */
 import { DataError } from '../../../../errors.ts'
 import { BinlogCursor } from './cursor.ts'
 
-/** Returns the text of a value with a type of SQL, for example a date. null: the value is only bytes. */
+/** Formats an opaque SQL value, such as a date. Returns null for raw bytes. */
 export type Opaque = (type: number, bytes: Buffer) => string | null
 
 const [OBJECT, LARGE_OBJECT, ARRAY, LARGE_ARRAY, LITERAL, INT16, UINT16, INT32, UINT32] = [0, 1, 2, 3, 4, 5, 6, 7, 8]
@@ -47,9 +47,7 @@ function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
   }
 }
 
-/**
- * First come the places of all keys, and then those of all values. A small value stands there in place of its place.
- */
+/** The key offsets precede the value offsets. A small value is inlined instead of its offset. */
 function members(bytes: Buffer, size: number, hasKeys: boolean, opaque: Opaque): string {
   const from = new BinlogCursor(bytes)
   const count = from.uint(size)
@@ -67,7 +65,7 @@ function members(bytes: Buffer, size: number, hasKeys: boolean, opaque: Opaque):
   return texts.join(',')
 }
 
-/** The length comes first, with seven bits in each byte. */
+/** Reads bytes with a varint length prefix. */
 function sized(bytes: Buffer): Buffer {
   let length = 0
   for (let at = 0; ; at++) {

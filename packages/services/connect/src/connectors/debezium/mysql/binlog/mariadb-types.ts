@@ -1,6 +1,6 @@
-/** Types that the binary log has as bytes, and a SELECT as strings. */
+/** MariaDB types that are bytes in the binary log, but strings in query results. */
 
-/** The size of each type. The log leaves out zeros at the end. */
+/** The full size of each type. The log strips trailing zeros. */
 export const BINARY_TEXTS: Readonly<
   Record<string, { readonly size: number; readonly read: (bytes: Buffer) => string }>
 > = {
@@ -13,7 +13,7 @@ function uuid(bytes: Buffer): string {
   return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
-/** The longest row of zeros becomes `::`. Addresses of IPv4 keep their points. */
+/** The longest run of zeros becomes `::`. Embedded IPv4 addresses keep their dotted form. */
 function inet6(bytes: Buffer): string {
   const words = Array.from({ length: 8 }, (_none, at) => bytes.readUInt16BE(at * 2))
   let [start, length] = [0, 0]

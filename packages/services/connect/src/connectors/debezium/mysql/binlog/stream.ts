@@ -9,18 +9,18 @@ import { type BinlogEvent, BinlogReader } from './events.ts'
 
 const BINLOG_DUMP = 0x12
 const BINLOG_DUMP_GTID = 0x1e
-/** The flags of a request. MariaDB sends the statements of rows only with the second one. */
+/** Dump request flags. The second makes MariaDB send the statements behind row events. */
 const [UNTIL_END, WITH_CAUSES, THROUGH_GTID] = [1, 2, 4]
 const END = 0xfe
 
 export interface BinlogPosition {
   readonly file: string
   readonly position: number
-  /** If it is not empty, MySQL sends all other transactions, and the file does not count. */
+  /** If set, MySQL ignores the file position and sends all transactions outside this GTID set. */
   readonly gtids: string
 }
 
-/** What `mysql2` gives to a command that reads the messages of the server itself. */
+/** The connection that `mysql2` passes to a custom command. */
 interface Wire extends FlowControl {
   readonly stream: Socket
   addCommand(command: object): void
@@ -38,20 +38,20 @@ interface Packet {
 
 export interface BinlogRequest {
   readonly start: BinlogPosition
-  /** The server must not know another client with this number. With 0, the events end where the log ends now. */
+  /** The replica's server id, which must be unique. With 0, the stream stops at the current end of the log. */
   readonly server: number
   readonly isRead: (name: Name) => boolean
   readonly wantsCauses: boolean
 }
 
-/** Uses up the connection of `database`. Batches may be empty. */
+/** Takes over the connection of `database`, which is unusable afterwards. Batches may be empty. */
 export async function* binlogEvents(
   database: MySql,
   request: BinlogRequest,
   signal: AbortSignal,
 ): AsyncIterable<readonly BinlogEvent[]> {
   try {
-    // The server sends checksums and the numbers of transactions only to clients that know them.
+    // The server sends checksums and GTIDs only to clients that declare support for them.
     await database.query(
       'SET @master_binlog_checksum = @@global.binlog_checksum, @source_binlog_checksum = @@global.binlog_checksum, @mariadb_slave_capability = 4',
     )
@@ -90,7 +90,7 @@ class BinlogStream {
     try {
       yield* this.#inbox.batches(wire, signal)
     } finally {
-      // The server does not listen while it sends its log, so it must lose the connection.
+      // The server reads no commands while streaming, so the only way to stop is to drop the connection.
       wire.stream.destroy()
       connection.destroy()
     }
@@ -114,7 +114,7 @@ class BinlogStream {
       return true
     }
     try {
-      // `mysql2` uses the buffer again after this call.
+      // `mysql2` reuses the buffer after this call.
       this.#inbox.push(this.#reader.read(packet.buffer.subarray(packet.offset + 1, packet.end)), wire)
     } catch (error) {
       this.#inbox.fail(error as Error)
@@ -143,7 +143,7 @@ class BinlogStream {
     return Buffer.concat([head, Buffer.from(this.#start.file)])
   }
 
-  /** The request has no file, and the first position. */
+  /** The request carries an empty file name and the initial position. */
   #afterGtids(): Buffer {
     const { bytes } = new Gtids(this.#start.gtids)
     const head = Buffer.alloc(27)

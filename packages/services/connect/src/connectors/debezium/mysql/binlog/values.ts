@@ -1,14 +1,11 @@
-/**
- * The values of rows in the binary log. They become the texts that a SELECT returns. Bytes become texts with one
- * character for each byte (latin1).
- */
+/** Decodes binary log values to the strings that a SELECT would return. Bytes are decoded as Latin-1. */
 import { DataError } from '../../../../errors.ts'
 import { BinlogCursor } from './cursor.ts'
 import { binaryJsonText } from './json.ts'
 
 export interface ColumnFormat {
   readonly type: number
-  /** Its meaning depends on the type: a length, a precision or the number of digits after the second. */
+  /** Its meaning depends on the type: a length, a precision or the number of fractional-second digits. */
   readonly meta: number
 }
 
@@ -66,8 +63,7 @@ export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnF
   return Array.from(types, (type) => {
     const size = META_SIZES[type] ?? 0
     if (type !== Type.string) return { type, meta: from.uint(size) }
-    // Enums, sets and short texts share a type. The first byte says which it is, and some of its bits belong to the
-    // length.
+    // ENUM, SET and CHAR share a type code. The first byte holds the real type and the high bits of the length.
     const [first, length] = [from.uint(1), from.uint(1)]
     if ((first & 0x30) === 0x30) return { type: first, meta: length }
     return { type: first | 0x30, meta: length | (((first & 0x30) ^ 0x30) << 4) }
@@ -76,7 +72,7 @@ export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnF
 
 const INTEGERS: Readonly<Record<number, number>> = { [Type.tiny]: 1, [Type.short]: 2, [Type.int24]: 3, [Type.long]: 4 }
 
-/** Integers are unsigned here, because only the table knows it. `signed` converts them. */
+/** Integers are read as unsigned, because only the table definition has their signedness. */
 export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): string {
   const size = INTEGERS[type]
   if (size !== undefined) return String(from.uint(size))
@@ -144,7 +140,7 @@ function opaque(type: number, bytes: Buffer): string | null {
 const pad = (number: number, digits: number = 2): string => String(number).padStart(digits, '0')
 const dateText = (year: number, month: number, day: number): string => `${pad(year, 4)}-${pad(month)}-${pad(day)}`
 
-/** The digits after the second, in one byte for each two. */
+/** Fractional seconds, stored as one byte per two digits. */
 function fraction(digits: number, from: BinlogCursor): string {
   if (digits === 0) return ''
   const size = Math.ceil(digits / 2)

@@ -5,7 +5,7 @@ import { type Index, isSameName, type MySqlColumn, PRIMARY, type TableDefinition
 import type { Tokens } from './tokens.ts'
 
 const INDEXES = ['CONSTRAINT', 'PRIMARY', 'UNIQUE', 'KEY', 'INDEX', 'FULLTEXT', 'SPATIAL', 'VECTOR INDEX', 'VECTOR KEY']
-/** They change no column and no key. */
+/** Clauses that affect neither columns nor keys. */
 const OTHER_PARTS = ['FOREIGN', 'CHECK', 'PARTITION', 'PERIOD FOR']
 
 /** Clauses name the columns as they were before the statement, so nothing changes until `result`. */
@@ -13,7 +13,7 @@ export class Alteration {
   readonly #old: TableDefinition
   readonly #dialect: Dialect
   readonly #databaseCharset: () => string
-  /** By the old column. null: it is dropped. */
+  /** Maps old columns to new ones, or to null if dropped. */
   readonly #changed = new Map<MySqlColumn, MySqlColumn | null>()
   /** New columns and those that move, in the order of their clauses. */
   readonly #placed: Pick<ColumnClause, 'column' | 'after'>[] = []
@@ -139,7 +139,7 @@ export class Alteration {
     this.#changed.set(old, { ...old, default: from.take('SET DEFAULT') ? literalIn(from) : undefined })
   }
 
-  /** The old column whose name comes next. null: it is missing, and the clause allows that. */
+  /** Reads a name and returns that existing column, or null if it is missing and the clause has IF EXISTS. */
   #named(from: Tokens, takesName: boolean = true): MySqlColumn | null {
     from.take('COLUMN')
     const mayLack = from.take('IF EXISTS')
@@ -173,7 +173,7 @@ export class Alteration {
     return this.#changed.has(old) ? this.#changed.get(old)! : old
   }
 
-  /** An index loses its dropped columns. One without a name gets that of its first column. */
+  /** Removes dropped columns from indexes. An unnamed index is named after its first column. */
   #indexes(columns: ReadonlySet<string>): Index[] {
     const renamed = (name: string): string[] => {
       const now = this.#newOf(this.#old.columns.find((column) => isSameName(column.name, name))!)?.name ?? name

@@ -9,10 +9,10 @@ export interface Dialect {
 }
 
 export interface ColumnClause {
-  /** It has a character set only if it names one. */
+  /** `charset` is set only if the clause specifies it. */
   readonly column: MySqlColumn
   readonly indexes: readonly Index[]
-  /** The column before it. null: it is the first one. undefined: the clause does not say it. */
+  /** The preceding column: null for FIRST, undefined if unspecified. */
   readonly after: string | null | undefined
 }
 
@@ -73,7 +73,7 @@ function typeIn(from: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, '
     ? real
     : (SYNONYMS.find(([, all]) => from.take(...all))?.[0] ?? from.name().toLowerCase())
   const items = from.group() ?? []
-  // The server removes spaces at the end.
+  // The server strips trailing spaces.
   if (type === 'enum' || type === 'set') return { type, labels: items.map((one) => labelIn(one).replace(/ +$/, '')) }
   const [length, scale] = items.map((item) => Number(item.next()?.text))
   if (type === 'float' && scale === undefined) return { type: (length ?? 0) > 24 ? 'double' : 'float' }
@@ -108,7 +108,7 @@ function readAttribute(from: Tokens, column: Draft): void {
   }
 }
 
-/** Reads a character set or a collation. An empty string: the collation fits several. null: something else comes. */
+/** Parses a character set or collation, or returns null. Empty if the collation applies to several character sets. */
 export function charsetIn(from: Tokens): string | null {
   const isCollation = from.take('COLLATE')
   if (!isCollation && !from.take('CHARACTER SET', 'CHAR SET', 'CHARSET')) return null
@@ -144,7 +144,7 @@ const BINARY_TYPES: Readonly<Record<string, string>> = {
   longtext: 'longblob',
 }
 
-/** Gives a column with characters its character set. With `binary`, it has bytes. */
+/** Applies a character set to a text column. `binary` turns it into the corresponding binary type. */
 export function withCharset(column: MySqlColumn, charset: string): MySqlColumn {
   const binary = Object.hasOwn(BINARY_TYPES, column.type) ? BINARY_TYPES[column.type] : undefined
   if (binary !== undefined && charset === 'binary') return { ...column, type: binary, charset: undefined }

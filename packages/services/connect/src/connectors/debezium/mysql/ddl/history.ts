@@ -15,7 +15,7 @@ export interface Statement {
   readonly mode: number
   /** The default for a new database. */
   readonly serverCharset?: string | undefined
-  /** The server also logs a statement that has failed after it has changed something. */
+  /** The server also logs statements that failed after partially taking effect. */
   readonly hasFailed?: boolean
 }
 
@@ -32,23 +32,23 @@ export interface HistoryOptions {
   readonly ignoresCase: boolean
 }
 
-/** A sequence of MariaDB is a table in the log, but it has no rows for users. */
+/** The log represents a MariaDB sequence as a table, but it holds no user data. */
 export const SEQUENCE: TableDefinition = { charset: 'binary', columns: [], indexes: [] }
 
 const FIRST_WORDS: ReadonlySet<string> = new Set(['CREATE', 'ALTER', 'DROP', 'RENAME', 'TRUNCATE', 'SET'])
 const MAX_JSON_BYTES = 256 * 1024 ** 2
 
-/** A definition is either known exactly, or not at all. A statement that cannot be followed makes it unknown. */
+/** Definitions are exact or unknown: a statement that cannot be applied invalidates its table's definition. */
 export class SchemaHistory {
   readonly #options: HistoryOptions
   /**
-   * All tables and databases. null: it may exist, but its definition is unknown. A database has a definition without
+   * All tables and databases. An entry is null if its definition is unknown. A database has a definition without
    * columns, for its character set.
    */
   readonly #all: Map<string, TableDefinition | null>
   #text: string | null
 
-  /** `text` is that of an earlier history, or empty. */
+  /** `text` is a serialized history, or empty. */
   constructor(options: HistoryOptions, text: string = '') {
     this.#options = options
     this.#text = text
@@ -81,7 +81,7 @@ export class SchemaHistory {
     else this.#all.set(this.keyOf(name), table)
   }
 
-  /** Returns what the statement has changed, also if the history does not know those tables. */
+  /** Returns the statement's changes, even for tables unknown to the history. */
   apply(statement: Statement): readonly SchemaChange[] {
     const [first] = flatTokens(statement.sql, statement.mode)
     if (!FIRST_WORDS.has(first?.text.toUpperCase() ?? '')) return []
@@ -151,7 +151,7 @@ export class SchemaHistory {
   #create([from, ...options]: readonly Tokens[], isSequence: boolean, statement: Statement): SchemaChange {
     const mayExist = from!.take('IF NOT EXISTS')
     const name = this.#nameIn(from!, statement)
-    // MySQL logs this statement also if the table is there.
+    // MySQL logs this statement even if the table exists.
     if (mayExist && !this.#options.isMariaDb && this.get(name) !== undefined) return { type: 'CREATE', name }
     this.#follow(name, () => {
       if (isSequence) return SEQUENCE
@@ -218,7 +218,7 @@ export class SchemaHistory {
     try {
       this.set(name, definition())
     } catch {
-      // The server can still tell the definition, if the table has not changed again.
+      // The definition can still be queried from the server, unless the table has changed again.
       this.set(name, null)
     }
   }

@@ -1,6 +1,6 @@
 /** The definition of a table. The schema history stores it as JSON. */
 
-/** `bytes` has one character for each byte. `now` is the time of the change. */
+/** `bytes` is decoded as Latin-1. `now` stands for CURRENT_TIMESTAMP. */
 export interface Literal {
   readonly kind: 'string' | 'number' | 'bytes' | 'now'
   readonly text: string
@@ -8,20 +8,20 @@ export interface Literal {
 
 export interface MySqlColumn {
   readonly name: string
-  /** The usual name, such as `int` for `INTEGER`. */
+  /** The canonical name, such as `int` for `INTEGER`. */
   readonly type: string
-  /** The numbers in parentheses: a length, a precision or the digits after the second, and a scale. */
+  /** The numbers in parentheses: a length, a precision or the fractional-second digits, and a scale. */
   readonly length?: number | undefined
   readonly scale?: number | undefined
   /** The values of an enum or a set. */
   readonly labels?: readonly string[] | undefined
-  /** Only for types with characters. */
+  /** Only for character types. */
   readonly charset?: string | undefined
   readonly isUnsigned?: boolean | undefined
   readonly isRequired?: boolean | undefined
   readonly isAutoIncremented?: boolean | undefined
   readonly isGenerated?: boolean | undefined
-  /** undefined also for an expression. */
+  /** Undefined if there is no default, or it is an expression. */
   readonly default?: Literal | undefined
 }
 
@@ -29,12 +29,12 @@ export interface Index {
   /** Empty until the table gives it a name. */
   readonly name: string
   readonly columns: readonly string[]
-  /** False also for an index of an expression. */
+  /** Always false for an expression index. */
   readonly isUnique: boolean
 }
 
 export interface TableDefinition {
-  /** For new columns. */
+  /** The default for new columns. */
   readonly charset: string
   readonly columns: readonly MySqlColumn[]
   readonly indexes: readonly Index[]
@@ -42,7 +42,7 @@ export interface TableDefinition {
 
 export const PRIMARY = 'PRIMARY'
 
-/** The case of the names of columns and indexes does not matter. */
+/** Column and index names are case-insensitive. */
 export function isSameName(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase()
 }

@@ -1,8 +1,8 @@
-/** Splits a statement of MySQL or MariaDB into tokens. The server has accepted it, so nothing here checks it. */
+/** Tokenizes MySQL and MariaDB statements. The server has already accepted them, so there is no validation. */
 import { DataError } from '../../../../errors.ts'
 
 export interface Token {
-  /** `name` had quotes. `bytes` has one character for each byte. `group` is a list in parentheses. */
+  /** `name` is a quoted identifier, `bytes` is decoded as Latin-1, and `group` is a parenthesized list. */
   readonly kind: 'word' | 'name' | 'string' | 'number' | 'bytes' | 'symbol' | 'group'
   readonly text: string
   readonly items?: readonly (readonly Token[])[]
@@ -11,9 +11,9 @@ export interface Token {
 /** The bits of `sql_mode` that change the meaning of a statement. */
 export const SqlMode = { realAsFloat: 1, ansiQuotes: 0x4, oracle: 0x200, noBackslashEscapes: 0x10_0000 } as const
 
-/** The first pattern that matches counts. `null` is skipped. */
+/** The first matching pattern wins. Tokens of kind `null` are skipped. */
 const PATTERNS: readonly (readonly [Token['kind'] | null, RegExp])[] = [
-  // The content of a comment with `!` counts. In its log, a server removes the `!` of those that it has skipped.
+  // Comments with `!` are executable. In the log, the server removes the `!` from those that it skipped.
   [null, /\s+|\/\*M?!\d*|\*\/|\/\*.*?\*\/|(?:#|--(?=\s|$))[^\n]*/sy],
   ['bytes', /[xX]'[\da-fA-F]*'|[bB]'[01]*'|(?:0x[\da-fA-F]+|0b[01]+)(?![\w$\u0080-\uffff])/y],
   ['number', /(?:\d+(?:\.\d*)?|(?<![\w$\u0080-\uffff"`])\.\d+)(?:[eE][+-]?\d+)?(?![\w$\u0080-\uffff])/y],
@@ -67,7 +67,7 @@ function bytesOf(literal: string): string {
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex').toString('latin1')
 }
 
-/** Reads a list of tokens from the front. */
+/** A cursor over a list of tokens. */
 export class Tokens {
   readonly #all: readonly Token[]
   #at = 0
@@ -76,7 +76,7 @@ export class Tokens {
     this.#all = all
   }
 
-  /** The parts of a statement between its outermost commas. */
+  /** Splits a statement at its top-level commas. */
   static partsOf(sql: string, mode: number): Tokens[] {
     const open: Token[][][] = [[[]]]
     for (const token of flatTokens(sql, mode)) {
@@ -113,7 +113,7 @@ export class Tokens {
     )
   }
 
-  /** Moves behind the first of the phrases that comes next. */
+  /** Consumes the first phrase that matches the next tokens. */
   take(...phrases: readonly string[]): boolean {
     const found = phrases.find((phrase) => this.isAt(phrase))
     this.#at += found?.split(' ').length ?? 0
@@ -126,7 +126,7 @@ export class Tokens {
     throw new DataError('a name is missing in the statement')
   }
 
-  /** The items of the list in parentheses that comes next. null: something else comes. */
+  /** Consumes a parenthesized list and returns its items, or null if the next token is not a list. */
   group(): Tokens[] | null {
     return this.peek()?.kind === 'group' ? this.next()!.items!.map((item) => new Tokens(item)) : null
   }

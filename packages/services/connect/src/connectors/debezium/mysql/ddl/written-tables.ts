@@ -2,7 +2,7 @@ import type { Name } from '../../table-filter.ts'
 import type { Statement } from './history.ts'
 import { flatTokens } from './tokens.ts'
 
-/** By the first word of a statement: the token that ends the list of its tables. */
+/** Keyed by the first word of a statement: the token that ends the list of its tables. */
 const ENDS: ReadonlyMap<string, RegExp> = new Map([
   ['INSERT', /^(?:\(|VALUES?|SELECT|SET)$/],
   ['REPLACE', /^(?:\(|VALUES?|SELECT|SET)$/],
@@ -11,7 +11,7 @@ const ENDS: ReadonlyMap<string, RegExp> = new Map([
 ])
 const KEYWORDS = new Set(['INTO', 'FROM', 'IGNORE', 'LOW_PRIORITY', 'HIGH_PRIORITY', 'DELAYED'])
 
-/** The tables whose rows a statement may change by their names. The aliases and columns of a join are among them. */
+/** The tables that a DML statement may write to. For a join, the result also contains aliases and columns. */
 export function writtenTables({ sql, mode, database }: Statement): readonly Name[] {
   const names: Name[] = []
   let end: RegExp | undefined
