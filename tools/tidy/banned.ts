@@ -67,7 +67,7 @@ const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/clients/schema/src/json/lookahead.ts': 'each expression is one character or class, and has no repetition',
   'packages/core/base/src/dates/date-pattern.ts': 'a number of digits, and nothing that a user has typed',
   'packages/clients/streams/src/topology/topology.ts': 'anchors a RegExp from the code of the application',
-  'packages/services/connect/src/discover/how-to-read.ts': 'joins constants',
+  'packages/services/connect/src/discover/read-strategy.ts': 'joins constants',
   'packages/services/console/src/filter/text.ts': 'escapes all that the user has typed',
 }
 

@@ -2,17 +2,17 @@
 import { backoffMs, type Clock, crc32c, type ObjectStore, ObjectStoreError, sleep } from '@ottla/base'
 import { batchMagic, batchNextOffset, nextBatch } from '@ottla/protocol'
 import * as v from 'valibot'
-import { BackupError, type Chunk, FORMAT, padded, type Run } from './format.ts'
+import { BackupError, type Chunk, FORMAT, type Run, zeroPad } from './format.ts'
 import { headSchema, runSchema } from './schemas.ts'
 import { batchesOf } from './work.ts'
 
-const TRIES = 6
+const MAX_ATTEMPTS = 6
 const HEAD = 'backup.json'
 const NEWLINE = 0x0a
-const runKey = (number: number): string => `runs/${padded(number)}.json`
+const runKey = (number: number): string => `runs/${zeroPad(number)}.json`
 
 /** Serializes an object: a line with the format version and checksum, a line with `value`, then `rest`. */
-export function sealed(value: object, rest: readonly Buffer[] = []): Buffer {
+export function serializeObject(value: object, rest: readonly Buffer[] = []): Buffer {
   const body = Buffer.concat([Buffer.from(`${JSON.stringify(value)}\n`), ...rest])
   return Buffer.concat([Buffer.from(`${JSON.stringify({ ottlaBackup: FORMAT, crc32c: crc32c(body) })}\n`), body])
 }
@@ -31,13 +31,13 @@ export class Archive {
   }
 
   put(key: string, bytes: Buffer): Promise<void> {
-    return this.#retried(() => this.#store.put(key, bytes))
+    return this.#withRetries(() => this.#store.put(key, bytes))
   }
 
   /** Resolves to false if the key exists, possibly from an earlier attempt of this call whose response was lost. */
   async putIfAbsent(key: string, bytes: Buffer): Promise<boolean> {
     try {
-      await this.#retried(() => this.#store.put(key, bytes, { ifAbsent: true }))
+      await this.#withRetries(() => this.#store.put(key, bytes, { ifAbsent: true }))
       return true
     } catch (error) {
       if (hasCode(error, 'exists')) return false
@@ -46,11 +46,11 @@ export class Archive {
   }
 
   delete(key: string): Promise<void> {
-    return this.#retried(() => this.#store.delete(key))
+    return this.#withRetries(() => this.#store.delete(key))
   }
 
   keys(prefix: string): Promise<string[]> {
-    return this.#retried(async () => {
+    return this.#withRetries(async () => {
       const keys: string[] = []
       for await (const { key } of this.#store.list(prefix)) keys.push(key)
       return keys
@@ -66,12 +66,12 @@ export class Archive {
   async read<T>(key: string, schema: v.GenericSchema<unknown, T>): Promise<{ value: T; rest: Buffer }> {
     const bytes = await this.#get(key)
     const body = bytes.subarray(bytes.indexOf(NEWLINE) + 1)
-    const seal = /^\{"ottlaBackup":(\d+),"crc32c":(\d+)\}\n$/.exec(
+    const header = /^\{"ottlaBackup":(\d+),"crc32c":(\d+)\}\n$/.exec(
       bytes.toString('latin1', 0, bytes.length - body.length),
     )
-    if (seal === null || Number(seal[2]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
-    if (Number(seal[1]) > FORMAT) {
-      throw new BackupError(`${this.url}/${key} uses format version ${seal[1]}. Use a newer version of Ottla`)
+    if (header === null || Number(header[2]) !== crc32c(body)) throw this.damaged(key, 'its checksum is wrong')
+    if (Number(header[1]) > FORMAT) {
+      throw new BackupError(`${this.url}/${key} uses format version ${header[1]}. Use a newer version of Ottla`)
     }
     const end = body.indexOf(NEWLINE)
     return { value: this.parse(key, schema, body.toString('utf8', 0, end)), rest: body.subarray(end + 1) }
@@ -131,9 +131,9 @@ export class Archive {
   /** Resolves to false if another attempt has already committed this run number. */
   async commit(run: Run): Promise<boolean> {
     // Validate first: one unreadable run would make the whole backup unusable.
-    const isNew = await this.putIfAbsent(runKey(run.number), sealed(v.parse(runSchema, run)))
+    const isNew = await this.putIfAbsent(runKey(run.number), serializeObject(v.parse(runSchema, run)))
     if (!isNew && (await this.run(run.number)).attempt !== run.attempt) return false
-    await this.put(HEAD, sealed({ run: run.number }))
+    await this.put(HEAD, serializeObject({ run: run.number }))
     return true
   }
 
@@ -147,7 +147,7 @@ export class Archive {
 
   async #get(key: string): Promise<Buffer> {
     try {
-      return await this.#retried(() => this.#store.get(key))
+      return await this.#withRetries(() => this.#store.get(key))
     } catch (error) {
       throw hasCode(error, 'missing')
         ? new BackupError(`${this.url}/${key} is missing. ${REMEDY}`, { cause: error })
@@ -155,12 +155,12 @@ export class Archive {
     }
   }
 
-  async #retried<T>(call: () => Promise<T>): Promise<T> {
+  async #withRetries<T>(call: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
         return await call()
       } catch (error) {
-        if (!(error instanceof ObjectStoreError) || !error.retriable || tries === TRIES) throw error
+        if (!(error instanceof ObjectStoreError) || !error.retriable || tries === MAX_ATTEMPTS) throw error
         await sleep(this.#clock, backoffMs(tries, 100, 5000))
       }
     }

@@ -141,7 +141,7 @@ export interface KeysFormat1 {
   readonly topics: readonly (TopicSettings & { readonly partitions: readonly { end: number; size: number }[] })[]
 }
 
-export const padded = (number: number, digits = 10): string => String(number).padStart(digits, '0')
+export const zeroPad = (number: number, digits = 10): string => String(number).padStart(digits, '0')
 
 /**
  * The folder of a topic's chunks. It contains no capitals, because a backup may be written or copied to a

@@ -7,7 +7,7 @@ import { Archive } from './archive.ts'
 import { BackupError, type Chunk, type Run } from './format.ts'
 import { keyringWarnings } from './keys/keyring.ts'
 import { readKeyring } from './keys/storage.ts'
-import { CONCURRENCY, type Observer, stepOf, sum } from './work.ts'
+import { CONCURRENCY, type Observer, startStep, sum } from './work.ts'
 
 export interface RunSummary {
   readonly run: number
@@ -25,7 +25,7 @@ export interface RunSummary {
 const chunksOf = ({ topics }: Run): Chunk[] =>
   topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks))
 
-export function summaryOf(run: Run): RunSummary {
+export function summarizeRun(run: Run): RunSummary {
   const { number, atMs, clusterId, warnings } = run
   const sizes = chunksOf(run).map(({ size }) => size)
   const topics = run.topics.filter(({ name }) => name !== GROUP_TOPIC).length
@@ -34,7 +34,7 @@ export function summaryOf(run: Run): RunSummary {
 
 /** The runs of a backup, oldest first. Rejects with a BackupError if there is none, or one is missing or damaged. */
 export async function listBackup(store: ObjectStore, clock: Clock): Promise<RunSummary[]> {
-  return (await new Archive(store, clock).runs()).map(summaryOf)
+  return (await new Archive(store, clock).runs()).map(summarizeRun)
 }
 
 /**
@@ -49,14 +49,14 @@ export async function verifyBackup(
   const archive = new Archive(store, clock)
   const runs = await archive.runs()
   const problems: string[] = []
-  const noted = (error: unknown): void => {
+  const recordProblem = (error: unknown): void => {
     if (!(error instanceof BackupError)) throw error
     problems.push(error.message)
   }
   try {
     for (const warning of keyringWarnings(await readKeyring(archive, runs.at(-1)!))) observer.onWarning?.(warning)
   } catch (error) {
-    noted(error)
+    recordProblem(error)
   }
   if ((await archive.numbers('keys')).length > 1) {
     observer.onWarning?.(
@@ -64,15 +64,15 @@ export async function verifyBackup(
     )
   }
   const chunks = runs.flatMap(chunksOf)
-  const advance = stepOf(observer, 'bytes', sum(chunks.map(({ size }) => size)))
+  const advance = startStep(observer, 'bytes', sum(chunks.map(({ size }) => size)))
   const check = async (chunk: Chunk): Promise<void> => {
     for (const batch of await archive.chunk(chunk)) {
       if (!isCrcValid(batch, 0, batch.length)) throw archive.damaged(chunk.key, 'a batch has a wrong checksum')
     }
   }
   await forEachConcurrently(chunks, CONCURRENCY, async (chunk) => {
-    await check(chunk).catch(noted)
+    await check(chunk).catch(recordProblem)
     advance(chunk.size)
   })
-  return { runs: runs.map(summaryOf), problems: problems.sort() }
+  return { runs: runs.map(summarizeRun), problems: problems.sort() }
 }

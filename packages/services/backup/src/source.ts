@@ -7,15 +7,15 @@ import { fetchBatches, wholeBatches } from '@ottla/client/internal'
 import { batchNextOffset, isCrcValid } from '@ottla/protocol'
 import { hasCode } from './archive.ts'
 import { BackupError, type TopicSettings } from './format.ts'
-import { batchesOf, nameOf } from './work.ts'
+import { batchesOf, partitionName } from './work.ts'
 
 const FETCH_BYTES = 4 << 20
-const EMPTY_TRIES = 300
-const EMPTY_PAUSE_MS = 200
+const MAX_EMPTY_FETCHES = 300
+const EMPTY_FETCH_BACKOFF_MS = 200
 /** Saved even at their defaults: a target with other defaults could delete records that the source retains. */
-const ALWAYS = /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms)$/
+const ALWAYS_SAVED_CONFIGS = /^(cleanup\.policy|retention\.(ms|bytes)|delete\.retention\.ms)$/
 /** These depend on the deployment, so they are saved only if the topic overrides them. */
-const OF_BROKERS = /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.)/
+const DEPLOYMENT_CONFIGS = /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.)/
 
 export interface SourceTopic extends TopicSettings {
   readonly partitions: readonly TopicPartition[]
@@ -25,11 +25,11 @@ export const isCompacted = ({ configs }: TopicSettings): boolean => /compact/.te
 
 export async function sourceTopics(
   kafka: Kafka,
-  isWanted: (name: string, isInternal: boolean) => boolean,
+  isIncluded: (name: string, isInternal: boolean) => boolean,
 ): Promise<SourceTopic[]> {
   const all = await kafka.admin().topics.list({ internal: true })
   const listed = all.filter(
-    ({ name, isInternal }) => topicPolicy(name).backup !== 'never' && isWanted(name, isInternal),
+    ({ name, isInternal }) => topicPolicy(name).backup !== 'never' && isIncluded(name, isInternal),
   )
   const described = await kafka.admin().configs.describe(listed.map(({ name }) => ({ type: 'topic', name })))
   const entries = new Map(described.map((one) => [one.name, one.entries]))
@@ -49,20 +49,22 @@ export async function sourceTopics(
 
 function isSaved({ name, value, source }: ConfigEntry): boolean {
   if (value === null || name.endsWith('.throttled.replicas')) return false
-  return source === 'topic' || ALWAYS.test(name) || (source !== 'default' && !OF_BROKERS.test(name))
+  return (
+    source === 'topic' || ALWAYS_SAVED_CONFIGS.test(name) || (source !== 'default' && !DEPLOYMENT_CONFIGS.test(name))
+  )
 }
 
 /** Keyed by partition name. */
-export async function offsetsOf(
+export async function listOffsets(
   kafka: Kafka,
   partitions: readonly TopicPartition[],
   position: 'start' | 'end',
 ): Promise<Map<string, number>> {
   const found = partitions.length === 0 ? [] : await kafka.admin().offsets.list(partitions, position)
-  return new Map(found.map((one) => [nameOf(one), one.offset]))
+  return new Map(found.map((one) => [partitionName(one), one.offset]))
 }
 
-export interface Fetched {
+export interface FetchResult {
   /** Empty only if compaction has left nothing from the offset to the end. */
   readonly batches: readonly Buffer[]
 }
@@ -77,30 +79,32 @@ export async function fetchFrom(
     readonly mayHaveHoles: boolean
     readonly maxBytes?: number | undefined
   },
-): Promise<Fetched> {
+): Promise<FetchResult> {
   const { offset, maxBytes = FETCH_BYTES } = range
-  for (let tries = 0; tries < EMPTY_TRIES; tries++) {
+  for (let tries = 0; tries < MAX_EMPTY_FETCHES; tries++) {
     const { bytes, end } = await fetchBatches(kafka.engine, at, offset, maxBytes).catch((cause: unknown) => {
       if (!hasCode(cause, 'CORRUPT_MESSAGE')) throw cause
       throw new BackupError(
-        `partition ${nameOf(at)} has damaged or missing records at offset ${offset}. The log of its leader names the file or object. --exclude leaves a topic out`,
+        `partition ${partitionName(at)} has damaged or missing records at offset ${offset}. The log of its leader names the file or object. --exclude leaves a topic out`,
         { cause },
       )
     })
-    const batches = checked(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
+    const batches = verifyBatches(at, bytes).filter((batch) => batchNextOffset(batch, 0) > offset)
     if (batches.length > 0 || (range.mayHaveHoles && end >= range.end)) return { batches }
     // A new leader may not know its high watermark yet. Above the quota for tiered storage, the response is empty too.
-    await sleep(kafka.engine.world.clock, EMPTY_PAUSE_MS)
+    await sleep(kafka.engine.world.clock, EMPTY_FETCH_BACKOFF_MS)
   }
-  throw new BackupError(`partition ${nameOf(at)} ends at ${range.end}, but returns no records from offset ${offset} on`)
+  throw new BackupError(
+    `partition ${partitionName(at)} ends at ${range.end}, but returns no records from offset ${offset} on`,
+  )
 }
 
-function checked(at: TopicPartition, bytes: Buffer): Buffer[] {
+function verifyBatches(at: TopicPartition, bytes: Buffer): Buffer[] {
   try {
     const batches = [...batchesOf(wholeBatches(bytes))]
     if (batches.every((batch) => isCrcValid(batch, 0, batch.length))) return batches
     throw new Error('the source has sent a batch with a wrong checksum')
   } catch (error) {
-    throw new BackupError(`partition ${nameOf(at)}: ${(error as Error).message}. --exclude leaves a topic out`)
+    throw new BackupError(`partition ${partitionName(at)}: ${(error as Error).message}. --exclude leaves a topic out`)
   }
 }

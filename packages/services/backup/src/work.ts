@@ -12,7 +12,7 @@ export interface Observer {
 export const CONCURRENCY = 8
 
 /** Returns a function that advances the step's progress. */
-export function stepOf({ onProgress }: Observer, step: string, total: number): (amount: number) => void {
+export function startStep({ onProgress }: Observer, step: string, total: number): (amount: number) => void {
   let done = 0
   onProgress?.(step, 0, total)
   return (amount) => onProgress?.(step, (done += amount), total)
@@ -27,5 +27,6 @@ export function* batchesOf(bytes: Buffer): Generator<Buffer> {
 }
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
-export const nameOf = ({ topic, partition }: { topic: string; partition: number }): string => `${topic}-${partition}`
-export const timeText = (ms: number): string => new Date(ms).toISOString()
+export const partitionName = ({ topic, partition }: { topic: string; partition: number }): string =>
+  `${topic}-${partition}`
+export const formatTime = (ms: number): string => new Date(ms).toISOString()

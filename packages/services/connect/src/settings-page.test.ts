@@ -39,11 +39,13 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
 }
 
 function keyRow([name, key]: [string, ConfigKey<unknown>]): string[] {
-  const byDefault = String((key.default ?? '') as string)
+  const defaultValue = String((key.default ?? '') as string)
   const choices = key.oneOf?.filter((one) => one !== '').map((one) => code(key.type === 'CLASS' ? shortName(one) : one))
   return [
     code(name),
-    key.default === undefined ? 'required' : byDefault && code(key.type === 'CLASS' ? shortName(byDefault) : byDefault),
+    key.default === undefined
+      ? 'required'
+      : defaultValue && code(key.type === 'CLASS' ? shortName(defaultValue) : defaultValue),
     key.doc + (choices === undefined ? '' : ` Values: ${choices.join(', ')}.`),
   ]
 }

@@ -5,8 +5,8 @@ import { type Kafka, KafkaError } from '@ottla/client'
 import { committedOffsets, fetchBatches } from '@ottla/client/internal'
 import { reportBackup } from '@ottla/platform'
 import { Archive, hasCode } from '../archive.ts'
-import { BackupError, padded, type Run, type SavedGroup } from '../format.ts'
-import { type RunSummary, summaryOf } from '../inspect.ts'
+import { BackupError, type Run, type SavedGroup, zeroPad } from '../format.ts'
+import { type RunSummary, summarizeRun } from '../inspect.ts'
 import { backUpKeys } from '../keys/operations.ts'
 import { readClusterKeys } from '../keys/topics.ts'
 import { CONCURRENCY, type Observer } from '../work.ts'
@@ -38,7 +38,7 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     const clusters = `a backup of the cluster ${previous.clusterId}, and this is ${clusterId}`
     throw new BackupError(`${archive.url} has ${clusters}. Use another prefix`)
   }
-  const { marks } = await kafka.admin().mirrors.stored().catch(orWithoutMarks)
+  const { marks } = await kafka.admin().mirrors.stored().catch(ignoreUnreadableMarks)
   if ([...marks.values()].some((mark) => mark.isRestore && mark.writableTopicId === undefined)) {
     throw new BackupError('a restore into this cluster is not complete. Finish it, or run: ottla backup cancel')
   }
@@ -48,17 +48,17 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     warnings.push(text)
     options.onWarning?.(text)
   }
-  const acls = options.acls === false ? [] : await aclsOf(kafka)
+  const acls = options.acls === false ? [] : await readAcls(kafka)
   const hasOffsetsLog = await canReadOffsetsLog(kafka)
   const attempt = random.bytes(8).toString('hex')
-  const prefix = `records/${padded(number)}-${attempt}/`
+  const prefix = `records/${zeroPad(number)}-${attempt}/`
   const records = await new RecordsBackup(
     { kafka, archive, prefix, chunkBytes: options.chunkBytes ?? 8 << 20, warn },
     previous,
     (name, isInternal) =>
       name === GROUP_TOPIC ? hasOffsetsLog : !isInternal && !isKeyTopic(name) && !excluded.matches(name),
     options,
-  ).run(() => groupsOf(kafka, hasOffsetsLog, warn))
+  ).run(() => readGroupOffsets(kafka, hasOffsetsLog, warn))
   if (records.topics.every(({ name }) => name === GROUP_TOPIC)) {
     warn('the backup has no topic. The cluster has none, or this user may not see them')
   }
@@ -76,12 +76,12 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
     warnings,
   }
   if (!(await archive.commit(run))) {
-    await removeUnused(archive, await archive.run(number))
+    await removeOrphanedChunks(archive, await archive.run(number))
     throw new BackupError(
       `another process committed run ${number} of ${archive.url} concurrently. That run is complete, and this one was discarded`,
     )
   }
-  for (const one of previous === null ? [run] : [previous, run]) await removeUnused(archive, one)
+  for (const one of previous === null ? [run] : [previous, run]) await removeOrphanedChunks(archive, one)
   if (options.note !== false) {
     await reportBackup(kafka, { url: archive.url, atMs: run.atMs }, [...run.topics, ...keys.keyring.topics]).catch(
       (error: Error) =>
@@ -90,25 +90,25 @@ export async function createBackup(kafka: Kafka, store: ObjectStore, options: Cr
         ),
     )
   }
-  return summaryOf(run)
+  return summarizeRun(run)
 }
 
 /** A backup does not need the permission to read the configs of brokers. */
-function orWithoutMarks(error: unknown): { marks: Map<string, never> } {
+function ignoreUnreadableMarks(error: unknown): { marks: Map<string, never> } {
   if (error instanceof KafkaError && !error.retriable) return { marks: new Map<string, never>() }
   throw error
 }
 
 /** Deletes the chunks of other attempts at this run number, which can no longer commit. */
-async function removeUnused(archive: Archive, { number, topics }: Run): Promise<void> {
+async function removeOrphanedChunks(archive: Archive, { number, topics }: Run): Promise<void> {
   const used = new Set(
     topics.flatMap(({ partitions }) => partitions.flatMap(({ chunks }) => chunks.map(({ key }) => key))),
   )
-  const unused = (await archive.keys(`records/${padded(number)}-`)).filter((key) => !used.has(key))
+  const unused = (await archive.keys(`records/${zeroPad(number)}-`)).filter((key) => !used.has(key))
   await forEachConcurrently(unused, CONCURRENCY, (key) => archive.delete(key))
 }
 
-async function aclsOf(kafka: Kafka): Promise<Run['acls']> {
+async function readAcls(kafka: Kafka): Promise<Run['acls']> {
   try {
     return await kafka.admin().acls.list()
   } catch (error) {
@@ -130,7 +130,11 @@ async function canReadOffsetsLog(kafka: Kafka): Promise<boolean> {
   }
 }
 
-async function groupsOf(kafka: Kafka, hasOffsetsLog: boolean, warn: (text: string) => void): Promise<SavedGroup[]> {
+async function readGroupOffsets(
+  kafka: Kafka,
+  hasOffsetsLog: boolean,
+  warn: (text: string) => void,
+): Promise<SavedGroup[]> {
   const groups: SavedGroup[] = []
   await forEachConcurrently(await kafka.admin().groups.list(), CONCURRENCY, async ({ groupId, type }) => {
     const isShared = type.toLowerCase() === 'share'

@@ -11,10 +11,10 @@ import {
   isTransactional,
 } from '@ottla/protocol'
 import { type Archive, hasCode } from '../archive.ts'
-import { BackupError, type Chunk, type Marker, padded, type SavedPartition, topicFolder } from '../format.ts'
-import { fetchFrom, offsetsOf } from '../source.ts'
+import { BackupError, type Chunk, type Marker, type SavedPartition, topicFolder, zeroPad } from '../format.ts'
+import { fetchFrom, listOffsets } from '../source.ts'
 import { OpenTransactions } from '../transactions.ts'
-import { nameOf, sum } from '../work.ts'
+import { partitionName, sum } from '../work.ts'
 
 export interface Attempt {
   readonly kafka: Kafka
@@ -51,8 +51,10 @@ export class PartitionBackup {
    * may have removed tombstones and markers since then.
    */
   async continueAfter(before: SavedPartition, sourceEnd: number, mayLackTombstones: boolean): Promise<void> {
-    if (sourceEnd < before.end || !(await this.#stillHas(before, sourceEnd))) {
-      this.#attempt.warn(`partition ${nameOf(this.at)} has lost records since the previous run, and is copied anew`)
+    if (sourceEnd < before.end || !(await this.#matchesLastBatch(before, sourceEnd))) {
+      this.#attempt.warn(
+        `partition ${partitionName(this.at)} has lost records since the previous run, and is copied anew`,
+      )
     } else if (mayLackTombstones && sourceEnd > before.end) {
       this.#base = 'recopied'
     } else {
@@ -68,28 +70,28 @@ export class PartitionBackup {
 
   /** Copies at least up to `end`, and reports the number of copied offsets to `advance`. */
   async copyTo(end: number, advance: (offsets: number) => void): Promise<void> {
-    let waiting: Buffer[] = []
+    let pending: Buffer[] = []
     let size = 0
     for (let offset = this.end; offset < end; ) {
       const batches = await this.#fetch(offset, end)
       const from = offset
       for (const batch of batches ?? []) {
         if (offset >= end) break
-        waiting.push(batch)
+        pending.push(batch)
         offset = batchNextOffset(batch, 0)
         if ((size += batch.length) < this.#attempt.chunkBytes) continue
-        await this.#write(waiting)
-        ;[waiting, size] = [[], 0]
+        await this.#write(pending)
+        ;[pending, size] = [[], 0]
       }
       if (batches?.length === 0) offset = end
       if (batches === null) {
-        await this.#write(waiting)
-        ;[waiting, size] = [[], 0]
+        await this.#write(pending)
+        ;[pending, size] = [[], 0]
         this.#skipTo((offset = await this.#startAbove(offset)))
       }
       advance(Math.min(offset, end) - from)
     }
-    await this.#write(waiting)
+    await this.#write(pending)
     this.end = Math.max(this.end, end)
   }
 
@@ -100,12 +102,12 @@ export class PartitionBackup {
     return { base, start: from, cut: Math.max(from, cut), end: this.end, lastBatch, open: this.#open.list(), chunks }
   }
 
-  async #stillHas({ lastBatch }: SavedPartition, sourceEnd: number): Promise<boolean> {
+  async #matchesLastBatch({ lastBatch }: SavedPartition, sourceEnd: number): Promise<boolean> {
     if (lastBatch === null) return true
-    const own = Buffer.from(lastBatch, 'base64')
-    const offset = batchNextOffset(own, 0) - 1
-    const [theirs] = offset < this.start ? [] : ((await this.#fetch(offset, sourceEnd, 1)) ?? [])
-    return theirs === undefined || agrees(own, theirs)
+    const savedHeader = Buffer.from(lastBatch, 'base64')
+    const offset = batchNextOffset(savedHeader, 0) - 1
+    const [sourceBatch] = offset < this.start ? [] : ((await this.#fetch(offset, sourceEnd, 1)) ?? [])
+    return sourceBatch === undefined || agrees(savedHeader, sourceBatch)
   }
 
   /** Resolves to null if the offset is out of range. */
@@ -120,15 +122,15 @@ export class PartitionBackup {
   }
 
   async #startAbove(offset: number): Promise<number> {
-    const start = (await offsetsOf(this.#attempt.kafka, [this.at], 'start')).get(nameOf(this.at))!
+    const start = (await listOffsets(this.#attempt.kafka, [this.at], 'start')).get(partitionName(this.at))!
     if (start > offset) return start
-    throw new BackupError(`partition ${nameOf(this.at)} has lost records during the backup. Run it again`)
+    throw new BackupError(`partition ${partitionName(this.at)} has lost records during the backup. Run it again`)
   }
 
   #skipTo(start: number): void {
     // Kafka Streams deletes these records as soon as it has read them.
     if (!topicPolicy(this.at.topic).isPurged) {
-      const offsets = `the offsets ${this.end} to ${start - 1} of partition ${nameOf(this.at)}`
+      const offsets = `the offsets ${this.end} to ${start - 1} of partition ${partitionName(this.at)}`
       this.#attempt.warn(`the cluster has deleted ${offsets} before they were copied. Back up more often`)
     }
     this.start = start
@@ -141,7 +143,7 @@ export class PartitionBackup {
     if (last === undefined) return
     const { archive, prefix } = this.#attempt
     const [from, to] = [this.end, batchNextOffset(last, 0)]
-    const key = `${prefix}${topicFolder(this.at.topic)}/${this.at.partition}/${padded(from, 20)}`
+    const key = `${prefix}${topicFolder(this.at.topic)}/${this.at.partition}/${zeroPad(from, 20)}`
     const bytes = Buffer.concat(batches)
     await archive.put(key, bytes)
     const markers = new Map<string, Marker>()

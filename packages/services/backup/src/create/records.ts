@@ -6,21 +6,21 @@
 import { forEachConcurrently, sleep } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { BackupError, type Run, type SavedGroup, type SavedTopic } from '../format.ts'
-import { isCompacted, offsetsOf, type SourceTopic, sourceTopics } from '../source.ts'
-import { CONCURRENCY, nameOf, type Observer, stepOf, sum } from '../work.ts'
+import { isCompacted, listOffsets, type SourceTopic, sourceTopics } from '../source.ts'
+import { CONCURRENCY, type Observer, partitionName, startStep, sum } from '../work.ts'
 import { cutOrder } from './cut-order.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
 
 /** A partition with fewer new offsets is copied only after the cut, which saves an object. */
 const BULK_OFFSETS = 10_000
-const CUT_TRIES = 5
+const MAX_CUT_ATTEMPTS = 5
 /** The time in which a coordinator usually writes all markers of a transaction. */
-const MARKERS_MS = 200
+const MARKER_DELAY_MS = 200
 
 export class RecordsBackup {
   readonly #attempt: Attempt
   readonly #previous: Run | null
-  readonly #isWanted: (name: string, isInternal: boolean) => boolean
+  readonly #isIncluded: (name: string, isInternal: boolean) => boolean
   readonly #observer: Observer
   /** Keyed by topic id and partition name. */
   readonly #copies = new Map<string, PartitionBackup>()
@@ -28,12 +28,12 @@ export class RecordsBackup {
   constructor(
     attempt: Attempt,
     previous: Run | null,
-    isWanted: (name: string, isInternal: boolean) => boolean,
+    isIncluded: (name: string, isInternal: boolean) => boolean,
     observer: Observer,
   ) {
     this.#attempt = attempt
     this.#previous = previous
-    this.#isWanted = isWanted
+    this.#isIncluded = isIncluded
     this.#observer = observer
   }
 
@@ -41,33 +41,33 @@ export class RecordsBackup {
   async run(readGroups: () => Promise<SavedGroup[]>): Promise<Pick<Run, 'atMs' | 'topics' | 'groups'>> {
     const { kafka, warn } = this.#attempt
     const { clock } = kafka.engine.world
-    await this.#copy('records', await this.#topics(), BULK_OFFSETS)
-    await this.#copy('newer records', await this.#topics(), BULK_OFFSETS)
+    await this.#copy('records', await this.#prepareTopics(), BULK_OFFSETS)
+    await this.#copy('newer records', await this.#prepareTopics(), BULK_OFFSETS)
     for (let tries = 1; ; tries++) {
-      const topics = await this.#topics()
+      const topics = await this.#prepareTopics()
       const phases = await cutOrder(kafka, topics)
       const all = topics.flatMap(({ partitions }) => partitions)
-      const starts = await offsetsOf(kafka, all, 'start')
+      const starts = await listOffsets(kafka, all, 'start')
       const groups = await readGroups()
       const atMs = Math.max(Math.floor(clock.now()), (this.#previous?.atMs ?? 0) + 1)
       const cuts = new Map<string, number>()
       for (const due of phases) {
-        for (const [name, end] of await offsetsOf(kafka, due, 'end')) cuts.set(name, end)
+        for (const [name, end] of await listOffsets(kafka, due, 'end')) cuts.set(name, end)
       }
-      await sleep(clock, MARKERS_MS)
+      await sleep(clock, MARKER_DELAY_MS)
       await this.#copy('newest records', topics, 1)
-      const cutOff = this.#copiesOf(topics).find(({ at, start }) => start > starts.get(nameOf(at))!)
-      if (cutOff !== undefined && tries < CUT_TRIES) continue
-      if (cutOff !== undefined)
+      const truncated = this.#copiesOf(topics).find(({ at, start }) => start > starts.get(partitionName(at))!)
+      if (truncated !== undefined && tries < MAX_CUT_ATTEMPTS) continue
+      if (truncated !== undefined)
         warn(
-          `partition ${nameOf(cutOff.at)} is deleted faster than it is copied. A group may miss records after a restore`,
+          `partition ${partitionName(truncated.at)} is deleted faster than it is copied. A group may miss records after a restore`,
         )
-      await this.#checkSame(topics)
+      await this.#checkNotRecreated(topics)
       const saved = topics.map(
         (topic): SavedTopic => ({
           ...topic,
           partitions: this.#copiesOf([topic]).map((copy) =>
-            copy.saved(starts.get(nameOf(copy.at))!, cuts.get(nameOf(copy.at))!),
+            copy.saved(starts.get(partitionName(copy.at))!, cuts.get(partitionName(copy.at))!),
           ),
         }),
       )
@@ -76,49 +76,49 @@ export class RecordsBackup {
   }
 
   /** Lists the topics, and prepares the copy of new partitions. */
-  async #topics(): Promise<SourceTopic[]> {
+  async #prepareTopics(): Promise<SourceTopic[]> {
     const { kafka } = this.#attempt
-    const topics = await sourceTopics(kafka, this.#isWanted)
+    const topics = await sourceTopics(kafka, this.#isIncluded)
     const added = topics.flatMap((topic) =>
-      topic.partitions.flatMap((at) => (this.#copies.has(topic.id + nameOf(at)) ? [] : { topic, at })),
+      topic.partitions.flatMap((at) => (this.#copies.has(topic.id + partitionName(at)) ? [] : { topic, at })),
     )
     const partitions = added.map(({ at }) => at)
-    const [starts, ends] = [await offsetsOf(kafka, partitions, 'start'), await offsetsOf(kafka, partitions, 'end')]
+    const [starts, ends] = [await listOffsets(kafka, partitions, 'start'), await listOffsets(kafka, partitions, 'end')]
     const known = new Map(this.#previous?.topics.map((topic) => [topic.id + topic.name, topic]))
     const ageMs = kafka.engine.world.clock.now() - (this.#previous?.atMs ?? 0)
     await forEachConcurrently(added, CONCURRENCY, async ({ topic, at }) => {
-      const copy = new PartitionBackup(this.#attempt, at, starts.get(nameOf(at))!, isCompacted(topic))
+      const copy = new PartitionBackup(this.#attempt, at, starts.get(partitionName(at))!, isCompacted(topic))
       const before = known.get(topic.id + topic.name)?.partitions[at.partition]
       const mayLackTombstones = isCompacted(topic) && !(ageMs < Number(topic.configs['delete.retention.ms']))
-      if (before !== undefined) await copy.continueAfter(before, ends.get(nameOf(at))!, mayLackTombstones)
-      this.#copies.set(topic.id + nameOf(at), copy)
+      if (before !== undefined) await copy.continueAfter(before, ends.get(partitionName(at))!, mayLackTombstones)
+      this.#copies.set(topic.id + partitionName(at), copy)
     })
     return topics
   }
 
   #copiesOf(topics: readonly SourceTopic[]): PartitionBackup[] {
-    return topics.flatMap(({ id, partitions }) => partitions.map((at) => this.#copies.get(id + nameOf(at))!))
+    return topics.flatMap(({ id, partitions }) => partitions.map((at) => this.#copies.get(id + partitionName(at))!))
   }
 
   /** Copies the partitions that have at least `minimum` new offsets. */
   async #copy(step: string, topics: readonly SourceTopic[], minimum: number): Promise<void> {
-    const ends = await offsetsOf(
+    const ends = await listOffsets(
       this.#attempt.kafka,
       topics.flatMap(({ partitions }) => partitions),
       'end',
     )
-    const lagOf = (copy: PartitionBackup): number => ends.get(nameOf(copy.at))! - copy.end
+    const lagOf = (copy: PartitionBackup): number => ends.get(partitionName(copy.at))! - copy.end
     const isPurged = ({ at }: PartitionBackup): number => Number(topicPolicy(at.topic).isPurged)
     const due = this.#copiesOf(topics)
       .filter((copy) => lagOf(copy) >= minimum)
       .sort((a, b) => isPurged(b) - isPurged(a))
     if (due.length === 0) return
-    const advance = stepOf(this.#observer, step, sum(due.map(lagOf)))
-    await forEachConcurrently(due, CONCURRENCY, (copy) => copy.copyTo(ends.get(nameOf(copy.at))!, advance))
+    const advance = startStep(this.#observer, step, sum(due.map(lagOf)))
+    await forEachConcurrently(due, CONCURRENCY, (copy) => copy.copyTo(ends.get(partitionName(copy.at))!, advance))
   }
 
   /** Fetch requests address topics by name, so they would not notice a recreated topic. */
-  async #checkSame(topics: readonly SourceTopic[]): Promise<void> {
+  async #checkNotRecreated(topics: readonly SourceTopic[]): Promise<void> {
     const ids = new Map((await this.#attempt.kafka.admin().topics.list()).map(({ name, id }) => [name, id]))
     const other = topics.find(({ name, id }) => (ids.get(name) ?? id) !== id)
     if (other !== undefined)

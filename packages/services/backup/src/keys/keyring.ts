@@ -6,7 +6,7 @@
  */
 import type { Cryptography } from '@ottla/base'
 import type { KeyRecord, Keyring, SavedKey, TopicSettings } from '../format.ts'
-import { nameOf } from '../work.ts'
+import { partitionName } from '../work.ts'
 
 export interface KeyPartition {
   readonly start: number
@@ -36,7 +36,7 @@ export function propertiesOf(latin1: string): Readonly<Record<string, unknown>> 
 }
 
 /** A registry holds one key per slot, whereas a keyring can hold several. */
-const slotOf = (record: KeyRecord): string => `${nameOf(record)} ${record.key}`
+const slotOf = (record: KeyRecord): string => `${partitionName(record)} ${record.key}`
 
 /** Two records are the same key if they have the same slot and material. Offsets are reused, so play no part. */
 export function identityOf(record: KeyRecord): string {
@@ -102,12 +102,12 @@ function markAbsent(keys: readonly SavedKey[], topics: readonly KeyTopic[]): Sav
       partitions.map(({ start, end, records }, partition) => {
         const offsets = new Set(records.map(({ offset }) => offset))
         const tombstones = new Set(records.filter(({ value }) => value === null).map(({ key }) => key))
-        return [nameOf({ topic, partition }), { topicId, start, end, offsets, tombstones }] as const
+        return [partitionName({ topic, partition }), { topicId, start, end, offsets, tombstones }] as const
       }),
     ),
   )
   const stateOf = (saved: SavedKey): SavedKey['state'] => {
-    const log = logs.get(nameOf(saved))
+    const log = logs.get(partitionName(saved))
     if (log?.tombstones.has(saved.key) === true) return 'deleted'
     if (saved.state !== 'current') return saved.state
     if (log?.topicId !== saved.topicId) return 'lost'

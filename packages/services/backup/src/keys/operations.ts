@@ -80,8 +80,8 @@ export async function eraseBackupKeys(
   if (unknown !== undefined) {
     throw new BackupError(`${archive.url} has no key with the fingerprint ${unknown}. See: ottla backup keys`)
   }
-  const wanted = new Set(fingerprints)
-  await erase(archive, keyring, (saved) => wanted.has(fingerprintOf(saved, cryptography)), cryptography)
+  const requested = new Set(fingerprints)
+  await erase(archive, keyring, (saved) => requested.has(fingerprintOf(saved, cryptography)), cryptography)
 }
 
 /**

@@ -1,13 +1,13 @@
 /** Stores the keyring as `keys/GENERATION`. Writers use compare-and-swap, so runs and erasures need no lock. */
-import { type Archive, hasCode, sealed } from '../archive.ts'
-import { BackupError, type Keyring, type KeysFormat1, padded, type Run, type SavedKey } from '../format.ts'
+import { type Archive, hasCode, serializeObject } from '../archive.ts'
+import { BackupError, type Keyring, type KeysFormat1, type Run, type SavedKey, zeroPad } from '../format.ts'
 import { keysSchema, savedKeySchema } from '../schemas.ts'
 import { batchesOf } from '../work.ts'
 import { emptyKeyring, liveRecords, settingsOf } from './keyring.ts'
 import { keyedRecordsOf } from './topics.ts'
 
 const MAX_ATTEMPTS = 10
-const pathOf = (generation: number): string => `keys/${padded(generation)}`
+const pathOf = (generation: number): string => `keys/${zeroPad(generation)}`
 
 /** The cluster that the keyring must belong to, and its minimum generation. With 0, it need not exist yet. */
 export type ExpectedKeyring = Pick<Run, 'clusterId' | 'keys'>
@@ -41,7 +41,7 @@ export async function updateKeyring(
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const { generation, keys, ...header } = await next(await readKeyring(archive, expected))
     const lines = keys.map((key) => Buffer.from(`${JSON.stringify(key)}\n`))
-    if (!(await archive.putIfAbsent(pathOf(generation), sealed(header, lines)))) continue
+    if (!(await archive.putIfAbsent(pathOf(generation), serializeObject(header, lines)))) continue
     // The older generations are the only other copy, so they stay until a newer one has been read back.
     const newest = await readKeyring(archive, { clusterId: expected.clusterId, keys: generation })
     for (const old of await archive.numbers('keys')) {
@@ -50,7 +50,7 @@ export async function updateKeyring(
     // Otherwise the number may have been free only because faster writers had already used and deleted it.
     if (newest.generation === generation) return newest
   }
-  throw contended(archive)
+  throw contentionError(archive)
 }
 
 async function findKeyring(archive: Archive, minGeneration: number): Promise<Keyring | null> {
@@ -66,7 +66,7 @@ async function findKeyring(archive: Archive, minGeneration: number): Promise<Key
       if (attempt === MAX_ATTEMPTS || !hasCode((error as Error).cause ?? {}, 'missing')) throw error
     }
   }
-  throw contended(archive)
+  throw contentionError(archive)
 }
 
 async function readGeneration(archive: Archive, generation: number): Promise<Keyring> {
@@ -108,6 +108,6 @@ function fromFormat1(archive: Archive, generation: number, header: KeysFormat1, 
   }
 }
 
-function contended(archive: Archive): BackupError {
+function contentionError(archive: Archive): BackupError {
   return new BackupError(`other processes keep writing to ${archive.url}/keys. Try again`)
 }

@@ -3,9 +3,9 @@ import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
 import { committedRecords } from '@ottla/client/internal'
 import type { BatchRecord } from '@ottla/protocol'
-import { offsetsOf, sourceTopics } from '../source.ts'
+import { listOffsets, sourceTopics } from '../source.ts'
 import { recordsOf } from '../transactions.ts'
-import { nameOf } from '../work.ts'
+import { partitionName } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
@@ -21,11 +21,11 @@ export interface ClusterKeys {
 export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
   const topics: KeyTopic[] = []
   for (const topic of await sourceTopics(kafka, isKeyTopic)) {
-    const starts = await offsetsOf(kafka, topic.partitions, 'start')
-    const ends = await offsetsOf(kafka, topic.partitions, 'end')
+    const starts = await listOffsets(kafka, topic.partitions, 'start')
+    const ends = await listOffsets(kafka, topic.partitions, 'end')
     const partitions = []
     for (const at of topic.partitions) {
-      partitions.push(await readPartition(kafka, at, starts.get(nameOf(at))!, ends.get(nameOf(at))!))
+      partitions.push(await readPartition(kafka, at, starts.get(partitionName(at))!, ends.get(partitionName(at))!))
     }
     topics.push({ ...topic, partitions })
   }
@@ -39,7 +39,7 @@ export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
 async function readPartition(kafka: Kafka, at: TopicPartition, start: number, end: number): Promise<KeyPartition> {
   const latest = new Map<string, KeyPartition['records'][number]>()
   for await (const records of committedRecords(kafka.engine, { ...at, from: start, to: end }, READ_OPTIONS)) {
-    for (const record of keyed(records)) {
+    for (const record of toKeyRecords(records)) {
       latest.delete(record.key)
       latest.set(record.key, record)
     }
@@ -48,10 +48,10 @@ async function readPartition(kafka: Kafka, at: TopicPartition, start: number, en
 }
 
 export function keyedRecordsOf(batch: Buffer): KeyPartition['records'] {
-  return keyed(recordsOf(batch))
+  return toKeyRecords(recordsOf(batch))
 }
 
-function keyed(records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[]): KeyPartition['records'] {
+function toKeyRecords(records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[]): KeyPartition['records'] {
   return records.flatMap(({ offset, key, value }) =>
     key === null ? [] : { offset, key: key.toString('latin1'), value: value?.toString('latin1') ?? null },
   )

@@ -13,7 +13,7 @@ import { batchBaseOffset, batchMaxTimestamp, batchNextOffset } from '@ottla/prot
 import type { Archive } from '../archive.ts'
 import { type Marker, type OpenTransaction, type SavedGroup } from '../format.ts'
 import { isTransactionData, markerOf, OpenTransactions, producerOf, transactionOf } from '../transactions.ts'
-import { CONCURRENCY, nameOf } from '../work.ts'
+import { CONCURRENCY, partitionName } from '../work.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import type { SavedLog } from './logs.ts'
 
@@ -23,7 +23,7 @@ const HORIZON_MS = 60_000
 const SAME_TRANSACTION_MS = 50
 
 /** A transaction in one partition that does not end below the first cut. */
-interface Pending extends OpenTransaction {
+interface PendingTransaction extends OpenTransaction {
   /** The offset after its last batch. 0 if that is below the first cut. */
   next: number
   marker: (Marker & { readonly offset: number }) | null
@@ -35,17 +35,17 @@ export interface Cut {
   readonly log: SavedLog
   /** The batches that begin below this offset are restored. */
   offset: number
-  readonly pending: Pending[]
+  readonly pending: PendingTransaction[]
 }
 
 /** The transactions that need a marker after the cut. */
-export function endingsOf({ offset, pending }: Cut): (OpenTransaction & { readonly isCommit: boolean })[] {
+export function outcomesAtCut({ offset, pending }: Cut): (OpenTransaction & { readonly isCommit: boolean })[] {
   return pending
     .filter(({ first, marker }) => first < offset && (marker?.offset ?? Infinity) >= offset)
     .map((one) => ({ ...one, isCommit: one.isCommit === true }))
 }
 
-export class Cuts {
+export class CutFinder {
   /** Keyed by partition name. */
   readonly all: Map<string, Cut> = new Map()
   readonly #archive: Archive
@@ -63,7 +63,7 @@ export class Cuts {
   /** Fills `all`. Resolves to the offsets of the groups at the cuts. */
   async find(logs: readonly SavedLog[], advance: (logs: number) => void): Promise<SavedGroup[]> {
     await forEachConcurrently(logs, CONCURRENCY, async (log) => {
-      this.all.set(nameOf(log), await this.#firstCut(log))
+      this.all.set(partitionName(log), await this.#firstCut(log))
       advance(1)
     })
     const firstMarkers = new Map(this.#latest)
@@ -71,11 +71,11 @@ export class Cuts {
     for (let hasChanged = true; hasChanged; ) {
       this.#settleAll(firstMarkers)
       for (const cut of this.all.values()) {
-        if (cut.log.topic === GROUP_TOPIC) await groups.readTo(cut.log, cut.offset, endingsOf(cut))
+        if (cut.log.topic === GROUP_TOPIC) await groups.readTo(cut.log, cut.offset, outcomesAtCut(cut))
       }
       hasChanged = false
       for (const commit of groups.commits()) {
-        if (commit.isTransactional && this.#include(commit)) hasChanged = true
+        if (commit.isTransactional && this.#includeConsumed(commit)) hasChanged = true
       }
     }
     return groups.groups()
@@ -84,19 +84,19 @@ export class Cuts {
   async #firstCut(log: SavedLog): Promise<Cut> {
     const cut: Cut = { log, offset: await this.#offsetAtTime(log), pending: [] }
     const below = log.chunks.filter(({ to }) => to <= cut.offset)
-    for (const { markers } of below) for (const marker of markers) this.#saw(marker)
+    for (const { markers } of below) for (const marker of markers) this.#observeMarker(marker)
     const before = new OpenTransactions(below.at(-1)?.open ?? [])
-    let open: Map<string, Pending> | null = null
-    const begin = (transaction: OpenTransaction): [string, Pending] => {
+    let open: Map<string, PendingTransaction> | null = null
+    const begin = (transaction: OpenTransaction): [string, PendingTransaction] => {
       cut.pending.push({ ...transaction, next: 0, marker: null, isCommit: null })
       return [transaction.producerId, cut.pending.at(-1)!]
     }
-    const openAtCut = (): Map<string, Pending> => (open ??= new Map(before.list().map(begin)))
+    const openAtCut = (): Map<string, PendingTransaction> => (open ??= new Map(before.list().map(begin)))
     for (const chunk of log.chunks.slice(below.length).filter(({ hasTransactions }) => hasTransactions)) {
       for (const batch of await this.#archive.chunk(chunk)) {
         const offset = batchBaseOffset(batch, 0)
         if (offset < cut.offset) {
-          this.#saw(before.add(batch))
+          this.#observeMarker(before.add(batch))
           continue
         }
         const producerId = producerOf(batch)
@@ -129,7 +129,7 @@ export class Cuts {
     return maxCut
   }
 
-  #saw(marker: Marker | null): void {
+  #observeMarker(marker: Marker | null): void {
     if (marker === null) return
     const known = this.#latest.get(marker.producerId)
     const isLater = known === undefined || (marker.epoch - known.epoch || marker.atMs - known.atMs) > 0
@@ -157,7 +157,7 @@ export class Cuts {
       const hasEnded = latest !== undefined && latest.epoch > epoch
       if (marker === null) {
         if (hasEnded) this.#decide(cut, one, latest.isCommit && latest.epoch === epoch + 1)
-      } else if (hasEnded || marker.offset < cut.offset || this.#isNear(one, firstMarkers.get(producerId))) {
+      } else if (hasEnded || marker.offset < cut.offset || this.#matchesByTime(one, firstMarkers.get(producerId))) {
         this.#decide(cut, one, marker.isCommit)
       }
       hasChanged ||= one.isCommit !== null
@@ -165,7 +165,7 @@ export class Cuts {
     return hasChanged
   }
 
-  #isNear({ marker, epoch, producerId }: Pending, seen: Marker | undefined): boolean {
+  #matchesByTime({ marker, epoch, producerId }: PendingTransaction, seen: Marker | undefined): boolean {
     if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * SAME_TRANSACTION_MS)
       return false
     this.#warn(
@@ -174,15 +174,15 @@ export class Cuts {
     return marker!.atMs <= seen.atMs + SAME_TRANSACTION_MS
   }
 
-  #decide(cut: Cut, one: Pending, isCommit: boolean): void {
+  #decide(cut: Cut, one: PendingTransaction, isCommit: boolean): void {
     one.isCommit = isCommit
     if (isCommit) cut.offset = Math.max(cut.offset, one.next)
-    this.#saw(one.marker)
+    this.#observeMarker(one.marker)
   }
 
   /** A transaction has read the partition up to `offset`, so all transactions before it had ended. */
-  #include({ offset, ...at }: { topic: string; partition: number; offset: number }): boolean {
-    const cut = this.all.get(nameOf(at))
+  #includeConsumed({ offset, ...at }: { topic: string; partition: number; offset: number }): boolean {
+    const cut = this.all.get(partitionName(at))
     if (cut === undefined || offset > Math.max(cut.log.maxCut, cut.log.chunks.at(-1)?.to ?? 0)) return false
     const read = cut.pending.filter(
       ({ first, marker, isCommit }) => isCommit === null && marker !== null && first < offset,

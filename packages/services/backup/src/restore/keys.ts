@@ -6,7 +6,7 @@ import { BackupError, type KeyRecord, type Keyring, type SavedKey, type TopicSet
 import { describeKeys, identityOf, propertiesOf, selectKeys, wasCurrentAt } from '../keys/keyring.ts'
 import { readClusterKeys } from '../keys/topics.ts'
 import { PartitionRestore } from './partition-restore.ts'
-import { listed } from './target.ts'
+import { formatNames } from './target.ts'
 
 export interface PlannedKeyTopic extends TopicSettings {
   readonly partitions: readonly (readonly KeyRecord[])[]
@@ -36,7 +36,7 @@ export function planKeys(
   if (omitted.length > 0) {
     const generations = [...new Set(omitted.map(({ spans }) => String(spans.at(-1)!.last)))]
     warn(
-      `this restore omits ${describeKeys(omitted)}, deleted in the source, in conflict with another key of the same name, or wrapped by such a key. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${listed(generations)}`,
+      `this restore omits ${describeKeys(omitted)}, deleted in the source, in conflict with another key of the same name, or wrapped by such a key. The affected fields fail to decrypt or read as erased. To read them, restore into another cluster with --key-generation ${formatNames(generations)}`,
     )
   }
   // An erasure leaves no tombstone for a key that the source had already lost.
@@ -83,10 +83,10 @@ function withoutOrphans(selected: readonly SavedKey[], keyring: Keyring, generat
 
 /** Drops the planned keys that `keyring` no longer holds. */
 export function withoutErased(planned: readonly PlannedKeyTopic[], keyring: Keyring): PlannedKeyTopic[] {
-  const held = new Set(keyring.keys.map(identityOf))
+  const retained = new Set(keyring.keys.map(identityOf))
   return planned.map((topic) => ({
     ...topic,
-    partitions: topic.partitions.map((keys) => keys.filter((key) => held.has(identityOf(key)))),
+    partitions: topic.partitions.map((keys) => keys.filter((key) => retained.has(identityOf(key)))),
   }))
 }
 
@@ -103,9 +103,9 @@ export async function restoreKeys(kafka: Kafka, planned: readonly PlannedKeyTopi
       const { end = 0, records = [] } = topics.find(({ name }) => name === topic)?.partitions[partition] ?? {}
       const changes = new Map<string, string | null>(keys.map(({ key, value }) => [key, value]))
       for (const { key, value } of records) {
-        const wanted = changes.get(key) ?? null
-        if (wanted === value) changes.delete(key)
-        else changes.set(key, wanted)
+        const plannedValue = changes.get(key) ?? null
+        if (plannedValue === value) changes.delete(key)
+        else changes.set(key, plannedValue)
       }
       const batches = [...changes].map(([key, value], index) => {
         const builder = new BatchBuilder({ baseOffset: end + index, initialCapacity: 256 })

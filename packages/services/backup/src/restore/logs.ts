@@ -8,7 +8,7 @@ import {
   type SavedTopic,
   type TopicSettings,
 } from '../format.ts'
-import { nameOf, timeText } from '../work.ts'
+import { formatTime, partitionName } from '../work.ts'
 
 export interface SavedLog extends TopicPartition {
   readonly chunks: readonly Chunk[]
@@ -30,7 +30,7 @@ export function logsAt(runs: readonly Run[], atMs: number, warn: Warn): TopicLog
   let after = before
   for (const { topics } of runs) {
     const known = (before = after)
-    after = new Map(topics.map((topic) => [topic.name, continued(known.get(topic.name), topic)]))
+    after = new Map(topics.map((topic) => [topic.name, appendRun(known.get(topic.name), topic)]))
   }
   const last = runs.at(-1)!
   if (atMs === last.atMs) return [...after.values()]
@@ -43,28 +43,29 @@ export function logsAt(runs: readonly Run[], atMs: number, warn: Warn): TopicLog
     const partitions = after
       .get(saved.name)!
       .partitions.map((log, index) =>
-        between(isSame ? old.partitions[index] : undefined, log, saved.partitions[index]!, warn),
+        logBetweenRuns(isSame ? old.partitions[index] : undefined, log, saved.partitions[index]!, warn),
       )
     topics.set(saved.name, { ...(isSame ? old : saved), partitions })
   }
   for (const [name, topic] of topics) {
     if (topic !== before.get(name)) continue
-    warn(`topic ${name} was deleted before the next run. It has its records up to ${timeText(runs.at(-2)!.atMs)}`)
+    warn(`topic ${name} was deleted before the next run. It has its records up to ${formatTime(runs.at(-2)!.atMs)}`)
   }
   return [...topics.values()]
 }
 
-function continued(before: TopicLogs | undefined, topic: SavedTopic): TopicLogs {
+function appendRun(before: TopicLogs | undefined, topic: SavedTopic): TopicLogs {
   const partitions = topic.partitions.map(({ base, start, cut, chunks }, partition): SavedLog => {
     const at = { topic: topic.name, partition }
     const older = base === 'continued' ? before?.partitions[partition]?.chunks : []
-    if (older === undefined) throw new BackupError(`the backup is damaged: partition ${nameOf(at)} has no beginning`)
+    if (older === undefined)
+      throw new BackupError(`the backup is damaged: partition ${partitionName(at)} has no beginning`)
     return { ...at, chunks: [...older, ...chunks].filter(({ to }) => to > start), start, minCut: cut, maxCut: cut }
   })
   return { ...topic, partitions }
 }
 
-function between(old: SavedLog | undefined, log: SavedLog, saved: SavedPartition, warn: Warn): SavedLog {
+function logBetweenRuns(old: SavedLog | undefined, log: SavedLog, saved: SavedPartition, warn: Warn): SavedLog {
   if (old === undefined || saved.base === 'new') return { ...log, minCut: log.start }
   const oldEnd = Math.max(old.maxCut, old.chunks.at(-1)?.to ?? 0)
   const newer = saved.chunks.filter(({ to }) => to > oldEnd)
@@ -78,7 +79,7 @@ function between(old: SavedLog | undefined, log: SavedLog, saved: SavedPartition
       maxCut: log.maxCut,
     }
   warn(
-    `partition ${nameOf(log)} begins at offset ${log.start}, because the cluster has deleted records before they were copied. The run before has those below ${old.maxCut}`,
+    `partition ${partitionName(log)} begins at offset ${log.start}, because the cluster has deleted records before they were copied. The run before has those below ${old.maxCut}`,
   )
   return { ...log, minCut: log.start }
 }

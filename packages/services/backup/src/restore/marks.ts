@@ -8,11 +8,11 @@ import { MIRROR_TOPIC_PREFIX, type MirrorTopicState, PRODUCER_ID_FLOOR } from '@
 import { BackupError } from '../format.ts'
 
 const ALL_BROKERS = { type: 'broker', name: '' } as const
-const MARKS_AT_ONCE = 500
-const SHOWN_MS = 30_000
+const MARKS_PER_REQUEST = 500
+const PROPAGATION_TIMEOUT_MS = 30_000
 
 /** The marks of restores by topic, without those of topics that were deleted after their restore. */
-export async function restoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopicState>> {
+export async function readRestoreMarks(kafka: Kafka): Promise<Map<string, MirrorTopicState>> {
   const { marks } = await kafka.admin().mirrors.stored()
   const ids = new Set<string>((await kafka.admin().topics.list()).map(({ id }) => id))
   return new Map(
@@ -26,16 +26,16 @@ export async function writeMarks(
   marks: readonly (readonly [string, MirrorTopicState | null])[],
 ): Promise<void> {
   const { configs, mirrors } = kafka.admin()
-  for (let at = 0; at < marks.length; at += MARKS_AT_ONCE) {
-    const some = marks
-      .slice(at, at + MARKS_AT_ONCE)
+  for (let at = 0; at < marks.length; at += MARKS_PER_REQUEST) {
+    const batch = marks
+      .slice(at, at + MARKS_PER_REQUEST)
       .map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark === null ? undefined : JSON.stringify(mark)] as const)
-    const set = Object.fromEntries(some.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
-    const reset = some.flatMap(([key, value]) => (value === undefined ? key : []))
+    const set = Object.fromEntries(batch.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
+    const reset = batch.flatMap(([key, value]) => (value === undefined ? key : []))
     if (!(await mirrors.stored()).hasFloor)
       set[PRODUCER_ID_FLOOR] = String(randomProducerIdFloor(kafka.engine.world.random))
     await configs.change(ALL_BROKERS, { set, reset })
-    if (await isShown(kafka, ...some.at(-1)!)) continue
+    if (await awaitPropagation(kafka, ...batch.at(-1)!)) continue
     await configs.change(ALL_BROKERS, { reset: Object.keys(set) })
     throw new BackupError(
       'all brokers of the target of a restore must be Ottla. Apache Kafka cannot append records at their old offsets',
@@ -44,12 +44,12 @@ export async function writeMarks(
 }
 
 /** Resolves to false if a broker redacts the value, as Apache Kafka does. */
-async function isShown(kafka: Kafka, key: string, value: string | undefined): Promise<boolean> {
+async function awaitPropagation(kafka: Kafka, key: string, value: string | undefined): Promise<boolean> {
   const { brokers } = await kafka.admin().cluster.describe()
   for (const { id } of brokers) {
-    const deadline = kafka.engine.deadline(SHOWN_MS)
-    for (let shown; (shown = await kafka.admin().configs.defaultAt(id, key, {})) !== value; ) {
-      if (shown === null) return false
+    const deadline = kafka.engine.deadline(PROPAGATION_TIMEOUT_MS)
+    for (let actual; (actual = await kafka.admin().configs.defaultAt(id, key, {})) !== value; ) {
+      if (actual === null) return false
       if (!(await deadline.backOff()))
         throw new BackupError(`broker ${id} does not have the config ${key}. Is another restore running?`)
     }
@@ -59,7 +59,7 @@ async function isShown(kafka: Kafka, key: string, value: string | undefined): Pr
 
 /** Deletes the topics of a restore that is not complete. Resolves to their names. Throws a KafkaError. */
 export async function cancelRestore(kafka: Kafka): Promise<string[]> {
-  const marks = await restoreMarks(kafka)
+  const marks = await readRestoreMarks(kafka)
   const names = [...marks].flatMap(([name, { writableTopicId }]) => (writableTopicId === undefined ? name : []))
   if (names.length === 0) return []
   if (names.length < marks.size)

@@ -15,12 +15,12 @@ import {
 } from '@ottla/protocol'
 import type { Archive } from '../archive.ts'
 import type { Chunk } from '../format.ts'
-import { type Cut, endingsOf } from './cut.ts'
+import { type Cut, outcomesAtCut } from './cut.ts'
 
 const REQUEST_BYTES = 4 << 20
 const TIMEOUT_MS = 20_000
 /** The last version of Produce that has topic names. */
-const BY_NAME = 12
+const MAX_PRODUCE_VERSION = 12
 
 export const chunksBelow = ({ log, offset }: Cut): Chunk[] =>
   log.chunks.filter(({ from, to }) => from < offset && to > log.start)
@@ -55,7 +55,7 @@ export class PartitionRestore {
       advance(chunk.size)
     }
     await this.#endAt(end, atMs)
-    const markers = endingsOf(cut).map(({ producerId, epoch, isCommit }, index) => {
+    const markers = outcomesAtCut(cut).map(({ producerId, epoch, isCommit }, index) => {
       const type = isCommit ? ControlRecordType.COMMIT : ControlRecordType.ABORT
       const batch = endTxnMarkerBatch(type, BigInt(producerId), epoch, 0, atMs)
       setBaseOffset(batch, 0, end + index)
@@ -73,15 +73,15 @@ export class PartitionRestore {
 
   /** Skips batches that the target already has. */
   async send(batches: readonly Buffer[]): Promise<void> {
-    let waiting: Buffer[] = []
+    let pending: Buffer[] = []
     let size = 0
     for (const batch of batches.filter((one) => batchNextOffset(one, 0) > this.#end)) {
-      waiting.push(batch)
+      pending.push(batch)
       if ((size += batch.length) < REQUEST_BYTES) continue
-      await this.#produce(waiting)
-      ;[waiting, size] = [[], 0]
+      await this.#produce(pending)
+      ;[pending, size] = [[], 0]
     }
-    if (waiting.length > 0) await this.#produce(waiting)
+    if (pending.length > 0) await this.#produce(pending)
   }
 
   async #produce(batches: readonly Buffer[]): Promise<void> {
@@ -96,7 +96,7 @@ export class PartitionRestore {
       unknownTags: [{ tag: RESTORE_TAG, data }],
     })
     await this.#kafka.engine.call(ProduceRequestType, request, leaderOf(topic, partition), {
-      maxVersion: BY_NAME,
+      maxVersion: MAX_PRODUCE_VERSION,
       // Each connection handles one restore request at a time.
       lane: `restore-${partition % 4}`,
       errorOf: ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode,

@@ -5,15 +5,16 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { topicConfigs } from '@ottla/metadata'
 import { BackupError, type TopicSettings } from '../format.ts'
-import { offsetsOf } from '../source.ts'
-import { CONCURRENCY, nameOf } from '../work.ts'
+import { listOffsets } from '../source.ts'
+import { CONCURRENCY, partitionName } from '../work.ts'
 
 const TIERED = /^(remote\.|local\.retention\.)/
-const TOPICS_AT_ONCE = 50
-const NAMED = 5
+const TOPICS_PER_REQUEST = 50
+const MAX_LISTED_NAMES = 5
 
-export const listed = (names: readonly string[]): string =>
-  names.slice(0, NAMED).join(', ') + (names.length > NAMED ? ` and ${names.length - NAMED} more` : '')
+export const formatNames = (names: readonly string[]): string =>
+  names.slice(0, MAX_LISTED_NAMES).join(', ') +
+  (names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : '')
 
 /** The topics that have ever held records, except those matching `isKnown`. */
 export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolean): Promise<string[]> {
@@ -23,8 +24,8 @@ export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolea
   const partitions = topics.flatMap(({ name, partitions: all }) =>
     all.map((_, partition) => ({ topic: name, partition })),
   )
-  const ends = await offsetsOf(kafka, partitions, 'end')
-  return [...new Set(partitions.filter((at) => ends.get(nameOf(at))! > 0).map(({ topic }) => topic))]
+  const ends = await listOffsets(kafka, partitions, 'end')
+  return [...new Set(partitions.filter((at) => ends.get(partitionName(at))! > 0).map(({ topic }) => topic))]
 }
 
 /** A consumer or Connect worker would start before its offsets are restored. A schema registry is harmless. */
@@ -36,15 +37,15 @@ export async function checkIdle(kafka: Kafka): Promise<void> {
   )
   if (active.length === 0) return
   throw new BackupError(
-    `these groups have members: ${listed(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
+    `these groups have members: ${formatNames(active.map(({ groupId }) => groupId))}. Stop all consumers and Connect workers until the restore is complete`,
   )
 }
 
 /** Adapts replication factors and configs to what the target supports, without modifying the target. */
-export async function fitted(
+export async function adaptTopics(
   kafka: Kafka,
   topics: readonly (TopicSettings & { readonly partitions: readonly unknown[] })[],
-  keepsAll: boolean,
+  retainsForever: boolean,
   warn: (text: string) => void,
 ): Promise<NewTopic[]> {
   const { brokers } = await kafka.admin().cluster.describe()
@@ -55,13 +56,14 @@ export async function fitted(
   const hasStore = tiered.length === 0 || (await canTier(kafka))
   if (!hasStore) {
     warn(
-      `this cluster has no tiered storage. These topics lose remote.* and local.retention.*, and keep all their records on the disks of the brokers: ${listed(tiered)}`,
+      `this cluster has no tiered storage. These topics lose remote.* and local.retention.*, and keep all their records on the disks of the brokers: ${formatNames(tiered)}`,
     )
   }
   const fewer = topics.filter(({ replicas }) => replicas > brokers.length).map(({ name }) => name)
-  if (fewer.length > 0) warn(`this cluster has too few brokers, so these topics get fewer replicas: ${listed(fewer)}`)
+  if (fewer.length > 0)
+    warn(`this cluster has too few brokers, so these topics get fewer replicas: ${formatNames(fewer)}`)
   return topics.map(({ name, partitions, replicas, configs }) => {
-    const kept = Object.entries(configs).filter(([key]) => {
+    const supported = Object.entries(configs).filter(([key]) => {
       if (!topicConfigs.has(key)) warn(`Ottla does not have the topic config ${key}, so it is not restored`)
       return topicConfigs.has(key) && (hasStore || !TIERED.test(key))
     })
@@ -69,7 +71,10 @@ export async function fitted(
       name,
       partitions: partitions.length,
       replicationFactor: Math.min(brokers.length, Math.max(replicas, Number(own!.entries[0]?.value ?? 1))),
-      configs: { ...Object.fromEntries(kept), ...(keepsAll && { 'retention.ms': '-1', 'retention.bytes': '-1' }) },
+      configs: {
+        ...Object.fromEntries(supported),
+        ...(retainsForever && { 'retention.ms': '-1', 'retention.bytes': '-1' }),
+      },
     }
   })
 }
@@ -88,23 +93,23 @@ async function canTier(kafka: Kafka): Promise<boolean> {
 }
 
 /** Creates missing topics, and reconfigures existing ones, which are empty or belong to this restore. */
-export async function createTopics(kafka: Kafka, wanted: readonly NewTopic[], validateOnly: boolean): Promise<void> {
+export async function createTopics(kafka: Kafka, newTopics: readonly NewTopic[], validateOnly: boolean): Promise<void> {
   const { topics, configs } = kafka.admin()
   const counts = new Map((await topics.list()).map(({ name, partitions }) => [name, partitions.length]))
-  const other = wanted
+  const other = newTopics
     .filter(({ name, partitions }) => (counts.get(name) ?? partitions) !== partitions)
     .map(({ name }) => name)
   if (other.length > 0)
     throw new BackupError(
-      `these empty topics have a different partition count than in the backup: ${listed(other)}. Delete them`,
+      `these empty topics have a different partition count than in the backup: ${formatNames(other)}. Delete them`,
     )
-  const missing = wanted.filter(({ name }) => !counts.has(name))
-  for (let at = 0; at < missing.length; at += TOPICS_AT_ONCE) {
-    const { failed } = await partial(topics.create(missing.slice(at, at + TOPICS_AT_ONCE), { validateOnly }))
+  const missing = newTopics.filter(({ name }) => !counts.has(name))
+  for (let at = 0; at < missing.length; at += TOPICS_PER_REQUEST) {
+    const { failed } = await partial(topics.create(missing.slice(at, at + TOPICS_PER_REQUEST), { validateOnly }))
     for (const [name, error] of failed)
       throw new BackupError(`topic ${name} cannot be created: ${error.message}`, { cause: error })
   }
-  const existing = wanted.filter(({ name }) => counts.has(name))
+  const existing = newTopics.filter(({ name }) => counts.has(name))
   await forEachConcurrently(existing, CONCURRENCY, async ({ name, configs: set = {} }) => {
     const [described] = await configs.describe({ type: 'topic', name })
     const reset = described!.entries

@@ -6,7 +6,7 @@ import { decodeAvro, encodeAvro, parseAvro } from '@ottla/schema/avro'
 
 const MAGIC = Buffer.from('Obj\x01')
 const BLOCK_BYTES = 64 * 1024
-const MARK_BYTES = 16
+const SYNC_MARKER_BYTES = 16
 /** For all blocks of a file, after decompression. */
 const MAX_READ_BYTES = 256 * 1024 * 1024
 const LONG = parseAvro('"long"')
@@ -18,18 +18,18 @@ export async function writeContainer(
   schema: string,
   records: readonly Buffer[],
   codec: string,
-  more: Readonly<Record<string, string>> = {},
+  metadata: Readonly<Record<string, string>> = {},
 ): Promise<Buffer> {
-  const mark = createHash('md5').update(schema).digest()
-  const meta = Object.entries({ 'avro.schema': schema, 'avro.codec': codec, ...more })
+  const syncMarker = createHash('md5').update(schema).digest()
+  const meta = Object.entries({ 'avro.schema': schema, 'avro.codec': codec, ...metadata })
   const header = Object.fromEntries(meta.map(([key, text]) => [key, Buffer.from(text)]))
-  const parts = [MAGIC, encodeAvro(HEADER, header), mark]
+  const parts = [MAGIC, encodeAvro(HEADER, header), syncMarker]
   for (let end = 0; end < records.length; ) {
     const start = end
     for (let size = 0; end < records.length && size < BLOCK_BYTES; end++) size += records[end]!.length
     const data = Buffer.concat(records.slice(start, end))
-    const packed = codec === 'deflate' ? await promisify(deflateRaw)(data) : data
-    parts.push(encodeAvro(LONG, end - start), encodeAvro(BYTES, packed), mark)
+    const compressed = codec === 'deflate' ? await promisify(deflateRaw)(data) : data
+    parts.push(encodeAvro(LONG, end - start), encodeAvro(BYTES, compressed), syncMarker)
   }
   return Buffer.concat(parts)
 }
@@ -42,19 +42,19 @@ export async function readContainer(file: Buffer): Promise<{ schema: string; rec
   const type = parseAvro(schema)
   const records: unknown[] = []
   // The header and every block end with the same sync marker.
-  const mark = file.subarray(-MARK_BYTES)
-  const headerEnd = file.indexOf(mark)
+  const syncMarker = file.subarray(-SYNC_MARKER_BYTES)
+  const headerEnd = file.indexOf(syncMarker)
   // Other writers may include block sizes in the header map, which adds a few bytes.
-  if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER, header).length) > MARK_BYTES) {
+  if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER, header).length) > SYNC_MARKER_BYTES) {
     throw new RangeError('it is cut off')
   }
   let bytesLeft = MAX_READ_BYTES
-  for (let at = headerEnd + MARK_BYTES; at < file.length; at += MARK_BYTES) {
+  for (let at = headerEnd + SYNC_MARKER_BYTES; at < file.length; at += SYNC_MARKER_BYTES) {
     const count = encodeAvro(LONG, decodeAvro(file.subarray(at), LONG))
-    const packed = decodeAvro(file.subarray(at + count.length), BYTES) as Buffer
-    at += count.length + encodeAvro(LONG, packed.length).length + packed.length
-    if (!file.subarray(at, at + MARK_BYTES).equals(mark)) throw new RangeError('a block is damaged')
-    const data = await unpacked(packed, codec, Math.max(bytesLeft, 1))
+    const compressed = decodeAvro(file.subarray(at + count.length), BYTES) as Buffer
+    at += count.length + encodeAvro(LONG, compressed.length).length + compressed.length
+    if (!file.subarray(at, at + SYNC_MARKER_BYTES).equals(syncMarker)) throw new RangeError('a block is damaged')
+    const data = await decompress(compressed, codec, Math.max(bytesLeft, 1))
     bytesLeft -= data.length
     // Appending a zero turns the block into an Avro array.
     const block = decodeAvro(Buffer.concat([count, data, Buffer.of(0)]), { kind: 'array', items: type, props: {} })
@@ -64,9 +64,9 @@ export async function readContainer(file: Buffer): Promise<{ schema: string; rec
   return { schema, records }
 }
 
-async function unpacked(packed: Buffer, codec: string, maxOutputLength: number): Promise<Buffer> {
-  if (codec === 'null') return packed
-  if (codec === 'deflate') return await promisify(inflateRaw)(packed, { maxOutputLength })
-  if (codec === 'zstandard') return await promisify(zstdDecompress)(packed, { maxOutputLength })
+async function decompress(compressed: Buffer, codec: string, maxOutputLength: number): Promise<Buffer> {
+  if (codec === 'null') return compressed
+  if (codec === 'deflate') return await promisify(inflateRaw)(compressed, { maxOutputLength })
+  if (codec === 'zstandard') return await promisify(zstdDecompress)(compressed, { maxOutputLength })
   throw new RangeError(`its codec is ${codec.slice(0, 20)}, but only deflate and zstandard are supported`)
 }

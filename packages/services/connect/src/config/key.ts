@@ -17,7 +17,7 @@ export interface ConfigKey<T> {
   readonly read: (text: string) => T
 }
 
-interface More {
+interface KeyOptions {
   /** Default: HIGH for required settings, otherwise MEDIUM. */
   readonly importance?: Importance
   readonly oneOf?: readonly string[]
@@ -26,23 +26,25 @@ interface More {
 }
 
 interface Define<T> {
-  (doc: string, more?: More & { readonly default?: T }): ConfigKey<T>
-  (doc: string, more: More & { readonly default: null }): ConfigKey<T | null>
+  (doc: string, options?: KeyOptions & { readonly default?: T }): ConfigKey<T>
+  (doc: string, options: KeyOptions & { readonly default: null }): ConfigKey<T | null>
 }
 
 function define<T>(type: ConfigType, convert = (value: ParsedValue) => value as T): Define<T> {
-  return (doc: string, more: More & { readonly default?: T | null } = {}): ConfigKey<T> => ({
+  return (doc: string, options: KeyOptions & { readonly default?: T | null } = {}): ConfigKey<T> => ({
     type,
     doc,
-    importance: more.importance ?? (more.default === undefined ? 'HIGH' : 'MEDIUM'),
-    default: more.default as T | undefined,
-    ...(more.oneOf === undefined ? {} : { oneOf: more.oneOf }),
+    importance: options.importance ?? (options.default === undefined ? 'HIGH' : 'MEDIUM'),
+    default: options.default as T | undefined,
+    ...(options.oneOf === undefined ? {} : { oneOf: options.oneOf }),
     read: (text) => {
       // Unlike Kafka, strings are not trimmed: a delimiter or a password may contain spaces.
       const isVerbatim = type === 'STRING' || type === 'PASSWORD'
       const value = convert(isVerbatim ? text : parseType(type.toLowerCase() as Lowercase<ConfigType>, text, invalid))
       const problem =
-        (more.oneOf && oneOf(more.oneOf)(isVerbatim ? text : text.trim())) ?? more.check?.(value as never) ?? null
+        (options.oneOf && oneOf(options.oneOf)(isVerbatim ? text : text.trim())) ??
+        options.check?.(value as never) ??
+        null
       if (problem !== null) throw invalid(problem)
       return value
     },

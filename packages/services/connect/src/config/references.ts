@@ -6,12 +6,15 @@ import type { Props } from './read.ts'
 
 /** Resolves a connector's references as far as the worker's providers allow. Rejects with a ConfigError. */
 export async function resolveConnectorProps(worker: Props, props: Props): Promise<Props> {
-  return await merged(props, resolveUntrustedReferences(mapOf(props), mapOf(worker), 'the settings of the worker'))
+  return await mergeResolved(
+    props,
+    resolveUntrustedReferences(mapOf(props), mapOf(worker), 'the settings of the worker'),
+  )
 }
 
 /** Resolves the references of a file that declares its own providers. Rejects with a ConfigError. */
 export async function resolveFileProps(props: Props): Promise<Props> {
-  return await merged(props, resolveOwnReferences(mapOf(props)))
+  return await mergeResolved(props, resolveOwnReferences(mapOf(props)))
 }
 
 /** Wraps a logger so that messages, string fields and errors show references instead of their resolved values. */
@@ -34,7 +37,7 @@ function mapOf(props: Props): Map<string, string> {
   return new Map(Object.entries(props).filter(([, value]) => typeof value === 'string'))
 }
 
-async function merged(props: Props, resolving: Promise<Map<string, string>>): Promise<Props> {
+async function mergeResolved(props: Props, resolving: Promise<Map<string, string>>): Promise<Props> {
   try {
     return { ...props, ...Object.fromEntries(await resolving) }
   } catch (error) {

@@ -7,7 +7,7 @@ import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
 import { pause } from '../timers.ts'
-import { allowedPath, problemOfPath } from '../worker/allowlist.ts'
+import { allowedPath, validatePath } from '../worker/allowlist.ts'
 
 const PACKAGE = 'org.apache.kafka.connect.file'
 const POLL_INTERVAL_MS = 1000
@@ -22,11 +22,11 @@ export const fileSource: Connector = sourceConnector({
     topic: string('The topic for its lines.'),
     'batch.size': int('The number of lines to read per batch.', { default: 2000 }),
   },
-  validate: ({ file }) => problemOfPath('file', file),
+  validate: ({ file }) => validatePath('file', file),
   async *read({ config: { file, topic, 'batch.size': limit }, offsetOf, signal }) {
     const source = { filename: file }
     let position = Number(offsetOf(source)?.['position'] ?? 0)
-    const handle = await untilThere(file, signal)
+    const handle = await waitForFile(file, signal)
     if (handle === null) return
     try {
       for (let rest = Buffer.alloc(0); !signal.aborted; ) {
@@ -58,7 +58,7 @@ export const fileSource: Connector = sourceConnector({
 })
 
 /** Returns null if the task stops before the file exists. */
-async function untilThere(file: string, signal: AbortSignal): Promise<FileHandle | null> {
+async function waitForFile(file: string, signal: AbortSignal): Promise<FileHandle | null> {
   while (!signal.aborted) {
     try {
       return await open(allowedPath(file))
@@ -74,7 +74,7 @@ export const fileSink: Connector = sinkConnector({
   class: `${PACKAGE}.FileStreamSinkConnector`,
   version: '1.0.0',
   config: { file: string('The file for the values. New ones are added at its end.') },
-  validate: ({ file }) => problemOfPath('file', file),
+  validate: ({ file }) => validatePath('file', file),
   open: async ({ config: { file } }) => {
     const stream: WriteStream = createWriteStream(allowedPath(file), { flags: 'a' })
     // `write` gets each error, too. Without a listener, a full disk would crash the process.
@@ -82,13 +82,13 @@ export const fileSink: Connector = sinkConnector({
     await once(stream, 'open')
     return {
       write: (records) =>
-        written(stream, records.map(({ valueSchema, value }) => `${textOf(valueSchema, value)}\n`).join('')),
+        writeLines(stream, records.map(({ valueSchema, value }) => `${textOf(valueSchema, value)}\n`).join('')),
       close: () => new Promise((resolve) => stream.close(() => resolve())),
     }
   },
 })
 
-function written(stream: WriteStream, lines: string): Promise<void> {
+function writeLines(stream: WriteStream, lines: string): Promise<void> {
   return new Promise((resolve, reject) => {
     stream.write(lines, (error) => (error == null ? resolve() : reject(error)))
   })

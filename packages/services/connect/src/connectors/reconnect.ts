@@ -2,11 +2,11 @@ import { backoffMs } from '@ottla/base'
 import type { TaskContext } from '../connector.ts'
 import { pause } from '../timers.ts'
 
-const FIRST_PAUSE_MS = 300
-const LONGEST_PAUSE_MS = 10_000
+const INITIAL_BACKOFF_MS = 300
+const MAX_BACKOFF_MS = 10_000
 
 /** Restarts `read` with exponential backoff after retriable errors. */
-export async function* reconnecting<T>(
+export async function* withReconnect<T>(
   { signal, reportRetry }: Pick<TaskContext<never>, 'signal' | 'reportRetry'>,
   read: () => AsyncIterable<T>,
   isRetriable: (error: unknown) => boolean,
@@ -25,7 +25,7 @@ export async function* reconnecting<T>(
       const { message } = error as Error
       if (!isRetriable(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
       reportRetry(message)
-      await pause(backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal)
+      await pause(backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
     }
   }
 }

@@ -24,7 +24,7 @@ const INTEGERS: readonly (readonly [bits: number, Schema])[] = [
 
 export const headerConverter: Converter = {
   toBytes: (_topic, { schema, value }) => ((value ?? null) === null ? null : Buffer.from(stringOf(schema, value))),
-  fromBytes: (_topic, bytes) => (bytes === null ? NOTHING : guess(bytes.toString())),
+  fromBytes: (_topic, bytes) => (bytes === null ? NOTHING : inferValue(bytes.toString())),
 }
 
 /** The schema determines a time's format. Apache Kafka uses the value, so times before 1970 lose their date. */
@@ -34,7 +34,7 @@ function stringOf(schema: Schema | null, value: unknown): string {
   return schema?.name === LogicalType.time ? text.slice(text.indexOf('T') + 1) : text
 }
 
-export function guess(text: string): Data {
+export function inferValue(text: string): Data {
   if (text === 'null') return NOTHING
   if (text === 'true' || text === 'false') return { schema: { type: 'boolean' }, value: text === 'true' }
   if (/^-?\d{1,19}$/.test(text)) return integer(text)

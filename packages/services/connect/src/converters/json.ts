@@ -35,7 +35,7 @@ export class JsonConverter implements Converter {
 
   fromBytes(_topic: string, bytes: Buffer | null): Data {
     if (bytes === null) return NOTHING
-    const json = parsed(bytes)
+    const json = parseRecord(bytes)
     if (!this.#options.schemas) return { schema: null, value: json }
     const { fixedSchema = null, useDefaults = true } = this.#options
     if (fixedSchema !== null) return { schema: fixedSchema, value: fromJson(fixedSchema, json, !useDefaults) }
@@ -64,7 +64,7 @@ export class JsonConverter implements Converter {
   }
 }
 
-function parsed(bytes: Buffer): unknown {
+function parseRecord(bytes: Buffer): unknown {
   try {
     return parseJson(bytes.toString())
   } catch (error) {

@@ -12,7 +12,7 @@ import { JsonConverter } from './json.ts'
 import { schemaFromJson } from './json-schema.ts'
 import { avroConverter } from './registry/avro.ts'
 import { jsonSchemaConverter } from './registry/json-schema.ts'
-import { OF_JSON } from './registry/other-settings.ts'
+import { JSON_ONLY_SETTINGS } from './registry/other-settings.ts'
 import { protobufConverter } from './registry/protobuf.ts'
 import { bytesConverter, exactNumber, numberConverter, stringConverter } from './simple.ts'
 
@@ -37,7 +37,7 @@ const TYPE = noEffect('The worker knows what a converter is used for.', ['conver
 const simple = (name: string, converter: Converter): ConverterType => ({
   class: `org.apache.kafka.connect.${name}`,
   config: {},
-  otherSettings: [TYPE, OF_JSON],
+  otherSettings: [TYPE, JSON_ONLY_SETTINGS],
   make: () => converter,
 })
 
@@ -68,7 +68,7 @@ export const converters: readonly ConverterType[] = [
     ...simple('storage.StringConverter', stringConverter),
     otherSettings: [
       TYPE,
-      OF_JSON,
+      JSON_ONLY_SETTINGS,
       refused('Strings are in UTF-8. Use ByteArrayConverter for others.', ['*.encoding'], ['UTF-8', 'UTF8']),
     ],
   },

@@ -1,7 +1,7 @@
 /** Plans a change data capture connector, which also sees deleted rows. */
 import { crc32 } from 'node:zlib'
 import type { Props } from '../config/read.ts'
-import { serverOf } from '../connectors/debezium/mysql/server.ts'
+import { inspectServer } from '../connectors/debezium/mysql/server.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
 import type { DatabaseAddress } from './database-address.ts'
@@ -14,7 +14,7 @@ const MAX_SLOT_NAME = 63
 export async function checkLog(database: Database, { kind, connection }: DatabaseAddress): Promise<void> {
   if (kind === 'sqlite') throw new ConfigError('--changes is only for PostgreSQL, MySQL and MariaDB')
   if (kind === 'mysql') {
-    await serverOf(database)
+    await inspectServer(database)
     return
   }
   const [facts] = await database.query(
@@ -62,16 +62,16 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
         'database.server.id': String(1_000_000 + (crc32(name) % 1_000_000_000)),
         'include.schema.changes': 'false',
       }
-  const afterwards = `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`
+  const cleanup = `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`
   const password = connection['connection.password']
   return {
     name,
     topics,
-    says: tables.map(
+    summary: tables.map(
       (table, at) =>
         `table ${table.name} → topic ${topics[at]}   all rows, and then every change. A deleted row is a record without a value`,
     ),
-    ...(isPostgres ? { afterwards } : {}),
+    ...(isPostgres ? { cleanup } : {}),
     config: {
       ...own,
       'database.hostname': hostname,

@@ -5,9 +5,9 @@ import { userInfo } from 'node:os'
 import { basename, resolve } from 'node:path'
 import type { Props } from '../config/read.ts'
 import { type Database, openDatabase, parseServerUrl } from '../connectors/jdbc/database.ts'
-import { problemOfParameters } from '../connectors/jdbc/url-parameters.ts'
+import { validateUrlParameters } from '../connectors/jdbc/url-parameters.ts'
 import { ConfigError } from '../errors.ts'
-import { explained } from './failures.ts'
+import { explainFailure } from './failures.ts'
 
 export interface DatabaseAddress {
   readonly kind: 'postgres' | 'mysql' | 'sqlite'
@@ -18,7 +18,9 @@ export interface DatabaseAddress {
 }
 
 export async function parseDatabaseAddress(address: string): Promise<DatabaseAddress> {
-  return address.startsWith('sqlite:') ? await fileAt(address.slice('sqlite:'.length)) : serverAt(address)
+  return address.startsWith('sqlite:')
+    ? await parseFileAddress(address.slice('sqlite:'.length))
+    : parseServerAddress(address)
 }
 
 /** Runs `work` on a connection, and translates failures to actionable errors. */
@@ -36,13 +38,13 @@ export async function withDatabase<T>(
   try {
     return await work(database)
   } catch (error) {
-    throw error instanceof ConfigError ? error : explained(error, connection)
+    throw error instanceof ConfigError ? error : explainFailure(error, connection)
   } finally {
     await database.close()
   }
 }
 
-async function fileAt(path: string): Promise<DatabaseAddress> {
+async function parseFileAddress(path: string): Promise<DatabaseAddress> {
   const file = resolve(path)
   // SQLite would create a missing file.
   if ((await stat(file).catch(() => null))?.isFile() !== true) throw new ConfigError(`there is no file ${file}`)
@@ -51,14 +53,14 @@ async function fileAt(path: string): Promise<DatabaseAddress> {
 }
 
 /** The worker may have a different environment and OS user, so credentials are always set explicitly. */
-function serverAt(address: string): DatabaseAddress {
+function parseServerAddress(address: string): DatabaseAddress {
   const url = parseServerUrl(address)
   if (url === null) {
     throw new ConfigError(
       'the address cannot be read. Write it as postgres://USER:PASSWORD@HOST/DATABASE, and special characters in the password as in web addresses (@ is %40)',
     )
   }
-  const problem = problemOfParameters(url)
+  const problem = validateUrlParameters(url)
   if (problem !== null) throw new ConfigError(problem)
   const kind = url.protocol.startsWith('postgres') ? 'postgres' : 'mysql'
   const variables = kind === 'postgres' ? (['PGUSER', 'PGPASSWORD'] as const) : (['USER', 'MYSQL_PWD'] as const)

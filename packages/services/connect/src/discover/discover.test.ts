@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { expect, it, onTestFinished } from 'vitest'
 import { plansFor } from './discover.ts'
-import { howToRead } from './how-to-read.ts'
+import { chooseReadStrategy } from './read-strategy.ts'
 import type { TableColumn } from './tables.ts'
 
 const NOTHING = { tables: [], topics: [], changes: false }
@@ -63,7 +63,8 @@ it('uses a last-modified column only if it covers every row', () => {
     isKey: name === 'id',
   })
   const settingsFor = (...columns: TableColumn[]): object =>
-    howToRead({ name: 'orders', isReadable: true, columns: [column('id', 'whole number'), ...columns] }).settings
+    chooseReadStrategy({ name: 'orders', isReadable: true, columns: [column('id', 'whole number'), ...columns] })
+      .settings
   const both = { mode: 'timestamp+incrementing', 'incrementing.column.name': 'id' }
   expect(settingsFor(column('updated_at', 'time'))).toMatchObject({ ...both, 'timestamp.column.name': 'updated_at' })
   const mayBeNull = column('lastModifiedDate', 'time', false)

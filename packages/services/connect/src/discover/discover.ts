@@ -5,7 +5,7 @@ import { ConfigError } from '../errors.ts'
 import { planForDatabase } from './database-plan.ts'
 import { planForIceberg } from './iceberg-plan.ts'
 import { planForMongoDb } from './mongodb-plan.ts'
-import { asText, type Plan, safeName, sharedFormat, type Wishes } from './plan.ts'
+import { asText, type Plan, type PlanOptions, safeName, sharedFormat } from './plan.ts'
 import { planForWeb } from './web-plan.ts'
 
 const SQLITE_START = 'SQLite format 3\0'
@@ -13,36 +13,36 @@ const OTHERS =
   'For other systems, write the settings yourself: `ottla connect create NAME connector.class=CLASS KEY=VALUE`'
 
 /** Throws an actionable ConfigError. */
-export async function plansFor(address: string, wishes: Wishes): Promise<readonly Plan[]> {
+export async function plansFor(address: string, options: PlanOptions): Promise<readonly Plan[]> {
   const url = address.replace(/^jdbc:/, '')
-  if (/^mongodb(\+srv)?:/.test(url)) return await planForMongoDb(url, wishes)
-  if (/^iceberg\+https?:\/\//.test(url)) return await planForIceberg(url.slice('iceberg+'.length), wishes)
+  if (/^mongodb(\+srv)?:/.test(url)) return await planForMongoDb(url, options)
+  if (/^iceberg\+https?:\/\//.test(url)) return await planForIceberg(url.slice('iceberg+'.length), options)
   if (/^iceberg[+:]/.test(url)) {
     throw new ConfigError('write the address of a REST catalog, as in iceberg+https://HOST/PATH. It knows the bucket')
   }
   const isDatabase = /^(postgres(ql)?|mysql|mariadb|sqlite):/.test(url)
   if (isDatabase || (!url.includes('://') && (await isSqlite(url)))) {
-    return await planForDatabase(isDatabase ? url : `sqlite:${url}`, wishes)
+    return await planForDatabase(isDatabase ? url : `sqlite:${url}`, options)
   }
-  if (wishes.tables.length > 0) throw new ConfigError(`--tables is only for databases, and ${address} is not one`)
-  if (/^https?:\/\//.test(url)) return [await planForWeb(url, wishes)]
+  if (options.tables.length > 0) throw new ConfigError(`--tables is only for databases, and ${address} is not one`)
+  if (/^https?:\/\//.test(url)) return [await planForWeb(url, options)]
   if (url.includes('://')) {
     throw new ConfigError(
       `the address must begin with postgres://, mysql://, mongodb://, sqlite:, iceberg+http:// or http://, or be the path of a file. ${OTHERS}`,
     )
   }
-  return [await planForFile(resolve(url), wishes)]
+  return [await planForFile(resolve(url), options)]
 }
 
-async function planForFile(file: string, wishes: Wishes): Promise<Plan> {
-  const { topics } = wishes
+async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
+  const { topics } = options
   const name = safeName(basename(file).replace(/(?<=.)\.\w+$/, ''))
-  const common = { file, ...asText(sharedFormat(wishes)) }
+  const common = { file, ...asText(sharedFormat(options)) }
   if (topics.length > 0) {
     return {
       name: `${safeName(topics[0]!)}-to-${name}`,
       topics: [],
-      says: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
+      summary: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
       config: {
         'connector.class': 'org.apache.kafka.connect.file.FileStreamSinkConnector',
         topics: topics.join(','),
@@ -57,7 +57,7 @@ async function planForFile(file: string, wishes: Wishes): Promise<Plan> {
   return {
     name,
     topics: [name],
-    says: [`${file} → topic ${name}   a record for each line, also for new ones`],
+    summary: [`${file} → topic ${name}   a record for each line, also for new ones`],
     config: { 'connector.class': 'org.apache.kafka.connect.file.FileStreamSourceConnector', topic: name, ...common },
   }
 }

@@ -2,7 +2,7 @@
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 
-export function explained(error: unknown, connection: Props): Error {
+export function explainFailure(error: unknown, connection: Props): Error {
   const { code, message } = error as { readonly code?: string; readonly message: string }
   const url = connection['connection.url']!.replace(/^jdbc:/, '')
   if (url.startsWith('sqlite:')) return new ConfigError(`${url.slice('sqlite:'.length)} cannot be read: ${message}`)

@@ -1,13 +1,13 @@
 /** Topics as Iceberg tables: a connector for each topic. */
 import { ConfigError } from '../errors.ts'
-import { hasSchemas, PLAIN_JSON, type Plan, safeName, TEXT, type Wishes } from './plan.ts'
+import { hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, safeName, TEXT } from './plan.ts'
 
-const PROBE_MS = 3000
+const PROBE_TIMEOUT_MS = 3000
 
 /** `address` is a REST catalog URL. Its query string holds catalog settings, such as `warehouse`. */
 export async function planForIceberg(
   address: string,
-  { topics, tables, formats, changes }: Wishes,
+  { topics, tables, formats, changes }: PlanOptions,
 ): Promise<readonly Plan[]> {
   if (topics.length === 0 || changes) throw new ConfigError('Iceberg tables can only be written. Add --topics orders')
   if (tables.length > 0 && tables.length !== topics.length) {
@@ -21,7 +21,7 @@ export async function planForIceberg(
   }
   const catalog = [...url.searchParams].map(([name, value]) => [`iceberg.catalog.${name}`, value] as const)
   const uri = url.origin + url.pathname.replace(/\/$/, '')
-  const doubt = await doubtAbout(uri)
+  const doubt = await probeCatalog(uri)
   return topics.map((topic, at) => {
     const table = tables[at] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
     const format = formats?.get(topic)
@@ -29,8 +29,8 @@ export async function planForIceberg(
     return {
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
-      says: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
-      ...(doubt !== null && at === 0 && { afterwards: doubt }),
+      summary: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
+      ...(doubt !== null && at === 0 && { cleanup: doubt }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,
@@ -49,9 +49,12 @@ export async function planForIceberg(
 }
 
 /** Only warns, because the worker may be in another network. The probe is anonymous, so a denial is acceptable. */
-async function doubtAbout(uri: string): Promise<string | null> {
+async function probeCatalog(uri: string): Promise<string | null> {
   try {
-    const response = await fetch(`${uri}/v1/config`, { signal: AbortSignal.timeout(PROBE_MS), redirect: 'manual' })
+    const response = await fetch(`${uri}/v1/config`, {
+      signal: AbortSignal.timeout(PROBE_TIMEOUT_MS),
+      redirect: 'manual',
+    })
     await response.body?.cancel()
     return response.status === 404
       ? `warning: ${uri}/v1/config is not found, so check the address of the catalog`

@@ -1,16 +1,16 @@
 /** Plans MongoDB connectors, treating collections as tables. */
-import { clientOf, loadDriver, partsOf } from '../connectors/mongodb/connection.ts'
+import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connection.ts'
 import { collectionsOf, NO_REPLICA_SET } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
-import { chosen } from './chosen.ts'
-import { asText, type Plan, safeName, type Wishes } from './plan.ts'
+import { asText, type Plan, type PlanOptions, safeName } from './plan.ts'
+import { selectTables } from './select-tables.ts'
 
 const CONNECTOR = 'com.mongodb.kafka.connect'
 
-export async function planForMongoDb(uri: string, { topics, tables, formats }: Wishes): Promise<readonly Plan[]> {
-  const { database } = partsOf(uri)
+export async function planForMongoDb(uri: string, { topics, tables, formats }: PlanOptions): Promise<readonly Plan[]> {
+  const { database } = parseUri(uri)
   if (database === '') throw new ConfigError('name the database in the address: mongodb://HOST/DATABASE')
-  const { collections, isReplicaSet } = await factsOf(uri)
+  const { collections, isReplicaSet } = await inspectDatabase(uri)
   const common = { 'connection.uri': uri, database }
   if (topics.length > 0) {
     if (tables.length > 0 && tables.length !== topics.length)
@@ -18,7 +18,7 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: W
     return topics.map((topic, at) => ({
       name: safeName(`${topic}-to-${database}`),
       topics: [],
-      says: [
+      summary: [
         `topic ${topic} → collection ${tables[at] ?? topic}   a document for each record. A record with an _id replaces its document`,
       ],
       config: {
@@ -33,7 +33,7 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: W
     }))
   }
   if (!isReplicaSet) throw new ConfigError(NO_REPLICA_SET)
-  return chosen(
+  return selectTables(
     collections.map((name) => ({ name, isReadable: true })),
     tables,
     database,
@@ -42,7 +42,7 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: W
     return {
       name: topic,
       topics: [topic],
-      says: [
+      summary: [
         `collection ${name} → topic ${topic}   all documents, and then every change. A deleted document is a record without a value`,
       ],
       config: {
@@ -60,13 +60,13 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: W
   })
 }
 
-async function factsOf(
+async function inspectDatabase(
   uri: string,
 ): Promise<{ readonly collections: readonly string[]; readonly isReplicaSet: boolean }> {
-  const { servers, database } = partsOf(uri)
+  const { servers, database } = parseUri(uri)
   const driver = await loadDriver()
   try {
-    const client = clientOf(driver, uri)
+    const client = createClient(driver, uri)
     try {
       const hello = await client.db('admin').command({ hello: 1 })
       return { collections: await collectionsOf(client, database), isReplicaSet: 'operationTime' in hello }

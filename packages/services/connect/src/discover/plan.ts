@@ -6,14 +6,14 @@ export interface Plan {
   readonly name: string
   readonly config: Props
   /** Describes the data flow to the user. */
-  readonly says: readonly string[]
+  readonly summary: readonly string[]
   /** The topics that the connector writes. */
   readonly topics: readonly string[]
   /** Cleanup advice for when the connector is deleted. */
-  readonly afterwards?: string
+  readonly cleanup?: string
 }
 
-export interface Wishes {
+export interface PlanOptions {
   /** Tables to read. Empty: the only one. `*`: all. */
   readonly tables: readonly string[]
   /** The topics to export to the address. If empty, the plan is for a source. */
@@ -32,11 +32,11 @@ export interface TopicFormat {
   readonly hasChanges: boolean
   /** The key's fields. For a primitive key, the value fields that equal it. */
   readonly keyFields: readonly string[] | 'primary key'
-  readonly isKeyOneValue: boolean
+  readonly isKeyPrimitive: boolean
 }
 
 /** The format of all topics of one sink. Throws a ConfigError if they differ. */
-export function sharedFormat({ topics, formats }: Wishes): TopicFormat | undefined {
+export function sharedFormat({ topics, formats }: PlanOptions): TopicFormat | undefined {
   const known = topics.flatMap((topic) => formats?.get(topic) ?? [])
   const kinds = new Set(known.map((format) => JSON.stringify(asText(format))))
   if (kinds.size <= 1) return known[0]

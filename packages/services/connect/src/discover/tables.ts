@@ -58,7 +58,7 @@ const TIME_ZONES = {
 }
 
 /** Sorted by name. */
-export async function tablesOf(database: Database, kind: DatabaseAddress['kind']): Promise<readonly Table[]> {
+export async function listTables(database: Database, kind: DatabaseAddress['kind']): Promise<readonly Table[]> {
   const rows = await database.query(TABLES[kind])
   const [setting] = await database.query(TIME_ZONES[kind])
   const hasUtc = /^(Etc\/)?(UTC|GMT|UCT|Zulu|Universal|\+00:00)$/i.test(String(setting?.['zone']))

@@ -24,7 +24,7 @@ export interface Sources {
 }
 
 const SAMPLES = 20
-const READ_MS = 10_000
+const READ_TIMEOUT_MS = 10_000
 const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
 const BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
   AVRO: 'io.confluent.connect.avro.AvroConverter',
@@ -38,8 +38,8 @@ export async function formatOf(
   { kafka, registryUrl, connectors }: Sources,
 ): Promise<TopicFormat | null> {
   const records = kafka === null ? [] : await lastRecords(kafka, topic)
-  if (records.length > 0) return await ofRecords(records, registryUrl)
-  return ofSource(topic, connectors) ?? (await ofSubject(topic, registryUrl))
+  if (records.length > 0) return await formatFromRecords(records, registryUrl)
+  return formatFromSource(topic, connectors) ?? (await formatFromSubject(topic, registryUrl))
 }
 
 /** Some of the last records of each partition, without tombstones. */
@@ -54,7 +54,7 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
     })
     const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> =>
       found.push(...records.filter(({ value }) => value !== null)) < SAMPLES ? null : records.at(-1)!
-    await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_MS) })
+    await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) })
   } catch (error) {
     // The user need not be able to read the topic; only the worker does.
     if (!(error instanceof KafkaError) || !/^(UNKNOWN_TOPIC_OR|TOPIC_AUTHORIZATION)/.test(error.code)) throw error
@@ -62,7 +62,7 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
   return found
 }
 
-async function ofRecords(records: readonly ConsumerRecord[], registryUrl: string): Promise<TopicFormat> {
+async function formatFromRecords(records: readonly ConsumerRecord[], registryUrl: string): Promise<TopicFormat> {
   const { topic } = records[0]!
   const value = await converterFor('value', records, registryUrl)
   if (value === null) {
@@ -103,13 +103,13 @@ async function converterFor(
     return known instanceof Error || kind === 'plain' ? null : withRegistry(part, known.schemaType, registryUrl)
   }
   if (!present.every((record) => isUtf8(record[part]!))) return null
-  const objects = present.map((record) => objectIn(record[part]!.toString()))
+  const objects = present.map((record) => parseObject(record[part]!.toString()))
   if (objects.includes(null)) return { [`${part}.converter`]: TEXT }
   const hasSchemas = objects.every((one) => Object.keys(one!).sort().join() === 'payload,schema')
   return { [`${part}.converter`]: JSON_CONVERTER, [`${part}.converter.schemas.enable`]: String(hasSchemas) }
 }
 
-function objectIn(text: string): object | null {
+function parseObject(text: string): object | null {
   try {
     const json = parseJson(text)
     // JsonConverter writes a deleted row as `null`.
@@ -123,16 +123,19 @@ function withRegistry(part: Part, schemaType: string, url: string): Props {
   return { [`${part}.converter`]: BY_SCHEMA_TYPE[schemaType]!, [`${part}.converter.schema.registry.url`]: url }
 }
 
-function keyFieldsOf(keys: readonly Data[], values: readonly Data[]): Pick<TopicFormat, 'keyFields' | 'isKeyOneValue'> {
+function keyFieldsOf(
+  keys: readonly Data[],
+  values: readonly Data[],
+): Pick<TopicFormat, 'keyFields' | 'isKeyPrimitive'> {
   const [key, value] = [keys[0]!.value, values[0]!.value]
-  if (isFields(key)) return { keyFields: Object.keys(key), isKeyOneValue: false }
+  if (isFields(key)) return { keyFields: Object.keys(key), isKeyPrimitive: false }
   const isKey = (name: string): boolean =>
     values.every(({ value: row }, at) => !isFields(row) || String(row[name]) === String(keys[at]!.value))
-  return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyOneValue: true }
+  return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyPrimitive: true }
 }
 
 /** A table's topic may still be empty, so derive the format from its source connector. */
-function ofSource(topic: string, connectors: readonly Props[]): TopicFormat | null {
+function formatFromSource(topic: string, connectors: readonly Props[]): TopicFormat | null {
   const source = connectors.find(
     (one) =>
       /debezium|^(Postgres|MySql|MariaDb)/.test(one['connector.class'] ?? '') &&
@@ -142,10 +145,10 @@ function ofSource(topic: string, connectors: readonly Props[]): TopicFormat | nu
   const settings = (part: Part): Props =>
     Object.fromEntries(Object.entries(source).filter(([name]) => name.startsWith(`${part}.converter`)))
   const hasChanges = !Object.values(source).some((one) => one.endsWith('ExtractNewRecordState'))
-  return { key: settings('key'), value: settings('value'), hasChanges, keyFields: 'primary key', isKeyOneValue: false }
+  return { key: settings('key'), value: settings('value'), hasChanges, keyFields: 'primary key', isKeyPrimitive: false }
 }
 
-async function ofSubject(topic: string, registryUrl: string): Promise<TopicFormat | null> {
+async function formatFromSubject(topic: string, registryUrl: string): Promise<TopicFormat | null> {
   const converter = async (part: Part): Promise<Props | null> => {
     const known = await new RegistryClient(registryUrl).byVersion(`${topic}-${part}`, 'latest').catch(() => null)
     return known && withRegistry(part, known.schemaType, registryUrl)
@@ -157,6 +160,6 @@ async function ofSubject(topic: string, registryUrl: string): Promise<TopicForma
     value,
     hasChanges: false,
     keyFields: [],
-    isKeyOneValue: true,
+    isKeyPrimitive: true,
   }
 }

@@ -2,11 +2,11 @@
 import { parseJson, responseText } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import { asText, hasSchemas, PLAIN_JSON, type Plan, safeName, sharedFormat, TEXT, type Wishes } from './plan.ts'
+import { asText, hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, safeName, sharedFormat, TEXT } from './plan.ts'
 
-export async function planForWeb(address: string, wishes: Wishes): Promise<Plan> {
-  const { topics } = wishes
-  const format = sharedFormat(wishes)
+export async function planForWeb(address: string, options: PlanOptions): Promise<Plan> {
+  const { topics } = options
+  const format = sharedFormat(options)
   if (!URL.canParse(address)) throw new ConfigError(`${address} is not a web address`)
   const url = new URL(address)
   const [user, password] = [decodeURIComponent(url.username), decodeURIComponent(url.password)]
@@ -18,7 +18,7 @@ export async function planForWeb(address: string, wishes: Wishes): Promise<Plan>
   return {
     name: safeName(`${topics[0]}-to-${url.host.replace(':', '-')}`),
     topics: [],
-    says: topics.map((topic) =>
+    summary: topics.map((topic) =>
       isSearch
         ? `topic ${topic} → the search engine at ${url.host}   a document for each key`
         : `topic ${topic} → ${url.href}   each record with a POST request`,
@@ -32,7 +32,7 @@ export async function planForWeb(address: string, wishes: Wishes): Promise<Plan>
           'behavior.on.null.values': 'delete',
           'schema.ignore': 'true',
           // The id of a document cannot be a struct.
-          ...(hasSchemas(format?.key) && format!.isKeyOneValue ? format!.key : { 'key.converter': TEXT }),
+          ...(hasSchemas(format?.key) && format!.isKeyPrimitive ? format!.key : { 'key.converter': TEXT }),
           ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
         }
       : {
@@ -56,8 +56,8 @@ async function isSearchEngine(url: URL, authorization: string | null): Promise<b
     throw new ConfigError(`nothing responds at ${url.href} (${code}). Start the web server, or correct the address`)
   })
   if (!isRoot || !/^application\/json\b/.test(response.headers.get('content-type') ?? '')) return false
-  const answer = (await responseText(response)
+  const info = (await responseText(response)
     .then(parseJson)
     .catch(() => null)) as { cluster_name?: string; version?: object } | null
-  return answer?.cluster_name !== undefined && answer.version !== undefined
+  return info?.cluster_name !== undefined && info.version !== undefined
 }

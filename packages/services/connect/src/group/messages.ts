@@ -13,7 +13,7 @@ export interface WorkerState {
   /** The worker's position in the config topic. */
   readonly configOffset: number
   /** The connectors and tasks that the worker runs. */
-  readonly parts: readonly WorkUnit[]
+  readonly units: readonly WorkUnit[]
 }
 
 export interface WorkerAssignment {
@@ -30,10 +30,10 @@ export const PROTOCOL = 'compatible'
 const VERSION = 1
 const CONNECTOR = -1
 
-export function encodeState({ url, configOffset, parts }: WorkerState): Buffer {
+export function encodeState({ url, configOffset, units }: WorkerState): Buffer {
   const writer = new Writer().int16(VERSION).string(url).int64(configOffset)
-  if (parts.length === 0) return writer.int32(-1).done()
-  const assignment = encodeAssignment({ leader: '', leaderUrl: url, configOffset, assigned: parts, revoked: [] })
+  if (units.length === 0) return writer.int32(-1).done()
+  const assignment = encodeAssignment({ leader: '', leaderUrl: url, configOffset, assigned: units, revoked: [] })
   return writer.int32(assignment.length).bytes(assignment).done()
 }
 
@@ -42,14 +42,14 @@ export function decodeState(bytes: Buffer): WorkerState {
   reader.int16()
   const [url, configOffset] = [reader.string(), reader.int64()]
   const size = reader.isAtEnd ? -1 : reader.int32()
-  const parts = size < 0 ? [] : decodeAssignment(reader.bytes(size)).assigned
-  return { url, configOffset, parts }
+  const units = size < 0 ? [] : decodeAssignment(reader.bytes(size)).assigned
+  return { url, configOffset, units }
 }
 
 export function encodeAssignment(assignment: WorkerAssignment): Buffer {
   const { leader, leaderUrl, configOffset, assigned, revoked } = assignment
   const writer = new Writer().int16(VERSION).int16(0).string(leader).string(leaderUrl).int64(configOffset)
-  for (const parts of [assigned, revoked]) writeParts(writer, parts)
+  for (const units of [assigned, revoked]) writeUnits(writer, units)
   return writer.int32(0).done()
 }
 
@@ -59,11 +59,11 @@ export function decodeAssignment(bytes: Buffer): WorkerAssignment {
   reader.int16()
   if (reader.int16() !== 0) throw new Error('the group leader has not caught up with the config topic')
   const [leader, leaderUrl, configOffset] = [reader.string(), reader.string(), reader.int64()]
-  return { leader, leaderUrl, configOffset, assigned: readParts(reader), revoked: readParts(reader) }
+  return { leader, leaderUrl, configOffset, assigned: readUnits(reader), revoked: readUnits(reader) }
 }
 
-function writeParts(writer: Writer, parts: readonly WorkUnit[]): void {
-  const connectors = Map.groupBy(parts, ({ connector }) => connector)
+function writeUnits(writer: Writer, units: readonly WorkUnit[]): void {
+  const connectors = Map.groupBy(units, ({ connector }) => connector)
   writer.int32(connectors.size)
   for (const [connector, own] of connectors) {
     writer.string(connector).int32(own.length)
@@ -71,20 +71,20 @@ function writeParts(writer: Writer, parts: readonly WorkUnit[]): void {
   }
 }
 
-function readParts(reader: Reader): WorkUnit[] {
-  const parts: WorkUnit[] = []
+function readUnits(reader: Reader): WorkUnit[] {
+  const units: WorkUnit[] = []
   for (let left = reader.isAtEnd ? -1 : reader.int32(); left > 0; left--) {
     const connector = reader.string()
     for (let tasks = reader.int32(); tasks > 0; tasks--) {
       const task = reader.int32()
-      parts.push({ connector, task: task === CONNECTOR ? null : task })
+      units.push({ connector, task: task === CONNECTOR ? null : task })
     }
   }
-  return parts
+  return units
 }
 
 class Writer {
-  readonly #parts: Buffer[] = []
+  readonly #chunks: Buffer[] = []
 
   int16(value: number): this {
     return this.#add(2, (bytes) => bytes.writeInt16BE(value))
@@ -104,12 +104,12 @@ class Writer {
   }
 
   bytes(value: Buffer): this {
-    this.#parts.push(value)
+    this.#chunks.push(value)
     return this
   }
 
   done(): Buffer {
-    return Buffer.concat(this.#parts)
+    return Buffer.concat(this.#chunks)
   }
 
   #add(size: number, write: (bytes: Buffer) => void): this {

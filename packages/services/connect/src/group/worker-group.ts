@@ -3,7 +3,7 @@
 import type { Kafka } from '@ottla/client'
 import type { RebalanceHandler } from '@ottla/client/internal'
 import { type PeerAuthenticator, PeerGroup } from '@ottla/service-kit'
-import { divide } from './divide.ts'
+import { assignWork } from './assignor.ts'
 import {
   decodeAssignment,
   decodeState,
@@ -28,10 +28,10 @@ export interface WorkerGroupOptions {
   /** The REST API of this worker. */
   readonly url: string
   /** All connectors and tasks, from the newest configurations. */
-  readonly allParts: () => Promise<readonly WorkUnit[]>
+  readonly allUnits: () => Promise<readonly WorkUnit[]>
   readonly configOffset: () => number
   /** Applies an assignment. Resolves when all units outside it have stopped. */
-  readonly run: (parts: readonly WorkUnit[]) => Promise<void>
+  readonly run: (units: readonly WorkUnit[]) => Promise<void>
   readonly failed: (error: Error) => void
 }
 
@@ -40,8 +40,8 @@ type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 export class WorkerGroup implements RebalanceHandler {
   readonly protocolType: string = 'connect'
   readonly #options: WorkerGroupOptions
-  readonly #rounds: PeerGroup
-  #parts: readonly WorkUnit[] = []
+  readonly #group: PeerGroup
+  #units: readonly WorkUnit[] = []
 
   constructor(options: WorkerGroupOptions) {
     this.#options = options
@@ -51,39 +51,39 @@ export class WorkerGroup implements RebalanceHandler {
       clientRack: '',
       lane: `connect ${options.groupId}`,
     }
-    this.#rounds = new PeerGroup(options.kafka.engine, { ...member, ...options.times }, this, options.proofs)
+    this.#group = new PeerGroup(options.kafka.engine, { ...member, ...options.times }, this, options.proofs)
   }
 
   /** Why this worker has no assignment. null if it has one. */
   get problem(): string | null {
-    return this.#rounds.problem
+    return this.#group.problem
   }
 
   start(): void {
-    this.#rounds.start()
+    this.#group.start()
   }
 
   /** Call when the set of connectors or tasks has changed. */
   changed(): void {
-    this.#rounds.rejoin()
+    this.#group.rejoin()
   }
 
   async leave(): Promise<void> {
-    await this.#rounds.leave()
+    await this.#group.leave()
   }
 
   async prepare(): Promise<void> {}
 
   protocols(): ReturnType<RebalanceHandler['protocols']> {
-    const state = { url: this.#options.url, configOffset: this.#options.configOffset(), parts: this.#parts }
+    const state = { url: this.#options.url, configOffset: this.#options.configOffset(), units: this.#units }
     return [{ name: PROTOCOL, metadata: encodeState(state), unknownTags: null }]
   }
 
   async assign({ leader, members }: JoinGroupResponse): ReturnType<RebalanceHandler['assign']> {
     const states = new Map(members.flatMap(({ memberId, metadata }) => stateOf(memberId, metadata as Buffer)))
     if (!states.has(leader)) throw new Error('another client has used the member id of this worker')
-    const all = await this.#options.allParts()
-    const changes = divide(all, new Map([...states].map(([member, { parts }]) => [member, parts])))
+    const all = await this.#options.allUnits()
+    const changes = assignWork(all, new Map([...states].map(([member, { units }]) => [member, units])))
     const configOffset = Math.max(...Array.from(states.values(), (state) => state.configOffset))
     const common = { leader, leaderUrl: states.get(leader)!.url, configOffset }
     return Array.from(changes, ([memberId, change]) => ({
@@ -96,15 +96,15 @@ export class WorkerGroup implements RebalanceHandler {
   /** Revoked units are reassigned in a follow-up rebalance. */
   async take(assignment: Buffer): Promise<boolean> {
     const { assigned, revoked } = decodeAssignment(assignment)
-    const isRevoked = (part: WorkUnit): boolean =>
-      revoked.some(({ connector, task }) => connector === part.connector && task === part.task)
-    this.#parts = [...this.#parts.filter((part) => !isRevoked(part)), ...assigned]
-    await this.#options.run(this.#parts)
+    const isRevoked = (unit: WorkUnit): boolean =>
+      revoked.some(({ connector, task }) => connector === unit.connector && task === unit.task)
+    this.#units = [...this.#units.filter((unit) => !isRevoked(unit)), ...assigned]
+    await this.#options.run(this.#units)
     return revoked.length > 0
   }
 
   async release(): Promise<void> {
-    this.#parts = []
+    this.#units = []
     await this.#options.run([])
   }
 

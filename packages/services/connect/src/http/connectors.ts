@@ -10,9 +10,9 @@ import type { StoredConnector } from '../worker/config-store.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
 import { groupOf } from '../worker/task-clients.ts'
 import type { Worker } from '../worker/worker.ts'
-import { Offsets, type ShownOffset, SinkPartition, TaskConfigs } from './requests.ts'
+import { type ConnectorOffset, Offsets, SinkPartition, TaskConfigs } from './requests.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
-import { type Validation, validated } from './validate.ts'
+import { type Validation, validateConnector } from './validate.ts'
 
 const RESTART_TIMEOUT_MS = 60_000
 
@@ -53,7 +53,7 @@ export class Connectors {
   }
 
   async validate(props: Props): Promise<Validation> {
-    return await validated(this.#worker, this.#withSecrets(props))
+    return await validateConnector(this.#worker, this.#withSecrets(props))
   }
 
   /** With `restart`, the affected connector and tasks are reported as RESTARTING. */
@@ -147,7 +147,7 @@ export class Connectors {
     if (!ok) throw new HttpError(500, `The worker ${owner} responded with ${status}. Send the request to it directly`)
   }
 
-  async offsets(name: string): Promise<ShownOffset[]> {
+  async offsets(name: string): Promise<ConnectorOffset[]> {
     const { host } = this.#worker
     const config = await this.#resolved(name)
     if (this.#typeOf(config) === 'source') {
@@ -256,7 +256,7 @@ export class Connectors {
         `${hidden} has ${HIDDEN} in place of a secret, and it is not the stored setting of this connector. Write the real secret`,
       )
     }
-    const problems = (await validated(this.#worker, config)).configs.flatMap(({ value }) => value.errors)
+    const problems = (await validateConnector(this.#worker, config)).configs.flatMap(({ value }) => value.errors)
     if (problems.length === 0) return
     const list = problems.join('\n')
     throw new HttpError(

@@ -7,7 +7,7 @@ import type { Call, Route } from './routes.ts'
 const NO_LEVEL = "Desired 'level' parameter was not specified in request."
 const NewLevel = jsonObject({ level: v.optional(v.string(verbatim(NO_LEVEL))) })
 
-function shown({ worker }: Call, name: string): object {
+function describeLogger({ worker }: Call, name: string): object {
   const { level, changedAt } = worker.loggers.get(name) ?? {}
   if (level === undefined) throw new HttpError(404, `Logger ${name} not found.`)
   return { level, last_modified: changedAt }
@@ -17,9 +17,9 @@ export const loggerRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/admin/loggers',
-    run: (call) => Object.fromEntries(call.worker.loggers.names.map((name) => [name, shown(call, name)])),
+    run: (call) => Object.fromEntries(call.worker.loggers.names.map((name) => [name, describeLogger(call, name)])),
   },
-  { method: 'GET', path: '/admin/loggers/:logger', run: (call) => shown(call, call.path['logger']!) },
+  { method: 'GET', path: '/admin/loggers/:logger', run: (call) => describeLogger(call, call.path['logger']!) },
   {
     method: 'PUT',
     path: '/admin/loggers/:logger',

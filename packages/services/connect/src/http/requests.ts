@@ -26,7 +26,7 @@ export const NewConnector: v.GenericSchema<
 
 export const TaskConfigs: v.GenericSchema<unknown, Fields[]> = v.array(anyObject)
 
-export interface ShownOffset {
+export interface ConnectorOffset {
   readonly partition: Fields
   /** null deletes the offset. */
   readonly offset: Fields | null
@@ -34,7 +34,7 @@ export interface ShownOffset {
 
 const NO_OFFSETS = verbatim('Partitions / offsets need to be provided for an alter offsets request')
 
-export const Offsets: v.GenericSchema<unknown, { offsets: ShownOffset[] }> = jsonObject({
+export const Offsets: v.GenericSchema<unknown, { offsets: ConnectorOffset[] }> = jsonObject({
   offsets: v.pipe(
     v.nullish(v.array(jsonObject({ partition: anyObject, offset: v.nullish(anyObject, null) })), []),
     v.nonEmpty(NO_OFFSETS),

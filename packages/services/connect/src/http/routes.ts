@@ -202,12 +202,12 @@ const pluginRoutes: readonly Route[] = [
     body: Config,
     run: async ({ worker, connectors, path, body }) => {
       const props = checked(Config, body ?? {})
-      const wanted = worker.plugins.connector(path['plugin']!)
+      const requested = worker.plugins.connector(path['plugin']!)
       const named = props['connector.class']
-      if (named !== undefined && worker.plugins.connector(named) !== wanted) {
+      if (named !== undefined && worker.plugins.connector(named) !== requested) {
         throw new HttpError(400, `Included connector type ${named} does not match request type ${path['plugin']}`)
       }
-      return await connectors.validate({ 'connector.class': wanted.class, ...props })
+      return await connectors.validate({ 'connector.class': requested.class, ...props })
     },
   },
 ]

@@ -5,7 +5,7 @@ import type { Plugins } from '../worker/plugins.ts'
 
 export function withoutSecrets(plugins: Plugins, props: Props): Props {
   const known = plugins.find(props['connector.class'] ?? '')?.config ?? {}
-  const shown = (name: string, value: string): string => {
+  const redact = (name: string, value: string): string => {
     // A reference only says where the secret is.
     if (configReferencesIn(value)[0]?.text === value) return value
     // Settings survive a change of `connector.class`, so the password settings of every connector are redacted.
@@ -15,13 +15,13 @@ export function withoutSecrets(plugins: Plugins, props: Props): Props {
     return !Object.hasOwn(known, name) && isSecretName(name) ? HIDDEN : hidePasswords(value)
   }
   // An Apache Kafka worker can store null as a value.
-  return Object.fromEntries(Object.entries(props).map(([name, value]) => [name, value && shown(name, value)]))
+  return Object.fromEntries(Object.entries(props).map(([name, value]) => [name, value && redact(name, value)]))
 }
 
 /** Restores the stored value of each redacted setting that was sent back unchanged. */
 export function withStoredSecrets(plugins: Plugins, given: Props, stored: Props = {}): Props {
-  const shown = withoutSecrets(plugins, stored)
+  const redact = withoutSecrets(plugins, stored)
   return Object.fromEntries(
-    Object.entries(given).map(([name, value]) => [name, value === shown[name] ? stored[name]! : value]),
+    Object.entries(given).map(([name, value]) => [name, value === redact[name] ? stored[name]! : value]),
   )
 }

@@ -5,7 +5,7 @@ import { type ConfigKey, string } from '../config/key.ts'
 import { check, type Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { ConfigError } from '../errors.ts'
-import { type Errors, errorsOf } from '../worker/errors-of-settings.ts'
+import { type ConfigErrors, collectConfigErrors } from '../worker/config-errors.ts'
 import { checkSections, sectionsOf } from '../worker/sections.ts'
 import type { Worker } from '../worker/worker.ts'
 
@@ -27,7 +27,7 @@ export interface Validation {
   readonly configs: readonly ConfigInfo[]
 }
 
-type Described = readonly [name: string, key: ConfigKey<unknown>, group: string | null]
+type KeyDescription = readonly [name: string, key: ConfigKey<unknown>, group: string | null]
 
 const HIDDEN_REASON = 'the reason is hidden, because it could show the value of a reference'
 
@@ -51,10 +51,14 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
  * Validates the resolved settings, but builds the response only from the unresolved ones. Redacting afterwards would
  * not suffice, because a message may contain a partial or transformed secret.
  */
-export async function validated({ plugins, resolve, reach, host }: Worker, given: Props): Promise<Validation> {
+export async function validateConnector(
+  { plugins, resolve, allowlist, host }: Worker,
+  given: Props,
+): Promise<Validation> {
   const props = await resolve(given)
   const connector = plugins.find(props['connector.class'] ?? '')
-  const errorsFor = (some: Props): Promise<Errors> => reach.run(() => errorsOf(plugins, host, connector, some))
+  const errorsFor = (some: Props): Promise<ConfigErrors> =>
+    allowlist.run(() => collectConfigErrors(plugins, host, connector, some))
   const known = describedKeys(connector, given)
   const names = new Set(known.map(([name]) => name))
   const errors = isDeepStrictEqual(props, given)
@@ -62,7 +66,7 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
     : await errorsWithoutValues(errorsFor, given, props, names)
   const wrong = [...errors.keys()].filter((name) => !names.has(name))
   const others = [
-    ...wrong.map((name): Described => [name, string('', { default: null }), null]),
+    ...wrong.map((name): KeyDescription => [name, string('', { default: null }), null]),
     ...warningsOf(connector, given, props).filter(([name]) => !errors.has(name)),
   ]
   const configs = [...known, ...others].map((described, at) => {
@@ -71,7 +75,9 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
     const value = !names.has(name) ? null : props[name] === given[name] ? check(name, key, given).value : given[name]
     // A parsed long may have saturated.
     const text =
-      (key.type === 'STRING' || key.type === 'LONG') && value != null ? (given[name] ?? shown(value)) : shown(value)
+      (key.type === 'STRING' || key.type === 'LONG') && value != null
+        ? (given[name] ?? formatValue(value))
+        : formatValue(value)
     return {
       definition: definitionOf(described, at),
       value: {
@@ -88,9 +94,9 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
 }
 
 /** A connector's own definition overrides a common one of the same name. */
-export function describedKeys(connector: Connector | null, props: Props): Described[] {
+export function describedKeys(connector: Connector | null, props: Props): KeyDescription[] {
   const all = sectionsOf(connector, props).flatMap(({ group, config }) =>
-    Object.entries(config).map(([name, key]): Described => {
+    Object.entries(config).map(([name, key]): KeyDescription => {
       const isOwn = connector !== null && Object.hasOwn(connector.config, name)
       return [name, key, isOwn ? null : (group ?? GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common')]
     }),
@@ -98,7 +104,7 @@ export function describedKeys(connector: Connector | null, props: Props): Descri
   return [...new Map(all.map((one) => [one[0], one])).values()]
 }
 
-function warningsOf(connector: Connector | null, given: Props, resolved: Props): Described[] {
+function warningsOf(connector: Connector | null, given: Props, resolved: Props): KeyDescription[] {
   if (connector === null) return []
   const warningsFor = (props: Props): ReadonlyMap<string, string> =>
     checkSections(sectionsOf(connector, props), props).warnings
@@ -113,16 +119,16 @@ function warningsOf(connector: Connector | null, given: Props, resolved: Props):
  * setting can come from a value, as with `transforms=${file:...}`.
  */
 async function errorsWithoutValues(
-  errorsFor: (props: Props) => Promise<Errors>,
+  errorsFor: (props: Props) => Promise<ConfigErrors>,
   given: Props,
   resolved: Props,
   known: ReadonlySet<string>,
-): Promise<Errors> {
+): Promise<ConfigErrors> {
   const errors = await errorsFor(resolved).catch(() => {
     throw new ConfigError(`The check of the settings has failed: ${HIDDEN_REASON}`)
   })
   if (errors.size === 0) return errors
-  const safe = await errorsFor(given).catch((): Errors => new Map())
+  const safe = await errorsFor(given).catch((): ConfigErrors => new Map())
   return new Map(
     Array.from(errors, ([wrong, messages]) => {
       const section = [...known].find((one) => wrong.startsWith(`${one}.`)) ?? 'connector.class'
@@ -134,12 +140,12 @@ async function errorsWithoutValues(
 }
 
 /** The description of a setting. */
-export function definitionOf([name, key, group]: Described, order: number): ConfigInfo['definition'] {
+export function definitionOf([name, key, group]: KeyDescription, order: number): ConfigInfo['definition'] {
   const definition = {
     name,
     type: key.type,
     required: key.default === undefined,
-    default_value: key.default === undefined ? null : shown(key.default),
+    default_value: key.default === undefined ? null : formatValue(key.default),
     importance: key.importance,
     documentation: key.doc,
     group,
@@ -152,7 +158,7 @@ export function definitionOf([name, key, group]: Described, order: number): Conf
   return definition
 }
 
-function shown(value: unknown): string | null {
+function formatValue(value: unknown): string | null {
   if (value === null || value === undefined) return null
   return Array.isArray(value) ? value.join(',') : String(value as string | number | boolean)
 }

@@ -73,11 +73,11 @@ export async function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal)
   const ages = await agesOf(source, partitions, call)
   const retentions = partitions.flatMap((one) => {
     const { ms, bytes } = limits.get(one.topic) ?? { ms: Infinity, bytes: Infinity }
-    return [ms - (ages.get(keyOf(one)) ?? 0), (bytes - waiting(one) * recordBytes(one)) / growth.get(keyOf(one))!]
+    return [ms - (ages.get(keyOf(one)) ?? 0), (bytes - lagOf(one) * recordBytes(one)) / growth.get(keyOf(one))!]
   })
   return {
     flow: flow.name,
-    records: sum(partitions.map(waiting)),
+    records: sum(partitions.map(lagOf)),
     bytesPerSecond: directories.length === 0 ? null : 1000 * sum([...growth.values()]),
     diskLastsMs: earliest(disks),
     retentionLastsMs: earliest(retentions),
@@ -93,7 +93,7 @@ export async function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal)
   }
 }
 
-const waiting = ({ start, end, copied }: Partition): number => Math.max(end - Math.max(start, copied), 0)
+const lagOf = ({ start, end, copied }: Partition): number => Math.max(end - Math.max(start, copied), 0)
 const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0)
 
 function earliest(times: readonly number[]): number | null {
@@ -153,8 +153,8 @@ async function agesOf(
 ): Promise<Map<string, number>> {
   const ages = new Map<string, number>()
   const ranges = partitions
-    .filter((one) => waiting(one) > 0)
-    .map((one) => ({ ...one, from: one.end - waiting(one), to: one.end }))
+    .filter((one) => lagOf(one) > 0)
+    .map((one) => ({ ...one, from: one.end - lagOf(one), to: one.end }))
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(cappedTimeout(call.totalTimeoutMs))])
   // The first offsets may be a gap or markers, so the range cannot end after one of them.
   for (const range of ranges) {

@@ -27,28 +27,29 @@ export interface Flow {
 }
 
 const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
-const OF_CLIENTS = /^(producer|consumer|admin)\./
-const OF_CONNECTIONS = /^(bootstrap\.servers$|security\.protocol$|sasl\.|ssl\.)/
-const OF_WORKERS = /^((offset|config|status)\.storage\.|(key|value|header)\.converter|task\.|worker\.)/
+const CLIENT_SETTINGS = /^(producer|consumer|admin)\./
+const CONNECTION_SETTINGS = /^(bootstrap\.servers$|security\.protocol$|sasl\.|ssl\.)/
+const WORKER_SETTINGS = /^((offset|config|status)\.storage\.|(key|value|header)\.converter|task\.|worker\.)/
 /** No REST API is needed, because the processes coordinate through their group and internal topics. */
 const UNUSED = /^(clusters$|dedicated\.mode\.enable\.internal\.rest$|listeners|rest\.|config\.providers)/
-const OF_CONNECTORS = {
+const CONNECTOR_SETTINGS = {
   ...commonConfig,
   ...Object.assign({}, ...CONNECTORS.map(({ config }) => config)),
 } as Connector['config']
 
-const only = (props: Props, test: (name: string) => boolean): Props =>
+const filterProps = (props: Props, test: (name: string) => boolean): Props =>
   Object.fromEntries(Object.entries(props).filter(([name]) => test(name)))
 
-function isOfConnectors(name: string): boolean {
-  if (OF_CONNECTIONS.test(name) || UNUSED.test(name)) return false
+function isConnectorSetting(name: string): boolean {
+  if (CONNECTION_SETTINGS.test(name) || UNUSED.test(name)) return false
   return (
-    name in OF_CONNECTORS || otherMirrorSettings.some(({ names }) => names.includes(name) && !OF_CLIENTS.test(name))
+    name in CONNECTOR_SETTINGS ||
+    otherMirrorSettings.some(({ names }) => names.includes(name) && !CLIENT_SETTINGS.test(name))
   )
 }
 
 /** `targets` limits the flows to those that write to these clusters. Throws a ConfigError. */
-export function flowsOf(file: Props, targets: readonly string[] = []): Flow[] {
+export function parseFlows(file: Props, targets: readonly string[] = []): Flow[] {
   const misspelled = misspelledSecuritySettings(file).map(([, message]) => message)
   if (misspelled.length > 0) throw new ConfigError(misspelled.join('\n'))
   const clusters = clustersOf(file)
@@ -73,12 +74,12 @@ export function unusedSettings(file: Props): string[] {
   const prefixes = clusters.flatMap((a) => [`${a}.`, ...clusters.map((b) => `${a}->${b}.`)])
   const isUsed = (name: string): boolean =>
     prefixes.some((prefix) => name.startsWith(prefix)) ||
-    [OF_CONNECTIONS, OF_WORKERS, UNUSED].some((pattern) => pattern.test(name)) ||
-    isOfConnectors(name)
+    [CONNECTION_SETTINGS, WORKER_SETTINGS, UNUSED].some((pattern) => pattern.test(name)) ||
+    isConnectorSetting(name)
   const { warnings } = checkOtherSettings(
-    OF_CONNECTORS,
+    CONNECTOR_SETTINGS,
     [],
-    only(file, (name) => !isUsed(name)),
+    filterProps(file, (name) => !isUsed(name)),
   )
   return Array.from(warnings.values(), (text) => `${text} A setting of a cluster or a flow begins with its name.`)
 }
@@ -87,21 +88,21 @@ function clustersOf(file: Props): readonly string[] {
   return [...new Set(readConfig({ clusters: list('The aliases of the clusters.') }, file).clusters)]
 }
 
-function isTrue(props: Props, name: string, byDefault: boolean): boolean {
-  return readConfig({ [name]: boolean('', { default: byDefault }) }, props)[name]!
+function isTrue(props: Props, name: string, defaultValue: boolean): boolean {
+  return readConfig({ [name]: boolean('', { default: defaultValue }) }, props)[name]!
 }
 
 function flowOf(file: Props, source: string, target: string): Flow {
   const name = `${source}->${target}`
   const clusterOf = (alias: string): Props => {
-    const props = { ...only(file, (key) => OF_CONNECTIONS.test(key)), ...withPrefix(file, `${alias}.`) }
+    const props = { ...filterProps(file, (key) => CONNECTION_SETTINGS.test(key)), ...withPrefix(file, `${alias}.`) }
     if ((props['bootstrap.servers'] ?? '') === '') throw new ConfigError(`${alias}.bootstrap.servers is missing`)
     return props
   }
   const sideOf = (side: string, alias: string): Props =>
     Object.fromEntries(
       Object.entries(clusterOf(alias)).map(([key, value]) => [
-        `${side}.${OF_CLIENTS.test(key) ? '' : 'cluster.'}${key}`,
+        `${side}.${CLIENT_SETTINGS.test(key) ? '' : 'cluster.'}${key}`,
         value,
       ]),
     )
@@ -121,10 +122,10 @@ function flowOf(file: Props, source: string, target: string): Flow {
       'value.converter': BYTES,
       'header.converter': BYTES,
       ...clusterOf(target),
-      ...only(file, (key) => OF_WORKERS.test(key)),
+      ...filterProps(file, (key) => WORKER_SETTINGS.test(key)),
     },
     connectors: {
-      ...only(file, (key) => key !== 'name' && isOfConnectors(key)),
+      ...filterProps(file, (key) => key !== 'name' && isConnectorSetting(key)),
       ...sideOf('source', source),
       ...sideOf('target', target),
       'source.cluster.alias': file['source.cluster.alias'] ?? source,
@@ -144,7 +145,7 @@ const ADDRESS = /(^|\.)(bootstrap\.servers|security\.protocol)$/
 
 /** The settings to store in the config topic. */
 export function withoutSecrets(props: Props): Props {
-  return only(props, (name) => !isSecret(name))
+  return filterProps(props, (name) => !isSecret(name))
 }
 
 /**
@@ -155,5 +156,5 @@ export function withSecrets(flow: Flow, stored: Props): Props {
   if (!CONNECTORS.some((one) => one.class === stored['connector.class']))
     throw new ConfigError('MirrorMaker runs only its own three connectors')
   const isLocal = (name: string): boolean => isSecret(name) || ADDRESS.test(name)
-  return { ...only(stored, (name) => !isLocal(name)), ...only(flow.connectors, isLocal) }
+  return { ...filterProps(stored, (name) => !isLocal(name)), ...filterProps(flow.connectors, isLocal) }
 }

@@ -6,11 +6,11 @@ import { readConfig } from '../config/read.ts'
 import { resolveFileProps } from '../config/references.ts'
 import { connectionOf } from '../connectors/mirror/clusters.ts'
 import { ConfigError } from '../errors.ts'
-import { acceptConnector, acceptWorker } from '../worker/accept.ts'
+import { checkConnectorConfig, checkWorkerConfig } from '../worker/check-config.ts'
 import { workerConfig } from '../worker/settings.ts'
 import { taskConfigsOf } from '../worker/task-configs.ts'
 import { type Backlog, backlogOf } from './backlog.ts'
-import { CONNECTORS, type Flow, flowsOf, propsOf, unusedSettings } from './flows.ts'
+import { CONNECTORS, type Flow, parseFlows, propsOf, unusedSettings } from './flows.ts'
 import { RunningFlow } from './running-flow.ts'
 
 export type { Backlog, LostRecords } from './backlog.ts'
@@ -28,7 +28,7 @@ export interface MirrorMaker extends AsyncDisposable {
   stop(): Promise<void>
 }
 
-const BACKLOG_EVERY_MS = 3_600_000
+const BACKLOG_INTERVAL_MS = 3_600_000
 const POLL_INTERVAL_MS = 1000
 
 /**
@@ -41,9 +41,9 @@ export async function startMirrorMaker(
 ): Promise<MirrorMaker> {
   const { clock, logger } = nodeWorld({ logger: options.logger ?? 'warn' })
   const resolved = await resolveFileProps(properties)
-  const flows = flowsOf(resolved, options.clusters)
+  const flows = parseFlows(resolved, options.clusters)
   for (const warning of unusedSettings(resolved)) logger.log('warn', 'a setting has no effect', { warning })
-  const targets = await Promise.all(flows.map((flow) => checked(flow)))
+  const targets = await Promise.all(flows.map((flow) => validateFlow(flow)))
   const stopping = new AbortController()
   const { signal } = stopping
   const running = flows.map((flow, at) => new RunningFlow(flow, targets[at]!, logger, signal))
@@ -51,7 +51,7 @@ export async function startMirrorMaker(
     while (!signal.aborted && one.flow.isEnabled) {
       const isWaiting = one.problem !== null
       if (isWaiting) await logBacklog(one.flow, logger, signal)
-      await sleep(clock, isWaiting ? BACKLOG_EVERY_MS : POLL_INTERVAL_MS, signal)
+      await sleep(clock, isWaiting ? BACKLOG_INTERVAL_MS : POLL_INTERVAL_MS, signal)
     }
   }
   const done = Promise.all(running.flatMap((one) => [one.done, watch(one)]))
@@ -71,20 +71,20 @@ export async function mirrorMakerStatus(
   options: MirrorMakerOptions = {},
 ): Promise<Backlog[]> {
   const { logger } = nodeWorld({ logger: options.logger ?? 'warn' })
-  const flows = flowsOf(await resolveFileProps(properties), options.clusters).filter(({ isEnabled }) => isEnabled)
+  const flows = parseFlows(await resolveFileProps(properties), options.clusters).filter(({ isEnabled }) => isEnabled)
   return await Promise.all(flows.map((flow) => backlogOf(flow, logger, new AbortController().signal)))
 }
 
 /** Validates the settings up front, as the target may be unreachable for days. Resolves to its client options. */
-async function checked(flow: Flow): Promise<KafkaOptions> {
+async function validateFlow(flow: Flow): Promise<KafkaOptions> {
   try {
     const target = await connectionOf(flow.worker)
     await using kafka = new Kafka(target)
     const cluster = { kafka, worker: readConfig(workerConfig, flow.worker), workerProps: flow.worker }
-    acceptWorker(cluster)
+    checkWorkerConfig(cluster)
     for (const connector of CONNECTORS) {
       const props = propsOf(flow, connector)
-      acceptConnector(cluster, connector, props)
+      checkConnectorConfig(cluster, connector, props)
       await taskConfigsOf(connector, props, props)
     }
     return target

@@ -2,7 +2,7 @@ import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 import { WAIT } from '../connect.test-support.ts'
-import { flowsOf, unusedSettings, withSecrets } from './flows.ts'
+import { parseFlows, unusedSettings, withSecrets } from './flows.ts'
 import { startMirrorMaker } from './index.ts'
 
 const LONG = { timeout: '30s' } as const
@@ -148,7 +148,7 @@ it('authenticates with the settings of each cluster, stores no password, and cop
 }, 60_000)
 
 it('sends its passwords only to the addresses of its file, and runs no other connectors', () => {
-  const [flow] = flowsOf(fileOf(null, null, { 'A.sasl.jaas.config': 'hush' }))
+  const [flow] = parseFlows(fileOf(null, null, { 'A.sasl.jaas.config': 'hush' }))
   const planted = {
     'connector.class': 'org.apache.kafka.connect.mirror.MirrorSourceConnector',
     'source.cluster.bootstrap.servers': 'evil:1',

@@ -8,11 +8,11 @@ import { Plugins } from '../worker/plugins.ts'
 import { Worker } from '../worker/worker.ts'
 import { CONNECTORS, type Flow, propsOf, withoutSecrets, withSecrets } from './flows.ts'
 
-const PROBE_EVERY_MS = 5000
+const PROBE_INTERVAL_MS = 5000
 /** After this timeout the target counts as unreachable, and the worker stops so as not to flood the log. */
-const PROBE_LIMIT_MS = 30_000
-const PAUSES_MS = [500, 10_000] as const
-const STOP_LIMIT_MS = 10_000
+const PROBE_TIMEOUT_MS = 30_000
+const BACKOFF_RANGE_MS = [500, 10_000] as const
+const STOP_TIMEOUT_MS = 10_000
 
 export class RunningFlow {
   readonly flow: Flow
@@ -30,10 +30,10 @@ export class RunningFlow {
     this.#target = target
     this.#logger = logger
     this.#signal = signal
-    this.done = this.#keep()
+    this.done = this.#supervise()
   }
 
-  async #keep(): Promise<void> {
+  async #supervise(): Promise<void> {
     const said = new Set<string>()
     // A separate, silent client: failures are logged once here, and probes do not queue behind records.
     await using prober = new Kafka({ ...this.#target, logger: silentLogger, tracing: false })
@@ -53,7 +53,7 @@ export class RunningFlow {
       } finally {
         await disconnect(kafka)
       }
-      await sleep(kafka.engine.world.clock, backoffMs(this.#retries++, ...PAUSES_MS), this.#signal)
+      await sleep(kafka.engine.world.clock, backoffMs(this.#retries++, ...BACKOFF_RANGE_MS), this.#signal)
     }
   }
 
@@ -61,7 +61,7 @@ export class RunningFlow {
     const { flow } = this
     const signal = this.#signal
     const { clock } = kafka.engine.world
-    const probe = (): Promise<unknown> => prober.admin().cluster.describe({ totalTimeoutMs: PROBE_LIMIT_MS, signal })
+    const probe = (): Promise<unknown> => prober.admin().cluster.describe({ totalTimeoutMs: PROBE_TIMEOUT_MS, signal })
     await probe()
     const giveUp = (): void => kafka.engine.close()
     signal.addEventListener('abort', giveUp)
@@ -79,12 +79,12 @@ export class RunningFlow {
       this.#logger.log('info', flow.isEnabled ? 'a flow runs' : 'a flow writes only heartbeats', { flow: flow.name })
       while (!signal.aborted) {
         await probe()
-        await sleep(clock, PROBE_EVERY_MS, signal)
+        await sleep(clock, PROBE_INTERVAL_MS, signal)
       }
     } finally {
       await settledWithin(
         clock,
-        STOP_LIMIT_MS,
+        STOP_TIMEOUT_MS,
         worker.close().catch(() => {}),
       )
     }

@@ -6,7 +6,7 @@ import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
 import { type Fields, isFields, kindOf } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { oncePerSchema, onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
 
 const config = {
   spec: list('`field:type,other:type`, or one type for the whole key or value.'),
@@ -27,35 +27,39 @@ const BITS: Readonly<Partial<Record<SchemaType, number>>> = { int8: 8, int16: 16
 const MS_PER_DAY = 86_400_000
 
 /** Changes the types of values. */
-export const cast: readonly TransformationType[] = onPart('Cast', config, ({ spec, [USE_DEFAULTS]: defaults }) => {
-  const { whole, fields: casts } = castsOf(spec)
-  if (whole !== null) {
-    const changed = oncePerSchema((schema) => schemaAs(schema, whole))
-    return ({ schema, value }) => ({
-      schema: schema === null ? null : changed(schema),
-      value: valueAs(value ?? null, whole, schema),
-    })
-  }
-  return changeFields({
-    name: 'Cast',
-    useDefaults: defaults,
-    schema: ({ fields = [], ...schema }) => ({
-      ...schema,
-      fields: fields.map((field) => {
-        const type = casts.get(field.name)
-        return type === undefined ? field : { name: field.name, schema: schemaAs(field.schema, type) }
-      }),
-    }),
-    value: (fields, schema) => {
-      const changed = [...casts].flatMap(([name, type]) => {
-        const field = schema?.fields?.find((one) => one.name === name)
-        if (schema !== null && field === undefined) return []
-        return [[name, valueAs(fields[name] ?? null, type, field?.schema ?? null)]]
+export const cast: readonly TransformationType[] = keyValueTransformations(
+  'Cast',
+  config,
+  ({ spec, [USE_DEFAULTS]: defaults }) => {
+    const { whole, fields: casts } = castsOf(spec)
+    if (whole !== null) {
+      const changed = oncePerSchema((schema) => schemaAs(schema, whole))
+      return ({ schema, value }) => ({
+        schema: schema === null ? null : changed(schema),
+        value: valueAs(value ?? null, whole, schema),
       })
-      return { ...fields, ...(Object.fromEntries(changed) as Fields) }
-    },
-  })
-})
+    }
+    return changeFields({
+      name: 'Cast',
+      useDefaults: defaults,
+      schema: ({ fields = [], ...schema }) => ({
+        ...schema,
+        fields: fields.map((field) => {
+          const type = casts.get(field.name)
+          return type === undefined ? field : { name: field.name, schema: schemaAs(field.schema, type) }
+        }),
+      }),
+      value: (fields, schema) => {
+        const changed = [...casts].flatMap(([name, type]) => {
+          const field = schema?.fields?.find((one) => one.name === name)
+          if (schema !== null && field === undefined) return []
+          return [[name, valueAs(fields[name] ?? null, type, field?.schema ?? null)]]
+        })
+        return { ...fields, ...(Object.fromEntries(changed) as Fields) }
+      },
+    })
+  },
+)
 
 function castsOf(spec: readonly string[]): { whole: SchemaType | null; fields: ReadonlyMap<string, SchemaType> } {
   const fields = new Map<string, SchemaType>()

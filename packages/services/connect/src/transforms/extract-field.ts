@@ -3,7 +3,7 @@ import type { ConfigDef } from '../config/read.ts'
 import { DataError } from '../errors.ts'
 import { fieldAt, stepsOf, syntaxVersion, valueAt } from './field-path.ts'
 import { USE_DEFAULTS, useDefaults } from './fields.ts'
-import { onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
   field: string('The field that becomes the whole key or value.'),
@@ -11,7 +11,7 @@ const config = {
   ...useDefaults,
 } satisfies ConfigDef
 
-export const extractField: readonly TransformationType[] = onPart('ExtractField', config, (values) => {
+export const extractField: readonly TransformationType[] = keyValueTransformations('ExtractField', config, (values) => {
   const steps = stepsOf(values.field, values['field.syntax.version'])
   return ({ schema, value }) => {
     const field = schema === null ? null : fieldAt(schema, steps)

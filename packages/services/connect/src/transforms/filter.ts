@@ -1,4 +1,4 @@
-import { onRecord, type TransformationType } from './transformation.ts'
+import { recordTransformation, type TransformationType } from './transformation.ts'
 
 /** Drops all records. With a predicate, it drops only some. */
-export const filter: TransformationType = onRecord('Filter', {}, () => () => null)
+export const filter: TransformationType = recordTransformation('Filter', {}, () => () => null)

@@ -3,12 +3,12 @@ import { type Field, optional, type Schema } from '../data/schema.ts'
 import { type Fields, isFields, valueOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import { changeFields } from './fields.ts'
-import { onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = { delimiter: string('The delimiter between the names of nested fields.', { default: '.' }) }
 
 /** `{ address: { city } }` becomes `{ 'address.city': city }`. */
-export const flatten: readonly TransformationType[] = onPart('Flatten', config, ({ delimiter }) => {
+export const flatten: readonly TransformationType[] = keyValueTransformations('Flatten', config, ({ delimiter }) => {
   const flatFields = (schema: Schema, prefix: string, isOptional: boolean, defaults: Fields): Field[] =>
     (schema.fields ?? []).flatMap((field) => {
       const name = prefix + field.name

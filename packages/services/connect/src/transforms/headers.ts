@@ -1,29 +1,29 @@
 /** Transformations of headers. */
 import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
-import { guess } from '../converters/header.ts'
+import { inferValue } from '../converters/header.ts'
 import { fieldOf } from '../data/schema.ts'
 import { fieldsOf } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import { structFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { oncePerSchema, onRecord, type Transform, type TransformationType } from './transformation.ts'
+import { oncePerSchema, recordTransformation, type Transform, type TransformationType } from './transformation.ts'
 
 const insertConfig = {
   header: string('The name of the header.'),
   'value.literal': string('Its value. Numbers, booleans and times are recognized.'),
 }
 
-export const insertHeader: TransformationType = onRecord(
+export const insertHeader: TransformationType = recordTransformation(
   'InsertHeader',
   insertConfig,
   ({ header, 'value.literal': value }) => {
-    const inserted = { key: header, data: guess(value) }
+    const inserted = { key: header, data: inferValue(value) }
     return (record) => ({ ...record, headers: [...record.headers, inserted] })
   },
 )
 
-export const dropHeaders: TransformationType = onRecord(
+export const dropHeaders: TransformationType = recordTransformation(
   'DropHeaders',
   { headers: list('The names of the headers.') },
   ({ headers: names }) =>
@@ -43,7 +43,7 @@ export const headerFrom: readonly TransformationType[] = [
 ]
 
 function headerFromPart(variant: string, part: 'key' | 'value'): TransformationType {
-  return onRecord(`HeaderFrom$${variant}`, fromConfig, (values): Transform => {
+  return recordTransformation(`HeaderFrom$${variant}`, fromConfig, (values): Transform => {
     const { fields: names, headers, operation, [USE_DEFAULTS]: defaults } = values
     if (names.length !== headers.length) {
       throw new ConfigError('`fields` and `headers` of HeaderFrom must have the same number of names')

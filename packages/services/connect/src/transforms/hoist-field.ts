@@ -1,8 +1,8 @@
 import { string } from '../config/key.ts'
-import { oncePerSchema, onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
 
 /** Puts the whole key or value into a field of a new object. */
-export const hoistField: readonly TransformationType[] = onPart(
+export const hoistField: readonly TransformationType[] = keyValueTransformations(
   'HoistField',
   { field: string('The name of the field.') },
   ({ field }) => {

@@ -5,10 +5,10 @@ import type { Fields } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
-const MARK = 'A `!` at the end makes the field required, a `?` optional (default).'
-const field = (what: string) => string(`The field for ${what}. ${MARK}`, { default: null })
+const SUFFIX_DOC = 'A `!` at the end makes the field required, a `?` optional (default).'
+const field = (what: string) => string(`The field for ${what}. ${SUFFIX_DOC}`, { default: null })
 
 const config = {
   'topic.field': field('the topic'),
@@ -35,7 +35,7 @@ interface Insertion {
   readonly field: Field
 }
 
-export const insertField: readonly TransformationType[] = onPart('InsertField', config, (values) => {
+export const insertField: readonly TransformationType[] = keyValueTransformations('InsertField', config, (values) => {
   const insertions = insertionsOf(values)
   const added = insertions.map((one) => one.field)
   return changeFields({

@@ -4,7 +4,7 @@ import type { ConfigDef } from '../config/read.ts'
 import { kindOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
   fields: list('Fields to hide.'),
@@ -13,7 +13,7 @@ const config = {
 } satisfies ConfigDef
 
 /** Hides the values of fields. */
-export const maskField: readonly TransformationType[] = onPart(
+export const maskField: readonly TransformationType[] = keyValueTransformations(
   'MaskField',
   config,
   ({ fields: names, replacement, [USE_DEFAULTS]: defaults }) =>
@@ -22,12 +22,12 @@ export const maskField: readonly TransformationType[] = onPart(
       useDefaults: defaults,
       value: (fields) => ({
         ...fields,
-        ...Object.fromEntries(names.map((name) => [name, masked(fields[name] ?? null, replacement)])),
+        ...Object.fromEntries(names.map((name) => [name, maskValue(fields[name] ?? null, replacement)])),
       }),
     }),
 )
 
-function masked(value: unknown, replacement: string | null): unknown {
+function maskValue(value: unknown, replacement: string | null): unknown {
   if (value === null) return null
   if (typeof value === 'string') return replacement ?? ''
   if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal) {

@@ -2,7 +2,7 @@ import { list } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
   exclude: list('Fields to remove.', { default: [] }),
@@ -14,7 +14,7 @@ const config = {
 } satisfies ConfigDef
 
 /** Removes and renames fields. */
-export const replaceField: readonly TransformationType[] = onPart('ReplaceField', config, (values) => {
+export const replaceField: readonly TransformationType[] = keyValueTransformations('ReplaceField', config, (values) => {
   // Apache Kafka 4 ignores the legacy names, which would leak fields that the user meant to remove.
   const exclude = [...values.exclude, ...values.blacklist]
   const include = values.include.length > 0 ? values.include : values.whitelist

@@ -5,17 +5,21 @@ import { Pattern } from '@ottla/base/pattern'
 import { string } from '../config/key.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { dateFormat } from './date-format.ts'
-import { onRecord, type TransformationType } from './transformation.ts'
+import { recordTransformation, type TransformationType } from './transformation.ts'
 
 const regexConfig = {
   regex: string('Only topics whose whole name matches are changed.'),
   replacement: string('The new topic. `$1` stands for the first group.'),
 }
 
-export const regexRouter: TransformationType = onRecord('RegexRouter', regexConfig, ({ regex, replacement }) => {
-  const topicOf = replacer(regex, replacement)
-  return (record) => ({ ...record, topic: topicOf(record.topic) ?? record.topic })
-})
+export const regexRouter: TransformationType = recordTransformation(
+  'RegexRouter',
+  regexConfig,
+  ({ regex, replacement }) => {
+    const topicOf = replacer(regex, replacement)
+    return (record) => ({ ...record, topic: topicOf(record.topic) ?? record.topic })
+  },
+)
 
 /** Names can come from records, so the cache is limited. */
 const MAX_NAMES = 1000
@@ -48,15 +52,19 @@ const timestampConfig = {
   'timestamp.format': string('The form of the time, such as `yyyyMMdd`. It is in UTC.', { default: 'yyyyMMdd' }),
 }
 
-export const timestampRouter: TransformationType = onRecord('TimestampRouter', timestampConfig, (config) => {
-  const format = dateFormat(config['timestamp.format'])
-  return (record) => {
-    if (record.timestamp === null) throw new DataError('TimestampRouter needs records with a time')
-    const parts: Readonly<Record<string, string>> = {
-      topic: record.topic,
-      timestamp: format.write(new Date(record.timestamp)),
+export const timestampRouter: TransformationType = recordTransformation(
+  'TimestampRouter',
+  timestampConfig,
+  (config) => {
+    const format = dateFormat(config['timestamp.format'])
+    return (record) => {
+      if (record.timestamp === null) throw new DataError('TimestampRouter needs records with a time')
+      const parts: Readonly<Record<string, string>> = {
+        topic: record.topic,
+        timestamp: format.write(new Date(record.timestamp)),
+      }
+      const topic = config['topic.format'].replaceAll(/\$\{(topic|timestamp)\}/g, (_, name: string) => parts[name]!)
+      return { ...record, topic }
     }
-    const topic = config['topic.format'].replaceAll(/\$\{(topic|timestamp)\}/g, (_, name: string) => parts[name]!)
-    return { ...record, topic }
-  }
-})
+  },
+)

@@ -2,7 +2,7 @@ import { int, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { structFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { oncePerSchema, onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
 
 const config = {
   'schema.name': string('The new name of the schema.', { default: null }),
@@ -10,7 +10,7 @@ const config = {
   ...useDefaults,
 } satisfies ConfigDef
 
-export const setSchemaMetadata: readonly TransformationType[] = onPart(
+export const setSchemaMetadata: readonly TransformationType[] = keyValueTransformations(
   'SetSchemaMetadata',
   config,
   ({ 'schema.name': name, 'schema.version': version, [USE_DEFAULTS]: defaults }) => {

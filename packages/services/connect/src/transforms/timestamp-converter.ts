@@ -14,7 +14,7 @@ import { kindOf } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { type DateFormat, dateFormat } from './date-format.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
-import { onPart, type TransformationType } from './transformation.ts'
+import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
   field: string('The field with the time. Empty: the whole key or value is a time.', { default: '' }),
@@ -45,57 +45,61 @@ const SCHEMAS: Readonly<Record<string, Schema>> = {
 const TIMES: ReadonlySet<string | undefined> = new Set([LogicalType.date, LogicalType.time, LogicalType.timestamp])
 
 /** Changes the type or the form of a time. */
-export const timestampConverter: readonly TransformationType[] = onPart('TimestampConverter', config, (values) => {
-  const { field } = values
-  const target = targetOf(values)
-  const schemaOf = (schema: Schema): Schema => {
-    if (!TIMES.has(schema.name) && schema.type !== 'string' && schema.type !== 'int64') {
-      throw new DataError(`TimestampConverter needs a time, a string or an int64, and not ${schema.type}`)
+export const timestampConverter: readonly TransformationType[] = keyValueTransformations(
+  'TimestampConverter',
+  config,
+  (values) => {
+    const { field } = values
+    const target = targetOf(values)
+    const schemaOf = (schema: Schema): Schema => {
+      if (!TIMES.has(schema.name) && schema.type !== 'string' && schema.type !== 'int64') {
+        throw new DataError(`TimestampConverter needs a time, a string or an int64, and not ${schema.type}`)
+      }
+      const changed = SCHEMAS[values['target.type']]!
+      return schema.optional === true ? optional(changed) : changed
     }
-    const changed = SCHEMAS[values['target.type']]!
-    return schema.optional === true ? optional(changed) : changed
-  }
-  if (field === '') {
-    return ({ schema, value }): Data => ({
-      schema: schema === null ? null : schemaOf(schema),
-      value: target(value ?? null),
+    if (field === '') {
+      return ({ schema, value }): Data => ({
+        schema: schema === null ? null : schemaOf(schema),
+        value: target(value ?? null),
+      })
+    }
+    return changeFields({
+      name: 'TimestampConverter',
+      useDefaults: values[USE_DEFAULTS],
+      schema: ({ fields = [], ...schema }) => ({
+        ...schema,
+        fields: fields.map((one) => (one.name === field ? { name: field, schema: schemaOf(one.schema) } : one)),
+      }),
+      value: (fields, schema) => {
+        const isKnown = schema === null || schema.fields?.some(({ name }) => name === field) === true
+        return isKnown ? { ...fields, [field]: target(fields[field] ?? null) } : fields
+      },
     })
-  }
-  return changeFields({
-    name: 'TimestampConverter',
-    useDefaults: values[USE_DEFAULTS],
-    schema: ({ fields = [], ...schema }) => ({
-      ...schema,
-      fields: fields.map((one) => (one.name === field ? { name: field, schema: schemaOf(one.schema) } : one)),
-    }),
-    value: (fields, schema) => {
-      const isKnown = schema === null || schema.fields?.some(({ name }) => name === field) === true
-      return isKnown ? { ...fields, [field]: target(fields[field] ?? null) } : fields
-    },
-  })
-})
+  },
+)
 
 function targetOf(values: Config<typeof config>): (value: unknown) => unknown {
   const { format, 'target.type': type } = values
   if (type === 'string' && format.trim() === '') throw new ConfigError('TimestampConverter needs `format` for strings')
-  const texts = format.trim() === '' ? null : dateFormat(format)
+  const formatter = format.trim() === '' ? null : dateFormat(format)
   const unit = NANOS[values['unix.precision']]!
-  return (value) => (value === null ? null : written(type, dateOf(value, texts, unit), texts, unit))
+  return (value) => (value === null ? null : convertDate(type, dateOf(value, formatter, unit), formatter, unit))
 }
 
-function dateOf(value: unknown, texts: DateFormat | null, unit: bigint): Date {
+function dateOf(value: unknown, formatter: DateFormat | null, unit: bigint): Date {
   if (value instanceof Date) return value
   if (typeof value === 'bigint' || Number.isSafeInteger(value)) {
     return new Date(Number((BigInt(value as number | bigint) * unit) / NANOS_PER_MS))
   }
   if (typeof value !== 'string') throw new DataError(`TimestampConverter needs a time, and not ${kindOf(value)}`)
-  if (texts === null) throw new DataError('TimestampConverter needs `format` to read a string')
-  return texts.read(value)
+  if (formatter === null) throw new DataError('TimestampConverter needs `format` to read a string')
+  return formatter.read(value)
 }
 
-function written(type: string, date: Date, texts: DateFormat | null, unit: bigint): unknown {
+function convertDate(type: string, date: Date, formatter: DateFormat | null, unit: bigint): unknown {
   const ms = date.getTime()
-  if (type === 'string') return texts!.write(date)
+  if (type === 'string') return formatter!.write(date)
   if (type === 'unix') return exactNumber((BigInt(ms) * NANOS_PER_MS) / unit)
   if (type === 'Date') return new Date(Math.floor(ms / MS_PER_DAY) * MS_PER_DAY)
   return type === 'Time' ? new Date(((ms % MS_PER_DAY) + MS_PER_DAY) % MS_PER_DAY) : date

@@ -14,7 +14,7 @@ export interface TransformationType extends Plugin {
 
 const PACKAGE = 'org.apache.kafka.connect.transforms'
 
-export function onRecord<D extends ConfigDef>(
+export function recordTransformation<D extends ConfigDef>(
   name: string,
   config: D,
   make: (config: Config<D>) => Transform,
@@ -23,13 +23,13 @@ export function onRecord<D extends ConfigDef>(
 }
 
 /** Two types: `$Key` changes the keys of records, and `$Value` their values. */
-export function onPart<D extends ConfigDef>(
+export function keyValueTransformations<D extends ConfigDef>(
   name: string,
   config: D,
   make: (config: Config<D>) => (part: Data, record: ConnectRecord) => Data,
 ): TransformationType[] {
   const type = (variant: string, part: 'key' | 'value'): TransformationType =>
-    onRecord(`${name}$${variant}`, config, (values) => {
+    recordTransformation(`${name}$${variant}`, config, (values) => {
       const change = make(values)
       return (record) => ({ ...record, [part]: change(record[part], record) })
     })

@@ -4,7 +4,7 @@ import { fieldsOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import { fieldAt, stepsOf, syntaxVersion, valueAt } from './field-path.ts'
 import { USE_DEFAULTS, useDefaults } from './fields.ts'
-import { oncePerSchema, onRecord, type TransformationType } from './transformation.ts'
+import { oncePerSchema, recordTransformation, type TransformationType } from './transformation.ts'
 
 const config = {
   fields: list('Fields of the value that become the key.'),
@@ -12,7 +12,7 @@ const config = {
   ...useDefaults,
 } satisfies ConfigDef
 
-export const valueToKey: TransformationType = onRecord('ValueToKey', config, (values) => {
+export const valueToKey: TransformationType = recordTransformation('ValueToKey', config, (values) => {
   const paths = values.fields.map((name) => ({ name, steps: stepsOf(name, values['field.syntax.version']) }))
   const keySchema = oncePerSchema((schema) => ({
     type: 'struct',

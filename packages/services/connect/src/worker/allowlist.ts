@@ -36,9 +36,9 @@ export class Allowlist {
 
   /** With authentication, a missing setting allows nothing. `brokers` is the network of the worker's own client. */
   constructor(config: WorkerConfig, hasAuthentication: boolean, brokers: Network) {
-    const byDefault = hasAuthentication ? [] : null
-    const addresses = (config[ADDRESSES] ?? byDefault)?.map(addressOf) ?? null
-    this.#limits = { paths: config[PATHS] ?? byDefault, addresses }
+    const defaultValue = hasAuthentication ? [] : null
+    const addresses = (config[ADDRESSES] ?? defaultValue)?.map(parseAddress) ?? null
+    this.#limits = { paths: config[PATHS] ?? defaultValue, addresses }
     if (addresses === null) return
     guardSockets()
     exempt(brokers)
@@ -60,14 +60,14 @@ export class Allowlist {
 export function allowedPath(path: string): string {
   const paths = scopes.getStore()?.paths ?? null
   if (paths === null) return path
-  const real = realOf(path)
+  const real = resolveRealPath(path)
   const isInside = (allowed: string | null): boolean =>
     allowed !== null && `${real}${sep}`.startsWith(join(allowed, sep))
   if (
     real !== null &&
     paths
       .filter((one) => one !== '')
-      .map(realOf)
+      .map(resolveRealPath)
       .some(isInside)
   )
     return real
@@ -75,7 +75,7 @@ export function allowedPath(path: string): string {
 }
 
 /** For `validate` of a connector. */
-export function problemOfPath(setting: string, path: string): Readonly<Record<string, string>> {
+export function validatePath(setting: string, path: string): Readonly<Record<string, string>> {
   try {
     allowedPath(path)
     return {}
@@ -85,7 +85,7 @@ export function problemOfPath(setting: string, path: string): Readonly<Record<st
 }
 
 /** Resolves symlinks. Trailing components need not exist. Returns null on failure, as for a dangling link. */
-function realOf(given: string): string | null {
+function resolveRealPath(given: string): string | null {
   const missing: string[] = []
   try {
     let path = resolve(given)
@@ -99,7 +99,7 @@ function realOf(given: string): string | null {
   }
 }
 
-function addressOf(entry: string): NonNullable<Scope['addresses']>[number] {
+function parseAddress(entry: string): NonNullable<Scope['addresses']>[number] {
   const [, host, port] = ADDRESS.exec(entry.toLowerCase()) ?? []
   if (host === undefined) throw new ConfigError(`${ADDRESSES} has "${entry}". Write HOST, HOST:PORT, *.DOMAIN or *`)
   return { host: host.replace(/^\[|\]$/g, ''), port: port === undefined ? null : Number(port) }

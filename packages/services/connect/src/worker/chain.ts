@@ -8,7 +8,7 @@ import { transformations } from '../transforms/index.ts'
 import { type Predicate, predicates } from '../transforms/predicates.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { commonConfig } from './connector-config.ts'
-import { namesIn } from './sections.ts'
+import { parseAliases } from './sections.ts'
 import { StageError } from './tolerance.ts'
 
 interface Type<T> extends Plugin {
@@ -16,9 +16,9 @@ interface Type<T> extends Plugin {
 }
 
 /** Throws a ConfigError. The result throws a StageError. */
-export function chainOf(props: Props, logger: Logger): Transform {
+export function createChain(props: Props, logger: Logger): Transform {
   const steps = readConfig(commonConfig, props).transforms.map((name) => ({
-    transform: transformOf(props, name, logger),
+    transform: createTransform(props, name, logger),
     class: typeOf(transformations, props, `transforms.${name}.`).class,
   }))
   return <R extends ConnectRecord>(record: R) => {
@@ -36,30 +36,30 @@ export function chainOf(props: Props, logger: Logger): Transform {
 }
 
 /** One transformation with its predicate. Throws a ConfigError. */
-export function transformOf(props: Props, name: string, logger: Logger = silentLogger): Transform {
+export function createTransform(props: Props, name: string, logger: Logger = silentLogger): Transform {
   const prefix = `transforms.${name}.`
-  const transform = made(transformations, props, prefix, logger)
+  const transform = instantiate(transformations, props, prefix, logger)
   const condition = props[`${prefix}predicate`]?.trim() ?? ''
   const negate = props[`${prefix}negate`]
   if (condition === '') {
     if (negate === undefined) return transform
     throw new ConfigError(`${prefix}negate is set, but ${prefix}predicate is missing`)
   }
-  if (!namesIn(props, 'predicates').includes(condition)) {
+  if (!parseAliases(props, 'predicates').includes(condition)) {
     throw new ConfigError(`Invalid value ${condition} for configuration ${prefix}predicate: add it to \`predicates\``)
   }
-  const predicate = predicateOf(props, condition)
-  const wanted = negate?.trim().toLowerCase() !== 'true'
-  return (record) => (predicate(record) === wanted ? transform(record) : record)
+  const predicate = createPredicate(props, condition)
+  const expected = negate?.trim().toLowerCase() !== 'true'
+  return (record) => (predicate(record) === expected ? transform(record) : record)
 }
 
 /** Throws a ConfigError. */
-export function predicateOf(props: Props, name: string): Predicate {
-  return made(predicates, props, `predicates.${name}.`, silentLogger)
+export function createPredicate(props: Props, name: string): Predicate {
+  return instantiate(predicates, props, `predicates.${name}.`, silentLogger)
 }
 
 /** Instantiates the class in a setting such as `transforms.mask.type`, with the other settings under its prefix. */
-function made<T>(types: readonly Type<T>[], props: Props, prefix: string, logger: Logger): T {
+function instantiate<T>(types: readonly Type<T>[], props: Props, prefix: string, logger: Logger): T {
   const type = typeOf(types, props, prefix)
   try {
     return type.make(withPrefix(props, prefix), logger)

@@ -15,8 +15,8 @@ export type ClientKey = ConfigKey<unknown> & { readonly option?: string }
 
 const unset = { default: null, importance: 'LOW' } as const
 /** Most of these are 32-bit fields on the wire. */
-const amount = (option: string, doc: string, least = 0, type = int): ClientKey => ({
-  ...type(doc, { ...unset, check: atLeast(least) }),
+const numeric = (option: string, doc: string, minimum = 0, type = int): ClientKey => ({
+  ...type(doc, { ...unset, check: atLeast(minimum) }),
   option,
 })
 const flag = (option: string, doc: string): ClientKey => ({ ...boolean(doc, unset), option })
@@ -47,7 +47,7 @@ const assignors = list('The assignors for the protocol `classic`.', {
 /** Setting any of these gives the task its own connections. */
 export const connectionConfig: Readonly<Record<string, ClientKey>> = {
   'client.id': name('clientId', 'The name of the client, for logs and quotas.'),
-  'request.timeout.ms': amount('requestTimeoutMs', 'The request timeout.', 1),
+  'request.timeout.ms': numeric('requestTimeoutMs', 'The request timeout.', 1),
   'sasl.jaas.config': password('A login module with `username` and `password`: the task acts as this user.', unset),
   'sasl.mechanism': string('The mechanism for this user. Default: that of the worker.', {
     ...unset,
@@ -65,11 +65,11 @@ export const producerConfig: Readonly<Record<string, ClientKey>> = {
     'The compression of batches.',
     same('none', 'gzip', 'snappy', 'lz4', 'zstd'),
   ),
-  'linger.ms': amount('lingerMs', 'The time that a batch waits for more records.', 0, long),
-  'batch.size': amount('batchBytes', 'The size at which a batch is sent, in bytes.'),
-  'buffer.memory': amount('bufferBytes', 'The memory for records that are not acknowledged yet, in bytes.', 1, long),
-  'delivery.timeout.ms': amount('deliveryTimeoutMs', 'The time after which a record fails.', 1),
-  'transaction.timeout.ms': amount('transactionTimeoutMs', 'The longest time for a transaction.', 1),
+  'linger.ms': numeric('lingerMs', 'The time that a batch waits for more records.', 0, long),
+  'batch.size': numeric('batchBytes', 'The size at which a batch is sent, in bytes.'),
+  'buffer.memory': numeric('bufferBytes', 'The memory for records that are not acknowledged yet, in bytes.', 1, long),
+  'delivery.timeout.ms': numeric('deliveryTimeoutMs', 'The time after which a record fails.', 1),
+  'transaction.timeout.ms': numeric('transactionTimeoutMs', 'The longest time for a transaction.', 1),
 }
 
 export const consumerConfig: Readonly<Record<string, ClientKey>> = {
@@ -92,13 +92,13 @@ export const consumerConfig: Readonly<Record<string, ClientKey>> = {
     same('read_committed', 'read_uncommitted'),
   ),
   'max.poll.records': int('The maximum number of records per call to the sink.', { ...unset, check: atLeast(1) }),
-  'max.poll.interval.ms': amount('maxPollIntervalMs', 'The longest time for one batch of records.', 1),
-  'session.timeout.ms': amount('sessionTimeoutMs', 'The time without a heartbeat that ends a membership.', 1),
-  'heartbeat.interval.ms': amount('heartbeatIntervalMs', 'The interval between heartbeats.', 1),
-  'fetch.min.bytes': amount('fetchMinBytes', 'The broker waits for this number of bytes.'),
-  'fetch.max.wait.ms': amount('fetchMaxWaitMs', 'The longest time that it waits for them.'),
-  'fetch.max.bytes': amount('fetchMaxBytes', 'The size of a response.', 1),
-  'max.partition.fetch.bytes': amount('maxPartitionFetchBytes', 'The size of one partition in a response.', 1),
+  'max.poll.interval.ms': numeric('maxPollIntervalMs', 'The longest time for one batch of records.', 1),
+  'session.timeout.ms': numeric('sessionTimeoutMs', 'The time without a heartbeat that ends a membership.', 1),
+  'heartbeat.interval.ms': numeric('heartbeatIntervalMs', 'The interval between heartbeats.', 1),
+  'fetch.min.bytes': numeric('fetchMinBytes', 'The broker waits for this number of bytes.'),
+  'fetch.max.wait.ms': numeric('fetchMaxWaitMs', 'The longest time that it waits for them.'),
+  'fetch.max.bytes': numeric('fetchMaxBytes', 'The size of a response.', 1),
+  'max.partition.fetch.bytes': numeric('maxPartitionFetchBytes', 'The size of one partition in a response.', 1),
   'client.rack': name('clientRack', 'The rack of the worker, to read from a replica nearby.'),
   'check.crcs': flag('checkCrcs', 'Whether checksums are checked.'),
   'allow.auto.create.topics': flag('allowAutoTopicCreation', 'Whether the broker may create missing topics.'),

@@ -21,7 +21,7 @@ export interface RawRecords extends SourceProgress {
   /** True for records about the task itself. They are never transformed or converted. */
   readonly isReport?: boolean
   /** Called when records are stored. With exactly-once, that is after the commit. */
-  readonly onPlaced?: (records: readonly RawRecord[], placed: readonly RecordMetadata[]) => void
+  readonly onAcknowledged?: (records: readonly RawRecord[], metadata: readonly RecordMetadata[]) => void
 }
 
 export interface WorkerClient {

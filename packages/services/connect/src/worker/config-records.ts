@@ -25,9 +25,9 @@ export type ConfigRecord =
   | { readonly type: 'session-key'; readonly key: string; readonly algorithm: string; readonly createdAt: number }
 
 /** The key and the value of a record. */
-export type Written = readonly [key: string, value: string | null]
+export type EncodedRecord = readonly [key: string, value: string | null]
 
-export function writeConfig(record: ConfigRecord): Written {
+export function writeConfig(record: ConfigRecord): EncodedRecord {
   switch (record.type) {
     case 'connector':
       return [`connector-${record.connector}`, record.config === null ? null : json({ properties: record.config })]

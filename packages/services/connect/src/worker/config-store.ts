@@ -5,7 +5,7 @@ import { PeerAuthenticator } from '@ottla/service-kit'
 import type { Props } from '../config/read.ts'
 import { type ConfigRecord, readConfig, type TargetState, writeConfig } from './config-records.ts'
 import { topicConfigsOf } from './settings.ts'
-import type { Cluster } from './task.ts'
+import type { WorkerContext } from './task.ts'
 
 export interface StoredConnector {
   readonly name: string
@@ -25,7 +25,7 @@ export class ConfigStore {
   readonly proofs: PeerAuthenticator
   readonly #connectors = new Map<string, StoredConnector>()
   /** Task configurations that wait for their commit. */
-  readonly #waiting = new Map<string, Map<number, Props>>()
+  readonly #uncommittedTasks = new Map<string, Map<number, Props>>()
   readonly #states = new Map<string, TargetState>()
   readonly #onChange: (request: Request | null) => void
   #log: TopicLog | null = null
@@ -42,7 +42,7 @@ export class ConfigStore {
 
   /** `onChange` is called after every change by any worker, with the command if the record is one. */
   static async open(
-    { kafka, worker: config, workerProps }: Cluster,
+    { kafka, worker: config, workerProps }: WorkerContext,
     onChange: (request: Request | null) => void,
   ): Promise<ConfigStore> {
     let isLoaded = false
@@ -93,8 +93,8 @@ export class ConfigStore {
         this.#applyConnector(record.connector, record.config)
         break
       case 'task': {
-        const waiting = this.#waiting.get(record.connector) ?? new Map<number, Props>()
-        this.#waiting.set(record.connector, waiting.set(record.task, record.config))
+        const waiting = this.#uncommittedTasks.get(record.connector) ?? new Map<number, Props>()
+        this.#uncommittedTasks.set(record.connector, waiting.set(record.task, record.config))
         return
       }
       case 'commit':
@@ -122,7 +122,7 @@ export class ConfigStore {
   #applyConnector(name: string, config: Props | null): void {
     if (config === null) {
       this.#connectors.delete(name)
-      this.#waiting.delete(name)
+      this.#uncommittedTasks.delete(name)
       return
     }
     const known = this.#connectors.get(name)
@@ -141,10 +141,10 @@ export class ConfigStore {
    * worker writes all of them again.
    */
   #applyTasks(name: string, count: number): void {
-    const waiting = this.#waiting.get(name) ?? new Map<number, Props>()
+    const waiting = this.#uncommittedTasks.get(name) ?? new Map<number, Props>()
     const known = this.#connectors.get(name)?.tasks ?? []
     const tasks = Array.from({ length: count }, (_, task) => waiting.get(task) ?? known[task])
-    this.#waiting.delete(name)
+    this.#uncommittedTasks.delete(name)
     const isWhole = tasks.every((task) => task !== undefined)
     this.#change(name, { tasks: isWhole ? (tasks as readonly Props[]) : [], tasksVersion: this.offset })
   }

@@ -94,7 +94,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
 const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
 /** Validates the topic selection. A sink that consumed its own dead letter queue would loop forever. */
-export function problemsOfSink(props: Props): Problem[] {
+export function validateSinkTopics(props: Props): Problem[] {
   const [regex, dead] = [props['topics.regex']?.trim() ?? '', props[DEAD_LETTERS]?.trim() ?? '']
   const topics = sinkConfig.topics.read(props['topics'] ?? '')
   const both = (message: string): Problem[] => [
@@ -160,7 +160,7 @@ export interface Converters {
 }
 
 /** Settings of converters begin with the name of the converter: `value.converter.schemas.enable`. */
-export function convertersOf(props: Props, worker: WorkerConfig, workerProps: Props): Converters {
+export function createConverters(props: Props, worker: WorkerConfig, workerProps: Props): Converters {
   const config = readConfig(commonConfig, props)
   type Name = 'key.converter' | 'value.converter' | 'header.converter'
   const one = (name: Name): Converter => {

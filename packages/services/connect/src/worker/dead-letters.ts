@@ -24,7 +24,7 @@ export function sendRuleDeadLetters({ key, value }: Converters, clients: TaskCli
   }
 }
 
-export class DeadLetters {
+export class DeadLetterQueue {
   readonly #clients: TaskClients
   readonly #classes: Classes
   readonly #config: SinkConfig
@@ -41,8 +41,10 @@ export class DeadLetters {
   }
 
   /** null if the connector has no dead letter queue. */
-  static of(clients: TaskClients, config: SinkConfig, task: number, classes: Classes): DeadLetters | null {
-    return config['errors.deadletterqueue.topic.name'] === '' ? null : new DeadLetters(clients, config, task, classes)
+  static of(clients: TaskClients, config: SinkConfig, task: number, classes: Classes): DeadLetterQueue | null {
+    return config['errors.deadletterqueue.topic.name'] === ''
+      ? null
+      : new DeadLetterQueue(clients, config, task, classes)
   }
 
   /** Resolves when the record is stored. */
@@ -82,10 +84,10 @@ export class DeadLetters {
   async #prepare(): Promise<void> {
     const { cluster, topics } = this.#clients.admin()
     const { brokers } = await cluster.describe()
-    const wanted = this.#config['errors.deadletterqueue.topic.replication.factor']
+    const configured = this.#config['errors.deadletterqueue.topic.replication.factor']
     const name = this.#config['errors.deadletterqueue.topic.name']
     try {
-      await topics.create({ name, partitions: 1, replicationFactor: Math.min(wanted, brokers.length) })
+      await topics.create({ name, partitions: 1, replicationFactor: Math.min(configured, brokers.length) })
     } catch (error) {
       if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
     }

@@ -4,7 +4,7 @@ import { TopicLog } from '@ottla/client/internal'
 import type { Props } from '../config/read.ts'
 import { type Fields, isFields } from '../data/values.ts'
 import { topicConfigsOf } from './settings.ts'
-import type { Cluster } from './task.ts'
+import type { WorkerContext } from './task.ts'
 
 /** A source partition, such as a file or table, and the offset to resume from. Connectors define the fields. */
 export interface SourceOffset {
@@ -32,18 +32,18 @@ export class OffsetStore {
     this.#shared = shared
   }
 
-  static open(cluster: Cluster): Promise<OffsetStore> {
-    return new OffsetStore(cluster.worker['offset.storage.topic'], null).#opened(cluster)
+  static open(cluster: WorkerContext): Promise<OffsetStore> {
+    return new OffsetStore(cluster.worker['offset.storage.topic'], null).#open(cluster)
   }
 
   /**
    * Runs `work` with the store of a connector. If it has `offsets.storage.topic`, its offsets go to both topics, and
    * those in its own topic take precedence (KIP-618).
    */
-  async using<T>(cluster: Cluster, props: Props, work: (store: OffsetStore) => T | Promise<T>): Promise<T> {
+  async using<T>(cluster: WorkerContext, props: Props, work: (store: OffsetStore) => T | Promise<T>): Promise<T> {
     const topic = props['offsets.storage.topic']?.trim() || this.topic
     if (topic === this.topic) return await work(this)
-    const own = await new OffsetStore(topic, this).#opened(cluster)
+    const own = await new OffsetStore(topic, this).#open(cluster)
     try {
       return await work(own)
     } finally {
@@ -51,7 +51,7 @@ export class OffsetStore {
     }
   }
 
-  async #opened({ kafka, worker: config, workerProps }: Cluster): Promise<this> {
+  async #open({ kafka, worker: config, workerProps }: WorkerContext): Promise<this> {
     this.#log = await TopicLog.open(kafka, {
       topic: this.topic,
       partitions: config['offset.storage.partitions'],
@@ -64,20 +64,20 @@ export class OffsetStore {
 
   /** null if the source partition has no committed offset. */
   offset(connector: string, partition: Fields): Fields | null {
-    const own = this.#offsets.get(sortedText([connector, partition]))?.offset
+    const own = this.#offsets.get(canonicalJson([connector, partition]))?.offset
     return own ?? this.#shared?.offset(connector, partition) ?? null
   }
 
   offsetsOf(connector: string): SourceOffset[] {
     const own = [...this.#offsets.values()].filter((one) => one.connector === connector && one.offset !== null)
     const all = [...(this.#shared?.offsetsOf(connector) ?? []), ...own]
-    return [...new Map(all.map((one) => [sortedText(one.partition), one])).values()]
+    return [...new Map(all.map((one) => [canonicalJson(one.partition), one])).values()]
   }
 
   /** The records that store these offsets. */
   records(connector: string, offsets: readonly SourceOffset[]): (readonly [key: string, value: string | null])[] {
     return offsets.map(({ partition, offset }) => {
-      const known = this.#offsets.get(sortedText([connector, partition]))
+      const known = this.#offsets.get(canonicalJson([connector, partition]))
       return [known?.key ?? stringifyJson([connector, partition]), offset === null ? null : stringifyJson(offset)]
     })
   }
@@ -101,12 +101,12 @@ export class OffsetStore {
     if (typeof connector !== 'string' || !isFields(partition))
       throw new Error('the key is not a connector with a partition')
     const offset = value === null ? null : (parseJson(value) as Fields)
-    this.#offsets.set(sortedText([connector, partition]), { key, connector, partition, offset })
+    this.#offsets.set(canonicalJson([connector, partition]), { key, connector, partition, offset })
   }
 }
 
 /** A canonical serialization that is independent of field order. */
-function sortedText(value: unknown): string {
+function canonicalJson(value: unknown): string {
   return JSON.stringify(value, (_key, one: unknown) => {
     if (typeof one === 'bigint') return String(one)
     return isFields(one) ? Object.fromEntries(Object.entries(one).sort(([a], [b]) => (a < b ? -1 : 1))) : one

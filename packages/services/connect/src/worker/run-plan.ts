@@ -9,16 +9,16 @@ import { type NewTasks, storeTasks } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { taskProps } from './task-configs.ts'
 
-const FIRST_PAUSE_MS = 500
-const LONGEST_PAUSE_MS = 30_000
+const INITIAL_BACKOFF_MS = 500
+const MAX_BACKOFF_MS = 30_000
 
-export interface Planned extends Omit<NewTasks, 'tasks'>, Pick<Task, 'signal' | 'reportRetry'> {
+export interface PlanJob extends Omit<NewTasks, 'tasks'>, Pick<Task, 'signal' | 'reportRetry'> {
   /** The settings as they are stored. */
   readonly props: Props
 }
 
 /** Resolves after `signal`, or when the plan has ended. Rejects only with a ConfigError. */
-export async function runPlan(host: TaskHost, configs: ConfigStore, planned: Planned): Promise<void> {
+export async function runPlan(host: TaskHost, configs: ConfigStore, planned: PlanJob): Promise<void> {
   const { name, connector, props, resolved, signal, reportRetry } = planned
   const { kafka, logger } = host
   const config = readConfig(connector.config, resolved)
@@ -36,7 +36,7 @@ export async function runPlan(host: TaskHost, configs: ConfigStore, planned: Pla
     } catch (error) {
       if (error instanceof ConfigError) throw error
       reportRetry(hidePasswords((error as Error).message))
-      await sleep(kafka.engine.world.clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), signal)
+      await sleep(kafka.engine.world.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
     }
   }
 }

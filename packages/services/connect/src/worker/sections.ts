@@ -43,7 +43,7 @@ const STEPS: readonly (readonly [setting: string, title: string, readonly Plugin
 export function sectionsOf(connector: Connector | null, props: Props): Section[] {
   const common = connector === null ? commonConfig : connector.type === 'sink' ? sinkConfig : sourceConfig
   const steps = STEPS.flatMap(([setting, title, plugins, own]) =>
-    namesIn(props, setting).map((name) => {
+    parseAliases(props, setting).map((name) => {
       const prefix = `${setting}.${name}.`
       return section(`${title}: ${name}`, prefix, findPlugin(plugins, props[`${prefix}type`]), own)
     }),
@@ -59,7 +59,7 @@ export function sectionsOf(connector: Connector | null, props: Props): Section[]
 }
 
 function sourceSections(props: Props): Section[] {
-  const groups = namesIn(props, 'topic.creation.groups').filter((name) => name !== 'default')
+  const groups = parseAliases(props, 'topic.creation.groups').filter((name) => name !== 'default')
   return [
     { group: null, config: {}, otherSettings: otherSourceSettings },
     section('Topic Creation', 'topic.creation.default.', defaultGroup),
@@ -91,7 +91,7 @@ const MAX_NAMES = 200
 const MAX_NAME_LENGTH = 200
 
 /** The items of a list such as `transforms`. Throws a ConfigError. */
-export function namesIn(props: Props, setting: string): readonly string[] {
+export function parseAliases(props: Props, setting: string): readonly string[] {
   const names = NAMES.read(props[setting] ?? '')
   if (names.length > MAX_NAMES) throw new ConfigError(`${setting} has more than ${MAX_NAMES} names`)
   if (names.some((name) => name.length > MAX_NAME_LENGTH)) {
@@ -116,16 +116,19 @@ export function checkSections(sections: readonly Section[], props: Props): Setti
   const def = Object.assign({}, ...sections.map(({ config }) => config)) as ConfigDef
   const others = sections.flatMap(({ otherSettings }) => otherSettings)
   const { errors, warnings } = checkOtherSettings(def, others, props)
-  return { errors, warnings: new Map(Array.from(warnings, ([name, text]) => [name, unused(name, props) ?? text])) }
+  return {
+    errors,
+    warnings: new Map(Array.from(warnings, ([name, text]) => [name, unusedSettingWarning(name, props) ?? text])),
+  }
 }
 
 /** The warning for a setting of a section that does not exist. */
-function unused(name: string, props: Props): string | null {
+function unusedSettingWarning(name: string, props: Props): string | null {
   const converter = CONVERTERS.find((one) => name.startsWith(`${one}.`) && props[one] === undefined)
   if (converter !== undefined) return `The setting ${name} has no effect, because ${converter} is not set beside it.`
   const [, start, step] = /^(transforms|predicates|topic\.creation(?!\.default\.))\.([^.]+)\./.exec(name) ?? []
   if (start === undefined) return null
   const setting = start === 'topic.creation' ? 'topic.creation.groups' : start
-  if (namesIn(props, setting).some((one) => name.startsWith(`${start}.${one}.`))) return null
+  if (parseAliases(props, setting).some((one) => name.startsWith(`${start}.${one}.`))) return null
   return `The setting ${name} has no effect, because the list ${setting} does not have ${step}.`
 }

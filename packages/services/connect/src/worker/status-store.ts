@@ -1,7 +1,7 @@
 /** The states of connectors and tasks, from a compacted topic that all workers share. */
 import { TopicLog } from '@ottla/client/internal'
 import { topicConfigsOf } from './settings.ts'
-import type { Cluster } from './task.ts'
+import type { WorkerContext } from './task.ts'
 
 export type RunState = 'UNASSIGNED' | 'RUNNING' | 'PAUSED' | 'STOPPED' | 'FAILED' | 'RESTARTING'
 
@@ -25,7 +25,7 @@ export class StatusStore {
   readonly #topics = new Map<string, Set<string>>()
   #log: TopicLog | null = null
 
-  static async open({ kafka, worker: config, workerProps }: Cluster): Promise<StatusStore> {
+  static async open({ kafka, worker: config, workerProps }: WorkerContext): Promise<StatusStore> {
     const store = new StatusStore()
     store.#log = await TopicLog.open(kafka, {
       topic: config['status.storage.topic'],

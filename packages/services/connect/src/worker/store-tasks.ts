@@ -3,11 +3,11 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import type { ConfigStore } from './config-store.ts'
-import type { Cluster } from './task.ts'
+import type { WorkerContext } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 
 /** null without exactly-once. */
-export function transactionalIdOf({ worker }: Cluster, connector: string, task: number): string | null {
+export function transactionalIdOf({ worker }: WorkerContext, connector: string, task: number): string | null {
   return worker['exactly.once.source.support'] === 'enabled' ? `${worker['group.id']}-${connector}-${task}` : null
 }
 
@@ -23,8 +23,8 @@ export interface NewTasks {
  * A new task fences only its predecessor with the same id, but work can move between ids. With exactly-once, all old
  * tasks are therefore removed and fenced before the new ones are written.
  */
-export async function storeTasks(host: Cluster, configs: ConfigStore, wanted: NewTasks): Promise<void> {
-  const { name, connector, resolved, tasks } = wanted
+export async function storeTasks(host: WorkerContext, configs: ConfigStore, desired: NewTasks): Promise<void> {
+  const { name, connector, resolved, tasks } = desired
   const old = configs.get(name)?.tasks ?? []
   if (isDeepStrictEqual(tasks, old)) return
   const count = Math.max(old.length, tasks.length)

@@ -5,13 +5,13 @@ import { type Props, readConfig } from '../config/read.ts'
 import { startConnect, WAIT } from '../connect.test-support.ts'
 import { sinkConnector } from '../connector.ts'
 import { fileSink, fileSource } from '../connectors/file.ts'
-import { acceptConnector, acceptWorker } from './accept.ts'
+import { checkConnectorConfig, checkWorkerConfig } from './check-config.ts'
 import { workerConfig } from './settings.ts'
-import type { Cluster } from './task.ts'
+import type { WorkerContext } from './task.ts'
 
 const STRINGS = { 'value.converter': 'StringConverter' }
-const hostOf = (workerProps: Props): Cluster =>
-  ({ workerProps, worker: readConfig(workerConfig, workerProps) }) as Cluster
+const hostOf = (workerProps: Props): WorkerContext =>
+  ({ workerProps, worker: readConfig(workerConfig, workerProps) }) as WorkerContext
 const jaas = (user: string): string => `PlainLoginModule required username="${user}" password="s3cret";`
 
 it('a source creates its topics with the settings of their group, and keeps its offsets in its own topic', async () => {
@@ -79,7 +79,7 @@ it('a sink obeys the settings of the worker for its consumer, and its own overri
 
 it('enforces the override policy, and no override can redirect a task or its password', () => {
   const accept = (worker: Props, props: Props) => () =>
-    acceptConnector(hostOf(worker), fileSink, { topics: 'a', ...props })
+    checkConnectorConfig(hostOf(worker), fileSink, { topics: 'a', ...props })
   const policy = (name: string): Props => ({ 'connector.client.config.override.policy': name })
   const sasl = { 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'SCRAM-SHA-512', 'ssl.key.password': 'k' }
   const [linger, login] = [{ 'producer.override.linger.ms': '5' }, { 'consumer.override.sasl.jaas.config': jaas('b') }]
@@ -108,11 +108,11 @@ it('a worker accepts a typical Apache Kafka file, and refuses settings that it w
   const connection = { 'security.protocol': 'SASL_SSL', 'sasl.jaas.config': jaas('a'), 'ssl.truststore.location': 'ca' }
   const copies = Object.fromEntries(Object.entries(connection).map(([name, value]) => [`producer.${name}`, value]))
   const usual = { ...connection, ...copies, 'plugin.path': '/jars', 'key.converter.schemas.enable': 'false' }
-  expect(acceptWorker(hostOf(usual))).toEqual([])
+  expect(checkWorkerConfig(hostOf(usual))).toEqual([])
   for (const name of ['rest.extension.classes', 'consumer.ssl.truststore.location', 'producer.acks']) {
-    expect(() => acceptWorker(hostOf({ ...usual, [name]: 'x' }))).toThrow(name.replace('producer.', ''))
+    expect(() => checkWorkerConfig(hostOf({ ...usual, [name]: 'x' }))).toThrow(name.replace('producer.', ''))
   }
-  const source = (worker: Props, props: Props) => () => acceptConnector(hostOf(worker), fileSource, props)
+  const source = (worker: Props, props: Props) => () => checkConnectorConfig(hostOf(worker), fileSource, props)
   expect(source({}, { 'exactly.once.support': 'required' })).toThrow('exactly-once')
   expect(source({ 'topic.creation.enable': 'false' }, { 'topic.creation.default.partitions': '2' })).toThrow('Create')
   expect(source({}, { 'topic.creation.big.partitions': '2' })()).toEqual([expect.stringContaining('does not have big')])
@@ -124,5 +124,5 @@ it.each([
   ['security.providers', 'com.example.Provider', 'does not support security.providers'],
   ['consumer.sasl.jaas.config', 'com.example.Vault required username=a password=b;', 'login module com.example.Vault'],
 ])('a worker does not ignore %s', (name, value, message) => {
-  expect(() => acceptWorker(hostOf({ 'security.protocol': 'SASL_SSL', [name]: value }))).toThrow(message)
+  expect(() => checkWorkerConfig(hostOf({ 'security.protocol': 'SASL_SSL', [name]: value }))).toThrow(message)
 })

@@ -13,17 +13,17 @@ import {
   type Role,
 } from './client-settings.ts'
 import type { Problem } from './connector-config.ts'
-import type { Cluster } from './task.ts'
+import type { WorkerContext } from './task.ts'
 
 const POLICY = 'connector.client.config.override.policy'
 const PRINCIPAL = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config']
 
 export class TaskClients {
-  readonly #host: Cluster
+  readonly #host: WorkerContext
   readonly #props: Props
-  readonly #own = new Map<Role, Kafka>()
+  readonly #dedicatedClients = new Map<Role, Kafka>()
 
-  constructor(host: Cluster, props: Props) {
+  constructor(host: WorkerContext, props: Props) {
     this.#host = host
     this.#props = props
   }
@@ -58,8 +58,10 @@ export class TaskClients {
     const sasl = saslOf(settings, this.#host.workerProps)
     if (sasl === null && Object.keys(options).length === 0) return this.#host.kafka
     const { options: shared, world } = this.#host.kafka.engine
-    const own = this.#own.get(role) ?? new Kafka({ ...shared, ...options, ...(sasl === null ? {} : { sasl }), world })
-    this.#own.set(role, own)
+    const own =
+      this.#dedicatedClients.get(role) ??
+      new Kafka({ ...shared, ...options, ...(sasl === null ? {} : { sasl }), world })
+    this.#dedicatedClients.set(role, own)
     return own
   }
 
@@ -68,7 +70,7 @@ export class TaskClients {
     try {
       await work()
     } finally {
-      await Promise.all(Array.from(this.#own.values(), (kafka) => kafka.close()))
+      await Promise.all(Array.from(this.#dedicatedClients.values(), (kafka) => kafka.close()))
     }
   }
 
@@ -78,11 +80,11 @@ export class TaskClients {
 }
 
 /** The consumer group of a sink. */
-export function groupOf(host: Cluster, props: Props): string {
+export function groupOf(host: WorkerContext, props: Props): string {
   return settingsOf(host, props, 'consumer')['group.id']?.trim() || `connect-${props['name']}`
 }
 
-function settingsOf({ workerProps }: Cluster, props: Props, role: Role): Props {
+function settingsOf({ workerProps }: WorkerContext, props: Props, role: Role): Props {
   return { ...withPrefix(workerProps, `${role}.`), ...withPrefix(props, `${role}.override.`) }
 }
 
@@ -111,7 +113,7 @@ function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
 }
 
 /** Validates a connector's client overrides beyond their syntax. */
-export function problemsOfOverrides(host: Cluster, props: Props): Problem[] {
+export function validateOverrides(host: WorkerContext, props: Props): Problem[] {
   const policy = host.worker[POLICY].replace(/^.*\.|ConnectorClientConfigOverridePolicy$/g, '')
   const allowlist = host.worker['connector.client.config.override.allowlist']
   const allowed: readonly string[] | undefined = { None: [], Principal: PRINCIPAL, Allowlist: allowlist }[policy]
@@ -121,13 +123,17 @@ export function problemsOfOverrides(host: Cluster, props: Props): Problem[] {
     const forbidden = Object.keys(own)
       .filter((name) => allowed?.includes(name) === false)
       .map((name): Problem => [name, `The '${policy}' policy of the worker does not allow overriding ${name}`])
-    const problems = forbidden.length > 0 ? forbidden : problemsOfClient(host, own, settingsOf(host, props, role))
+    const problems = forbidden.length > 0 ? forbidden : validateClientSettings(host, own, settingsOf(host, props, role))
     return problems.map(([name, message]): Problem => [prefix + name, message])
   })
 }
 
 /** `own` are the settings to check. `all` also has those that they inherit. */
-export function problemsOfClient({ worker, workerProps }: Cluster, own: Props, all: Props = own): Problem[] {
+export function validateClientSettings(
+  { worker, workerProps }: WorkerContext,
+  own: Props,
+  all: Props = own,
+): Problem[] {
   const problems: Problem[] = []
   const inherited: Props = { 'security.protocol': 'PLAINTEXT', ...workerProps }
   const differs = (name: string): boolean =>

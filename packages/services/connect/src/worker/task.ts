@@ -6,7 +6,7 @@ import type { WorkerConfig } from './settings.ts'
 import type { StatusStore } from './status-store.ts'
 
 /** The client of a worker, and its settings. */
-export interface Cluster {
+export interface WorkerContext {
   readonly kafka: Kafka
   readonly worker: WorkerConfig
   /** The worker's raw settings. */
@@ -14,7 +14,7 @@ export interface Cluster {
 }
 
 /** The services that a worker provides to its tasks. */
-export interface TaskHost extends Cluster {
+export interface TaskHost extends WorkerContext {
   readonly offsets: OffsetStore
   readonly statuses: StatusStore
   readonly logger: Logger

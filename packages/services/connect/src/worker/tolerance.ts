@@ -13,8 +13,8 @@ export type Stage =
   | 'KAFKA_PRODUCE'
   | 'TASK_PUT'
 
-const FIRST_PAUSE_MS = 300
-const LONGEST_WAIT_MS = 10_000
+const INITIAL_BACKOFF_MS = 300
+const MAX_BACKOFF_MS = 10_000
 
 /** A record failure, tagged with its processing stage. */
 export class StageError extends Error {
@@ -76,11 +76,11 @@ export class Tolerance {
         if (error.reason instanceof RetriableError) {
           if (signal.aborted) throw error
           this.#reportRetry(error.message)
-          await sleep(clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_WAIT_MS), signal)
+          await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
           continue
         }
         if (clock.monotonic() < end && !signal.aborted) {
-          await sleep(clock, backoffMs(retries, FIRST_PAUSE_MS, this.#config['errors.retry.delay.max.ms']), signal)
+          await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, this.#config['errors.retry.delay.max.ms']), signal)
           continue
         }
         this.drop(error, where)
@@ -106,15 +106,15 @@ export class Tolerance {
 }
 
 /** Tags errors with the stage. Stays synchronous where possible, because a promise per stage and record is slow. */
-export function during<T>(stage: Stage, work: () => T | Promise<T>): T | Promise<T> {
+export function runStage<T>(stage: Stage, work: () => T | Promise<T>): T | Promise<T> {
   try {
     const result = work()
-    return result instanceof Promise ? result.catch((error: unknown) => failedIn(stage, error)) : result
+    return result instanceof Promise ? result.catch((error: unknown) => rejectInStage(stage, error)) : result
   } catch (error) {
-    return failedIn(stage, error)
+    return rejectInStage(stage, error)
   }
 }
 
-function failedIn(stage: Stage, error: unknown): Promise<never> {
+function rejectInStage(stage: Stage, error: unknown): Promise<never> {
   return Promise.reject(error instanceof StageError ? error : new StageError(stage, error as Error))
 }

@@ -19,9 +19,9 @@ const count = (what: string): ConfigKey<number | null> =>
     check: (value: number) => (value > 0 || value === -1 ? null : 'Value must be positive, or -1'),
   })
 
-const patterns = (doc: string): ConfigKey<readonly string[]> => list(doc, { default: [], check: problemOfPatterns })
+const patterns = (doc: string): ConfigKey<readonly string[]> => list(doc, { default: [], check: validatePatterns })
 
-export function problemOfPatterns(sources: readonly string[]): string | null {
+export function validatePatterns(sources: readonly string[]): string | null {
   try {
     for (const source of sources) Pattern.ofConfig(source)
     return null

@@ -7,18 +7,18 @@ import { type Props, readConfig } from '../config/read.ts'
 import { redactingLogger, resolveConnectorProps } from '../config/references.ts'
 import type { WorkUnit } from '../group/messages.ts'
 import { WorkerGroup } from '../group/worker-group.ts'
-import { acceptConnector, acceptWorker } from './accept.ts'
 import { Allowlist } from './allowlist.ts'
+import { checkConnectorConfig, checkWorkerConfig } from './check-config.ts'
 import { planOf } from './cluster-source.ts'
 import { ConfigStore, type Request, type StoredConnector } from './config-store.ts'
+import { JobRunner } from './job-runner.ts'
 import { Loggers } from './loggers.ts'
 import { OffsetStore } from './offset-store.ts'
 import type { Plugins } from './plugins.ts'
-import { type Planned, runPlan } from './run-plan.ts'
-import { Running } from './running.ts'
+import { type PlanJob, runPlan } from './run-plan.ts'
 import { workerConfig } from './settings.ts'
-import { runSink } from './sink-run.ts'
-import { runSource } from './source-run.ts'
+import { runSink } from './sink-task.ts'
+import { runSource } from './source-task.ts'
 import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
 import { storeTasks } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
@@ -52,11 +52,11 @@ interface ConnectorHost extends TaskHost {
   readonly hasReferences: boolean
 }
 
-const RESTART_PAUSES_MS = [1000, 60_000] as const
+const RESTART_BACKOFF_RANGE_MS = [1000, 60_000] as const
 const HIDDEN_TRACE = 'The reason is in the log of the worker. Here it could show the value of a reference.'
 
 /** The name of a connector, or of one of its tasks. */
-export function partName(connector: string, task: TaskNumber): string {
+export function unitName(connector: string, task: TaskNumber): string {
   return task === null ? connector : `${connector}-${task}`
 }
 
@@ -69,26 +69,26 @@ export class Worker {
   readonly resolve: (props: Props) => Promise<Props>
   readonly hasTls: boolean
   /** All connector code runs within this allowlist. */
-  readonly reach: Allowlist
+  readonly allowlist: Allowlist
   readonly host: TaskHost
   readonly configs: ConfigStore
   readonly loggers: Loggers
-  readonly #tasks: Running
-  readonly #plans: Running
+  readonly #tasks: JobRunner
+  readonly #plans: JobRunner
   readonly #restartsTasks: boolean
   readonly #runsConnectors: boolean
   /** The config version for which each connector's task configs were generated. */
-  readonly #divided = new Map<string, string>()
+  readonly #configuredVersions = new Map<string, string>()
   readonly #pump: Pump
   readonly #group: WorkerGroup
   /** The connectors and tasks assigned to this worker. */
   #owned: ReadonlySet<string> = new Set()
   /** All connectors and tasks as of the last rebalance. */
-  #known = ''
+  #lastUnits = ''
   #closed = false
 
-  private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, reach: Allowlist) {
-    this.reach = reach
+  private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, allowlist: Allowlist) {
+    this.allowlist = allowlist
     this.hasTls = options.hasTls ?? false
     this.address = options.address
     this.checksPeers = options.hasAuthentication === true && !host.worker['ottla.trust.group.members']
@@ -97,10 +97,10 @@ export class Worker {
     this.host = host
     this.loggers = new Loggers(host.logger, host.kafka.engine.world.clock)
     this.#runsConnectors = options.runsConnectors ?? true
-    this.#tasks = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
-    this.#plans = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
+    this.#tasks = new JobRunner(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
+    this.#plans = new JobRunner(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
     this.#restartsTasks = options.restartsTasks ?? false
-    this.#pump = new Pump(() => this.#step())
+    this.#pump = new Pump(() => this.#reconcile())
     this.configs = configs
     this.#group = new WorkerGroup({
       kafka: host.kafka,
@@ -112,13 +112,13 @@ export class Worker {
       },
       proofs: this.checksPeers ? configs.proofs : null,
       url: `${this.hasTls ? 'https' : 'http'}://${options.address}/`,
-      allParts: async () => {
+      allUnits: async () => {
         await configs.catchUp()
-        return this.#parts()
+        return this.#units()
       },
       configOffset: () => configs.offset,
       run: async (parts) => {
-        this.#owned = new Set(parts.map(({ connector, task }) => partName(connector, task)))
+        this.#owned = new Set(parts.map(({ connector, task }) => unitName(connector, task)))
         this.#pump.pump()
         await this.#pump.whenIdle()
       },
@@ -133,17 +133,17 @@ export class Worker {
     const config = readConfig(workerConfig, props)
     const logger = kafka.engine.world.logger.child('connect')
     const cluster = { kafka, worker: config, workerProps: props }
-    for (const warning of acceptWorker(cluster))
+    for (const warning of checkWorkerConfig(cluster))
       logger.log('warn', 'a setting of the worker has no effect', { warning })
-    const reach = new Allowlist(config, options.hasAuthentication ?? false, kafka.engine.world.network)
+    const allowlist = new Allowlist(config, options.hasAuthentication ?? false, kafka.engine.world.network)
     let worker: Worker | null = null
     const [configs, offsets, statuses] = await Promise.all([
       ConfigStore.open(cluster, (request) => worker?.changed(request)),
       OffsetStore.open(cluster),
       StatusStore.open(cluster),
     ])
-    worker = new Worker(options, { ...cluster, offsets, statuses, logger }, configs, reach)
-    worker.#known = JSON.stringify(worker.#parts())
+    worker = new Worker(options, { ...cluster, offsets, statuses, logger }, configs, allowlist)
+    worker.#lastUnits = JSON.stringify(worker.#units())
     if (worker.#runsConnectors) worker.#group.start()
     return worker
   }
@@ -151,9 +151,9 @@ export class Worker {
   changed(request: Request | null): void {
     if (request === null) {
       this.#pump.pump()
-      const known = JSON.stringify(this.#parts())
-      if (known !== this.#known) this.#group.changed()
-      this.#known = known
+      const known = JSON.stringify(this.#units())
+      if (known !== this.#lastUnits) this.#group.changed()
+      this.#lastUnits = known
     } else if (request.type === 'log-level') this.loggers.set(request.logger, request.level)
     else if (request.type === 'restart-task') void this.restart(request.connector, request.task)
     else void this.restart(request.connector, request.includeTasks ? 'all' : null, request.onlyFailed)
@@ -167,17 +167,17 @@ export class Worker {
 
   /** Whether the connector or task is assigned to this worker. */
   owns(connector: string, task: TaskNumber): boolean {
-    return this.#owned.has(partName(connector, task))
+    return this.#owned.has(unitName(connector, task))
   }
 
   /** Restarts the connector (null), one task, or `all`, if they run on this worker. */
   async restart(connector: string, part: TaskNumber | 'all', onlyFailed: boolean = false): Promise<void> {
     const isWanted = (task: TaskNumber): boolean =>
       !onlyFailed || this.host.statuses.get(connector, task)?.state === 'FAILED'
-    if ((part === null || part === 'all') && isWanted(null)) this.#divided.delete(connector)
+    if ((part === null || part === 'all') && isWanted(null)) this.#configuredVersions.delete(connector)
     const tasks = this.configs.get(connector)?.tasks ?? []
     const chosen = [...tasks.keys()].filter((task) => (part === 'all' || part === task) && isWanted(task))
-    await this.#tasks.stop(chosen.map((task) => partName(connector, task)))
+    await this.#tasks.stop(chosen.map((task) => unitName(connector, task)))
     this.#pump.pump()
   }
 
@@ -198,15 +198,15 @@ export class Worker {
   }
 
   /** Reconciles the running connectors and tasks with the configs. */
-  async #step(): Promise<boolean> {
+  async #reconcile(): Promise<boolean> {
     if (this.#closed) return false
     try {
       for (const connector of this.configs.connectors)
-        if (this.owns(connector.name, null)) await this.#divide(connector)
-      for (const name of this.#divided.keys()) {
-        if (this.configs.get(name) === undefined || !this.owns(name, null)) this.#divided.delete(name)
+        if (this.owns(connector.name, null)) await this.#configureTasks(connector)
+      for (const name of this.#configuredVersions.keys()) {
+        if (this.configs.get(name) === undefined || !this.owns(name, null)) this.#configuredVersions.delete(name)
       }
-      await this.#plans.stop(this.#plans.names.filter((name) => !this.#divided.has(name)))
+      await this.#plans.stop(this.#plans.names.filter((name) => !this.#configuredVersions.has(name)))
       await this.#startTasks()
     } catch (error) {
       this.host.logger.log('error', 'the worker could not start or stop connectors', { error: String(error) })
@@ -215,10 +215,10 @@ export class Worker {
   }
 
   /** Computes the tasks of a connector, and stores their configurations if they have changed. */
-  async #divide({ name, config, version, targetState }: StoredConnector): Promise<void> {
-    const wanted = `${version} ${targetState}`
-    if (this.#divided.get(name) === wanted) return
-    this.#divided.set(name, wanted)
+  async #configureTasks({ name, config, version, targetState }: StoredConnector): Promise<void> {
+    const desired = `${version} ${targetState}`
+    if (this.#configuredVersions.get(name) === desired) return
+    this.#configuredVersions.set(name, desired)
     await this.#plans.stop([name])
     let resolved = config
     let host = this.#hostFor(config, resolved)
@@ -227,18 +227,18 @@ export class Worker {
       if (targetState !== 'STOPPED') {
         resolved = await this.resolve(config)
         host = this.#hostFor(config, resolved)
-        for (const warning of acceptConnector(this.host, connector, resolved)) {
+        for (const warning of checkConnectorConfig(this.host, connector, resolved)) {
           host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
         }
       }
       const divided =
-        targetState === 'STOPPED' ? [] : await this.reach.run(() => taskConfigsOf(connector, config, resolved))
-      await this.#say(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
+        targetState === 'STOPPED' ? [] : await this.allowlist.run(() => taskConfigsOf(connector, config, resolved))
+      await this.#reportStatus(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
       const about = { name, connector, resolved }
       if (planOf(connector) === undefined || targetState === 'STOPPED') {
         await storeTasks(this.host, this.configs, { ...about, tasks: divided })
       } else if (targetState === 'STARTED') {
-        this.#plans.start(name, wanted, (signal) => this.#plan({ ...about, props: config, signal }))
+        this.#plans.start(name, desired, (signal) => this.#plan({ ...about, props: config, signal }))
       }
     } catch (error) {
       await this.#fail(name, null, error, host)
@@ -251,12 +251,12 @@ export class Worker {
     return { ...this.host, logger, hasReferences }
   }
 
-  async #plan(planned: Omit<Planned, 'reportRetry'>): Promise<void> {
+  async #plan(planned: Omit<PlanJob, 'reportRetry'>): Promise<void> {
     const { name, signal } = planned
     const host = this.#hostFor(planned.props, planned.resolved)
     const reportRetry = this.#retryReporter(name, null, signal, host)
     try {
-      await this.reach.run((refused) =>
+      await this.allowlist.run((refused) =>
         runPlan(host, this.configs, { ...planned, reportRetry, signal: AbortSignal.any([signal, refused]) }),
       )
     } catch (error) {
@@ -265,24 +265,24 @@ export class Worker {
   }
 
   async #startTasks(): Promise<void> {
-    const wanted = new Map<string, { connector: StoredConnector; task: number }>()
+    const desired = new Map<string, { connector: StoredConnector; task: number }>()
     for (const connector of this.configs.connectors) {
       for (const task of connector.tasks.keys()) {
         if (!this.owns(connector.name, task)) continue
-        if (connector.targetState === 'STARTED') wanted.set(partName(connector.name, task), { connector, task })
+        if (connector.targetState === 'STARTED') desired.set(unitName(connector.name, task), { connector, task })
         else if (connector.targetState === 'PAUSED') await this.#pause(connector.name, task)
       }
     }
     const isRight = (name: string): boolean =>
-      this.#tasks.version(name) === String(wanted.get(name)?.connector.tasksVersion)
+      this.#tasks.version(name) === String(desired.get(name)?.connector.tasksVersion)
     await this.#tasks.stop(this.#tasks.names.filter((name) => !isRight(name)))
-    for (const [name, { connector, task }] of wanted) {
+    for (const [name, { connector, task }] of desired) {
       if (this.#tasks.version(name) !== undefined) continue
-      this.#tasks.start(name, String(connector.tasksVersion), (signal) => this.#keep(connector, task, signal))
+      this.#tasks.start(name, String(connector.tasksVersion), (signal) => this.#supervise(connector, task, signal))
     }
   }
 
-  #parts(): WorkUnit[] {
+  #units(): WorkUnit[] {
     return this.configs.connectors.flatMap(({ name, tasks }) => [
       { connector: name, task: null },
       ...Array.from(tasks.keys(), (task) => ({ connector: name, task })),
@@ -291,18 +291,18 @@ export class Worker {
 
   async #pause(connector: string, task: number): Promise<void> {
     if (this.host.statuses.get(connector, task)?.state === 'PAUSED') return
-    await this.#tasks.stop([partName(connector, task)])
-    await this.#say(connector, task, 'PAUSED')
+    await this.#tasks.stop([unitName(connector, task)])
+    await this.#reportStatus(connector, task, 'PAUSED')
   }
 
-  async #keep(connector: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
+  async #supervise(connector: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
     const { clock } = this.host.kafka.engine.world
     for (let retries = 0; !signal.aborted; retries++) {
       const startMs = clock.monotonic()
       await this.#run(connector, task, signal)
       if (!this.#restartsTasks) return
-      if (clock.monotonic() - startMs > RESTART_PAUSES_MS[1]) retries = 0
-      await sleep(clock, backoffMs(retries, ...RESTART_PAUSES_MS), signal)
+      if (clock.monotonic() - startMs > RESTART_BACKOFF_RANGE_MS[1]) retries = 0
+      await sleep(clock, backoffMs(retries, ...RESTART_BACKOFF_RANGE_MS), signal)
     }
   }
 
@@ -313,7 +313,7 @@ export class Worker {
       shown = reason
       if (reason !== null)
         host.logger.log('warn', 'a connector retries', { connector: name, reason: hidePasswords(reason) })
-      void this.#say(
+      void this.#reportStatus(
         name,
         task,
         'RUNNING',
@@ -331,14 +331,14 @@ export class Worker {
       return this.configs.get(name)?.tasksVersion === tasksVersion
     }
     try {
-      await this.#say(name, task, 'RUNNING')
+      await this.#reportStatus(name, task, 'RUNNING')
       const props = await this.resolve(given)
       host = this.#hostFor(given, props)
       const reportRetry = this.#retryReporter(name, task, signal, host)
       const connector = this.plugins.connector(props['connector.class']!)
       // An Apache Kafka worker may have accepted these settings, and stored the tasks.
-      acceptConnector(this.host, connector, props)
-      await this.reach.run((refused) => {
+      checkConnectorConfig(this.host, connector, props)
+      await this.allowlist.run((refused) => {
         const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), isCurrent, reportRetry }
         return connector.type === 'sink' ? runSink(host, connector, one) : runSource(host, connector, one)
       })
@@ -351,13 +351,13 @@ export class Worker {
   async #fail(connector: string, task: TaskNumber, why: unknown, host: ConnectorHost): Promise<void> {
     const { message, stack = message } = why instanceof Error ? why : { message: String(why) }
     host.logger.log('error', 'a connector has failed', {
-      connector: partName(connector, task),
+      connector: unitName(connector, task),
       error: hidePasswords(message),
     })
-    await this.#say(connector, task, 'FAILED', host.hasReferences ? HIDDEN_TRACE : stack)
+    await this.#reportStatus(connector, task, 'FAILED', host.hasReferences ? HIDDEN_TRACE : stack)
   }
 
-  async #say(connector: string, task: TaskNumber, state: RunState, why: string | null = null): Promise<void> {
+  async #reportStatus(connector: string, task: TaskNumber, state: RunState, why: string | null = null): Promise<void> {
     const { logger, statuses } = this.host
     const trace = why === null ? {} : { trace: hidePasswords(why) }
     const version = this.#versionOf(connector)

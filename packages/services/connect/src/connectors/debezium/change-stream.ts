@@ -3,7 +3,7 @@ import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import type { CaptureContext } from './config.ts'
-import type { Logged } from './envelope.ts'
+import type { StreamItem } from './envelope.ts'
 import type { SnapshotDatabase } from './snapshot/chunks.ts'
 import { IncrementalSnapshots } from './snapshot/incremental.ts'
 
@@ -35,11 +35,11 @@ export class ChangeStream {
    * connection failure cannot lose it.
    */
   async *follow(
-    batches: AsyncIterable<readonly Logged[]>,
+    batches: AsyncIterable<readonly StreamItem[]>,
     start: Fields,
     database: SnapshotDatabase,
   ): AsyncIterable<Records> {
-    this.#snapshots.forgetChunk()
+    this.#snapshots.discardChunk()
     this.#moveTo(start)
     for await (const batch of batches) {
       if (batch.length > 0) yield this.#records(batch)
@@ -53,7 +53,7 @@ export class ChangeStream {
    * One change may have several records, such as a deletion and its tombstone. Only the last one gets the new offset,
    * so a restart between them loses nothing.
    */
-  #records(batch: readonly Logged[]): Records {
+  #records(batch: readonly StreamItem[]): Records {
     const all: (SourceRecord | SourceProgress)[] = []
     let group: (SourceRecord | SourceProgress)[] = []
     for (const [at, one] of batch.entries()) {

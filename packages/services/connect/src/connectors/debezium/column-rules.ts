@@ -5,7 +5,7 @@ import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import type { CaptureContext } from './config.ts'
 import type { CapturedColumn } from './envelope.ts'
-import { anyOf, patternsIn, problemOfPatterns } from './patterns.ts'
+import { anyOf, splitPatterns, validatePatterns } from './patterns.ts'
 
 const MASK = /^column\.mask\.with\.(\d{1,6})\.chars$/
 const HASH = /^column\.mask\.hash\.(v2\.)?([^.]+)\.with\.salt\.(.+)$/s
@@ -13,13 +13,16 @@ const TRUNCATE = /^column\.truncate\.to\.(\d{1,9})\.chars$/
 const FORMS = 'column.mask.with.N.chars, column.mask.hash.v2.ALGORITHM.with.salt.SALT or column.truncate.to.N.chars'
 
 /** A misspelled rule is an error, because its columns would arrive in clear text. */
-export function problemsOfColumnRules(props: Props): Record<string, string> {
+export function validateColumnRules(props: Props): Record<string, string> {
   const rules = Object.entries(props).filter(([name]) => /^column\.(?:mask|hash|truncate)/i.test(name))
-  const problems = rules.map(([name, value]) => [name, problemOfName(name) ?? problemOfPatterns(patternsIn(value))])
+  const problems = rules.map(([name, value]) => [
+    name,
+    validateRuleName(name) ?? validatePatterns(splitPatterns(value)),
+  ])
   return Object.fromEntries(problems.filter(([, problem]) => problem !== null)) as Record<string, string>
 }
 
-function problemOfName(name: string): string | null {
+function validateRuleName(name: string): string | null {
   const algorithm = HASH.exec(name)?.[2]
   if (algorithm === undefined) return MASK.test(name) || TRUNCATE.test(name) ? null : `Write ${FORMS}`
   try {
@@ -43,34 +46,34 @@ export class ColumnRules {
   readonly #warn: Warn
   /** The first match wins, so stricter rules come first. */
   readonly #rules: readonly Rule[]
-  readonly #showsTypeOf: (column: string) => boolean
-  readonly #showsType: (type: string) => boolean
+  readonly #propagatesColumn: (column: string) => boolean
+  readonly #propagatesDataType: (type: string) => boolean
 
   constructor(context: CaptureContext, warn: Warn) {
     const rules = (form: RegExp, apply: (parts: string[], column: CapturedColumn) => CapturedColumn | null): Rule[] =>
       Object.entries(context.props).flatMap(([name, value]) => {
-        const [parts, patterns] = [form.exec(name), patternsIn(value)]
+        const [parts, patterns] = [form.exec(name), splitPatterns(value)]
         return parts === null ? [] : { patterns, matches: anyOf(patterns), apply: (one) => apply(parts.slice(1), one) }
       })
     this.#warn = warn
-    this.#rules = [...rules(MASK, masked), ...rules(HASH, hashed), ...rules(TRUNCATE, truncated)]
-    this.#showsTypeOf = anyOf(context.config['column.propagate.source.type'])
-    this.#showsType = anyOf(context.config['datatype.propagate.source.type'])
+    this.#rules = [...rules(MASK, maskColumn), ...rules(HASH, hashColumn), ...rules(TRUNCATE, truncateColumn)]
+    this.#propagatesColumn = anyOf(context.config['column.propagate.source.type'])
+    this.#propagatesDataType = anyOf(context.config['datatype.propagate.source.type'])
   }
 
   /** The column as it is in the value of a record. As in Debezium, no rule changes the key. */
   apply(table: string, column: CapturedColumn, isKey: boolean): CapturedColumn {
     const name = `${table}.${column.name}`
-    const changed = this.#hidden(name, column, isKey)
+    const changed = this.#redact(name, column, isKey)
     const { declared } = column
-    if (!this.#showsTypeOf(name) && !this.#showsType(`${table}.${declared.type}`)) return changed
+    if (!this.#propagatesColumn(name) && !this.#propagatesDataType(`${table}.${declared.type}`)) return changed
     const parts = { ...declared, type: declared.type.toUpperCase(), name: column.name }
     const known = Object.entries(parts).filter(([, value]) => value !== null)
     const parameters = known.map(([part, value]) => [`__debezium.source.column.${part}`, String(value)] as const)
     return { ...changed, schema: withParameters(changed.schema, Object.fromEntries(parameters)) }
   }
 
-  #hidden(name: string, column: CapturedColumn, isKey: boolean): CapturedColumn {
+  #redact(name: string, column: CapturedColumn, isKey: boolean): CapturedColumn {
     const rule = this.#rules.find(({ matches }) => matches(name))
     if (rule === undefined) return column
     const changed = rule.apply(column)
@@ -90,23 +93,23 @@ export class ColumnRules {
   }
 }
 
-function masked([length]: string[], column: CapturedColumn): CapturedColumn | null {
+function maskColumn([length]: string[], column: CapturedColumn): CapturedColumn | null {
   const mask = '*'.repeat(Number(length))
   // The mask also hides whether there is a value.
-  return replaced(column, { masked: 'true' }, () => mask, { unavailable: mask })
+  return replaceStrings(column, { masked: 'true' }, () => mask, { unavailable: mask })
 }
 
-function hashed([isV2, algorithm, salt]: string[], column: CapturedColumn): CapturedColumn | null {
+function hashColumn([isV2, algorithm, salt]: string[], column: CapturedColumn): CapturedColumn | null {
   const { length } = column.declared
-  return replaced(column, { masked: 'true' }, (value) => {
+  return replaceStrings(column, { masked: 'true' }, (value) => {
     if (value === null) return null
-    const bytes = isV2 === undefined ? serialized(value as string) : (value as string)
+    const bytes = isV2 === undefined ? javaSerialize(value as string) : (value as string)
     const hex = hashOf(algorithm!).update(salt!).update(bytes).digest('hex')
     return length !== null && length > 0 ? hex.slice(0, length) : hex
   })
 }
 
-function truncated([limit]: string[], column: CapturedColumn): CapturedColumn | null {
+function truncateColumn([limit]: string[], column: CapturedColumn): CapturedColumn | null {
   const { schema, declared } = column
   const [max, parameters] = [Number(limit), { truncateLength: limit! }]
   if (schema.type === 'bytes' && schema.name === undefined) {
@@ -116,11 +119,11 @@ function truncated([limit]: string[], column: CapturedColumn): CapturedColumn | 
   const isShort = schema.name === undefined && declared.length !== null && declared.length <= max
   // Half of a surrogate pair is not valid in UTF-8.
   const cut = (text: string): string => text.slice(0, max).replace(/[\ud800-\udbff]$/, '')
-  return replaced(column, isShort ? null : parameters, (value) => (value === null ? null : cut(value as string)))
+  return replaceStrings(column, isShort ? null : parameters, (value) => (value === null ? null : cut(value as string)))
 }
 
 /** For string columns. The result is no longer a valid UUID or JSON, so the schema loses its logical type. */
-function replaced(
+function replaceStrings(
   column: CapturedColumn,
   parameters: Props | null,
   hide: (value: unknown) => unknown,
@@ -142,7 +145,7 @@ function hashOf(algorithm: string): Hash {
 }
 
 /** Version 1 hashes the bytes of Java's serialization: a header, the length, and each UTF-16 unit in modified UTF-8. */
-function serialized(text: string): Buffer {
+function javaSerialize(text: string): Buffer {
   const bytes: number[] = []
   for (let at = 0; at < text.length; at++) {
     const unit = text.charCodeAt(at)

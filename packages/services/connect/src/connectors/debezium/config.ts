@@ -4,8 +4,8 @@ import type { Logger } from '@ottla/base'
 import { atLeast } from '@ottla/base/config-def'
 import { boolean, type ConfigKey, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../config/read.ts'
-import { problemsOfColumnRules } from './column-rules.ts'
-import { keyPatternsOf, patternsIn, problemOfPatterns } from './patterns.ts'
+import { validateColumnRules } from './column-rules.ts'
+import { parseKeyPatterns, splitPatterns, validatePatterns } from './patterns.ts'
 
 export interface CaptureConfig {
   readonly 'topic.prefix': string
@@ -53,8 +53,8 @@ export interface CaptureContext<C extends CaptureConfig = CaptureConfig> {
 
 export function patterns(what: string): ConfigKey<readonly string[]> {
   const doc = `Patterns for the names of ${what}. A pattern must match the whole name.`
-  const checked = string(doc, { check: (text: string) => problemOfPatterns(patternsIn(text)) })
-  return { ...list(doc, { default: [] }), read: (text) => patternsIn(checked.read(text)) }
+  const checked = string(doc, { check: (text: string) => validatePatterns(splitPatterns(text)) })
+  return { ...list(doc, { default: [] }), read: (text) => splitPatterns(checked.read(text)) }
 }
 
 /** The first value is the default. As in Debezium, the case does not matter. */
@@ -63,7 +63,7 @@ export function mode(doc: string, oneOf: readonly [string, ...string[]]): Config
   return { ...key, read: (text) => key.read(text.trim().toLowerCase()) }
 }
 
-const planned = (what: string): ConfigKey<boolean> =>
+const snapshotFlag = (what: string): ConfigKey<boolean> =>
   boolean(`With snapshot.mode=configuration_based: whether the connector ${what}.`, { default: false })
 const adjustment = (what: string): ConfigKey<string> =>
   mode(`How characters that Avro forbids are replaced in the names of ${what}.`, ['none', 'avro', 'avro_unicode'])
@@ -93,8 +93,8 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     {
       default: '',
       check: (text: string) => {
-        const found = keyPatternsOf(text)
-        return found === null ? 'Write TABLE:COLUMN,COLUMN, with ; between tables' : problemOfPatterns(found)
+        const found = parseKeyPatterns(text)
+        return found === null ? 'Write TABLE:COLUMN,COLUMN, with ; between tables' : validatePatterns(found)
       },
     },
   ),
@@ -102,9 +102,9 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     'When the connector reads whole tables before it follows the log. initial: once. when_needed: even if the log is lost.',
     SNAPSHOT_MODES,
   ),
-  'snapshot.mode.configuration.based.snapshot.data': planned('reads the tables at each start'),
-  'snapshot.mode.configuration.based.snapshot.on.data.error': planned('reads the tables if the log is lost'),
-  'snapshot.mode.configuration.based.start.stream': planned('follows the log'),
+  'snapshot.mode.configuration.based.snapshot.data': snapshotFlag('reads the tables at each start'),
+  'snapshot.mode.configuration.based.snapshot.on.data.error': snapshotFlag('reads the tables if the log is lost'),
+  'snapshot.mode.configuration.based.start.stream': snapshotFlag('follows the log'),
   'snapshot.include.collection.list': patterns('tables that the snapshot reads, if it should not read all'),
   'snapshot.select.statement.overrides': list('Tables that the snapshot reads with a query of their own.', {
     default: [],
@@ -165,13 +165,13 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
 }
 
 /** `owner` is the prefix of the include and exclude lists for table namespaces. */
-export function problemsOfCapture(
+export function validateCaptureConfig(
   config: CaptureConfig,
   props: Props,
   owner: 'schema' | 'database',
 ): Readonly<Record<string, string>> {
   const isSet = (name: string): boolean => (props[name] ?? '').trim() !== ''
-  const problems = problemsOfColumnRules(props)
+  const problems = validateColumnRules(props)
   for (const kind of [owner, 'table', 'column']) {
     if (!isSet(`${kind}.include.list`) || !isSet(`${kind}.exclude.list`)) continue
     problems[`${kind}.exclude.list`] = `Set either ${kind}.include.list or ${kind}.exclude.list`

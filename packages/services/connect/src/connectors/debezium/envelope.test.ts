@@ -3,10 +3,10 @@ import type { Props } from '../../config/read.ts'
 import type { SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { columnOf, contextOf, goodsOf } from './capture.test-support.ts'
-import { captureConfig, problemsOfCapture } from './config.ts'
+import { captureConfig, validateCaptureConfig } from './config.ts'
 import type { CapturedColumn, Change, TextRow } from './envelope.ts'
 import { fieldName, schemaName } from './names.ts'
-import { arranging } from './snapshot/plan.ts'
+import { columnReorderer } from './snapshot/plan.ts'
 import { NotFiniteError } from './types.ts'
 
 const SOURCE = { type: 'struct', fields: [] } as const
@@ -62,7 +62,7 @@ describe('hidden columns', () => {
     ['snapshot.select.statement.overrides.shop.goods', 'select 1', 'Add the table'],
   ])('refuses %s=%s', (name, value, problem) => {
     const { config, props } = contextOf(captureConfig, { [name]: value })
-    expect(problemsOfCapture(config, props, 'schema')[name]).toContain(problem)
+    expect(validateCaptureConfig(config, props, 'schema')[name]).toContain(problem)
   })
 })
 
@@ -134,6 +134,6 @@ it('adjusts names for Avro', () => {
 
 it('puts the columns of a query into the order of the table', () => {
   const table = goodsOf(SOURCE, COLUMNS)
-  expect(arranging(table, ['n', 'other', 'id'])(['2', 'x', '1'])).toEqual(['1', null, '2'])
-  expect(() => arranging(table, ['n'])).toThrow('must select the key column id')
+  expect(columnReorderer(table, ['n', 'other', 'id'])(['2', 'x', '1'])).toEqual(['1', null, '2'])
+  expect(() => columnReorderer(table, ['n'])).toThrow('must select the key column id')
 })

@@ -7,7 +7,7 @@ import { DataError } from '../../errors.ts'
 import type { CaptureContext } from './config.ts'
 import { schemaName, topicName } from './names.ts'
 import { RowReader } from './row-reader.ts'
-import type { Name } from './table-filter.ts'
+import type { TableId } from './table-filter.ts'
 
 const TEXT: Schema = { type: 'string' }
 const LONG: Schema = { type: 'int64' }
@@ -72,23 +72,23 @@ export interface Change {
   readonly source: Fields
 }
 
-export interface Place {
+export interface Checkpoint {
   readonly source: Fields
   readonly offset: Fields
 }
 
 /** A change as observed by incremental snapshots. `isSent` is false if the config suppressed its record. */
-export interface SeenChange extends Place {
+export interface ObservedChange extends Checkpoint {
   readonly table: CapturedTable
   readonly change: Change
   readonly isSent: boolean
 }
 
 /** The input of `ChangeStream`. Items of the same change share one `offset` object. */
-export type Logged = SourceRecord | SourceProgress | SeenChange
+export type StreamItem = SourceRecord | SourceProgress | ObservedChange
 
 export interface TableLayout {
-  readonly name: Name
+  readonly name: TableId
   /** All column names, in row order. */
   readonly names: readonly string[]
   /** One entry per column, or null if the connector does not need the column. */
@@ -109,7 +109,7 @@ export class CapturedTable {
   readonly #key: RowReader | null
   readonly #value: RowReader
   /** The indexes of key columns that a before image may omit. */
-  readonly #doubtfulKeys: readonly number[]
+  readonly #unloggedKeyIndexes: readonly number[]
   readonly #schema: Schema
 
   constructor(context: CaptureContext, layout: TableLayout) {
@@ -119,11 +119,11 @@ export class CapturedTable {
     this.#context = context
     this.#topic = topicName([config['topic.prefix'], ...name], config['topic.delimiter'])
     const named = (kind: string): string => schemaName(`${this.#topic}.${kind}`, config['schema.name.adjustment.mode'])
-    const keyPlaces = keys.map((key) => columns.findIndex((column) => column?.name === key)).filter((at) => at >= 0)
-    const valuePlaces = [...values.keys()].filter((at) => values[at] !== null)
-    this.#key = keyPlaces.length === 0 ? null : new RowReader(context, name, columns, keyPlaces, named('Key'), true)
-    this.#value = new RowReader(context, name, values, valuePlaces, named('Value'), false)
-    this.#doubtfulKeys = keyPlaces.filter((at) => columns[at]!.lacksOldValue)
+    const keyIndexes = keys.map((key) => columns.findIndex((column) => column?.name === key)).filter((at) => at >= 0)
+    const valueIndexes = [...values.keys()].filter((at) => values[at] !== null)
+    this.#key = keyIndexes.length === 0 ? null : new RowReader(context, name, columns, keyIndexes, named('Key'), true)
+    this.#value = new RowReader(context, name, values, valueIndexes, named('Value'), false)
+    this.#unloggedKeyIndexes = keyIndexes.filter((at) => columns[at]!.lacksOldValue)
     const row = optional(this.#value.schema)
     const fields = {
       before: row,
@@ -139,17 +139,17 @@ export class CapturedTable {
   }
 
   /** Converts a streamed change to the items for `ChangeStream`. */
-  logged(change: Change, place: Place): readonly Logged[] {
-    const records = this.records(change, place)
+  logged(change: Change, checkpoint: Checkpoint): readonly StreamItem[] {
+    const records = this.records(change, checkpoint)
     if (this.#context.config['signal.data.collection'] === '') return records
-    return [...records, { ...place, table: this, change, isSent: records.length > 0 }]
+    return [...records, { ...checkpoint, table: this, change, isSent: records.length > 0 }]
   }
 
   /** A key change becomes a delete followed by a create. */
-  records(change: Change, place: Place): SourceRecord[] {
+  records(change: Change, checkpoint: Checkpoint): SourceRecord[] {
     const { config, logger } = this.#context
     try {
-      return this.#records(change, place)
+      return this.#records(change, checkpoint)
     } catch (error) {
       const mode = config['event.processing.failure.handling.mode']
       if (mode === 'fail' || !(error instanceof DataError)) throw error
@@ -158,7 +158,7 @@ export class CapturedTable {
     }
   }
 
-  #records({ op, before, after, source }: Change, place: Place): SourceRecord[] {
+  #records({ op, before, after, source }: Change, checkpoint: Checkpoint): SourceRecord[] {
     const { config } = this.#context
     const nowUs = BigInt(Date.now()) * 1000n
     const isSent = (type: string): boolean => !config['skipped.operations'].includes(type)
@@ -168,7 +168,7 @@ export class CapturedTable {
       value: { before: null, after: null, ...values, source, transaction: null, op: type, ...times(nowUs) },
       valueSchema: this.#schema,
       headers,
-      ...place,
+      ...checkpoint,
     })
     const deletion = (headers?: Fields): SourceRecord[] => {
       if (!isSent('d')) return []
@@ -195,7 +195,7 @@ export class CapturedTable {
   }
 
   #missingKey(before: TextRow): string | null {
-    const at = this.#doubtfulKeys.find((one) => before[one] === null)
+    const at = this.#unloggedKeyIndexes.find((one) => before[one] === null)
     return at === undefined ? null : this.layout.names[at]!
   }
 

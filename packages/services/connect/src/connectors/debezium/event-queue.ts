@@ -1,7 +1,7 @@
 /** Buffers replication messages until the connector consumes them. */
 
 /** Beyond this backlog, the connection is paused. */
-const MAX_WAITING = 2000
+const MAX_BUFFERED = 2000
 /** An idle queue yields an empty batch at this interval, so that the connector can send heartbeats. */
 const IDLE_MS = 200
 
@@ -11,7 +11,7 @@ export interface FlowControl {
 }
 
 export class EventQueue<T> {
-  #waiting: T[] = []
+  #buffered: T[] = []
   #wake: () => void = () => {}
   #error: Error | null = null
   #isBusy = false
@@ -19,12 +19,12 @@ export class EventQueue<T> {
 
   /** True if all messages were processed. */
   get isIdle(): boolean {
-    return !this.#isBusy && this.#waiting.length === 0
+    return !this.#isBusy && this.#buffered.length === 0
   }
 
   push(message: T, flow: FlowControl): void {
-    this.#waiting.push(message)
-    if (this.#waiting.length > MAX_WAITING && !this.#isPaused) {
+    this.#buffered.push(message)
+    if (this.#buffered.length > MAX_BUFFERED && !this.#isPaused) {
       this.#isPaused = true
       flow.pause()
     }
@@ -43,8 +43,8 @@ export class EventQueue<T> {
     signal.addEventListener('abort', stop)
     try {
       while (!signal.aborted) {
-        const messages = this.#waiting
-        this.#waiting = []
+        const messages = this.#buffered
+        this.#buffered = []
         if (this.#isPaused) {
           this.#isPaused = false
           flow.resume()
@@ -54,14 +54,14 @@ export class EventQueue<T> {
           yield messages
           this.#isBusy = false
         } else if (this.#error !== null) throw this.#error
-        else if (!(await this.#isWoken())) yield []
+        else if (!(await this.#waitForMessage())) yield []
       }
     } finally {
       signal.removeEventListener('abort', stop)
     }
   }
 
-  #isWoken(): Promise<boolean> {
+  #waitForMessage(): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, IDLE_MS, false)
       this.#wake = () => {

@@ -1,11 +1,11 @@
 /** Names that Avro and Kafka allow. `mode` is the value of a setting `X.name.adjustment.mode`. */
 
 export function fieldName(name: string, mode: string): string {
-  return adjusted(name, mode, false)
+  return adjustName(name, mode, false)
 }
 
 export function schemaName(name: string, mode: string): string {
-  return adjusted(name, mode, true)
+  return adjustName(name, mode, true)
 }
 
 export function topicName(parts: readonly string[], delimiter: string): string {
@@ -13,7 +13,7 @@ export function topicName(parts: readonly string[], delimiter: string): string {
   return name.slice(0, 249)
 }
 
-function adjusted(name: string, mode: string, hasDots: boolean): string {
+function adjustName(name: string, mode: string, hasDots: boolean): string {
   if (mode === 'none') return name
   // With avro_unicode, the underscore is the escape character, so it must be escaped too.
   return name.replaceAll(/^\d|[^a-zA-Z\d]/g, (char, at: number) => {

@@ -2,33 +2,33 @@
 import { Pattern } from '@ottla/base/pattern'
 
 /** Commas separate the patterns. `\,` is a comma in a pattern. */
-export function patternsIn(text: string): string[] {
+export function splitPatterns(text: string): string[] {
   const parts = text.match(/(?:\\.?|[^\\,])+/gs) ?? []
   return parts.map((part) => part.trim().replaceAll('\\,', ',')).filter((part) => part !== '')
 }
 
 /** `a.b:x,y;a.c:z` becomes `a.b.x`, `a.b.y` and `a.c.z`. Returns null if the syntax is invalid. */
-export function keyPatternsOf(text: string): string[] | null {
+export function parseKeyPatterns(text: string): string[] | null {
   const tables = text.split(';').filter((one) => one.trim() !== '')
   const pairs = tables.map((one) => one.split(':').map((part) => part.trim()))
   if (pairs.some((pair) => pair.length !== 2 || pair.includes(''))) return null
-  return pairs.flatMap(([table, columns]) => patternsIn(columns!).map((column) => `(?:${table})\\.(?:${column})`))
+  return pairs.flatMap(([table, columns]) => splitPatterns(columns!).map((column) => `(?:${table})\\.(?:${column})`))
 }
 
-export function patternOf(pattern: string): Pattern {
+export function compilePattern(pattern: string): Pattern {
   return Pattern.ofConfig(pattern, { ignoreCase: true })
 }
 
 /** Tests whether one of the patterns matches a whole name. */
 export function anyOf(patterns: readonly string[]): (name: string) => boolean {
-  const compiled = patterns.map(patternOf)
+  const compiled = patterns.map(compilePattern)
   return (name) => compiled.some((pattern) => pattern.matches(name))
 }
 
-export function problemOfPatterns(patterns: readonly string[]): string | null {
+export function validatePatterns(patterns: readonly string[]): string | null {
   for (const pattern of patterns) {
     try {
-      patternOf(pattern)
+      compilePattern(pattern)
     } catch (error) {
       return `${pattern} is not a pattern: ${(error as Error).message}`
     }

@@ -5,7 +5,7 @@ import { ConfigError, DataError } from '../../errors.ts'
 import type { CaptureContext } from './config.ts'
 import type { CapturedColumn, TextRow } from './envelope.ts'
 import { fieldName } from './names.ts'
-import type { Name } from './table-filter.ts'
+import type { TableId } from './table-filter.ts'
 import { NotFiniteError } from './types.ts'
 
 export class RowReader {
@@ -20,9 +20,9 @@ export class RowReader {
   /** `indexes` locates the struct's fields in `columns` and in a row. */
   constructor(
     context: CaptureContext,
-    table: Name,
+    table: TableId,
     columns: readonly (CapturedColumn | null)[],
-    places: readonly number[],
+    indexes: readonly number[],
     name: string,
     isKey: boolean,
   ) {
@@ -30,12 +30,12 @@ export class RowReader {
     this.#context = context
     this.#table = table.join('.')
     this.#isKey = isKey
-    this.#fields = places.map((at) => ({ name: fieldName(columns[at]!.name, mode), at, column: columns[at]! }))
+    this.#fields = indexes.map((at) => ({ name: fieldName(columns[at]!.name, mode), at, column: columns[at]! }))
     const fields = this.#fields.map((field) => ({ name: field.name, schema: field.column.schema }))
-    const twice = fields.find((field, at) => fields.findIndex((other) => other.name === field.name) < at)
-    if (twice !== undefined) {
+    const duplicate = fields.find((field, at) => fields.findIndex((other) => other.name === field.name) < at)
+    if (duplicate !== undefined) {
       throw new ConfigError(
-        `two columns of ${this.#table} get the name ${twice.name}. Set field.name.adjustment.mode=avro_unicode`,
+        `two columns of ${this.#table} get the name ${duplicate.name}. Set field.name.adjustment.mode=avro_unicode`,
       )
     }
     this.schema = { type: 'struct', fields, name }
@@ -54,11 +54,11 @@ export class RowReader {
       const value = text === null ? missing : read(text)
       return hide === undefined ? value : hide(value)
     } catch (error) {
-      return this.#failed(column, error as Error)
+      return this.#handleFailure(column, error as Error)
     }
   }
 
-  #failed({ name, schema }: CapturedColumn, error: Error): null {
+  #handleFailure({ name, schema }: CapturedColumn, error: Error): null {
     const { config, logger } = this.#context
     const mode = config['event.converting.failure.handling.mode']
     const problem = `the column ${this.#table}.${name}: ${error.message}`

@@ -4,22 +4,22 @@ import type { Fields } from '../../data/values.ts'
 import { ColumnRules } from './column-rules.ts'
 import type { CaptureConfig, CaptureContext } from './config.ts'
 import { type CapturedColumn, CapturedTable } from './envelope.ts'
-import { anyOf, keyPatternsOf, patternOf } from './patterns.ts'
+import { anyOf, compilePattern, parseKeyPatterns } from './patterns.ts'
 
-type Chooser = (name: string) => boolean
+type NameFilter = (name: string) => boolean
 
 /** The owner of a table is its schema in PostgreSQL, and its database in MySQL. */
-export type Name = readonly [owner: string, table: string]
+export type TableId = readonly [owner: string, table: string]
 
 export class TableFilter {
   readonly #context: CaptureContext
   readonly #source: Schema
   readonly #rules: ColumnRules
-  readonly #hasOwner: Chooser
-  readonly #hasTable: Chooser
-  readonly #hasColumn: Chooser
-  readonly #isInSnapshot: Chooser
-  readonly #keys: readonly Chooser[]
+  readonly #hasOwner: NameFilter
+  readonly #hasTable: NameFilter
+  readonly #hasColumn: NameFilter
+  readonly #isInSnapshot: NameFilter
+  readonly #keys: readonly NameFilter[]
   readonly #warnings = new Set<string>()
 
   /** `source` is the schema of the field `source` in the records. */
@@ -28,14 +28,14 @@ export class TableFilter {
     this.#context = context
     this.#source = source
     this.#rules = new ColumnRules(context, (message, fields) => this.warnOnce(message, fields))
-    this.#hasOwner = chooser(owners, excludedOwners)
-    this.#hasTable = chooser(config['table.include.list'], config['table.exclude.list'])
-    this.#hasColumn = chooser(config['column.include.list'], config['column.exclude.list'])
-    this.#isInSnapshot = chooser(config['snapshot.include.collection.list'], [])
-    this.#keys = keyPatternsOf(config['message.key.columns'])!.map((pattern) => anyOf([pattern]))
+    this.#hasOwner = nameFilter(owners, excludedOwners)
+    this.#hasTable = nameFilter(config['table.include.list'], config['table.exclude.list'])
+    this.#hasColumn = nameFilter(config['column.include.list'], config['column.exclude.list'])
+    this.#isInSnapshot = nameFilter(config['snapshot.include.collection.list'], [])
+    this.#keys = parseKeyPatterns(config['message.key.columns'])!.map((pattern) => anyOf([pattern]))
   }
 
-  has(name: Name): boolean {
+  has(name: TableId): boolean {
     return isSignalTable(this.#context.config, name) || (this.#hasOwner(name[0]) && this.#hasTable(name.join('.')))
   }
 
@@ -51,18 +51,18 @@ export class TableFilter {
   }
 
   /** The captured tables, in the order of `table.include.list`. */
-  among<T>(tables: readonly T[], nameOf: (table: T) => Name): T[] {
-    const patterns = this.#context.config['table.include.list'].map(patternOf)
-    const place = (table: T): number => patterns.findIndex((pattern) => pattern.matches(nameOf(table).join('.')))
-    return tables.filter((table) => this.has(nameOf(table))).sort((a, b) => place(a) - place(b))
+  among<T>(tables: readonly T[], nameOf: (table: T) => TableId): T[] {
+    const patterns = this.#context.config['table.include.list'].map(compilePattern)
+    const rank = (table: T): number => patterns.findIndex((pattern) => pattern.matches(nameOf(table).join('.')))
+    return tables.filter((table) => this.has(nameOf(table))).sort((a, b) => rank(a) - rank(b))
   }
 
-  isInSnapshot(name: Name): boolean {
+  isInSnapshot(name: TableId): boolean {
     return this.#isInSnapshot(name.join('.'))
   }
 
   /** The user's own query for the snapshot of a table. */
-  snapshotQuery(name: Name): string | null {
+  snapshotQuery(name: TableId): string | null {
     const { config, props } = this.#context
     const listed = config['snapshot.select.statement.overrides'].find((one) => plain(one) === plain(name.join('.')))
     return listed === undefined ? null : props[`snapshot.select.statement.overrides.${listed}`]!.replace(/;\s*$/, '')
@@ -73,7 +73,7 @@ export class TableFilter {
    * null to omit a column.
    */
   capture<C extends { readonly name: string }>(
-    name: Name,
+    name: TableId,
     columns: readonly C[],
     primaryKey: readonly string[],
     describe: (column: C, isKey: boolean) => CapturedColumn | null,
@@ -82,14 +82,14 @@ export class TableFilter {
     const names = columns.map((column) => column.name)
     const own = this.#keys.flatMap((matches) => names.filter((column) => matches(`${table}.${column}`)))
     const keys = own.length === 0 ? primaryKey : [...new Set(own)]
-    const isChosen = (column: string): boolean => this.#hasColumn(`${table}.${column}`)
+    const isCaptured = (column: string): boolean => this.#hasColumn(`${table}.${column}`)
     const isSignals = isSignalTable(this.#context.config, name)
     const described = columns.map((column) => {
       const isKey = keys.includes(column.name) || primaryKey.includes(column.name)
-      return isKey || isSignals || isChosen(column.name) ? describe(column, isKey) : null
+      return isKey || isSignals || isCaptured(column.name) ? describe(column, isKey) : null
     })
     const values = described.map((column) =>
-      column !== null && isChosen(column.name) ? this.#rules.apply(table, column, keys.includes(column.name)) : null,
+      column !== null && isCaptured(column.name) ? this.#rules.apply(table, column, keys.includes(column.name)) : null,
     )
     return new CapturedTable(this.#context, {
       name,
@@ -103,7 +103,7 @@ export class TableFilter {
   }
 }
 
-export function isSignalTable(config: CaptureConfig, name: Name): boolean {
+export function isSignalTable(config: CaptureConfig, name: TableId): boolean {
   return plain(config['signal.data.collection']) === plain(name.join('.'))
 }
 
@@ -112,7 +112,7 @@ function plain(table: string): string {
 }
 
 /** Builds a predicate from an include list and an exclude list. */
-function chooser(included: readonly string[], excluded: readonly string[]): Chooser {
+function nameFilter(included: readonly string[], excluded: readonly string[]): NameFilter {
   const [isWanted, isUnwanted] = [anyOf(included), anyOf(excluded)]
   return (name) => (included.length === 0 || isWanted(name)) && !isUnwanted(name)
 }

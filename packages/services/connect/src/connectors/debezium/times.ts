@@ -49,13 +49,13 @@ function zoneUs(text: string): bigint {
   return text.startsWith('-') ? -us : us
 }
 
-export function floorDivided(value: bigint, by: bigint): bigint {
+export function floorDiv(value: bigint, by: bigint): bigint {
   return value / by - (value % by < 0n ? 1n : 0n)
 }
 
 /** Formats the date like Java: years with more than four digits are signed. */
 export function isoDate(us: bigint): string {
-  const eras = floorDivided(us, ERA)
+  const eras = floorDiv(us, ERA)
   const date = new Date(Number((us - eras * ERA) / 1000n))
   const year = date.getUTCFullYear() + Number(eras) * 400
   const sign = year < 0 ? '-' : year > 9999 ? '+' : ''
@@ -64,7 +64,7 @@ export function isoDate(us: bigint): string {
 
 /** The time of day, with `digits` fractional-second digits. 0: as many as needed. */
 export function isoClock(us: bigint, digits: number = 0): string {
-  const inDay = us - floorDivided(us, DAY_US) * DAY_US
+  const inDay = us - floorDiv(us, DAY_US) * DAY_US
   const all = String(inDay % SECOND).padStart(6, '0')
   const fraction = digits === 0 ? all.replace(/0+$/, '') : all.slice(0, digits)
   return `${new Date(Number(inDay / 1000n)).toISOString().slice(11, 19)}${fraction === '' ? '' : '.'}${fraction}`

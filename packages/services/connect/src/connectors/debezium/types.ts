@@ -2,7 +2,7 @@
 import { exactNumber } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
-import { DAY_US, floorDivided, isoClock, isoDate } from './times.ts'
+import { DAY_US, floorDiv, isoClock, isoDate } from './times.ts'
 
 export interface TypeModes {
   readonly 'decimal.handling.mode': string
@@ -52,11 +52,11 @@ export function temporalType(
   })
   const counted = (bits: 32 | 64, unit: string, count: (us: bigint) => bigint): ColumnType =>
     of(`int${bits}`, `io.debezium.time.${unit}${title}`, (us) => integerOf(count(us), bits))
-  const millis = (us: bigint): bigint => floorDivided(us, 1000n)
+  const millis = (us: bigint): bigint => floorDiv(us, 1000n)
   if (mode === 'connect')
     return of(kind === 'timestamp' ? 'int64' : 'int32', LogicalType[kind], (us) => dateOf(millis(us)))
   if (mode === 'isostring') return of('string', `io.debezium.time.Iso${title}`, (us) => `${isoOf(kind, us)}Z`)
-  if (kind === 'date') return counted(32, '', (us) => floorDivided(us, DAY_US))
+  if (kind === 'date') return counted(32, '', (us) => floorDiv(us, DAY_US))
   if (mode === 'nanoseconds') return counted(64, 'Nano', (us) => us * 1000n)
   const isShort = digits <= 3 && (mode === 'adaptive' || (mode !== 'microseconds' && kind === 'timestamp'))
   return isShort ? counted(kind === 'time' ? 32 : 64, '', millis) : counted(64, 'Micro', (us) => us)

@@ -27,12 +27,12 @@ export class SearchClient {
   }
 
   /** Throws a RetriableError if the server is unavailable. */
-  async ask(method: string, path: string, body: string | null = null): Promise<ServerReply> {
+  async request(method: string, path: string, body: string | null = null): Promise<ServerReply> {
     const type = path === '/_bulk' ? 'application/x-ndjson' : 'application/json'
     const server = this.#servers[this.#current]!
     const authorization = this.#authorization ?? server.authorization
     const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(this.#timeoutMs)])
-    let answer: ServerReply
+    let reply: ServerReply
     try {
       const headers = {
         ...(authorization === null ? {} : { authorization }),
@@ -40,16 +40,18 @@ export class SearchClient {
       }
       const response = await fetch(`${server.url.replace(/\/$/, '')}${path}`, { method, headers, body, signal })
       const text = await responseText(response)
-      answer = { status: response.status, body: text !== '' && isJson(response) ? parseJson(text) : text }
+      reply = { status: response.status, body: text !== '' && isJson(response) ? parseJson(text) : text }
     } catch (error) {
-      throw this.#away((error as Error).cause instanceof Error ? (error as { cause: Error }).cause : (error as Error))
+      throw this.#failOver(
+        (error as Error).cause instanceof Error ? (error as { cause: Error }).cause : (error as Error),
+      )
     }
-    if (answer.status === 429 || answer.status >= 500) throw this.#away(new Error(reasonOf(answer)))
-    return answer
+    if (reply.status === 429 || reply.status >= 500) throw this.#failOver(new Error(reasonOf(reply)))
+    return reply
   }
 
   /** The next attempt goes to the next server. */
-  #away({ message }: Error): RetriableError {
+  #failOver({ message }: Error): RetriableError {
     const { host } = this.#servers[this.#current]!
     this.#current = (this.#current + 1) % this.#servers.length
     return new RetriableError(`${host} cannot be used: ${message}`)
@@ -57,9 +59,9 @@ export class SearchClient {
 }
 
 /** Throws on an error response. */
-export function accepted(answer: ServerReply, purpose: string): ServerReply {
-  if (answer.status < 300) return answer
-  throw new Error(`the server refuses ${purpose}: ${reasonOf(answer)}`)
+export function requireSuccess(reply: ServerReply, purpose: string): ServerReply {
+  if (reply.status < 300) return reply
+  throw new Error(`the server refuses ${purpose}: ${reasonOf(reply)}`)
 }
 
 function isJson({ headers }: Response): boolean {

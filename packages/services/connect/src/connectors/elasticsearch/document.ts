@@ -24,16 +24,16 @@ export function operationOf(config: SearchConfig, record: SinkRecord): string | 
     if (behavior === 'IGNORE' || (behavior === 'DELETE' && (ignoresKey || record.key === null))) return null
     if (behavior === 'FAIL') throw new DataError('the record has no value. See behavior.on.null.values')
   }
-  const place = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
+  const target = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
   // External versioning makes a redelivered record a no-op.
   const version = ignoresKey ? {} : { version: versionOf(config, record), version_type: 'external' }
-  if (value === null) return `${JSON.stringify({ delete: { ...place, ...version } })}\n`
+  if (value === null) return `${JSON.stringify({ delete: { ...target, ...version } })}\n`
   const document = toJson(valueSchema, value, { decimals: 'NUMERIC' })
   if (!isFields(document)) throw new DataError('a document needs a value that is an object with fields')
   if (config['write.method'].toUpperCase() === 'INSERT') {
-    return `${JSON.stringify({ index: { ...place, ...version } })}\n${JSON.stringify(document)}\n`
+    return `${JSON.stringify({ index: { ...target, ...version } })}\n${JSON.stringify(document)}\n`
   }
-  const update = { update: { ...place, retry_on_conflict: 5 } }
+  const update = { update: { ...target, retry_on_conflict: 5 } }
   return `${JSON.stringify(update)}\n${JSON.stringify({ doc: document, doc_as_upsert: true })}\n`
 }
 

@@ -1,7 +1,7 @@
 /** Stores records as documents in Elasticsearch or OpenSearch. Accepts the settings of Confluent's connector. */
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
-import { accepted, SearchClient } from './client.ts'
+import { requireSuccess, SearchClient } from './client.ts'
 import { otherSearchSettings, searchConfig } from './config.ts'
 import { indexOf, operationOf } from './document.ts'
 import { mappingOf } from './mapping.ts'
@@ -33,15 +33,15 @@ export const elasticsearchSink: Connector = sinkConnector({
     const prepare = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
       if (known.has(topic)) return
       const path = `/${encodeURIComponent(indexOf(config, topic))}`
-      const { status } = await client.ask('HEAD', path)
+      const { status } = await client.request('HEAD', path)
       if (status === NOT_FOUND) {
         const hasTypes = valueSchema?.type === 'struct' && !config['schema.ignore']
         const isTyped = hasTypes && !config['topic.schema.ignore'].includes(topic)
         const body = isTyped ? JSON.stringify({ mappings: mappingOf(valueSchema) }) : null
-        const response = await client.ask('PUT', path, body)
+        const response = await client.request('PUT', path, body)
         // Another task may have created it meanwhile.
         if (!JSON.stringify(response.body).includes('resource_already_exists'))
-          accepted(response, `the index for ${topic}`)
+          requireSuccess(response, `the index for ${topic}`)
       }
       known.add(topic)
     }
@@ -56,7 +56,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     }
 
     const store = async (records: readonly SinkRecord[], operations: readonly string[]): Promise<void> => {
-      const response = accepted(await client.ask('POST', '/_bulk', operations.join('')), 'documents')
+      const response = requireSuccess(await client.request('POST', '/_bulk', operations.join('')), 'documents')
       const { errors, items } = response.body as Bulk
       if (!errors) return
       const results = items.map((item) => Object.values(item)[0]!)
@@ -68,7 +68,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     }
 
     // Fail at startup on a wrong address or password, rather than at the first record.
-    accepted(await client.ask('GET', '/'), 'the connection')
+    requireSuccess(await client.request('GET', '/'), 'the connection')
     return {
       write: async (all) => {
         for (let at = 0; at < all.length; at += config['batch.size']) {

@@ -6,15 +6,15 @@ import type { AwsSigner } from '@ottla/object-store/aws'
 import type { SinkRecord } from '../../connector.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { cappedTimeout, pause } from '../../timers.ts'
-import { formats, signed } from './formats.ts'
+import { formats, signatureHeaders } from './formats.ts'
 import type { HttpSinkConfig } from './sink-config.ts'
 
 /** The bounds for a Retry-After delay. */
-const MIN_PAUSE_MS = 100
-const MAX_PAUSE_MS = 600_000
+const MIN_BACKOFF_MS = 100
+const MAX_BACKOFF_MS = 600_000
 
 /** A failure attributed to a record in the request. */
-export class RefusedError extends DataError {
+export class RecordRejectedError extends DataError {
   readonly isTooLarge: boolean
 
   constructor(message: string, isTooLarge = false) {
@@ -39,7 +39,7 @@ export class Endpoint {
     const authorization = config['http.headers.authorization'] ?? this.#address.authorization
     this.#headers = {
       ...(authorization === null ? {} : { authorization }),
-      ...Object.fromEntries(config['http.headers.additional'].map(headerOf)),
+      ...Object.fromEntries(config['http.headers.additional'].map(parseHeader)),
     }
   }
 
@@ -54,12 +54,12 @@ export class Endpoint {
       while (performance.now() < this.#busyUntil && !signal.aborted)
         await pause(this.#busyUntil - performance.now(), signal)
       signal.throwIfAborted()
-      const signature = secret === null ? {} : signed(secret, records, body, Date.now())
+      const signature = secret === null ? {} : signatureHeaders(secret, records, body, Date.now())
       try {
         if (await this.#post({ ...headers, ...this.#headers, ...signature }, body, signal)) return
       } catch (error) {
         const isFinal =
-          error instanceof RefusedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
+          error instanceof RecordRejectedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
         if (isFinal || left-- <= 0 || signal.aborted) throw error
         this.#reportRetry((error as Error).message)
         await pause(this.#config['retry.backoff.ms'], signal)
@@ -70,26 +70,27 @@ export class Endpoint {
   /** Returns false if the server is busy, which does not count as a failed attempt. */
   async #post(headers: Record<string, string>, body: string | Buffer, signal: AbortSignal): Promise<boolean> {
     const { host } = this.#address
-    const response = await this.#fetch(await this.#forAws(headers, body), body, signal)
+    const response = await this.#fetch(await this.#signForAws(headers, body), body, signal)
     const { status } = response
     // Lambda responds with 200 even if the function threw.
-    if (response.headers.has('x-amz-function-error')) throw new RefusedError(`the function at ${host} has failed`)
+    if (response.headers.has('x-amz-function-error'))
+      throw new RecordRejectedError(`the function at ${host} has failed`)
     if (response.ok) return true
     const message = `${host} responded with ${status}`
     const retryAfter = response.headers.get('retry-after')
     if (status === 429 || (status === 503 && retryAfter !== null)) {
-      const ms = pauseOf(retryAfter, Date.now()) ?? this.#config['retry.backoff.ms']
-      const until = performance.now() + Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, ms))
+      const ms = parseRetryAfter(retryAfter, Date.now()) ?? this.#config['retry.backoff.ms']
+      const until = performance.now() + Math.min(MAX_BACKOFF_MS, Math.max(MIN_BACKOFF_MS, ms))
       this.#busyUntil = Math.max(this.#busyUntil, until)
       this.#reportRetry(message)
       return false
     }
     if (status < 400) throw new ConfigError(`${message}. The sink follows no redirect: put the new address in http.url`)
     const isOfRecord = this.#config['http.record.errors'].includes(String(status))
-    throw isOfRecord ? new RefusedError(message, status === 413) : new Error(message)
+    throw isOfRecord ? new RecordRejectedError(message, status === 413) : new Error(message)
   }
 
-  async #forAws(given: Record<string, string>, body: string | Buffer): Promise<Record<string, string>> {
+  async #signForAws(given: Record<string, string>, body: string | Buffer): Promise<Record<string, string>> {
     const region = this.#config['aws.lambda.region']
     if (region === null) return given
     this.#awsSigner ??= (await import('@ottla/object-store/aws')).awsSigner({
@@ -113,20 +114,22 @@ export class Endpoint {
     } catch (error) {
       if (!timeout.aborted) throw error
       const message = `${this.#address.host} did not respond within ${seconds} s (http.timeout)`
-      throw this.#config['http.record.errors'].includes('timeout') ? new RefusedError(message) : new Error(message)
+      throw this.#config['http.record.errors'].includes('timeout')
+        ? new RecordRejectedError(message)
+        : new Error(message)
     }
   }
 }
 
 /** Parses Retry-After, in seconds or as a date, to milliseconds. Returns null if it is missing or invalid. */
-export function pauseOf(retryAfter: string | null, nowMs: number): number | null {
+export function parseRetryAfter(retryAfter: string | null, nowMs: number): number | null {
   if (retryAfter === null) return null
   if (/^\d+$/.test(retryAfter)) return Number(retryAfter) * 1000
   const date = retryAfter.endsWith('GMT') ? Date.parse(retryAfter) : Number.NaN
   return Number.isNaN(date) ? null : date - nowMs
 }
 
-function headerOf(line: string): [string, string] {
+function parseHeader(line: string): [string, string] {
   const at = line.indexOf(':')
   return [line.slice(0, at).toLowerCase(), line.slice(at + 1).trim()]
 }

@@ -36,19 +36,21 @@ export const formats: Readonly<Record<string, Format>> = {
   'cloudevents-binary': ([record], config) => {
     const { attributes, contentType, data } = cloudEvent(record!, config)
     // A record that is already a structured event is passed through. Receivers support both modes.
-    const named = isEvent(contentType) ? [] : [...attributes].map(([name, text]) => [`ce-${name}`, escaped(text)])
+    const named = isEvent(contentType)
+      ? []
+      : [...attributes].map(([name, text]) => [`ce-${name}`, escapeHeaderValue(text)])
     if (data !== null) named.push(['content-type', contentType])
     return { headers: Object.fromEntries(named) as Record<string, string>, body: data ?? Buffer.alloc(0) }
   },
   'cloudevents-structured': (records, config) => {
-    const events = records.map((record) => structured(cloudEvent(record, config)))
+    const events = records.map((record) => structuredEvent(cloudEvent(record, config)))
     if (!config['batching.enabled']) return { headers: { 'content-type': STRUCTURED }, body: events[0]! }
     return { headers: { 'content-type': 'application/cloudevents-batch+json' }, body: `[${events.join(',')}]` }
   },
 }
 
 /** The Standard Webhooks headers. The id is deterministic, so that receivers can deduplicate. */
-export function signed(
+export function signatureHeaders(
   secrets: string,
   records: readonly SinkRecord[],
   body: string | Buffer,
@@ -130,7 +132,7 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
 const isEvent = (contentType: string): boolean => contentType.toLowerCase().startsWith('application/cloudevents')
 
 /** JSON data is spliced in as text, so that large numbers keep their precision. */
-function structured({ attributes, contentType, data }: CloudEvent): string {
+function structuredEvent({ attributes, contentType, data }: CloudEvent): string {
   if (data === null) return JSON.stringify(Object.fromEntries(attributes))
   if (isEvent(contentType)) return jsonOf(data)
   const head = JSON.stringify({ ...Object.fromEntries(attributes), datacontenttype: contentType }).slice(0, -1)
@@ -155,6 +157,6 @@ function utf8Of(bytes: Buffer, what: string): string {
 }
 
 /** The HTTP binding escapes spaces, quotes, percent signs and all that is not printable ASCII. */
-function escaped(text: string): string {
+function escapeHeaderValue(text: string): string {
   return text.replace(/[^!#$&-~]+/g, encodeURIComponent)
 }

@@ -6,7 +6,7 @@ import type { ProducerRecord } from '@ottla/client'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Props } from '../../config/read.ts'
 import { startConnect, WAIT } from '../../connect.test-support.ts'
-import { pauseOf } from './endpoint.ts'
+import { parseRetryAfter } from './endpoint.ts'
 
 const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
 const TEXT = 'org.apache.kafka.connect.storage.StringConverter'
@@ -86,7 +86,7 @@ it('waits for a busy server without using up its retries, with the same id', asy
   await done()
   expect([ids, await dead()]).toEqual([['in:0:0', 'in:0:0', 'in:0:0'], []])
   const asked = ['7', 'Thu, 01 Jan 1970 00:01:00 GMT', '-1', 'soon', null]
-  expect(asked.map((one) => pauseOf(one, 1000))).toEqual([7000, 59_000, null, null, null])
+  expect(asked.map((one) => parseRetryAfter(one, 1000))).toEqual([7000, 59_000, null, null, null])
 })
 
 it('makes no request while the pause of Retry-After lasts, and shows why', async () => {

@@ -2,11 +2,11 @@
 import { noEffect, refused } from '../../config/other-settings.ts'
 import { type Connector, type SinkContext, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError } from '../../errors.ts'
-import { Endpoint, RefusedError } from './endpoint.ts'
+import { Endpoint, RecordRejectedError } from './endpoint.ts'
 import { bytesOf } from './formats.ts'
 import { type HttpSinkConfig, httpSinkConfig } from './sink-config.ts'
 
-const TOUCH_MS = 250
+const TOUCH_INTERVAL_MS = 250
 
 export const httpSink: Connector = sinkConnector({
   class: 'io.aiven.kafka.connect.http.HttpSinkConnector',
@@ -58,7 +58,8 @@ function open({ config, props, signal, reject, reportRetry, touch }: SinkContext
     } catch (error) {
       if (!(error instanceof DataError)) throw error
       if (records.length === 1 && isTolerant) return await reject(records[0]!, error)
-      if (records.length === 1 || !(isTolerant || (error instanceof RefusedError && error.isTooLarge))) throw error
+      if (records.length === 1 || !(isTolerant || (error instanceof RecordRejectedError && error.isTooLarge)))
+        throw error
       const half = Math.ceil(records.length / 2)
       for (const part of [records.slice(0, half), records.slice(half)]) await deliver(part, !isTolerant, stop)
     }
@@ -71,9 +72,9 @@ function open({ config, props, signal, reject, reportRetry, touch }: SinkContext
         for (let at = 0; at < lane.length; at += size) await deliver(lane.slice(at, at + size), true, stop)
       }
       // Each request has a time limit, but together they may take longer than max.poll.interval.ms.
-      const timer = setInterval(touch, TOUCH_MS)
+      const timer = setInterval(touch, TOUCH_INTERVAL_MS)
       try {
-        await Promise.all(lanesOf(records, config).map((lane) => run(lane).catch((error) => failed.abort(error))))
+        await Promise.all(shardByKey(records, config).map((lane) => run(lane).catch((error) => failed.abort(error))))
       } finally {
         clearInterval(timer)
       }
@@ -83,7 +84,7 @@ function open({ config, props, signal, reject, reportRetry, touch }: SinkContext
 }
 
 /** Splits records into lists that can be sent concurrently. Records with the same key share a list. */
-function lanesOf(records: readonly SinkRecord[], config: HttpSinkConfig): (readonly SinkRecord[])[] {
+function shardByKey(records: readonly SinkRecord[], config: HttpSinkConfig): (readonly SinkRecord[])[] {
   const count = config['http.concurrency']
   if (count === 1) return [records]
   const lanes: SinkRecord[][] = []

@@ -7,7 +7,7 @@ import { type Connector, type SourceRecord, sourceConnector } from '../../connec
 import { isFields, kindOf } from '../../data/values.ts'
 import { DataError, RetriableError } from '../../errors.ts'
 import { cappedTimeout, pause } from '../../timers.ts'
-import { reconnecting } from '../reconnect.ts'
+import { withReconnect } from '../reconnect.ts'
 
 const OFFSET = '${offset}'
 
@@ -45,22 +45,24 @@ export const httpSource: Connector = sourceConnector({
     let offset = (context.offsetOf(source)?.['offset'] as string | undefined) ?? settings['offset.initial']
     async function* read(): AsyncIterable<readonly SourceRecord[]> {
       while (!signal.aborted) {
-        const asked = offset
-        const records = (await itemsAfter(settings, asked, signal)).map((value) => {
+        const requestedOffset = offset
+        const records = (await fetchItems(settings, requestedOffset, signal)).map((value) => {
           if (settings['offset.field'] !== '') offset = textAt(value, settings['offset.field'])
           const key = settings['key.field'] === '' ? null : textAt(value, settings['key.field'])
           return { topic: settings.topic, key, value, source, offset: { offset } }
         })
         // Some servers also return the item with the offset of the request.
-        yield settings['offset.field'] === '' ? records : records.filter((record) => record.offset.offset !== asked)
-        if (offset === asked) await pause(settings['poll.interval.ms'], signal)
+        yield settings['offset.field'] === ''
+          ? records
+          : records.filter((record) => record.offset.offset !== requestedOffset)
+        if (offset === requestedOffset) await pause(settings['poll.interval.ms'], signal)
       }
     }
-    return reconnecting(context, read, (error) => error instanceof RetriableError, 'the web server')
+    return withReconnect(context, read, (error) => error instanceof RetriableError, 'the web server')
   },
 })
 
-async function itemsAfter(settings: Settings, offset: string, signal: AbortSignal): Promise<readonly unknown[]> {
+async function fetchItems(settings: Settings, offset: string, signal: AbortSignal): Promise<readonly unknown[]> {
   const {
     url,
     host,
@@ -77,8 +79,8 @@ async function itemsAfter(settings: Settings, offset: string, signal: AbortSigna
   if (status >= 300)
     throw new (status >= 500 || status === 429 ? RetriableError : Error)(`${host} responded with ${status}`)
   if (body === '') return []
-  const answer = parseJson(body)
-  const items = settings['items.field'] === '' ? answer : fieldAt(answer, settings['items.field'])
+  const parsed = parseJson(body)
+  const items = settings['items.field'] === '' ? parsed : fieldAt(parsed, settings['items.field'])
   return Array.isArray(items) ? (items as unknown[]) : [items]
 }
 

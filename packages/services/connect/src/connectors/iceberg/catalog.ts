@@ -5,9 +5,9 @@ import { type AwsSigner, awsSigner } from '@ottla/object-store/aws'
 import { type Props, withPrefix } from '../../config/read.ts'
 import { type Fields, isFields, settingsOf } from '../../data/values.ts'
 import { ConfigError, RetriableError } from '../../errors.ts'
-import { connectorErrorOf } from '../object-store.ts'
+import { throwConnectorError } from '../object-store.ts'
 import type { IcebergConfig } from './config.ts'
-import { type Properties, type Table, tableOf } from './metadata.ts'
+import { type Properties, parseTable, type Table } from './metadata.ts'
 
 interface Reply {
   readonly status: number
@@ -15,7 +15,7 @@ interface Reply {
   readonly isJson: boolean
 }
 
-const part = (value: unknown): Fields => (isFields(value) ? value : {})
+const asFields = (value: unknown): Fields => (isFields(value) ? value : {})
 
 export function usesSigV4(config: IcebergConfig): boolean {
   return config['iceberg.catalog.rest.sigv4-enabled'] || config['iceberg.catalog.rest.auth.type'] === 'sigv4'
@@ -31,12 +31,12 @@ export class Catalog {
   #token: string | null
   /** The catalog's defaults, then the connector's settings, then the catalog's overrides. */
   #settings: Properties | null = null
-  readonly #own: Props
+  readonly #connectorSettings: Props
 
   constructor(config: IcebergConfig, props: Props, signal: AbortSignal) {
     this.#config = config
-    this.#own = withPrefix(props, 'iceberg.catalog.')
-    this.#headers = withPrefix(this.#own, 'header.')
+    this.#connectorSettings = withPrefix(props, 'iceberg.catalog.')
+    this.#headers = withPrefix(this.#connectorSettings, 'header.')
     this.#signal = signal
     this.#uri = config['iceberg.catalog.uri'].replace(/\/+$/, '')
     this.#token = config['iceberg.catalog.token']
@@ -49,16 +49,23 @@ export class Catalog {
     if (this.#settings !== null) return this.#settings
     const warehouse = this.#config['iceberg.catalog.warehouse']
     const query = warehouse === null ? '' : `?warehouse=${encodeURIComponent(warehouse)}`
-    const { body, isJson } = accepted(await this.#ask('GET', `/v1/config${query}`), 'to return its configuration')
+    const { body, isJson } = requireSuccess(
+      await this.#request('GET', `/v1/config${query}`),
+      'to return its configuration',
+    )
     if (!isJson) throw new ConfigError('the server is not an Iceberg REST catalog. Check iceberg.catalog.uri')
-    this.#settings = { ...settingsOf(part(body['defaults'])), ...this.#own, ...settingsOf(part(body['overrides'])) }
+    this.#settings = {
+      ...settingsOf(asFields(body['defaults'])),
+      ...this.#connectorSettings,
+      ...settingsOf(asFields(body['overrides'])),
+    }
     return this.#settings
   }
 
   /** null if the table does not exist. */
   async load(name: string): Promise<Table | null> {
-    const reply = await this.#ask('GET', await this.#pathOf(name))
-    return reply.status === 404 ? null : await this.#table(name, accepted(reply, `to load ${name}`))
+    const reply = await this.#request('GET', await this.#pathOf(name))
+    return reply.status === 404 ? null : await this.#table(name, requireSuccess(reply, `to load ${name}`))
   }
 
   /** Also creates the namespace. If another task wins the race, returns that task's table. */
@@ -67,12 +74,12 @@ export class Catalog {
     const path = (await this.#pathOf(name)).replace(/\/[^/]*$/, '')
     for (let count = 1; count < levels.length; count++) {
       const namespace = levels.slice(0, count)
-      const reply = await this.#ask('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
+      const reply = await this.#request('POST', `${await this.#root()}/namespaces`, { namespace, properties: {} })
       // A user may be allowed to create tables only.
-      if (reply.status !== 409 && reply.status !== 403) accepted(reply, `to create ${namespace.join('.')}`)
+      if (reply.status !== 409 && reply.status !== 403) requireSuccess(reply, `to create ${namespace.join('.')}`)
     }
-    const reply = await this.#ask('POST', path, { name: levels.at(-1), ...definition })
-    if (reply.status !== 409) accepted(reply, `to create ${name}`)
+    const reply = await this.#request('POST', path, { name: levels.at(-1), ...definition })
+    if (reply.status !== 409) requireSuccess(reply, `to create ${name}`)
     const table = await this.load(name)
     if (table === null) throw new RetriableError(`the catalog does not show the new table ${name} yet`)
     return table
@@ -81,7 +88,7 @@ export class Catalog {
   /** Returns false if the table has changed, so that a requirement does not hold. */
   async commit(table: Table, requirements: readonly Fields[], updates: readonly Fields[]): Promise<boolean> {
     const levels = table.name.split('.')
-    const reply = await this.#ask('POST', await this.#pathOf(table.name), {
+    const reply = await this.#request('POST', await this.#pathOf(table.name), {
       identifier: { namespace: levels.slice(0, -1), name: levels.at(-1) },
       requirements: [{ type: 'assert-table-uuid', uuid: table['table-uuid'] }, ...requirements],
       updates,
@@ -92,12 +99,12 @@ export class Catalog {
       const now = await this.load(table.name)
       if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false
     }
-    accepted(reply, `a commit to ${table.name}`)
+    requireSuccess(reply, `a commit to ${table.name}`)
     return true
   }
 
   async #table(name: string, { body }: Reply): Promise<Table> {
-    const table = tableOf(name, body)
+    const table = parseTable(name, body)
     return { ...table, config: { ...(await this.settings()), ...table.config } }
   }
 
@@ -112,7 +119,7 @@ export class Catalog {
     return `${await this.#root()}/namespaces/${levels.slice(0, -1).join(separator)}/tables/${levels.at(-1)}`
   }
 
-  async #ask(method: string, path: string, content?: Fields): Promise<Reply> {
+  async #request(method: string, path: string, content?: Fields): Promise<Reply> {
     const [url, body] = [this.#uri + path, content === undefined ? null : stringifyJson(content)]
     const credential = this.#config['iceberg.catalog.credential']
     for (;;) {
@@ -124,9 +131,9 @@ export class Catalog {
         headers['x-amz-content-sha256'] = createHash('sha256')
           .update(body ?? '')
           .digest('hex')
-        const region = this.#config['iceberg.catalog.rest.signing-region'] ?? this.#own['client.region']!
+        const region = this.#config['iceberg.catalog.rest.signing-region'] ?? this.#connectorSettings['client.region']!
         const service = this.#config['iceberg.catalog.rest.signing-name']
-        headers = await this.#sign({ method, url, headers, region, service }).catch(connectorErrorOf)
+        headers = await this.#sign({ method, url, headers, region, service }).catch(throwConnectorError)
       }
       const reply = await this.#send(url, { method, headers, body })
       const hasExpired = reply.status === 401 || reply.status === 419
@@ -145,7 +152,7 @@ export class Catalog {
     })
     const url = this.#config['iceberg.catalog.oauth2-server-uri'] ?? `${this.#uri}/v1/oauth/tokens`
     const reply = await this.#send(url, { method: 'POST', headers: this.#headers, body })
-    const token = accepted(reply, 'a token').body['access_token']
+    const token = requireSuccess(reply, 'a token').body['access_token']
     if (typeof token !== 'string' || !/^[!-~]+$/.test(token)) throw new ConfigError(`${url} has sent no access token`)
     return token
   }
@@ -165,7 +172,7 @@ export class Catalog {
       throw new RetriableError(`the catalog at ${host} cannot be used: ${message}`)
     }
     const isJson = text.trimStart().startsWith('{')
-    const reply = { status, isJson, body: isJson ? part(parseJson(text)) : {} }
+    const reply = { status, isJson, body: isJson ? asFields(parseJson(text)) : {} }
     if (status === 408 || status === 429 || status >= 500) {
       throw new RetriableError(`the catalog at ${host} cannot be used: ${reasonOf(reply)}`)
     }
@@ -173,7 +180,7 @@ export class Catalog {
   }
 }
 
-function accepted(reply: Reply, purpose: string): Reply {
+function requireSuccess(reply: Reply, purpose: string): Reply {
   if (reply.status < 300) return reply
   const isLogin = reply.status === 401 || reply.status === 403
   const fix = isLogin ? 'token, credential or rest.sigv4-enabled' : 'uri and warehouse'
@@ -182,6 +189,6 @@ function accepted(reply: Reply, purpose: string): Reply {
 }
 
 function reasonOf({ status, body }: Reply): string {
-  const reason = part(body['error'])['message'] ?? body['error_description'] ?? body['message'] ?? body['error']
+  const reason = asFields(body['error'])['message'] ?? body['error_description'] ?? body['message'] ?? body['error']
   return typeof reason === 'string' ? `${reason.slice(0, 500)} (status ${status})` : `status ${status}`
 }

@@ -59,7 +59,7 @@ export class SchemaDraft {
     try {
       if (!isFields(value)) throw new DataError('a table has columns, so each value must be an object with fields')
       const sample = { schema: schema?.type === 'struct' ? schema : null, value }
-      const widened = this.#widened(this.schema, sample, 0, 0) as TableSchema
+      const widened = this.#widen(this.schema, sample, 0, 0) as TableSchema
       if (this.lastId > lastId) checkNames(widened, '', new Set())
       this.schema = widened
       if (sample.schema !== null) this.#seen.add(sample.schema)
@@ -70,7 +70,7 @@ export class SchemaDraft {
   }
 
   /** `type` is null for a new column. Returns null if no type can be inferred, as from null or an empty array. */
-  #widened(type: Type | null, sample: Sample, id: number, depth: number): Type | null {
+  #widen(type: Type | null, sample: Sample, id: number, depth: number): Type | null {
     if (depth > MAX_DEPTH) throw new DataError(`the value has more than ${MAX_DEPTH} levels`)
     const kind = kindOf(sample)
     if (kind === null) return type
@@ -83,10 +83,10 @@ export class SchemaDraft {
       const fields = this.#fields(before, sample, depth)
       return fields === before ? type : { ...type, type: 'struct', fields }
     }
-    return this.#widenedCollection(type, kind, sample, depth)
+    return this.#widenCollection(type, kind, sample, depth)
   }
 
-  #widenedCollection(
+  #widenCollection(
     type: Exclude<Type, string> | null,
     kind: 'list' | 'map',
     { schema, value }: Sample,
@@ -139,7 +139,7 @@ export class SchemaDraft {
     mayBeRequired: boolean,
     depth: number,
   ): Column | undefined {
-    const type = this.#widened(column?.type ?? null, sample, column?.id ?? 0, depth + 1)
+    const type = this.#widen(column?.type ?? null, sample, column?.id ?? 0, depth + 1)
     if (type === null) return undefined
     if (column !== undefined) {
       const changed = type === column.type ? column : { ...column, type }

@@ -14,7 +14,7 @@ import {
   type StructType,
   type Table,
 } from './metadata.ts'
-import { primitiveOf, rangeOf, truncated, type Value } from './primitives.ts'
+import { primitiveOf, rangeOf, truncateValue, type Value } from './primitives.ts'
 import { valueAt } from './rows.ts'
 import { locationOf, type Storage } from './storage.ts'
 
@@ -48,8 +48,8 @@ export async function writeDataFile(
   codec: string | null,
 ): Promise<DataFile> {
   const { ByteWriter, ParquetWriter } = await import('hyparquet-writer')
-  const wanted = codec ?? table.properties['write.parquet.compression-codec'] ?? 'zstd'
-  const known = CODECS.find((one) => one === wanted.toUpperCase())
+  const codecName = codec ?? table.properties['write.parquet.compression-codec'] ?? 'zstd'
+  const known = CODECS.find((one) => one === codecName.toUpperCase())
   if (known === undefined || (table.properties['write.format.default'] ?? 'parquet').toLowerCase() !== 'parquet') {
     throw new ConfigError(
       `${table.name} requires an unsupported file format. The sink writes Parquet with zstd, snappy, gzip or no compression`,
@@ -120,16 +120,16 @@ async function metricsOf(table: Table, leaves: readonly Leaf[], rows: readonly F
     if (mode === 'counts' || lower === null) continue
     const { bytes } = primitiveOf(type)
     const isCut = type === 'string' || type === 'binary'
-    metrics.lower_bounds.push({ key, value: bytes(isCut ? truncated(lower as string, Number(length)) : lower) })
-    const above = isCut ? roundedUp(upper as string, Number(length)) : upper
+    metrics.lower_bounds.push({ key, value: bytes(isCut ? truncateValue(lower as string, Number(length)) : lower) })
+    const above = isCut ? truncateUpperBound(upper as string, Number(length)) : upper
     if (above !== null) metrics.upper_bounds.push({ key, value: bytes(above) })
   }
   return metrics
 }
 
 /** A truncated upper bound for `value`, or null if there is none. */
-function roundedUp(value: string | Uint8Array, length: number): Value | null {
-  const start = truncated(value, length)
+function truncateUpperBound(value: string | Uint8Array, length: number): Value | null {
+  const start = truncateValue(value, length)
   if (start.length === value.length) return value
   const isText = typeof start === 'string'
   const units = isText ? Array.from(start, (one) => one.codePointAt(0)!) : [...start]

@@ -92,7 +92,7 @@ export class ManifestFormat {
   readonly #header: Properties
   readonly #schema: string
   /** The file name prefix of this format's manifests. */
-  readonly #mark: string
+  readonly #filePrefix: string
 
   constructor(table: Table) {
     this.partitioners = partitionersOf(table.schema, table.spec)
@@ -132,7 +132,7 @@ export class ManifestFormat {
         field(2, 'data_file', dataFile),
       ]),
     )
-    this.#mark = createHash('sha256').update(`${this.#specId} ${this.#schema}`).digest('hex').slice(0, 8)
+    this.#filePrefix = createHash('sha256').update(`${this.#specId} ${this.#schema}`).digest('hex').slice(0, 8)
   }
 
   add(snapshot: NewSnapshot, files: readonly PartitionFile[]): Promise<Manifest> {
@@ -162,7 +162,7 @@ export class ManifestFormat {
     const targetBytes = numberProperty(table, 'commit.manifest.target-size-bytes', 8 * 1024 * 1024)
     const small = manifests.filter(
       ({ manifest_path: path, manifest_length: size }) =>
-        path.startsWith(this.#mark, path.lastIndexOf('/') + 1) && size < targetBytes / 2,
+        path.startsWith(this.#filePrefix, path.lastIndexOf('/') + 1) && size < targetBytes / 2,
     )
     if (small.length < Math.max(2, numberProperty(table, 'commit.manifest.min-count-to-merge', 100))) return manifests
     let bytes = 0
@@ -193,7 +193,7 @@ export class ManifestFormat {
   /** All entries have the same status. */
   async #write(snapshot: NewSnapshot, entries: readonly Entry[]): Promise<Manifest> {
     const { table, id, sequenceNumber } = snapshot
-    const path = locationOf(table, 'metadata', `${this.#mark}${randomUUID().slice(8)}-m0.avro`)
+    const path = locationOf(table, 'metadata', `${this.#filePrefix}${randomUUID().slice(8)}-m0.avro`)
     const length = await writeFile(snapshot, path, this.#schema, entries, this.#header)
     const rows = entries.reduce((sum, entry) => sum + entry.data_file.record_count, 0)
     const isAdded = entries[0]!.status === ADDED
@@ -244,9 +244,9 @@ export async function readManifestList(storage: Storage, path: string): Promise<
   const { schema, records } = await readFile(storage, path)
   // Writers agree on field ids, but not on field names.
   const { fields = [] } = JSON.parse(schema) as { fields?: readonly Fields[] }
-  const names = LIST_FIELDS.flatMap((ours) => {
-    const theirs = fields.find((one) => one['field-id'] === ours['field-id'])
-    return theirs === undefined ? [] : [[ours['name'] as string, theirs['name'] as string] as const]
+  const names = LIST_FIELDS.flatMap((readerField) => {
+    const writerField = fields.find((one) => one['field-id'] === readerField['field-id'])
+    return writerField === undefined ? [] : [[readerField['name'] as string, writerField['name'] as string] as const]
   })
   if (names[0]?.[0] !== 'manifest_path') throw new Error(`${path} is not a manifest list`)
   // Format version 1 did not have these.

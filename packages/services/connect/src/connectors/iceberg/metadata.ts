@@ -156,7 +156,7 @@ const response = v.object({
 })
 
 /** Reads the response of a catalog. Throws if the sink cannot write this table. */
-export function tableOf(name: string, body: unknown): Table {
+export function parseTable(name: string, body: unknown): Table {
   const { success, output, issues } = v.safeParse(response, body, { abortEarly: true })
   if (!success) throw new Error(`the table ${name} cannot be used: ${v.getDotPath(issues[0])}: ${issues[0].message}`)
   const found: Metadata = output.metadata
@@ -180,8 +180,8 @@ export function headOf(table: Table, branch: string): Snapshot | undefined {
   return head
 }
 
-export function numberProperty(table: Table, name: string, otherwise: number): number {
-  const text = table.properties[name] ?? String(otherwise)
+export function numberProperty(table: Table, name: string, fallback: number): number {
+  const text = table.properties[name] ?? String(fallback)
   if (!/^\d+$/.test(text)) throw new Error(`the property ${name} of ${table.name} must be a whole number`)
   return Number(text)
 }

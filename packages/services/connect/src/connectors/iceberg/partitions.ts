@@ -2,12 +2,12 @@
 import { type Fields, MS_PER_DAY } from '../../data/values.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { type Column, leavesOf, type PartitionField, type StructType, type TableSchema } from './metadata.ts'
-import { int64, primitiveOf, truncated, type Value } from './primitives.ts'
+import { int64, primitiveOf, truncateValue, type Value } from './primitives.ts'
 import { valueAt } from './rows.ts'
 
 const FIRST_FIELD_ID = 1000
 const MICROS_PER_HOUR = 3_600_000_000n
-const OF_TIME = /^(year|month|day|hour)$/
+const TEMPORAL_TRANSFORM = /^(year|month|day|hour)$/
 
 interface Transform {
   /** The result type. */
@@ -26,7 +26,7 @@ export function readPartitionBy(text: string): { column: string; transform: stri
   return text.split(/,(?![^(]*\))/).map((term) => {
     if (/^[^()]*[^()\s][^()]*$/.test(term.slice(0, 300))) return { column: term.trim(), transform: 'identity' }
     const [, name, column, width] = /^(\w+?)s?\(([^(),]+)(?:,\s*([1-9]\d{0,8})\s*)?\)$/.exec(term.trim()) ?? []
-    if (name === undefined || !(width === undefined ? OF_TIME : /^(bucket|truncate)$/).test(name)) {
+    if (name === undefined || !(width === undefined ? TEMPORAL_TRANSFORM : /^(bucket|truncate)$/).test(name)) {
       const forms = 'COLUMN, year(COLUMN), month, day, hour, bucket(COLUMN, COUNT) or truncate(COLUMN, WIDTH)'
       throw new ConfigError(`"${term.trim()}" is not a partition field. Write ${forms}`)
     }
@@ -35,12 +35,12 @@ export function readPartitionBy(text: string): { column: string; transform: stri
 }
 
 /** The schema and spec of a new table. A string or a long with a temporal transform becomes a timestamp. */
-export function partitioned(draft: TableSchema, partitionBy: string): [TableSchema, PartitionField[]] {
+export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [TableSchema, PartitionField[]] {
   let schema = draft
   const spec = readPartitionBy(partitionBy).map(({ column, transform }, at) => {
     const leaf = leavesOf(schema).find(({ path }) => path.join('.') === column)
     if (leaf === undefined) throw new ConfigError(`the first records have no field ${column} for the partitions`)
-    if (OF_TIME.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
+    if (TEMPORAL_TRANSFORM.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
       schema = withTimestamp(schema, leaf.id)
     } else transformOf(transform, leaf.type)
     const suffix = transform === 'identity' ? '' : `_${transform.replace(/(ate)?\[.*/, '')}`
@@ -78,7 +78,7 @@ export function transformOf(transform: string, type: string): Transform {
   if (name === 'identity') return { type, apply: (value) => value }
   const isTimestamp = type === 'timestamp' || type === 'timestamptz'
   if (name === 'hour' && isTimestamp) return { type: 'int', apply: hours }
-  if (OF_TIME.test(name) && name !== 'hour' && (isTimestamp || type === 'date')) {
+  if (TEMPORAL_TRANSFORM.test(name) && name !== 'hour' && (isTimestamp || type === 'date')) {
     const day = (value: Value): number => (isTimestamp ? Math.floor(hours(value) / 24) : (value as number))
     if (name === 'day') return { type: 'date', apply: day }
     const apply = (value: Value): number => {
@@ -98,12 +98,12 @@ export function transformOf(transform: string, type: string): Transform {
   throw new ConfigError(`the partition transform ${transform} is not possible for the type ${type}`)
 }
 
-const floored = (value: bigint, step: bigint): bigint => value - (((value % step) + step) % step)
-const hours = (micros: Value): number => Number(floored(micros as bigint, MICROS_PER_HOUR) / MICROS_PER_HOUR)
+const floorTo = (value: bigint, step: bigint): bigint => value - (((value % step) + step) % step)
+const hours = (micros: Value): number => Number(floorTo(micros as bigint, MICROS_PER_HOUR) / MICROS_PER_HOUR)
 
 function truncate(value: Value, width: number, type: string): Value {
-  if (typeof value === 'string' || typeof value === 'object') return truncated(value, width)
-  const result = floored(BigInt(value), BigInt(width))
+  if (typeof value === 'string' || typeof value === 'object') return truncateValue(value, width)
+  const result = floorTo(BigInt(value), BigInt(width))
   const digits = /^decimal\((\d+)/.exec(type)?.[1]
   const lowest = digits === undefined ? -(2n ** (type === 'int' ? 31n : 63n)) : 1n - 10n ** BigInt(digits)
   if (result < lowest) throw new DataError(`the partition of a value is too low for the type ${type}`)

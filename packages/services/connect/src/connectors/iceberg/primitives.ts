@@ -22,7 +22,7 @@ const [MIN_MS, MAX_MS] = [-62_135_596_800_000, 253_402_300_799_999]
 const MAX_NUMBER_LENGTH = 100
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/
 
-function exact(value: unknown, scale: number): Decimal | undefined {
+function toDecimal(value: unknown, scale: number): Decimal | undefined {
   const isText = typeof value === 'string' && value.length <= MAX_NUMBER_LENGTH
   if (!(isText || typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal)) return undefined
   try {
@@ -32,12 +32,12 @@ function exact(value: unknown, scale: number): Decimal | undefined {
   }
 }
 
-function whole(value: unknown, bits: number): bigint | undefined {
-  const integer = Number.isSafeInteger(value) ? BigInt(value as number) : exact(value, 0)?.unscaled
+function toInteger(value: unknown, bits: number): bigint | undefined {
+  const integer = Number.isSafeInteger(value) ? BigInt(value as number) : toDecimal(value, 0)?.unscaled
   return integer !== undefined && BigInt.asIntN(bits, integer) === integer ? integer : undefined
 }
 
-function real(value: unknown): number | undefined {
+function toFloat(value: unknown): number | undefined {
   if (typeof value === 'number' || typeof value === 'bigint') return Number(value)
   const isText = typeof value === 'string' && /^-?\d{1,400}(\.\d{1,400})?(e[+-]?\d{1,3})?$/i.test(value)
   const number = isText || value instanceof Decimal ? Number(String(value)) : Number.NaN
@@ -94,15 +94,17 @@ function uuid(value: unknown): Buffer | undefined {
   return isValid ? Buffer.from(value.replaceAll('-', ''), 'hex') : undefined
 }
 
-const sized =
+const fixedSizeEncoder =
   (size: number, write: (into: Buffer, value: Value) => unknown) =>
   (value: Value): Buffer => {
     const into = Buffer.alloc(size)
     write(into, value)
     return into
   }
-const int32 = sized(4, (into, value) => into.writeInt32LE(Number(value)))
-export const int64: (value: Value) => Buffer = sized(8, (into, value) => into.writeBigInt64LE(BigInt(value as bigint)))
+const int32 = fixedSizeEncoder(4, (into, value) => into.writeInt32LE(Number(value)))
+export const int64: (value: Value) => Buffer = fixedSizeEncoder(8, (into, value) =>
+  into.writeBigInt64LE(BigInt(value as bigint)),
+)
 const raw = (value: Value): Buffer => Buffer.from(value as Uint8Array)
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value))
 
@@ -121,23 +123,23 @@ const PRIMITIVES = new Map<string, Primitive>(
       avro: 'boolean',
       bytes: (value) => Buffer.of(Number(value)),
     },
-    int: { read: (value) => numberOf(whole(value, 32)), parquet: { type: 'INT32' }, avro: 'int', bytes: int32 },
-    long: { read: (value) => whole(value, 64), parquet: { type: 'INT64' }, avro: 'long', bytes: int64 },
+    int: { read: (value) => numberOf(toInteger(value, 32)), parquet: { type: 'INT32' }, avro: 'int', bytes: int32 },
+    long: { read: (value) => toInteger(value, 64), parquet: { type: 'INT64' }, avro: 'long', bytes: int64 },
     float: {
       read: (value) => {
-        const number = real(value)
+        const number = toFloat(value)
         if (number === undefined) return undefined
         return Number.isFinite(Math.fround(number)) === Number.isFinite(number) ? Math.fround(number) : undefined
       },
       parquet: { type: 'FLOAT' },
       avro: 'float',
-      bytes: sized(4, (into, value) => into.writeFloatLE(value as number)),
+      bytes: fixedSizeEncoder(4, (into, value) => into.writeFloatLE(value as number)),
     },
     double: {
-      read: real,
+      read: toFloat,
       parquet: { type: 'DOUBLE' },
       avro: 'double',
-      bytes: sized(8, (into, value) => into.writeDoubleLE(value as number)),
+      bytes: fixedSizeEncoder(8, (into, value) => into.writeDoubleLE(value as number)),
     },
     date: {
       read: days,
@@ -187,7 +189,7 @@ function decimalPrimitive(precision: number, scale: number): Primitive {
   const stored = precision > 18 ? ({ type: 'FIXED_LEN_BYTE_ARRAY', type_length: size } as const) : null
   return {
     read: (value) => {
-      const unscaled = exact(value, scale)?.unscaled
+      const unscaled = toDecimal(value, scale)?.unscaled
       return unscaled !== undefined && unscaled < limit && unscaled > -limit ? unscaled : undefined
     },
     parquet: { type: precision > 9 ? 'INT64' : 'INT32', ...stored, converted_type: 'DECIMAL', precision, scale },
@@ -230,7 +232,7 @@ export function rangeOf(values: readonly (Value | null)[]): Range {
 }
 
 /** The first code points of a string, or the first bytes. */
-export function truncated(value: string | Uint8Array, length: number): string | Uint8Array {
+export function truncateValue(value: string | Uint8Array, length: number): string | Uint8Array {
   if (typeof value !== 'string') return value.subarray(0, length)
   return Array.from(value.slice(0, 2 * length))
     .slice(0, length)

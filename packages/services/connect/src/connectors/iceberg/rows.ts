@@ -25,13 +25,13 @@ export function rowReader(
 
   function ofColumn({ type, required }: Pick<Column, 'type' | 'required'>, path: string): Convert {
     const convert = ofType(type, path)
-    const wanted = typeof type === 'string' ? type : type.type
+    const expected = typeof type === 'string' ? type : type.type
     return (value) => {
       size += VALUE_BYTES
       if ((value ?? null) === null && !required) return null
       const converted = (value ?? null) === null ? undefined : convert(value)
       if (converted === undefined) {
-        throw new DataError(`${path || 'the value'} (${kindOf(value)}) does not fit the type ${wanted} in the table`)
+        throw new DataError(`${path || 'the value'} (${kindOf(value)}) does not fit the type ${expected} in the table`)
       }
       if (typeof converted === 'string' || converted instanceof Uint8Array) size += converted.length
       return converted

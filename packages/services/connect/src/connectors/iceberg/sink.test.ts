@@ -161,8 +161,8 @@ it('refuses tables and settings that it cannot follow', async () => {
 })
 
 it('has a plan for the address of a catalog', async () => {
-  const wishes = { topics: ['web.Clicks'], tables: [], changes: false }
-  expect((await plansFor('iceberg+https://127.0.0.1:1/api/?warehouse=shop', wishes))[0]!.config).toMatchObject({
+  const options = { topics: ['web.Clicks'], tables: [], changes: false }
+  expect((await plansFor('iceberg+https://127.0.0.1:1/api/?warehouse=shop', options))[0]!.config).toMatchObject({
     'iceberg.catalog.uri': 'https://127.0.0.1:1/api',
     'iceberg.catalog.warehouse': 'shop',
     'iceberg.tables': 'kafka.web_clicks',

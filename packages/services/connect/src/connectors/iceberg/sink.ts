@@ -32,13 +32,13 @@ export const icebergSink: Connector = sinkConnector({
   version: '1.0.0',
   config: icebergConfig,
   otherSettings: otherIcebergSettings,
-  validate: problemsOf,
+  validate: validateConfig,
   open: (context) => IcebergTask.open(context, openObjectStore),
 })
 
 export class IcebergTask implements SinkTask {
   readonly #context: Context
-  readonly #ofWriters: WriterContext
+  readonly #writerContext: WriterContext
   readonly #routes: readonly (readonly [table: string, values: Pattern | null])[]
   readonly #writers = new Map<string, TableWriter>()
   /** The offsets after the last received records, and after the records committed to all tables. */
@@ -54,24 +54,24 @@ export class IcebergTask implements SinkTask {
 
   /** Fails on a wrong address, credentials or table, but not on an unavailable catalog. */
   static async open(context: Context, openStore: OpenStore): Promise<IcebergTask> {
-    const [problem] = Object.entries(problemsOf(context.config, context.props))
+    const [problem] = Object.entries(validateConfig(context.config, context.props))
     if (problem !== undefined) throw new ConfigError(problem.join(': '))
     const task = new IcebergTask(context, openStore)
     try {
-      await task.#ofWriters.catalog.settings()
+      await task.#writerContext.catalog.settings()
       for (const [table] of task.#routes) await task.#writerOf(table)
     } catch (error) {
       if (!(error instanceof RetriableError)) throw error
       context.reportRetry(error.message)
     }
-    void task.#commitRegularly()
+    void task.#commitPeriodically()
     return task
   }
 
   private constructor(context: Context, openStore: OpenStore) {
     const { config, props, signal } = context
     this.#context = context
-    this.#ofWriters = { ...context, openStore, catalog: new Catalog(config, props, signal) }
+    this.#writerContext = { ...context, openStore, catalog: new Catalog(config, props, signal) }
     this.#routes = config['iceberg.tables'].map((table) => {
       const regex = props[`iceberg.table.${table}.route-regex`]
       return [table, regex === undefined ? null : Pattern.ofConfig(regex)]
@@ -138,7 +138,7 @@ export class IcebergTask implements SinkTask {
     this.#committed = new Map(this.#received)
   }
 
-  async #commitRegularly(): Promise<void> {
+  async #commitPeriodically(): Promise<void> {
     const { config, reportRetry } = this.#context
     const signal = AbortSignal.any([this.#context.signal, this.#closed.signal])
     const intervalMs = config['iceberg.control.commit.interval-ms']
@@ -176,7 +176,7 @@ export class IcebergTask implements SinkTask {
     const Failure = this.#context.config['iceberg.tables.dynamic-enabled'] ? DataError : ConfigError
     if (!TABLE_NAME.test(table)) throw new Failure('the name of a table must be NAMESPACE.TABLE')
     if (this.#writers.size >= MAX_TABLES) throw new Failure(`a task writes at most ${MAX_TABLES} tables`)
-    const writer = new TableWriter(table, this.#ofWriters)
+    const writer = new TableWriter(table, this.#writerContext)
     if (!(await writer.isUsable())) {
       throw new Failure(`there is no table ${table}. Create it, or set iceberg.tables.auto-create-enabled=true`)
     }
@@ -190,7 +190,7 @@ export class IcebergTask implements SinkTask {
 }
 
 /** Validates settings that depend on each other. */
-function problemsOf(config: IcebergConfig, props: Props): Readonly<Record<string, string>> {
+function validateConfig(config: IcebergConfig, props: Props): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const { 'iceberg.tables': tables, 'iceberg.tables.dynamic-enabled': isDynamic } = config
   const hasRoute = config['iceberg.tables.route-field'] !== null

@@ -87,8 +87,8 @@ export function maxSnapshotAgeMs(table: Table): number {
  */
 export async function expire(catalog: Catalog, storage: Storage, table: Table, nowMs: number): Promise<void> {
   if (table.properties['gc.enabled']?.toLowerCase() === 'false') return
-  const kept = keptSnapshots(table, nowMs)
-  const expired = table.snapshots.filter((one) => !kept.has(one['snapshot-id']))
+  const retained = retainedSnapshots(table, nowMs)
+  const expired = table.snapshots.filter((one) => !retained.has(one['snapshot-id']))
   if (expired.length === 0) return
   const requirements = Object.entries(table.refs).map(([ref, { 'snapshot-id': id }]) => ({
     type: 'assert-ref-snapshot-id',
@@ -113,21 +113,21 @@ export async function expire(catalog: Catalog, storage: Storage, table: Table, n
   await inParallel(own, (path) => storage.delete(path))
 }
 
-function keptSnapshots(table: Table, nowMs: number): ReadonlySet<Long> {
+function retainedSnapshots(table: Table, nowMs: number): ReadonlySet<Long> {
   const byId = new Map(table.snapshots.map((one) => [one['snapshot-id'], one]))
   const isYoung = (one: Snapshot, maxAgeMs: Long): boolean => nowMs - one['timestamp-ms'] <= maxAgeMs
-  const kept = new Set<Long>()
-  for (const one of table.snapshots) if (isYoung(one, maxSnapshotAgeMs(table))) kept.add(one['snapshot-id'])
+  const retained = new Set<Long>()
+  for (const one of table.snapshots) if (isYoung(one, maxSnapshotAgeMs(table))) retained.add(one['snapshot-id'])
   for (const ref of Object.values(table.refs)) {
-    kept.add(ref['snapshot-id'])
+    retained.add(ref['snapshot-id'])
     if (ref.type !== 'branch') continue
     const least = ref['min-snapshots-to-keep'] ?? numberProperty(table, 'history.expire.min-snapshots-to-keep', 1)
     let one = byId.get(ref['snapshot-id'])
     for (let count = 0; one !== undefined && count < byId.size; count++) {
       if (count >= least && !isYoung(one, ref['max-snapshot-age-ms'] ?? maxSnapshotAgeMs(table))) break
-      kept.add(one['snapshot-id'])
+      retained.add(one['snapshot-id'])
       one = byId.get(one['parent-snapshot-id'] ?? -1)
     }
   }
-  return kept
+  return retained
 }

@@ -4,7 +4,7 @@ import type { ObjectStore } from '@ottla/base'
 import { forEachConcurrently } from '@ottla/base'
 import type { ObjectStoreOptions } from '@ottla/object-store'
 import { ConfigError } from '../../errors.ts'
-import { connectorErrorOf } from '../object-store.ts'
+import { throwConnectorError } from '../object-store.ts'
 import type { Table } from './metadata.ts'
 
 export type OpenStore = (url: string, options: ObjectStoreOptions) => Promise<ObjectStore>
@@ -67,7 +67,7 @@ export class Storage {
     const store = this.#stores.get(bucket) ?? this.#open(`s3://${bucket}`, this.#options)
     this.#stores.set(bucket, store)
     if (this.#stores.size > MAX_BUCKETS) throw new ConfigError(`a table has files in over ${MAX_BUCKETS} buckets`)
-    return await store.then((opened) => work(opened, key!)).catch(connectorErrorOf)
+    return await store.then((opened) => work(opened, key!)).catch(throwConnectorError)
   }
 }
 

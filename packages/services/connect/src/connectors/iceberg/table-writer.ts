@@ -18,7 +18,7 @@ import type { IcebergConfig } from './config.ts'
 import { type DataFile, writeDataFile } from './data-file.ts'
 import { ManifestFormat, type PartitionFile } from './manifests.ts'
 import type { Table, TableSchema } from './metadata.ts'
-import { partitioned } from './partitions.ts'
+import { buildPartitionSpec } from './partitions.ts'
 import { furthest, type Positions, partitionKey, positionsOf, positionsProperty } from './positions.ts'
 import type { Value } from './primitives.ts'
 import { rowReader } from './rows.ts'
@@ -56,7 +56,7 @@ interface Row {
 }
 
 /** The rows for one data file. */
-interface Group {
+interface FileGroup {
   readonly layout: Layout
   readonly partition: readonly (Value | null)[]
   rows: Row[]
@@ -72,11 +72,11 @@ export class TableWriter {
   readonly #storage: Storage
   readonly #branch: string
   readonly #property: string
-  readonly #groups = new Map<string, Group>()
+  readonly #groups = new Map<string, FileGroup>()
   /** The positions after the buffered rows. */
-  readonly #waiting: Positions = new Map()
+  readonly #bufferedPositions: Positions = new Map()
   readonly #unknownFields = new Set<string>()
-  #stored: Positions = new Map()
+  #committedPositions: Positions = new Map()
   #table: Table | null = null
   #layout: Layout | null = null
   #expiredAt = Number.NEGATIVE_INFINITY
@@ -111,14 +111,14 @@ export class TableWriter {
         await this.#context.reject(record, error)
       }
       const position = { offset: record.offset + 1, timestamp: record.timestamp }
-      this.#waiting.set(source, furthest(this.#waiting.get(source), position))
+      this.#bufferedPositions.set(source, furthest(this.#bufferedPositions.get(source), position))
     }
   }
 
   /** Forgets the rows of these partitions. */
   drop(sources: ReadonlySet<string>): void {
-    for (const source of sources) this.#waiting.delete(source)
-    this.#keep(({ source }) => !sources.has(source))
+    for (const source of sources) this.#bufferedPositions.delete(source)
+    this.#retainRows(({ source }) => !sources.has(source))
   }
 
   /** Resolves when all buffered rows are committed. */
@@ -137,14 +137,15 @@ export class TableWriter {
       if (await this.#writeFiles()) await this.#load()
       await this.#writeFiles()
       if (this.#groups.size === 0) break
-      const positions = new Map(this.#stored)
-      for (const [source, position] of this.#waiting) positions.set(source, furthest(positions.get(source), position))
+      const positions = new Map(this.#committedPositions)
+      for (const [source, position] of this.#bufferedPositions)
+        positions.set(source, furthest(positions.get(source), position))
       const properties = { [this.#property]: JSON.stringify(Object.fromEntries(positions)) }
       written = []
       const change = { branch: this.#branch, files: this.#files(), properties, nowMs: Date.now(), written }
       if (await append(catalog, this.#storage, this.#table!, change)) {
-        this.#stored = positions
-        this.#keep(() => false)
+        this.#committedPositions = positions
+        this.#retainRows(() => false)
         await this.#expire()
       } else if (attempt > 0) await pause(backoffMs(attempt, 20, 1000) * Math.random())
     }
@@ -156,7 +157,7 @@ export class TableWriter {
 
   #isNew(record: SinkRecord): boolean {
     const source = partitionKey(record)
-    const [waiting, stored] = [this.#waiting.get(source), this.#stored.get(source)]
+    const [waiting, stored] = [this.#bufferedPositions.get(source), this.#committedPositions.get(source)]
     const position = waiting === undefined ? stored : furthest(stored, waiting)
     if (position === undefined || record.offset >= position.offset) return true
     if (record.timestamp <= position.timestamp) return false
@@ -176,7 +177,7 @@ export class TableWriter {
     this.bytes += size
   }
 
-  #keep(isKept: (row: Row) => boolean): void {
+  #retainRows(isKept: (row: Row) => boolean): void {
     this.bytes = 0
     for (const [key, group] of this.#groups) {
       const rows = group.rows.filter(isKept)
@@ -233,7 +234,7 @@ export class TableWriter {
     const { config, props, catalog } = this.#context
     const partitionBy =
       props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
-    const [schema, fields] = partitioned(draft, partitionBy)
+    const [schema, fields] = buildPartitionSpec(draft, partitionBy)
     const properties = withPrefix(props, 'iceberg.tables.auto-create-props.')
     await this.#use(
       await catalog.create(this.#name, { schema, 'partition-spec': { 'spec-id': 0, fields }, properties }),
@@ -253,15 +254,15 @@ export class TableWriter {
     const key = `${table['current-schema-id']} ${table['default-spec-id']}`
     if (this.#layout?.key !== key) {
       const ignoresCase = this.#context.config['iceberg.tables.schema-case-insensitive']
-      const read = rowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnOfField(field) })
+      const read = rowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnUnknownField(field) })
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
     }
     this.#table = table
-    this.#stored = positionsOf(table, this.#property)
-    this.#keep(({ source, offset }) => offset >= (this.#stored.get(source)?.offset ?? 0))
+    this.#committedPositions = positionsOf(table, this.#property)
+    this.#retainRows(({ source, offset }) => offset >= (this.#committedPositions.get(source)?.offset ?? 0))
   }
 
-  #warnOfField(field: string): void {
+  #warnUnknownField(field: string): void {
     const { config, logger, name } = this.#context
     // With evolution, it is an empty array or object, whose type is not known yet.
     if (config['iceberg.tables.evolve-schema-enabled']) return
@@ -284,7 +285,7 @@ export class TableWriter {
 
   #files(): Map<ManifestFormat, PartitionFile[]> {
     const byFormat = Map.groupBy(this.#groups.values(), ({ layout }) => layout.format)
-    const filesOf = (groups: Group[]): PartitionFile[] =>
+    const filesOf = (groups: FileGroup[]): PartitionFile[] =>
       groups.map(({ file, partition }) => ({ file: file!, partition }))
     return new Map([...byFormat].map(([format, groups]) => [format, filesOf(groups)]))
   }

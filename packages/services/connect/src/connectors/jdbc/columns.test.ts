@@ -48,8 +48,8 @@ it.each([
   [ZONED, 'Asia/Tokyo', '2026-01-01 00:00:00+00', '2026-01-01T00:00:00Z'],
   [DATE, 'Asia/Tokyo', '1970-01-01', '1970-01-01T00:00:00Z'],
   [1083, 'Asia/Tokyo', '08:00:00', '1970-01-01T23:00:00Z'],
-])('reads the type %s in %s: %s', (type, zone, text, moment) => {
-  expect(mapped(postgres(type), { 'db.timezone': zone }, text)).toBe(Date.parse(moment))
+])('reads the type %s in %s: %s', (type, zone, text, instant) => {
+  expect(mapped(postgres(type), { 'db.timezone': zone }, text)).toBe(Date.parse(instant))
 })
 
 it.each([

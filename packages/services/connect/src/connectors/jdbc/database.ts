@@ -5,10 +5,10 @@ import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import { allowedPath } from '../../worker/allowlist.ts'
-import { problemOfParameters } from './url-parameters.ts'
+import { validateUrlParameters } from './url-parameters.ts'
 
 /** `record`: one record violates a constraint. `transient`: a retry may succeed. `permanent`: needs an operator. */
-export type Failure = 'record' | 'passing' | 'lasting'
+export type FailureKind = 'record' | 'transient' | 'permanent'
 
 export interface Column {
   readonly name: string
@@ -16,7 +16,7 @@ export interface Column {
   /** Converts a non-null value of a page. */
   readonly read: (raw: unknown) => unknown
   /** `instant` is a timestamp in UTC, `local` one without a time zone, and `clock` a time of day. */
-  readonly time?: 'moment' | 'local' | 'clock'
+  readonly time?: 'instant' | 'local' | 'clock'
   /** For the type NUMERIC. Both are infinite if it has no limit. */
   readonly numeric?: { readonly precision: number; readonly scale: number }
 }
@@ -91,7 +91,7 @@ export interface Database {
   onConflict(keys: readonly string[], others: readonly string[]): string
   /** Converts a value to a statement parameter. `type` is the column type. */
   parameter(schema: Schema | null, value: unknown, type: string): unknown
-  failure(error: unknown): Failure
+  failure(error: unknown): FailureKind
   close(): Promise<void>
 }
 
@@ -114,11 +114,11 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 }
 
 /** The URL may contain a password, so no error shows it. */
-const WRONG_URL =
+const INVALID_URL =
   'The URL cannot be read. It must be jdbc:postgresql://HOST:PORT/DATABASE, jdbc:mysql://HOST:PORT/DATABASE or jdbc:sqlite:FILE. Write special characters as in web addresses'
 
 export async function openDatabase(config: ConnectionConfig): Promise<Database> {
-  const problem = problemOfUrl(config['connection.url'])
+  const problem = validateUrl(config['connection.url'])
   if (problem !== null) throw new ConfigError(`connection.url: ${problem}`)
   const url = config['connection.url'].replace(/^jdbc:/, '')
   if (url.startsWith('sqlite:'))
@@ -134,13 +134,13 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
 }
 
 /** null if the URL can be used. */
-export function problemOfUrl(text: string): string | null {
+export function validateUrl(text: string): string | null {
   const url = text.replace(/^jdbc:/, '')
   // SQLite itself reads the parameters of a `file:` URI.
   if (url.startsWith('sqlite:file:')) return null
   if (/^sqlite:./.test(url)) return url.includes('?') ? 'Ottla does not support parameters in a URL for SQLite' : null
   const parsed = parseServerUrl(url)
-  return parsed === null ? WRONG_URL : problemOfParameters(parsed)
+  return parsed === null ? INVALID_URL : validateUrlParameters(parsed)
 }
 
 /** Returns null unless the text is a well-formed URL of a PostgreSQL or MySQL server. */
@@ -151,13 +151,13 @@ export function parseServerUrl(url: string): URL | null {
   return parsed.hash === '' && !parsed.pathname.includes('@') ? parsed : null
 }
 
-export function quoted(name: string): string {
+export function quoteIdentifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`
 }
 
 /** For databases that support `ON CONFLICT`. */
 export function onConflict(keys: readonly string[], others: readonly string[]): string {
-  const target = `ON CONFLICT (${keys.map(quoted).join(', ')})`
+  const target = `ON CONFLICT (${keys.map(quoteIdentifier).join(', ')})`
   if (others.length === 0) return `${target} DO NOTHING`
-  return `${target} DO UPDATE SET ${others.map((name) => `${quoted(name)} = EXCLUDED.${quoted(name)}`).join(', ')}`
+  return `${target} DO UPDATE SET ${others.map((name) => `${quoteIdentifier(name)} = EXCLUDED.${quoteIdentifier(name)}`).join(', ')}`
 }

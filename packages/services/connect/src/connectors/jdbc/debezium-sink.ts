@@ -6,7 +6,7 @@ import { fieldOf } from '../../data/schema.ts'
 import { type Fields, fieldsOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import { mode } from '../debezium/config.ts'
-import { connectionConfig, problemOfUrl } from './database.ts'
+import { connectionConfig, validateUrl } from './database.ts'
 import { isUnavailable, plainCell } from './debezium-types.ts'
 import { otherDebeziumSinkSettings } from './other-settings.ts'
 import { sinkConfig } from './sink-config.ts'
@@ -50,7 +50,7 @@ export const debeziumJdbcSink: Connector = sinkConnector({
   version: '1.0.0',
   config: definition,
   otherSettings: otherDebeziumSinkSettings,
-  validate: problemsOf,
+  validate: validateConfig,
   open: (context) => {
     const { config } = context
     const isEvolved = config['schema.evolution'] === 'basic'
@@ -76,10 +76,10 @@ export const debeziumJdbcSink: Connector = sinkConnector({
   },
 })
 
-function problemsOf(config: SinkConfig): Readonly<Record<string, string>> {
+function validateConfig(config: SinkConfig): Readonly<Record<string, string>> {
   const { 'primary.key.mode': keys, 'primary.key.fields': names } = config
   const problems: Record<string, string> = {}
-  const url = problemOfUrl(config['connection.url'])
+  const url = validateUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
   if (config['delete.enabled'] && keys !== 'record_key')
     problems['delete.enabled'] = 'Needs primary.key.mode=record_key'
@@ -118,7 +118,7 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', false)
   // Columns with the unavailable-value placeholder keep their current value.
-  const kept = cells.filter((cell) => isChosen(config, record.topic, cell) && !isUnavailable(cell))
+  const kept = cells.filter((cell) => isIncluded(config, record.topic, cell) && !isUnavailable(cell))
   return withValue(row, kept.map(plainCell), record.value, config['field.include.list'])
 }
 
@@ -147,7 +147,7 @@ function tableOf(format: string, topic: string, event: Fields | null): string {
   })
 }
 
-function isChosen(config: SinkConfig, topic: string, { column }: Cell): boolean {
+function isIncluded(config: SinkConfig, topic: string, { column }: Cell): boolean {
   const ofTopic = (entries: readonly string[]): string[] =>
     entries.flatMap((entry) =>
       entry.startsWith(`${topic}:`) ? entry.slice(topic.length + 1) : entry.includes(':') ? [] : entry,

@@ -3,7 +3,7 @@ import { decimalToText } from '../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { type Fields, itemsOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import { DAY_US, floorDivided, isoClock, microsOf } from '../debezium/times.ts'
+import { DAY_US, floorDiv, isoClock, microsOf } from '../debezium/times.ts'
 import { SqlType } from './database.ts'
 import type { Cell } from './sink-row.ts'
 import { sqlTime } from './times.ts'
@@ -14,7 +14,7 @@ const PLACEHOLDER = '__debezium_unavailable_value'
 const HOUR_US = DAY_US / 24n
 
 const fromMillis = (count: number | bigint): bigint => BigInt(count) * 1000n
-const fromNanos = (count: number | bigint): bigint => floorDivided(BigInt(count), 1000n)
+const fromNanos = (count: number | bigint): bigint => floorDiv(BigInt(count), 1000n)
 const fromIso = (text: string): bigint =>
   microsOf(
     text
@@ -79,8 +79,8 @@ export function plainCell(cell: Cell): Cell {
   const [type, convert] = CONVERSIONS[name]!
   const plain = { column, schema: { ...schema, type: 'string', name: type }, value: null } as const
   if (value === null) return plain
-  const moment = type === SqlType.zonedTimestamp ? { moment: fromIso(value as string) } : {}
-  return { ...plain, value: convert(value as never, schema), ...moment }
+  const instant = type === SqlType.zonedTimestamp ? { instant: fromIso(value as string) } : {}
+  return { ...plain, value: convert(value as never, schema), ...instant }
 }
 
 const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER)

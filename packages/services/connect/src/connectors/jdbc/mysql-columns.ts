@@ -34,7 +34,7 @@ const TYPES: Readonly<Record<number, Type>> = {
   13: [dateSchema, date],
 }
 
-const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 7: 'moment', 11: 'clock', 12: 'local' }
+const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 7: 'instant', 11: 'clock', 12: 'local' }
 
 /** Unsigned integers need the next wider type. */
 const UNSIGNED_TYPES: Readonly<Record<number, Type>> = {

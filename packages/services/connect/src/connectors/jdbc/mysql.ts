@@ -7,15 +7,15 @@ import {
   type Column,
   type Database,
   type DeclaredColumn,
-  type Failure,
+  type FailureKind,
   type ListedTable,
   type Page,
-  quoted,
+  quoteIdentifier,
   SqlType,
 } from './database.ts'
 import { columnOf } from './mysql-columns.ts'
 
-const CONNECT_LIMIT_MS = 10_000
+const CONNECT_TIMEOUT_MS = 10_000
 
 const TYPES: Readonly<Record<string, string>> = {
   int8: 'TINYINT',
@@ -79,7 +79,7 @@ export class MySql implements Database {
   }
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
-    return (await this.#run(bound(sql, values), 'query')) as Record<string, unknown>[]
+    return (await this.#run(bindParameters(sql, values), 'query')) as Record<string, unknown>[]
   }
 
   async *pages(sql: string, size: number): AsyncIterable<Page> {
@@ -95,25 +95,25 @@ export class MySql implements Database {
         rows = []
       }
     } catch (error) {
-      throw wrapped(error)
+      throw wrapError(error)
     }
     if (rows.length > 0) yield { columns, rows }
   }
 
   async write(sql: string, values: readonly unknown[]): Promise<void> {
-    await this.#run(bound(sql, values), 'execute')
+    await this.#run(bindParameters(sql, values), 'execute')
   }
 
   /** `shop.orders` is the table `orders` in the database `shop`. */
   table(name: string): string {
-    return name.split('.').map(quoted).join('.')
+    return name.split('.').map(quoteIdentifier).join('.')
   }
 
   async describe(sql: string): Promise<readonly Column[]> {
     const connection = await this.connected()
     return await new Promise((resolve, reject) => {
       connection.query(sql, (error, _rows, fields) =>
-        error === null ? resolve(fields.map(columnOf)) : reject(wrapped(error)),
+        error === null ? resolve(fields.map(columnOf)) : reject(wrapError(error)),
       )
     })
   }
@@ -146,7 +146,7 @@ export class MySql implements Database {
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {
-    const changed = (others.length === 0 ? keys : others).map(quoted)
+    const changed = (others.length === 0 ? keys : others).map(quoteIdentifier)
     return `ON DUPLICATE KEY UPDATE ${changed.map((name) => `${name} = VALUES(${name})`).join(', ')}`
   }
 
@@ -170,13 +170,13 @@ export class MySql implements Database {
     return typeof value === 'object' && value !== null ? textOf(schema, value) : value
   }
 
-  failure(error: unknown): Failure {
-    if (error instanceof RetriableError) return 'passing'
+  failure(error: unknown): FailureKind {
+    if (error instanceof RetriableError) return 'transient'
     const { errno = 0, sqlState = '' } = error as { errno?: number; sqlState?: string }
     if (RECORD_ERRORS.includes(errno) || RECORD_STATES.some((start) => sqlState.startsWith(start))) return 'record'
     return RETRIABLE_ERRORS.includes(errno) || RETRIABLE_STATES.some((start) => sqlState.startsWith(start))
-      ? 'passing'
-      : 'lasting'
+      ? 'transient'
+      : 'permanent'
   }
 
   async close(): Promise<void> {
@@ -189,7 +189,7 @@ export class MySql implements Database {
     const connection = await this.connected()
     return await new Promise((resolve, reject) => {
       const done = (error: Error | null, rows: unknown): void =>
-        error === null ? resolve(rows) : reject(wrapped(error))
+        error === null ? resolve(rows) : reject(wrapError(error))
       if (method === 'query') connection.query(sql, values, done)
       else connection.execute(sql, values as ExecuteValues, done)
     })
@@ -219,7 +219,7 @@ export class MySql implements Database {
       user: this.#user ?? searchParams.get('user') ?? decodeURIComponent(username),
       password: this.#password ?? searchParams.get('password') ?? decodeURIComponent(password),
       database: decodeURIComponent(pathname.slice(1)),
-      connectTimeout: CONNECT_LIMIT_MS,
+      connectTimeout: CONNECT_TIMEOUT_MS,
       charset: 'utf8mb4',
       supportBigNumbers: true,
       // MySQL generates a self-signed certificate. As in Connector/J, only the verify modes check it.
@@ -264,7 +264,7 @@ function tlsModeOf(parameters: URLSearchParams): string {
 }
 
 /** MySQL supports only `?` placeholders. */
-function bound(sql: string, values: readonly unknown[]): { sql: string; values: unknown[] } {
+function bindParameters(sql: string, values: readonly unknown[]): { sql: string; values: unknown[] } {
   if (values.length === 0) return { sql, values: [] }
   const used: unknown[] = []
   const text = sql.replaceAll(/\$(\d+)/g, (_all, number: string) => {
@@ -275,7 +275,7 @@ function bound(sql: string, values: readonly unknown[]): { sql: string; values: 
 }
 
 /** Any error that the server did not send is treated as a network error. */
-function wrapped(error: unknown): Error {
+function wrapError(error: unknown): Error {
   const { message, sqlState } = error as Error & { sqlState?: string }
   return sqlState === undefined ? new RetriableError(message, { cause: error }) : (error as Error)
 }

@@ -24,7 +24,7 @@ const TYPES: Readonly<Record<number, Type>> = {
   1184: TIMESTAMP,
 }
 
-const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 1083: 'clock', 1114: 'local', 1184: 'moment' }
+const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 1083: 'clock', 1114: 'local', 1184: 'instant' }
 
 /** JSON, UUIDs and all unlisted types map to strings. */
 export function columnOf({ name, dataTypeID: id, dataTypeModifier: modifier }: FieldDef): Column {

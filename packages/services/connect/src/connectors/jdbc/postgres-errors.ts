@@ -1,20 +1,20 @@
 import { RetriableError } from '../../errors.ts'
-import type { Failure } from './database.ts'
+import type { FailureKind } from './database.ts'
 
 /** SQLSTATE classes: data exception and constraint violation. */
 const RECORD_ERRORS = ['22', '23']
 /** Connection failures, rollbacks, insufficient resources, locks, objects in use, and startup or shutdown. */
 const RETRIABLE_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']
 
-export function failureOf(error: unknown): Failure {
-  if (error instanceof RetriableError) return 'passing'
+export function classifyError(error: unknown): FailureKind {
+  if (error instanceof RetriableError) return 'transient'
   const code = codeOf(error) ?? ''
   if (RECORD_ERRORS.some((start) => code.startsWith(start))) return 'record'
-  return RETRIABLE_ERRORS.some((start) => code.startsWith(start)) ? 'passing' : 'lasting'
+  return RETRIABLE_ERRORS.some((start) => code.startsWith(start)) ? 'transient' : 'permanent'
 }
 
 /** Any `pg` error that the server did not send is treated as a network error. */
-export function wrapped(error: unknown): unknown {
+export function wrapError(error: unknown): unknown {
   return codeOf(error) === null ? new RetriableError(messageOf(error), { cause: error }) : error
 }
 

@@ -5,17 +5,17 @@ import {
   type Column,
   type Database,
   type DeclaredColumn,
-  type Failure,
+  type FailureKind,
   type ListedTable,
   onConflict,
   type Page,
-  quoted,
+  quoteIdentifier,
   SqlType,
 } from './database.ts'
 import { columnOf } from './postgres-columns.ts'
-import { failureOf, wrapped } from './postgres-errors.ts'
+import { classifyError, wrapError } from './postgres-errors.ts'
 
-const CONNECT_LIMIT_MS = 10_000
+const CONNECT_TIMEOUT_MS = 10_000
 
 const TYPES: Readonly<Record<string, string>> = {
   int8: 'SMALLINT',
@@ -107,7 +107,7 @@ export class Postgres implements Database {
 
   /** `sales.orders` is the table `orders` in the schema `sales`. */
   table(name: string): string {
-    return name.split('.').map(quoted).join('.')
+    return name.split('.').map(quoteIdentifier).join('.')
   }
 
   async describe(sql: string): Promise<readonly Column[]> {
@@ -146,8 +146,8 @@ export class Postgres implements Database {
     return typeof value === 'object' && value !== null ? textOf(schema, value) : value
   }
 
-  failure(error: unknown): Failure {
-    return failureOf(error)
+  failure(error: unknown): FailureKind {
+    return classifyError(error)
   }
 
   async close(): Promise<void> {
@@ -158,18 +158,18 @@ export class Postgres implements Database {
 
   async #run(query: pg.QueryConfig): Promise<pg.QueryResult<Record<string, unknown>>> {
     try {
-      const client = await this.#connected()
+      const client = await this.#connect()
       return await client.query<Record<string, unknown>>(query)
     } catch (error) {
-      throw wrapped(error)
+      throw wrapError(error)
     }
   }
 
-  async #connected(): Promise<pg.Client> {
+  async #connect(): Promise<pg.Client> {
     if (this.#client !== null) return this.#client
     const client = new pg.Client({
       connectionString: this.#url,
-      connectionTimeoutMillis: CONNECT_LIMIT_MS,
+      connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       keepAlive: true,
     })
     // Without a listener, a lost connection would crash the worker. The next statement fails, and its caller opens a

@@ -7,27 +7,27 @@ interface Context extends Pick<TaskContext<never>, 'signal' | 'reportRetry'> {
 }
 
 /** Retries `work` on a new connection after transient failures. */
-export async function retrying<T>(database: Database, context: Context, work: () => Promise<T>): Promise<T> {
-  for (let left = context.config['max.retries']; ; left--) {
+export async function withRetries<T>(database: Database, context: Context, work: () => Promise<T>): Promise<T> {
+  for (let retriesLeft = context.config['max.retries']; ; retriesLeft--) {
     try {
       const result = await work()
       context.reportRetry(null)
       return result
     } catch (error) {
-      await waitAfter(error, database, context, left)
+      await backOffOrThrow(error, database, context, retriesLeft)
     }
   }
 }
 
 /** Closes the connection and backs off. Throws if the error is not retriable, or no retries remain. */
-export async function waitAfter(
+export async function backOffOrThrow(
   error: unknown,
   database: Database,
   { config, signal, reportRetry }: Context,
-  left: number,
+  retriesLeft: number,
 ): Promise<void> {
   const message = error instanceof Error ? error.message : String(error)
-  if (database.failure(error) !== 'passing' || left <= 0 || signal.aborted) {
+  if (database.failure(error) !== 'transient' || retriesLeft <= 0 || signal.aborted) {
     throw new Error(`the database cannot be used: ${message}`, { cause: error })
   }
   reportRetry(message)

@@ -2,7 +2,7 @@ import { atLeast } from '@ottla/base/config-def'
 import { boolean, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { mode } from '../debezium/config.ts'
-import { type ConnectionConfig, connectionConfig, problemOfUrl } from './database.ts'
+import { type ConnectionConfig, connectionConfig, validateUrl } from './database.ts'
 import { timeZone } from './times.ts'
 
 export interface SinkConfig extends ConnectionConfig {
@@ -75,10 +75,10 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
 }
 
 /** Validates settings that depend on each other. */
-export function problemsOf(config: SinkConfig): Readonly<Record<string, string>> {
+export function validateSinkConfig(config: SinkConfig): Readonly<Record<string, string>> {
   const { 'pk.mode': keys, 'pk.fields': names } = config
   const problems: Record<string, string> = {}
-  const url = problemOfUrl(config['connection.url'])
+  const url = validateUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
   if (config['delete.enabled'] && keys !== 'record_key') problems['delete.enabled'] = 'Needs pk.mode=record_key'
   if (config['insert.mode'].startsWith('up') && keys === 'none') {

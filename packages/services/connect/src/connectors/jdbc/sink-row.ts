@@ -9,7 +9,7 @@ export interface Cell {
   readonly value: unknown
   readonly schema: Schema | null
   /** In epoch microseconds. It replaces the value when the time zone of the column is known. */
-  readonly moment?: bigint
+  readonly instant?: bigint
   /** The type of the column, when it is known. */
   readonly type?: string
 }
@@ -34,18 +34,23 @@ export interface KeyRule {
 const POSITION_COLUMNS = ['__connect_topic', '__connect_partition', '__connect_offset']
 
 /** `cells` are the fields of `value` that the field list selects. */
-export function withValue(row: SinkRow, cells: readonly Cell[], value: unknown, wanted: readonly string[]): SinkRow {
+export function withValue(
+  row: SinkRow,
+  cells: readonly Cell[],
+  value: unknown,
+  fieldNames: readonly string[],
+): SinkRow {
   const others = cells.filter(({ column }) => !row.keys.some((key) => key.column === column))
-  if (row.keys.length + others.length === 0) throw new DataError(noColumn(value, wanted))
+  if (row.keys.length + others.length === 0) throw new DataError(noColumnsMessage(value, fieldNames))
   return { ...row, others }
 }
 
-function noColumn(value: unknown, wanted: readonly string[]): string {
+function noColumnsMessage(value: unknown, fieldNames: readonly string[]): string {
   const found = Object.keys(fieldsOf(value, 'the value'))
   if (found.includes('schema') && found.includes('payload')) {
     return 'the value contains its schema. Set value.converter.schemas.enable=true'
   }
-  return found.length === 0 ? 'the value has no fields' : `the value has none of the fields ${wanted.join(', ')}`
+  return found.length === 0 ? 'the value has no fields' : `the value has none of the fields ${fieldNames.join(', ')}`
 }
 
 /** Throws a DataError if the record does not fit the settings. */
@@ -54,10 +59,11 @@ export function keysOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
   if (mode === 'none') return []
   if (mode === 'kafka') return positionOf(record, names.length === 0 ? POSITION_COLUMNS : names)
   if (mode === 'record_value')
-    return picked(cellsOf(record.value, record.valueSchema, 'the value', usesDefaults), rule, 'value')
-  if (mode === 'record_header') return picked(record.headers.map(headerCell), rule, 'list of headers')
+    return pickKeyCells(cellsOf(record.value, record.valueSchema, 'the value', usesDefaults), rule, 'value')
+  if (mode === 'record_header') return pickKeyCells(record.headers.map(headerCell), rule, 'list of headers')
   if (record.key === null) throw new DataError(`the record has no key, and ${prefix}.mode=record_key needs one`)
-  if (isFields(record.key)) return picked(cellsOf(record.key, record.keySchema, 'the key', usesDefaults), rule, 'key')
+  if (isFields(record.key))
+    return pickKeyCells(cellsOf(record.key, record.keySchema, 'the key', usesDefaults), rule, 'key')
   if (names.length !== 1) throw new DataError(`the key is one value, so ${prefix}.fields must name one column`)
   return [{ column: names[0]!, value: record.key, schema: record.keySchema }]
 }
@@ -80,7 +86,7 @@ function positionOf({ topic, partition, offset }: SinkRecord, columns: readonly 
   return cells.map((cell, at) => ({ column: columns[at]!, ...cell }))
 }
 
-function picked(cells: readonly Cell[], { names, prefix }: KeyRule, part: string): readonly Cell[] {
+function pickKeyCells(cells: readonly Cell[], { names, prefix }: KeyRule, part: string): readonly Cell[] {
   if (cells.length === 0) throw new DataError(`the ${part} has no fields for the primary key`)
   if (names.length === 0) return cells
   return names.map((name) => {

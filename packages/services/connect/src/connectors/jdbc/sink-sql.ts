@@ -1,6 +1,6 @@
 /** The statements of the sink. */
 import { ConfigError } from '../../errors.ts'
-import { type Database, quoted } from './database.ts'
+import { type Database, quoteIdentifier } from './database.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 
 export type Statement = readonly [sql: string, values: readonly unknown[]]
@@ -16,7 +16,7 @@ export function statementOf(
   const values: unknown[] = []
   const bound = ({ schema, value, type = '' }: Cell): string =>
     `$${values.push(database.parameter(schema, value, type))}`
-  const equal = (cell: Cell): string => `${quoted(cell.column)} = ${bound(cell)}`
+  const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = ${bound(cell)}`
   if (others === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
   if (mode === 'update') {
     // Without other columns, the statement changes nothing.
@@ -24,7 +24,7 @@ export function statementOf(
     return [`UPDATE ${name} SET ${changes} WHERE ${keys.map(equal).join(' AND ')}`, values]
   }
   const cells = [...keys, ...others]
-  const columns = cells.map(({ column }) => quoted(column))
+  const columns = cells.map(({ column }) => quoteIdentifier(column))
   const insert = `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${cells.map(bound).join(', ')})`
   if (mode !== 'upsert') return [insert, values]
   const names = (some: readonly Cell[]): string[] => some.map(({ column }) => column)
@@ -36,7 +36,7 @@ export function createTable(database: Database, { table, keys, others }: SinkRow
     const isRequired = keys.includes(cell) || (cell.schema?.optional !== true && cell.schema?.default === undefined)
     return `${definition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`
   })
-  if (keys.length > 0) columns.push(`PRIMARY KEY (${keys.map(({ column }) => quoted(column)).join(', ')})`)
+  if (keys.length > 0) columns.push(`PRIMARY KEY (${keys.map(({ column }) => quoteIdentifier(column)).join(', ')})`)
   return `CREATE TABLE ${database.table(table)} (${columns.join(', ')})`
 }
 
@@ -53,5 +53,5 @@ function definition(database: Database, { column, schema }: Cell, isKey: boolean
   if (type === null) {
     throw new ConfigError(`the column ${column} cannot be created: the database has no type for ${schema.type}`)
   }
-  return `${quoted(column)} ${type}`
+  return `${quoteIdentifier(column)} ${type}`
 }

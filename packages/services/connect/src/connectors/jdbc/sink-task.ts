@@ -2,7 +2,7 @@
 import type { SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
 import { DataError } from '../../errors.ts'
 import { type ConnectionConfig, type Database, openDatabase } from './database.ts'
-import { retrying } from './retry.ts'
+import { withRetries } from './retry.ts'
 import type { SinkRow } from './sink-row.ts'
 import { statementOf } from './sink-sql.ts'
 import { type TableRules, Tables } from './tables.ts'
@@ -43,20 +43,20 @@ export async function openSink(
   }
   const store = async (entries: readonly Entry[]): Promise<void> => {
     const tables = new Tables(database, plan)
-    const kept: Entry[] = []
+    const writable: Entry[] = []
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
-      if (row !== null) kept.push({ ...entry, row })
+      if (row !== null) writable.push({ ...entry, row })
     }
-    await transact(database, plan.mode, kept, reject)
+    await transact(database, plan.mode, writable, reject)
   }
   // Fail at startup on a wrong password, rather than at the first record.
-  await retrying(database, context, () => database.query('SELECT 1'))
+  await withRetries(database, context, () => database.query('SELECT 1'))
   return {
     write: async (records) => {
       for (let at = 0; at < records.length; at += plan.batchSize) {
         const entries = await entriesOf(records.slice(at, at + plan.batchSize))
-        await retrying(database, context, () => store(entries))
+        await withRetries(database, context, () => store(entries))
       }
     },
     close: () => database.close(),

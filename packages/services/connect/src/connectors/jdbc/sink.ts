@@ -2,10 +2,10 @@
 import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { LogicalType, timestampSchema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
-import { floorDivided, microsOf } from '../debezium/times.ts'
+import { floorDiv, microsOf } from '../debezium/times.ts'
 import { SqlType } from './database.ts'
 import { otherSinkSettings } from './other-settings.ts'
-import { problemsOf, type SinkConfig, sinkConfig } from './sink-config.ts'
+import { type SinkConfig, sinkConfig, validateSinkConfig } from './sink-config.ts'
 import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
 import { openSink } from './sink-task.ts'
 import { DatabaseZone } from './times.ts'
@@ -16,7 +16,7 @@ export const jdbcSink: Connector = sinkConnector({
   version: '1.0.0',
   config: sinkConfig,
   otherSettings: otherSinkSettings,
-  validate: problemsOf,
+  validate: validateSinkConfig,
   open: (context) => {
     const { config } = context
     const zone = new DatabaseZone(config['db.timezone'])
@@ -71,14 +71,14 @@ function withTime(config: SinkConfig, zone: DatabaseZone, cell: Cell): Cell {
   const { column, schema, value } = cell
   if (config['timestamp.fields.list'].includes(column) && !(value instanceof Date)) {
     const exact = { ...cell, schema: { ...timestampSchema, name: SqlType.timestamp, optional: true } }
-    return value === null ? exact : { ...exact, moment: momentIn(config, cell) }
+    return value === null ? exact : { ...exact, instant: parseInstant(config, cell) }
   }
   if (schema?.name !== LogicalType.date || !(value instanceof Date) || config['date.timezone'] === 'utc') return cell
   return { ...cell, value: new Date(Number(zone.local(BigInt(value.getTime()) * 1000n) / 1000n)) }
 }
 
 /** Parses an epoch number, or an ISO 8601 time in UTC. */
-function momentIn(config: SinkConfig, { value }: Cell): bigint {
+function parseInstant(config: SinkConfig, { value }: Cell): bigint {
   const text = String(value)
   if (!/^-?\d+$/.test(text))
     return microsOf(
@@ -87,5 +87,5 @@ function momentIn(config: SinkConfig, { value }: Cell): bigint {
         .replace(/Z$/, '')
         .replace(/(\.\d{6})\d+/, '$1'),
     )
-  return floorDivided(BigInt(text), config['timestamp.precision.mode'] === 'nanoseconds' ? 1000n : 1n)
+  return floorDiv(BigInt(text), config['timestamp.precision.mode'] === 'nanoseconds' ? 1000n : 1n)
 }

@@ -2,8 +2,8 @@ import { atLeast } from '@ottla/base/config-def'
 import { boolean, type ConfigKey, exactLong, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { mode, patterns } from '../debezium/config.ts'
-import { problemOfPatterns } from '../debezium/patterns.ts'
-import { type ConnectionConfig, connectionConfig, problemOfUrl } from './database.ts'
+import { validatePatterns } from '../debezium/patterns.ts'
+import { type ConnectionConfig, connectionConfig, validateUrl } from './database.ts'
 import { timeZone } from './times.ts'
 
 export interface SourceConfig extends ConnectionConfig {
@@ -39,7 +39,7 @@ export interface SourceConfig extends ConnectionConfig {
 }
 
 /** `PATTERN:COLUMN` or `PATTERN:[COLUMN|COLUMN]` */
-export function mappingOf(entry: string): readonly [pattern: string, columns: readonly string[]] {
+export function parseMapping(entry: string): readonly [pattern: string, columns: readonly string[]] {
   const at = entry.lastIndexOf(':')
   const columns = entry.slice(at + 1).replaceAll(/[[\]]/g, '')
   return [entry.slice(0, Math.max(at, 0)).trim(), columns.split('|').map((name) => name.trim())]
@@ -47,8 +47,8 @@ export function mappingOf(entry: string): readonly [pattern: string, columns: re
 
 function mappings(doc: string): ConfigKey<readonly string[]> {
   const check = (all: readonly string[]): string | null => {
-    const found = all.map((entry) => mappingOf(entry)[0])
-    return found.includes('') ? 'Write a pattern for tables, a colon and the columns' : problemOfPatterns(found)
+    const found = all.map((entry) => parseMapping(entry)[0])
+    return found.includes('') ? 'Write a pattern for tables, a colon and the columns' : validatePatterns(found)
   }
   return list(doc, { default: [], check })
 }
@@ -141,9 +141,9 @@ const EXCLUSIVE = [
   ['timestamp.column.name', 'timestamp.columns.mapping'],
 ] as const
 
-export function problemsOfSource(config: SourceConfig): Readonly<Record<string, string>> {
+export function validateSourceConfig(config: SourceConfig): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
-  const url = problemOfUrl(config['connection.url'])
+  const url = validateUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
   for (const names of EXCLUSIVE) {
     const [first, second] = names.filter((name) => config[name].length > 0)

@@ -1,14 +1,14 @@
 import { jsonNumber } from '@ottla/base'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
-import { floorDivided } from '../debezium/times.ts'
-import { type Column, quoted } from './database.ts'
+import { floorDiv } from '../debezium/times.ts'
+import { type Column, quoteIdentifier } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
-import { momentOf } from './source-values.ts'
+import { toInstant } from './source-values.ts'
 import { type DatabaseZone, sqlTime } from './times.ts'
 
 /** The incrementing and timestamp columns. Null or empty if the mode does not use them. */
-export interface Marks {
+export interface OffsetColumns {
   readonly id: Column | null
   readonly times: readonly Column[]
 }
@@ -16,45 +16,45 @@ export interface Marks {
 /** The read position in a table. Times are in epoch microseconds. */
 export class Position {
   readonly #config: SourceConfig
-  readonly #marks: Marks
+  readonly #offsetColumns: OffsetColumns
   readonly #zone: DatabaseZone
   #lastId: string
   #lastTime: bigint | null
   /** The last fully read timestamp. Rows can share one, so it is complete only when a later one appears. */
-  #finished: bigint | null
+  #completedTime: bigint | null
 
-  constructor(config: SourceConfig, marks: Marks, zone: DatabaseZone, offset: Fields | null) {
+  constructor(config: SourceConfig, offsetColumns: OffsetColumns, zone: DatabaseZone, offset: Fields | null) {
     this.#config = config
-    this.#marks = marks
+    this.#offsetColumns = offsetColumns
     this.#zone = zone
     this.#lastId = String((offset?.['incrementing'] as number | bigint | undefined) ?? config['incrementing.initial'])
     const initial = config['timestamp.initial'] ?? config['timestamp.initial.ms']
-    this.#lastTime = offset === null && initial === -1 ? null : timeIn(offset ?? { timestamp: initial })
-    this.#finished = this.#lastTime
+    this.#lastTime = offset === null && initial === -1 ? null : timeFromOffset(offset ?? { timestamp: initial })
+    this.#completedTime = this.#lastTime
   }
 
   /** Selects the rows after this position. `now` is the time of the database. */
   select(from: string, now: bigint): string {
     const all = `SELECT * FROM ${from}`
-    const { id, times } = this.#marks
-    const isLarger = id === null ? '' : `${quoted(id.name)} > ${this.#lastId}`
-    if (times.length === 0) return id === null ? all : `${all} WHERE ${isLarger} ORDER BY ${quoted(id.name)}`
-    this.#finished ??= now
+    const { id, times } = this.#offsetColumns
+    const isLarger = id === null ? '' : `${quoteIdentifier(id.name)} > ${this.#lastId}`
+    if (times.length === 0) return id === null ? all : `${all} WHERE ${isLarger} ORDER BY ${quoteIdentifier(id.name)}`
+    this.#completedTime ??= now
     // After a failure partway through a result, the rows with its last timestamp are read again.
-    if (id === null || this.#lastTime === null) this.#lastTime = this.#finished
-    const names = times.map(({ name }) => quoted(name))
+    if (id === null || this.#lastTime === null) this.#lastTime = this.#completedTime
+    const names = times.map(({ name }) => quoteIdentifier(name))
     // COALESCE prevents the use of an index, so avoid it for a single column.
     const time = names.length === 1 ? names[0] : `COALESCE(${names.join(', ')})`
     const literal = (us: bigint): string => `'${sqlTime(times[0]!.time === 'local' ? this.#zone.local(us) : us)}'`
     const last = literal(this.#lastTime)
     const end = `${time} < ${literal(now - BigInt(this.#config['timestamp.delay.interval.ms']) * 1000n)}`
     if (id === null) return `${all} WHERE ${time} > ${last} AND ${end} ORDER BY ${time}`
-    return `${all} WHERE (${time} > ${last} OR (${time} = ${last} AND ${isLarger})) AND ${end} ORDER BY ${time}, ${quoted(id.name)}`
+    return `${all} WHERE (${time} > ${last} OR (${time} = ${last} AND ${isLarger})) AND ${end} ORDER BY ${time}, ${quoteIdentifier(id.name)}`
   }
 
   /** Advances past a row, and returns its offset. */
   after(columns: readonly Column[], row: readonly unknown[]): Fields {
-    const { id, times } = this.#marks
+    const { id, times } = this.#offsetColumns
     const valueOf = ({ name }: Column): unknown => {
       const at = columns.findIndex((column) => column.name === name)
       if (at < 0) throw new ConfigError(`there is no column ${name}`)
@@ -64,15 +64,15 @@ export class Position {
     const counted = id === null ? {} : { incrementing: numberOf(this.#lastId) }
     if (times.length === 0) return counted
     const column = times.find((one) => valueOf(one) !== null)!
-    const time = momentOf(column, valueOf(column), this.#zone)
-    if (time !== this.#lastTime) this.#finished = this.#lastTime
+    const time = toInstant(column, valueOf(column), this.#zone)
+    if (time !== this.#lastTime) this.#completedTime = this.#lastTime
     this.#lastTime = time
-    return { ...counted, ...offsetOf(id === null ? this.#finished! : time) }
+    return { ...counted, ...offsetOf(id === null ? this.#completedTime! : time) }
   }
 
   /** Called when the result is exhausted. */
   end(): void {
-    this.#finished = this.#lastTime
+    this.#completedTime = this.#lastTime
   }
 }
 
@@ -87,11 +87,11 @@ const SECOND_US = 1_000_000n
 
 /** Like java.sql.Timestamp: epoch milliseconds, and the nanoseconds within the second. */
 function offsetOf(us: bigint): Fields {
-  const micros = us - floorDivided(us, SECOND_US) * SECOND_US
-  return { timestamp: Number(floorDivided(us, 1000n)), timestamp_nanos: Number(micros) * 1000 }
+  const micros = us - floorDiv(us, SECOND_US) * SECOND_US
+  return { timestamp: Number(floorDiv(us, 1000n)), timestamp_nanos: Number(micros) * 1000 }
 }
 
-function timeIn({ timestamp = 0, timestamp_nanos: nanos }: Fields): bigint {
+function timeFromOffset({ timestamp = 0, timestamp_nanos: nanos }: Fields): bigint {
   const us = BigInt(Number(timestamp)) * 1000n
-  return nanos === undefined ? us : floorDivided(us, SECOND_US) * SECOND_US + BigInt(Number(nanos)) / 1000n
+  return nanos === undefined ? us : floorDiv(us, SECOND_US) * SECOND_US + BigInt(Number(nanos)) / 1000n
 }

@@ -2,7 +2,7 @@
 import { ConfigError } from '../../errors.ts'
 import { anyOf } from '../debezium/patterns.ts'
 import type { ListedTable } from './database.ts'
-import { mappingOf, type SourceConfig } from './source-config.ts'
+import { parseMapping, type SourceConfig } from './source-config.ts'
 
 /** The names by which settings can refer to a table. The first is used in its offset. */
 export function namesOf({ catalog, schema, name }: ListedTable): readonly string[] {
@@ -16,11 +16,11 @@ function isLike(pattern: string, name: string): boolean {
   return pattern === '' || name === '' || anyOf([pattern.replaceAll(/\\?./gsu, part)])(name)
 }
 
-const plain = (name: string): string => name.replaceAll(/["`]/g, '')
-const isNamed = (table: ListedTable, name: string): boolean => namesOf(table).includes(plain(name))
+const unquote = (name: string): string => name.replaceAll(/["`]/g, '')
+const isNamed = (table: ListedTable, name: string): boolean => namesOf(table).includes(unquote(name))
 
 /** Throws a ConfigError if a name means no table, or if two tables would share a topic by accident. */
-export function chosenTables(config: SourceConfig, all: readonly ListedTable[]): readonly ListedTable[] {
+export function selectTables(config: SourceConfig, all: readonly ListedTable[]): readonly ListedTable[] {
   const { 'schema.pattern': schemas, 'catalog.pattern': catalogs, tables: share } = config
   // A database of MySQL is both a schema and a catalog.
   const inPatterns = all.filter(({ schema, catalog }) => isLike(schemas, schema) && isLike(catalogs, catalog || schema))
@@ -70,7 +70,7 @@ function matchedTables(config: SourceConfig, tables: readonly ListedTable[]): re
 
 /** The columns that a setting such as `timestamp.columns.mapping` names for the table. */
 export function mappedColumns(setting: string, entries: readonly string[], table: ListedTable): readonly string[] {
-  const found = entries.map(mappingOf).filter(([pattern]) => namesOf(table).some(anyOf([pattern])))
+  const found = entries.map(parseMapping).filter(([pattern]) => namesOf(table).some(anyOf([pattern])))
   if (found.length === 1) return found[0]![1]
   throw new ConfigError(`${setting} must match ${namesOf(table)[0]} once, but matches it ${found.length} times`)
 }

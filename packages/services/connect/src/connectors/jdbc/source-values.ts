@@ -1,16 +1,16 @@
 /** The settings of the source that change the types of columns. */
 import { exactNumber } from '../../converters/simple.ts'
 import type { Schema } from '../../data/schema.ts'
-import { floorDivided, isoClock, isoDate, microsOf } from '../debezium/times.ts'
+import { floorDiv, isoClock, isoDate, microsOf } from '../debezium/times.ts'
 import { integerOf } from '../debezium/types.ts'
 import type { Column } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
 import { type DatabaseZone, timeOfDay } from './times.ts'
 
 /** Converts a timestamp to epoch microseconds. */
-export function momentOf({ time }: Column, raw: unknown, zone: DatabaseZone): bigint {
+export function toInstant({ time }: Column, raw: unknown, zone: DatabaseZone): bigint {
   const us = microsOf(String(raw))
-  return time === 'local' ? zone.moment(us) : us
+  return time === 'local' ? zone.instant(us) : us
 }
 
 export function mappedColumn(column: Column, config: SourceConfig, zone: DatabaseZone): Column {
@@ -26,7 +26,7 @@ export function mappedColumn(column: Column, config: SourceConfig, zone: Databas
       : typed(type, (raw) => (type === 'double' ? Number(raw) : exactNumber(BigInt(String(raw)))))
   }
   if (column.time === undefined) return column
-  const dateOf = (us: bigint): Date => new Date(Number(floorDivided(us, 1000n)))
+  const dateOf = (us: bigint): Date => new Date(Number(floorDiv(us, 1000n)))
   // Zero dates remain null, and invalid dates are left for the converter to reject.
   const ifValid = (read: Column['read']) => (raw: unknown) => {
     const plain = column.read(raw) as Date | null
@@ -34,12 +34,12 @@ export function mappedColumn(column: Column, config: SourceConfig, zone: Databas
   }
   const granularity = config['timestamp.granularity']
   const isLogical = granularity === 'connect_logical' || column.time === 'clock'
-  if (isLogical && (column.time === 'moment' || config['db.timezone'] === 'UTC')) return column
+  if (isLogical && (column.time === 'instant' || config['db.timezone'] === 'UTC')) return column
   if (column.time === 'clock') {
-    const moment = (raw: unknown): bigint => zone.moment(BigInt((column.read(raw) as Date).getTime()) * 1000n)
-    return { ...column, read: ifValid((raw) => dateOf(timeOfDay(moment(raw)))) }
+    const instant = (raw: unknown): bigint => zone.instant(BigInt((column.read(raw) as Date).getTime()) * 1000n)
+    return { ...column, read: ifValid((raw) => dateOf(timeOfDay(instant(raw)))) }
   }
-  const us = (raw: unknown): bigint => momentOf(column, raw, zone)
+  const us = (raw: unknown): bigint => toInstant(column, raw, zone)
   if (isLogical) return { ...column, read: ifValid((raw) => dateOf(us(raw))) }
   const isNanos = granularity.startsWith('nanos')
   const count = (raw: unknown): bigint => us(raw) * (isNanos ? 1000n : 1n)

@@ -5,7 +5,7 @@ import type { SourceConnector, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { jdbcSource } from './source.ts'
 import { sourceConfig } from './source-config.ts'
-import { chosenTables } from './source-tables.ts'
+import { selectTables } from './source-tables.ts'
 
 const source = jdbcSource as SourceConnector
 let count = 0
@@ -125,7 +125,7 @@ it('chooses among the tables of several schemas', () => {
   const place = { catalog: 'db', name: 'crop', type: 'TABLE', isInScope: true, isVisible: false }
   const tables = ['north', 'south'].map((schema) => ({ ...place, schema }))
   const chosen = (props: Record<string, string>): string[] =>
-    chosenTables(readConfig(sourceConfig, { 'connection.url': '', mode: 'bulk', ...props }), tables).map(
+    selectTables(readConfig(sourceConfig, { 'connection.url': '', mode: 'bulk', ...props }), tables).map(
       ({ schema }) => schema,
     )
   expect(chosen({ 'schema.pattern': 'n_r%', 'table.whitelist': 'crop' })).toEqual(['north'])

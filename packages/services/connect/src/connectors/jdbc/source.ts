@@ -4,10 +4,10 @@ import { type Connector, type SourceContext, sourceConnector } from '../../conne
 import { pause } from '../../timers.ts'
 import { type Database, openDatabase } from './database.ts'
 import { otherSourceSettings } from './other-settings.ts'
-import { waitAfter } from './retry.ts'
-import { problemsOfSource, queryOf, sourceConfig } from './source-config.ts'
-import { Part } from './source-part.ts'
-import { chosenTables, namesOf } from './source-tables.ts'
+import { backOffOrThrow } from './retry.ts'
+import { queryOf, sourceConfig, validateSourceConfig } from './source-config.ts'
+import { namesOf, selectTables } from './source-tables.ts'
+import { TableQuerier } from './table-querier.ts'
 
 export const jdbcSource: Connector = sourceConnector({
   class: 'io.confluent.connect.jdbc.JdbcSourceConnector',
@@ -15,7 +15,7 @@ export const jdbcSource: Connector = sourceConnector({
   version: '1.0.0',
   config: sourceConfig,
   otherSettings: otherSourceSettings,
-  validate: problemsOfSource,
+  validate: validateSourceConfig,
   taskConfigs: ({ 'table.whitelist': tables }, maxTasks) => {
     const groups: string[][] = Array.from({ length: Math.max(1, Math.min(maxTasks, tables.length)) }, () => [])
     for (const [at, table] of tables.entries()) groups[at % groups.length]!.push(table)
@@ -24,17 +24,17 @@ export const jdbcSource: Connector = sourceConnector({
   async *read(context) {
     const { config, signal } = context
     const database = await openDatabase(config)
-    const parts = new Parts(context, database)
+    const monitor = new TableMonitor(context, database)
     try {
       for (let left = config['max.retries']; !signal.aborted; ) {
         try {
-          const current = await parts.current()
-          for (const part of current) yield* part.read()
+          const current = await monitor.current()
+          for (const querier of current) yield* querier.read()
           left = config['max.retries']
           context.reportRetry(current.length === 0 ? 'the settings match no table' : null)
         } catch (error) {
-          if (database.failure(error) !== 'lasting' || !(await parts.hasLostOne()))
-            await waitAfter(error, database, context, left--)
+          if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped()))
+            await backOffOrThrow(error, database, context, left--)
           continue
         }
         await pause(config['poll.interval.ms'], signal)
@@ -45,37 +45,37 @@ export const jdbcSource: Connector = sourceConnector({
   },
 })
 
-class Parts {
+class TableMonitor {
   readonly #context: SourceContext<typeof sourceConfig>
   readonly #database: Database
   /** Retained so that a table that reappears resumes from its position. */
-  readonly #known = new Map<string, Part>()
-  #current: readonly Part[] = []
-  #nextLookMs = 0
+  readonly #queriers = new Map<string, TableQuerier>()
+  #current: readonly TableQuerier[] = []
+  #nextRefreshMs = 0
 
   constructor(context: SourceContext<typeof sourceConfig>, database: Database) {
     this.#context = context
     this.#database = database
   }
 
-  async current(): Promise<readonly Part[]> {
+  async current(): Promise<readonly TableQuerier[]> {
     const { config } = this.#context
-    if (this.#current.length > 0 && Date.now() < this.#nextLookMs) return this.#current
-    const tables = queryOf(config) === '' ? chosenTables(config, await this.#database.tables()) : [null]
-    this.#nextLookMs = Date.now() + config['table.poll.interval.ms']
+    if (this.#current.length > 0 && Date.now() < this.#nextRefreshMs) return this.#current
+    const tables = queryOf(config) === '' ? selectTables(config, await this.#database.tables()) : [null]
+    this.#nextRefreshMs = Date.now() + config['table.poll.interval.ms']
     this.#current = tables.map((table) => {
       const name = table === null ? '' : namesOf(table)[0]!
-      if (!this.#known.has(name)) this.#known.set(name, new Part(this.#context, this.#database, table))
-      return this.#known.get(name)!
+      if (!this.#queriers.has(name)) this.#queriers.set(name, new TableQuerier(this.#context, this.#database, table))
+      return this.#queriers.get(name)!
     })
     return this.#current
   }
 
   /** A table dropped since the last refresh is not an error, unless table.whitelist names it. */
-  async hasLostOne(): Promise<boolean> {
+  async wasTableDropped(): Promise<boolean> {
     const before = this.#current
-    this.#nextLookMs = 0
+    this.#nextRefreshMs = 0
     const now = await this.current().catch(() => before)
-    return before.some((part) => !now.includes(part))
+    return before.some((querier) => !now.includes(querier))
   }
 }

@@ -6,14 +6,14 @@ import {
   type Column,
   type Database,
   type DeclaredColumn,
-  type Failure,
+  type FailureKind,
   type ListedTable,
   onConflict,
   type Page,
-  quoted,
+  quoteIdentifier,
 } from './database.ts'
 
-const WAIT_FOR_LOCK_MS = 5000
+const BUSY_TIMEOUT_MS = 5000
 
 const TYPES: Readonly<Record<string, string>> = {
   int8: 'INTEGER',
@@ -40,7 +40,7 @@ export async function openSqlite(file: string): Promise<Database> {
   const sqlite = await import('node:sqlite').catch(() => {
     throw new ConfigError('SQLite needs Node 22.13 or newer')
   })
-  return new Sqlite(() => new sqlite.DatabaseSync(file, { timeout: WAIT_FOR_LOCK_MS }))
+  return new Sqlite(() => new sqlite.DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS }))
 }
 
 class Sqlite implements Database {
@@ -75,7 +75,7 @@ class Sqlite implements Database {
   }
 
   table(name: string): string {
-    return quoted(name)
+    return quoteIdentifier(name)
   }
 
   async describe(sql: string): Promise<readonly Column[]> {
@@ -90,8 +90,8 @@ class Sqlite implements Database {
     const rows = await this.query(
       `SELECT name, upper(type) AS type FROM sqlite_master WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' ORDER BY 1`,
     )
-    const place = { catalog: '', schema: '', isVisible: true, isInScope: true }
-    return rows.map(({ name, type }) => ({ ...place, name: String(name), type: String(type) }))
+    const scope = { catalog: '', schema: '', isVisible: true, isInScope: true }
+    return rows.map(({ name, type }) => ({ ...scope, name: String(name), type: String(type) }))
   }
 
   /** A single INTEGER primary key auto-increments. Times are numbers, so they need no time zone. */
@@ -126,11 +126,11 @@ class Sqlite implements Database {
     return typeof value === 'object' && value !== null && !(value instanceof Uint8Array) ? textOf(schema, value) : value
   }
 
-  failure(error: unknown): Failure {
+  failure(error: unknown): FailureKind {
     // The low byte is the primary result code.
     const kind = ((error as { errcode?: number }).errcode ?? 0) & 0xff
     if (RECORD_ERRORS.includes(kind)) return 'record'
-    return RETRIABLE_ERRORS.includes(kind) ? 'passing' : 'lasting'
+    return RETRIABLE_ERRORS.includes(kind) ? 'transient' : 'permanent'
   }
 
   async close(): Promise<void> {

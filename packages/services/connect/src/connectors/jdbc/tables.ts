@@ -31,20 +31,20 @@ export class Tables {
   async prepare(given: SinkRow): Promise<SinkRow | null> {
     const named = (name: string): string =>
       this.#rules.isQuoted || this.#database.ignoresCase ? name : name.toLowerCase()
-    const row = mapped({ ...given, table: named(given.table) }, (cell) => ({ ...cell, column: named(cell.column) }))
-    if (!this.#isReady(row)) await this.#look(row.table)
+    const row = mapCells({ ...given, table: named(given.table) }, (cell) => ({ ...cell, column: named(cell.column) }))
+    if (!this.#isReady(row)) await this.#loadColumns(row.table)
     if (!this.#isReady(row)) {
       if (row.others === null && this.#rules.mayCreate && this.#columns.get(row.table)!.size === 0) return null
       try {
-        await this.#change(row)
+        await this.#createOrAlter(row)
       } catch (error) {
         // Another task may have made the same change a moment ago.
-        await this.#look(row.table)
+        await this.#loadColumns(row.table)
         if (!this.#isReady(row)) throw error
       }
-      await this.#look(row.table)
+      await this.#loadColumns(row.table)
     }
-    return mapped(row, (cell) => this.#fitted(cell, this.#columnOf(row, cell)))
+    return mapCells(row, (cell) => this.#adaptCell(cell, this.#columnOf(row, cell)))
   }
 
   #keyOf(column: string): string {
@@ -64,22 +64,22 @@ export class Tables {
   }
 
   /** Sessions are in UTC, so only a column without a time zone needs the local time. */
-  #fitted(cell: Cell, column: DeclaredColumn | undefined): Cell {
-    const { value, moment, schema } = cell
+  #adaptCell(cell: Cell, column: DeclaredColumn | undefined): Cell {
+    const { value, instant, schema } = cell
     const local = (us: bigint): bigint => (column?.hasZone === true ? us : this.#rules.zone.local(us))
     const typed = { ...cell, type: column?.type ?? '' }
-    if (moment !== undefined) return { ...typed, value: sqlTime(local(moment)) }
+    if (instant !== undefined) return { ...typed, value: sqlTime(local(instant)) }
     if (!(value instanceof Date) || Number.isNaN(value.getTime()) || schema?.name === LogicalType.date) return typed
     const us = local(BigInt(value.getTime()) * 1000n)
     return { ...typed, value: new Date(Number((schema?.name === LogicalType.time ? timeOfDay(us) : us) / 1000n)) }
   }
 
-  async #look(table: string): Promise<void> {
+  async #loadColumns(table: string): Promise<void> {
     const columns = await this.#database.columns(table)
     this.#columns.set(table, new Map(columns.map((column) => [this.#keyOf(column.name), column])))
   }
 
-  async #change(row: SinkRow): Promise<void> {
+  async #createOrAlter(row: SinkRow): Promise<void> {
     const { mayCreate, mayEvolve, remedies } = this.#rules
     if (this.#columns.get(row.table)!.size === 0) {
       if (!mayCreate) throw new ConfigError(`there is no table ${row.table}. Create it, or set ${remedies.create}`)
@@ -95,6 +95,6 @@ export class Tables {
   }
 }
 
-function mapped(row: SinkRow, change: (cell: Cell) => Cell): SinkRow {
+function mapCells(row: SinkRow, change: (cell: Cell) => Cell): SinkRow {
   return { ...row, keys: row.keys.map(change), others: row.others?.map(change) ?? null }
 }

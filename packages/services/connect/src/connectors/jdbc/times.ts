@@ -1,7 +1,7 @@
 /** Database timestamps in epoch microseconds, and time zone conversion for local times. */
 import { TimeZone } from '@ottla/base/dates'
 import { type ConfigKey, string } from '../../config/key.ts'
-import { DAY_US, floorDivided, isoClock, isoDate } from '../debezium/times.ts'
+import { DAY_US, floorDiv, isoClock, isoDate } from '../debezium/times.ts'
 
 export function timeZone(doc: string): ConfigKey<string> {
   const check = (zone: string): string | null => {
@@ -28,30 +28,30 @@ export class DatabaseZone {
 
   /** Converts an instant to local time. */
   local(us: bigint): bigint {
-    return shifted(us, (ms) => this.#zone.toLocal(ms))
+    return shift(us, (ms) => this.#zone.toLocal(ms))
   }
 
   /** Converts a local time to an instant. */
-  moment(local: bigint): bigint {
-    return shifted(local, (ms) => this.#zone.fromLocal(ms, 'later'))
+  instant(local: bigint): bigint {
+    return shift(local, (ms) => this.#zone.fromLocal(ms, 'later'))
   }
 }
 
-function shifted(us: bigint, convert: (ms: number) => number): bigint {
-  const ms = Number(floorDivided(us, 1000n))
+function shift(us: bigint, convert: (ms: number) => number): bigint {
+  const ms = Number(floorDiv(us, 1000n))
   return Math.abs(ms) > MAX_MS ? us : us + BigInt(convert(ms) - ms) * 1000n
 }
 
 export function timeOfDay(us: bigint): bigint {
-  return us - floorDivided(us, DAY_US) * DAY_US
+  return us - floorDiv(us, DAY_US) * DAY_US
 }
 
 /** Debezium's numbers for infinity are beyond this. */
-const ENDLESS_US = 9_200_000_000_000_000_000n
+const INFINITY_THRESHOLD_US = 9_200_000_000_000_000_000n
 
 /** `2026-01-31 12:00:00.123456`, as all databases read it. */
 export function sqlTime(us: bigint, kind: 'date' | 'timestamp' = 'timestamp'): string {
-  if (us > ENDLESS_US || us < -ENDLESS_US) return us > 0n ? 'infinity' : '-infinity'
+  if (us > INFINITY_THRESHOLD_US || us < -INFINITY_THRESHOLD_US) return us > 0n ? 'infinity' : '-infinity'
   const [, year, rest] = /^([+-]?\d+)(.*)$/.exec(isoDate(us))!
   const [number, clock] = [Number(year), kind === 'date' ? '' : ` ${isoClock(us, 6)}`]
   return `${String(number > 0 ? number : 1 - number).padStart(4, '0')}${rest}${clock}${number > 0 ? '' : ' BC'}`

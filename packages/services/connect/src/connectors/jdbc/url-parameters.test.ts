@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { problemOfUrl } from './database.ts'
+import { validateUrl } from './database.ts'
 
 it.each([
   ['jdbc:mysql://db/a?user=ann&useSSL=false&serverTimezone=UTC&characterEncoding=UTF-8', null],
@@ -9,5 +9,5 @@ it.each([
   ['jdbc:postgresql://db/a?password=se&cret', 'a parameter in the URL'],
   ['jdbc:sqlite:a.db?date_class=TEXT', 'parameters in a URL for SQLite'],
 ])('%s: %s', (url, problem) => {
-  expect(problemOfUrl(url)).toEqual(problem && expect.stringContaining(problem))
+  expect(validateUrl(url)).toEqual(problem && expect.stringContaining(problem))
 })

@@ -14,16 +14,16 @@ const MYSQL = words(
   'cachePrepStmts prepStmtCacheSize prepStmtCacheSqlLimit useServerPrepStmts useCursorFetch defaultFetchSize',
 )
 /** These values match Ottla's behaviour anyway. */
-const SAME = words(
+const IMPLIED_VALUES = words(
   'stringtype=unspecified useunicode=true characterencoding=utf8 characterencoding=utf-8',
   'servertimezone=utc connectiontimezone=utc nullcatalogmeanscurrent=true nulldatabasemeanscurrent=true',
 )
 
 /** null if each parameter is implemented or has no effect. */
-export function problemOfParameters({ protocol, searchParams }: URL): string | null {
+export function validateUrlParameters({ protocol, searchParams }: URL): string | null {
   const known = protocol.startsWith('postgres') ? POSTGRES : MYSQL
   for (const [name, value] of searchParams) {
-    if (known.has(name) || SAME.has(`${name}=${value}`.toLowerCase())) continue
+    if (known.has(name) || IMPLIED_VALUES.has(`${name}=${value}`.toLowerCase())) continue
     // Any other text may be a part of a password with `&`.
     const shown = value !== '' && /^[a-z]\w*$/i.test(name) ? `the parameter ${name}` : 'a parameter'
     return `Ottla does not support ${shown} in the URL. ${/timezone/i.test(name) ? 'Use db.timezone' : 'Remove it'}`

@@ -5,12 +5,12 @@ import type { ConfigDefOf } from '../../config/read.ts'
 import type { Connector, SourceRecord, TaskContext } from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
 import { clusterSource, type WorkerClient } from '../../worker/cluster-source.ts'
-import { reconnecting } from '../reconnect.ts'
-import { Clusters, problemsOfClusters, type Side } from './clusters.ts'
+import { withReconnect } from '../reconnect.ts'
+import { Clusters, type Side, validateClusters } from './clusters.ts'
 import { type Checkpoint, readCheckpoint, writeCheckpoint } from './formats.ts'
 import { checkpointsTopic, filterOf, offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncs } from './offset-syncs.ts'
-import { assigned, divided, rounds } from './rounds.ts'
+import { assignedItems, assignRoundRobin, dueJobs } from './scheduling.ts'
 import {
   AS_BYTES,
   type CheckpointConfig,
@@ -22,7 +22,7 @@ import {
 
 const GROUPS = 'task.assigned.groups'
 /** The maximum number of groups that are read or committed concurrently. */
-const AT_ONCE = 50
+const CONCURRENCY = 50
 
 type Context = TaskContext<ConfigDefOf<CheckpointConfig>> & WorkerClient
 
@@ -31,7 +31,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
   version: '1',
   config: checkpointConfig,
   otherSettings: otherMirrorSettings,
-  validate: (config, props) => problemsOfClusters(props, config.enabled),
+  validate: (config, props) => validateClusters(props, config.enabled),
   async *plan(context) {
     const { config, kafka, signal, maxTasks } = context
     if (!config.enabled || intervalMs(config, 'emit.checkpoints') === Infinity) {
@@ -47,17 +47,17 @@ export const mirrorCheckpoint: Connector = clusterSource({
       const names = all
         .filter(({ protocolType }) => /^(consumer|streams|)$/.test(protocolType))
         .map((one) => one.groupId)
-      return divided(GROUPS, names.filter(isChosen).map(escaped).sort(), maxTasks)
+      return assignRoundRobin(GROUPS, names.filter(isChosen).map(escapeGroup).sort(), maxTasks)
     }
     const refresh = intervalMs(config, 'refresh.groups')
     if (refresh === Infinity) {
       yield await find()
       return
     }
-    for await (const _ of rounds(kafka.engine.world.clock, signal, { refresh })) yield await find()
+    for await (const _ of dueJobs(kafka.engine.world.clock, signal, { refresh })) yield await find()
   },
   read: (context) =>
-    reconnecting(
+    withReconnect(
       context,
       () => checkpoints(context),
       (error) => !(error instanceof ConfigError),
@@ -66,15 +66,15 @@ export const mirrorCheckpoint: Connector = clusterSource({
 })
 
 /** A task's group list is comma-separated. */
-const escaped = (group: string): string => group.replaceAll(',', '\0')
+const escapeGroup = (group: string): string => group.replaceAll(',', '\0')
 
 async function* checkpoints(context: Context): AsyncIterable<readonly SourceRecord[]> {
   const { config, kafka, signal } = context
   await using clusters = new Clusters(context)
-  const groups = new Groups(context, clusters)
+  const groups = new GroupOffsetTranslator(context, clusters)
   await groups.load()
   const intervals = { emit: intervalMs(config, 'emit.checkpoints'), commit: intervalMs(config, 'sync.group.offsets') }
-  for await (const due of rounds(kafka.engine.world.clock, signal, intervals)) {
+  for await (const due of dueJobs(kafka.engine.world.clock, signal, intervals)) {
     if (due.has('emit')) {
       yield (await groups.translate()).map((one) => ({
         ...AS_BYTES,
@@ -87,7 +87,7 @@ async function* checkpoints(context: Context): AsyncIterable<readonly SourceReco
   }
 }
 
-class Groups {
+class GroupOffsetTranslator {
   readonly #context: Context
   readonly #clusters: Clusters
   readonly #syncs = new OffsetSyncs()
@@ -99,7 +99,7 @@ class Groups {
   constructor(context: Context, clusters: Clusters) {
     this.#context = context
     this.#clusters = clusters
-    this.#last = new Map(assigned(context.props, GROUPS).map((group) => [group.replaceAll('\0', ','), new Map()]))
+    this.#last = new Map(assignedItems(context.props, GROUPS).map((group) => [group.replaceAll('\0', ','), new Map()]))
   }
 
   async load(): Promise<void> {
@@ -123,7 +123,7 @@ class Groups {
     const isChosen = filterOf(config.topics, config['topics.exclude'])
     const { groups } = await this.#clusters.admin('source')
     const changed: Checkpoint[] = []
-    await this.#each('source', async (group, last) => {
+    await this.#forEachGroup('source', async (group, last) => {
       for (const { offset: upstream, ...from } of await groups.committed(group, this.#clusters.call)) {
         if (!isChosen(from.topic) || this.#syncs.copiedTo(from) === null) continue
         const one = { ...from, group, topic: remoteName(config, from.topic), upstream }
@@ -146,11 +146,11 @@ class Groups {
   async commit(): Promise<void> {
     const { call } = this.#clusters
     const { groups } = await this.#clusters.admin('target')
-    const wanted = [...this.#last].filter(([, last]) => last.size > 0).map(([group]) => group)
-    if (wanted.length === 0) return
-    const { succeeded } = await partial(groups.describe(wanted, call))
+    const checkpointed = [...this.#last].filter(([, last]) => last.size > 0).map(([group]) => group)
+    if (checkpointed.length === 0) return
+    const { succeeded } = await partial(groups.describe(checkpointed, call))
     const active = new Set(succeeded.filter(({ members }) => members.length > 0).map(({ groupId }) => groupId))
-    await this.#each('target', async (group, last) => {
+    await this.#forEachGroup('target', async (group, last) => {
       if (last.size === 0 || active.has(group)) return
       const now = new Map((await groups.committed(group, call)).map((one) => [keyOf(one), one.offset]))
       const ahead = [...last.values()].filter((one) => one.downstream > (now.get(keyOf(one)) ?? -1))
@@ -165,7 +165,10 @@ class Groups {
   }
 
   /** A group that a cluster refuses does not hold up the others. */
-  async #each(side: Side, work: (group: string, last: Map<string, Checkpoint>) => Promise<void>): Promise<void> {
+  async #forEachGroup(
+    side: Side,
+    work: (group: string, last: Map<string, Checkpoint>) => Promise<void>,
+  ): Promise<void> {
     const all = this.#last.entries()
     const worker = async (): Promise<void> => {
       for (const [group, last] of all) {
@@ -177,7 +180,7 @@ class Groups {
         }
       }
     }
-    await Promise.all(Array.from({ length: AT_ONCE }, worker))
+    await Promise.all(Array.from({ length: CONCURRENCY }, worker))
   }
 
   #warn(group: string, side: Side, reason: string): void {

@@ -12,7 +12,7 @@ const [FAST_MS, SLOW_MS] = [1000, 5000]
 const RECORD_BYTES = 150
 
 /** Records of one partition. */
-export interface Piece {
+export interface PartitionBatch {
   readonly records: readonly ConsumerRecord[]
   readonly bytes: number
 }
@@ -22,8 +22,8 @@ export async function* chunksOf(
   clock: Pick<Clock, 'monotonic'>,
   run: (add: (records: readonly ConsumerRecord[]) => Promise<void> | undefined) => Promise<void>,
   stop: () => void,
-): AsyncIterable<readonly Piece[]> {
-  const waiting: Piece[] = []
+): AsyncIterable<readonly PartitionBatch[]> {
+  const pending: PartitionBatch[] = []
   const state = {
     bytes: 0,
     isOver: false,
@@ -31,8 +31,8 @@ export async function* chunksOf(
     taken: Promise.withResolvers<void>(),
   }
   const running = run((records) => {
-    waiting.push(pieceOf(records, Infinity))
-    state.bytes += waiting.at(-1)!.bytes
+    pending.push(sliceBatch(records, Infinity))
+    state.bytes += pending.at(-1)!.bytes
     state.changed.resolve()
     return state.bytes > MAX_CHUNK_BYTES ? state.taken.promise : undefined
   }).finally(() => {
@@ -41,12 +41,12 @@ export async function* chunksOf(
   })
   running.catch(() => {})
   try {
-    for (let limit = MIN_CHUNK_BYTES; !state.isOver || waiting.length > 0; ) {
-      if (waiting.length === 0) {
+    for (let limit = MIN_CHUNK_BYTES; !state.isOver || pending.length > 0; ) {
+      if (pending.length === 0) {
         await (state.changed = Promise.withResolvers()).promise
         continue
       }
-      const chunk = take(waiting, limit)
+      const chunk = take(pending, limit)
       const bytes = chunk.reduce((all, one) => all + one.bytes, 0)
       state.bytes -= bytes
       if (state.bytes <= MAX_CHUNK_BYTES) {
@@ -66,20 +66,20 @@ export async function* chunksOf(
   }
 }
 
-function take(waiting: Piece[], limit: number): Piece[] {
+function take(pending: PartitionBatch[], limit: number): PartitionBatch[] {
   let [count, left] = [0, limit]
-  while (count < waiting.length && waiting[count]!.bytes <= left) left -= waiting[count++]!.bytes
-  const chunk = waiting.splice(0, count)
-  const [next] = waiting
+  while (count < pending.length && pending[count]!.bytes <= left) left -= pending[count++]!.bytes
+  const chunk = pending.splice(0, count)
+  const [next] = pending
   if (next === undefined || left === 0) return chunk
-  const head = pieceOf(next.records, left)
-  if (head.bytes === next.bytes) waiting.shift()
-  else waiting[0] = { records: next.records.slice(head.records.length), bytes: next.bytes - head.bytes }
+  const head = sliceBatch(next.records, left)
+  if (head.bytes === next.bytes) pending.shift()
+  else pending[0] = { records: next.records.slice(head.records.length), bytes: next.bytes - head.bytes }
   return [...chunk, head]
 }
 
 /** Takes leading records until they reach `limit` bytes. */
-function pieceOf(records: readonly ConsumerRecord[], limit: number): Piece {
+function sliceBatch(records: readonly ConsumerRecord[], limit: number): PartitionBatch {
   let [count, bytes] = [0, 0]
   while (count < records.length && bytes < limit) {
     const { key, value } = records[count++]!

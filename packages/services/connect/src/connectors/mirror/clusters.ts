@@ -8,12 +8,12 @@ import { ConfigError } from '../../errors.ts'
 import { allowedPath } from '../../worker/allowlist.ts'
 import { consumerConfig, producerConfig, ROLES, type Role } from '../../worker/client-settings.ts'
 import { optionsOf } from '../../worker/task-clients.ts'
-import { type FlowConfig, OF_GROUPS } from './settings.ts'
+import { type FlowConfig, GROUP_SETTINGS } from './settings.ts'
 
 export type Side = 'source' | 'target'
 
 const CONNECTION = /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms)$/
-const CLOSE_MS = 2000
+const CLOSE_TIMEOUT_MS = 2000
 
 /** Extracts the connection options from client settings. Throws a ConfigError. */
 export async function connectionOf(settings: Props): Promise<KafkaOptions> {
@@ -44,7 +44,7 @@ export async function connectionOf(settings: Props): Promise<KafkaOptions> {
 export async function disconnect(kafka: Kafka): Promise<void> {
   await settledWithin(
     kafka.engine.world.clock,
-    CLOSE_MS,
+    CLOSE_TIMEOUT_MS,
     kafka.close().catch(() => {}),
   )
   kafka.engine.close()
@@ -56,7 +56,7 @@ export function settingsOf(props: Props, side: Side, role: Role): Props {
 }
 
 /** For `validate` of a connector. */
-export async function problemsOfClusters(props: Props, needsSource: boolean): Promise<Record<string, string>> {
+export async function validateClusters(props: Props, needsSource: boolean): Promise<Record<string, string>> {
   const problems: Record<string, string> = {}
   for (const side of needsSource ? (['source', 'target'] as const) : (['target'] as const)) {
     const name = `${side}.cluster.bootstrap.servers`
@@ -117,7 +117,7 @@ export class Clusters {
 
   fetchOptions(side: Side): FetchOptions {
     const given = Object.entries(settingsOf(this.#context.props, side, 'consumer'))
-    return optionsOf(consumerConfig, Object.fromEntries(given.filter(([name]) => !OF_GROUPS.test(name))))
+    return optionsOf(consumerConfig, Object.fromEntries(given.filter(([name]) => !GROUP_SETTINGS.test(name))))
   }
 
   /** Creates a compacted, single-partition topic. If it already exists, no CREATE permission is needed. */

@@ -1,7 +1,7 @@
 /** The records of MirrorMaker's internal topics, in Apache Kafka's format. Readers return null for invalid input. */
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 
-interface Written {
+interface EncodedRecord {
   readonly key: Buffer
   readonly value: Buffer
 }
@@ -26,7 +26,7 @@ export interface Checkpoint extends TopicPartition {
 const COUNT_HEADER = 'ottla.count'
 const VERSION = 0
 
-export function writeOffsetSync(sync: OffsetSync): Written & { readonly headers: Record<string, Buffer> } {
+export function writeOffsetSync(sync: OffsetSync): EncodedRecord & { readonly headers: Record<string, Buffer> } {
   return {
     key: Buffer.concat([string(sync.topic), int(sync.partition, 4)]),
     value: Buffer.concat([long(sync.upstream), long(sync.downstream)]),
@@ -35,15 +35,22 @@ export function writeOffsetSync(sync: OffsetSync): Written & { readonly headers:
 }
 
 export function readOffsetSync(record: Pick<ConsumerRecord, 'key' | 'value' | 'headers'>): OffsetSync | null {
-  return reading(record, (key, value) => {
+  return tryDecode(record, (key, value) => {
     const header = record.headers[COUNT_HEADER]
-    const count = Buffer.isBuffer(header) ? new Fields(header).long() : 1
+    const count = Buffer.isBuffer(header) ? new FieldReader(header).long() : 1
     const sync = { topic: key.string(), partition: key.int(4), upstream: value.long(), downstream: value.long(), count }
     return count >= 1 && count <= Math.min(sync.upstream, sync.downstream) + 1 ? sync : null
   })
 }
 
-export function writeCheckpoint({ group, topic, partition, upstream, downstream, metadata }: Checkpoint): Written {
+export function writeCheckpoint({
+  group,
+  topic,
+  partition,
+  upstream,
+  downstream,
+  metadata,
+}: Checkpoint): EncodedRecord {
   return {
     key: Buffer.concat([string(group), string(topic), int(partition, 4)]),
     value: Buffer.concat([int(VERSION, 2), long(upstream), long(downstream), string(metadata)]),
@@ -51,14 +58,14 @@ export function writeCheckpoint({ group, topic, partition, upstream, downstream,
 }
 
 export function readCheckpoint(record: Pick<ConsumerRecord, 'key' | 'value'>): Checkpoint | null {
-  return reading(record, (key, value) => {
+  return tryDecode(record, (key, value) => {
     if (value.int(2) !== VERSION) return null
     const about = { group: key.string(), topic: key.string(), partition: key.int(4) }
     return { ...about, upstream: value.long(), downstream: value.long(), metadata: value.string() }
   })
 }
 
-export function writeHeartbeat(source: string, target: string, timestamp: number): Written {
+export function writeHeartbeat(source: string, target: string, timestamp: number): EncodedRecord {
   return {
     key: Buffer.concat([string(source), string(target)]),
     value: Buffer.concat([int(VERSION, 2), long(timestamp)]),
@@ -82,12 +89,12 @@ function string(value: string): Buffer {
   return Buffer.concat([int(bytes.length, 2), bytes])
 }
 
-function reading<T>(
+function tryDecode<T>(
   { key, value }: Pick<ConsumerRecord, 'key' | 'value'>,
-  read: (key: Fields, value: Fields) => T | null,
+  read: (key: FieldReader, value: FieldReader) => T | null,
 ): T | null {
   try {
-    return key === null || value === null ? null : read(new Fields(key), new Fields(value))
+    return key === null || value === null ? null : read(new FieldReader(key), new FieldReader(value))
   } catch (error) {
     if (error instanceof RangeError) return null
     throw error
@@ -95,7 +102,7 @@ function reading<T>(
 }
 
 /** The methods throw a RangeError at the end of the bytes. */
-class Fields {
+class FieldReader {
   readonly #bytes: Buffer
   #at = 0
 

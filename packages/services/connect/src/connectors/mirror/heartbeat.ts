@@ -1,10 +1,10 @@
 /** Periodically writes to `heartbeats` in the target. Other flows replicate these records, which proves liveness. */
 import type { Connector } from '../../connector.ts'
 import { clusterSource } from '../../worker/cluster-source.ts'
-import { Clusters, problemsOfClusters } from './clusters.ts'
+import { Clusters, validateClusters } from './clusters.ts'
 import { writeHeartbeat } from './formats.ts'
 import { HEARTBEATS } from './names.ts'
-import { rounds } from './rounds.ts'
+import { dueJobs } from './scheduling.ts'
 import { AS_BYTES, heartbeatConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
 
 export const mirrorHeartbeat: Connector = clusterSource({
@@ -12,7 +12,7 @@ export const mirrorHeartbeat: Connector = clusterSource({
   version: '1',
   config: heartbeatConfig,
   otherSettings: otherMirrorSettings,
-  validate: (_config, props) => problemsOfClusters(props, false),
+  validate: (_config, props) => validateClusters(props, false),
   async *plan(context) {
     if (intervalMs(context.config, 'emit.heartbeats') === Infinity) {
       yield []
@@ -28,7 +28,7 @@ export const mirrorHeartbeat: Connector = clusterSource({
       sourceClusterAlias: config['source.cluster.alias'],
       targetClusterAlias: config['target.cluster.alias'],
     }
-    for await (const _ of rounds(clock, signal, { beat: intervalMs(config, 'emit.heartbeats') })) {
+    for await (const _ of dueJobs(clock, signal, { beat: intervalMs(config, 'emit.heartbeats') })) {
       const timestamp = Math.floor(clock.now())
       const written = writeHeartbeat(source.sourceClusterAlias, source.targetClusterAlias, timestamp)
       yield [{ ...AS_BYTES, ...written, topic: HEARTBEATS, timestamp, source }]

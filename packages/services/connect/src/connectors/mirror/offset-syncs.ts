@@ -30,14 +30,14 @@ export class OffsetSyncWriter {
   }
 
   /** Records that `records` of the source partition `from` were written at the given target offsets. */
-  add(from: TopicPartition, records: readonly RawRecord[], placed: readonly Pick<RecordMetadata, 'offset'>[]): void {
+  add(from: TopicPartition, records: readonly RawRecord[], metadata: readonly Pick<RecordMetadata, 'offset'>[]): void {
     const syncs: OffsetSync[] = []
     const open = this.#open.get(keyOf(from))
     let { upstream, downstream, count } = open?.run ?? { upstream: -1, downstream: -1, count: 0 }
     let written = open?.written ?? 0
     const run = (): OffsetSync => ({ topic: from.topic, partition: from.partition, upstream, downstream, count })
     for (let at = 0; at < records.length; at++) {
-      const [source, target] = [records[at]!.offset, placed[at]!.offset]
+      const [source, target] = [records[at]!.offset, metadata[at]!.offset]
       if (target === null) continue
       const isFirst = count === 0
       if (source !== upstream + 1 || target !== downstream + 1) {

@@ -31,21 +31,21 @@ export class RemoteTopics {
   async refresh(): Promise<string[]> {
     const { call } = this.#clusters
     const [source, target] = [await this.#clusters.admin('source'), await this.#clusters.admin('target')]
-    const wanted = (await source.topics.list(call)).filter(({ name }) => this.#isCopied(name))
+    const desired = (await source.topics.list(call)).filter(({ name }) => this.#isCopied(name))
     const sizes = new Map((await target.topics.list(call)).map(({ name, partitions }) => [name, partitions.length]))
     const hasSyncs = await this.#prepareSyncs()
-    for (const created of await this.#create(wanted.filter(({ name }) => !sizes.has(this.#remote(name)))))
+    for (const created of await this.#create(desired.filter(({ name }) => !sizes.has(this.#remote(name)))))
       sizes.set(created.name, created.partitions)
-    for (const { name, partitions } of wanted) {
+    for (const { name, partitions } of desired) {
       const remote = this.#remote(name)
       if ((sizes.get(remote) ?? Infinity) >= partitions.length) continue
       const adding = target.topics.addPartitions(remote, partitions.length, call)
-      if (await this.#tried('new partitions are not copied', remote, adding)) sizes.set(remote, partitions.length)
+      if (await this.#tryOrWarn('new partitions are not copied', remote, adding)) sizes.set(remote, partitions.length)
     }
     const sizeOf = (topic: string): number => sizes.get(this.#remote(topic)) ?? 0
-    this.isComplete = hasSyncs && wanted.every(({ name, partitions }) => sizeOf(name) >= partitions.length)
-    this.#topics = wanted.map(({ name }) => name).filter((name) => sizeOf(name) > 0)
-    const inOrder = wanted.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    this.isComplete = hasSyncs && desired.every(({ name, partitions }) => sizeOf(name) >= partitions.length)
+    this.#topics = desired.map(({ name }) => name).filter((name) => sizeOf(name) > 0)
+    const inOrder = desired.toSorted((a, b) => (a.name < b.name ? -1 : 1))
     return inOrder.flatMap(({ name, partitions }) =>
       partitions.slice(0, sizeOf(name)).map(({ index }) => keyOf({ topic: name, partition: index })),
     )
@@ -69,11 +69,11 @@ export class RemoteTopics {
           .filter(({ source }) => source === 'topic')
           .map((one) => [one.name, one.value]),
       )
-      const wanted = this.#wanted(entries)
-      const set = Object.fromEntries(Object.entries(wanted).filter(([key, value]) => own.get(key) !== value))
-      const reset = entries.map((one) => one.name).filter((key) => own.has(key) && !(key in wanted))
+      const desired = this.#desiredConfigs(entries)
+      const set = Object.fromEntries(Object.entries(desired).filter(([key, value]) => own.get(key) !== value))
+      const reset = entries.map((one) => one.name).filter((key) => own.has(key) && !(key in desired))
       if (Object.keys(set).length + reset.length === 0) continue
-      await this.#tried(message, name, configs.change({ type: 'topic', name }, { set, reset }, this.#clusters.call))
+      await this.#tryOrWarn(message, name, configs.change({ type: 'topic', name }, { set, reset }, this.#clusters.call))
     }
   }
 
@@ -101,7 +101,7 @@ export class RemoteTopics {
     const withoutAuthorizer = (error: KafkaError): void => {
       if (error.code !== 'SECURITY_DISABLED') throw error
     }
-    await this.#tried('ACLs are not copied', '*', sync().catch(withoutAuthorizer))
+    await this.#tryOrWarn('ACLs are not copied', '*', sync().catch(withoutAuthorizer))
   }
 
   async #prepareSyncs(): Promise<boolean> {
@@ -109,7 +109,7 @@ export class RemoteTopics {
     if (!config['emit.offset-syncs.enabled'] || this.isComplete) return true
     const [side, name] = [config['offset-syncs.topic.location'] as Side, offsetSyncsTopic(config)]
     const preparing = this.#clusters.prepare(side, name, config['offset-syncs.topic.replication.factor'])
-    return await this.#tried('the offsets of groups cannot be translated', name, preparing)
+    return await this.#tryOrWarn('the offsets of groups cannot be translated', name, preparing)
   }
 
   async #create(topics: readonly TopicInfo[]): Promise<{ name: string; partitions: number }[]> {
@@ -119,18 +119,18 @@ export class RemoteTopics {
       topics.map(({ name }) => name),
       message,
     )
-    const wanted = topics
+    const desired = topics
       .filter(({ name }) => configs.has(name))
       .map(({ name, partitions }) => ({
         name: this.#remote(name),
         partitions: partitions.length,
         replicationFactor: this.#config['replication.factor'],
-        configs: this.#wanted(configs.get(name)!),
+        configs: this.#desiredConfigs(configs.get(name)!),
       }))
-    if (wanted.length === 0) return []
-    const { failed } = await partial((await this.#clusters.admin('target')).topics.create(wanted, this.#clusters.call))
+    if (desired.length === 0) return []
+    const { failed } = await partial((await this.#clusters.admin('target')).topics.create(desired, this.#clusters.call))
     for (const [name, error] of failed) this.#warn(message, name, error)
-    return wanted.filter(({ name }) => !failed.has(name))
+    return desired.filter(({ name }) => !failed.has(name))
   }
 
   /** The configs that may be copied, by topic. */
@@ -145,7 +145,7 @@ export class RemoteTopics {
     return new Map(succeeded.map(({ name, entries }) => [name, entries.filter(counts)]))
   }
 
-  #wanted(entries: readonly ConfigEntry[]): Record<string, string> {
+  #desiredConfigs(entries: readonly ConfigEntry[]): Record<string, string> {
     const set = entries.filter(({ source }) => source !== 'default' || this.#config['use.defaults.from'] === 'source')
     return Object.fromEntries(set.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
   }
@@ -155,7 +155,7 @@ export class RemoteTopics {
   }
 
   /** A problem with one topic does not hold up the others. */
-  async #tried(message: string, topic: string, work: Promise<unknown>): Promise<boolean> {
+  async #tryOrWarn(message: string, topic: string, work: Promise<unknown>): Promise<boolean> {
     try {
       await work
       return true

@@ -4,7 +4,7 @@ import { implemented, noEffect, type OtherSettings, refused } from '../../config
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceRecord } from '../../connector.ts'
 import { clients, consumerConfig, producerConfig, ROLES } from '../../worker/client-settings.ts'
-import { problemOfPatterns } from '../../worker/topic-creation.ts'
+import { validatePatterns } from '../../worker/topic-creation.ts'
 
 export const PACKAGE = 'org.apache.kafka.connect.mirror.'
 
@@ -16,10 +16,10 @@ export const AS_BYTES: Pick<SourceRecord, 'partition' | 'keySchema' | 'valueSche
   offset: { offset: 0 },
 }
 
-const patterns = (doc: string, byDefault: string): ConfigKey<readonly string[]> =>
-  list(doc, { default: byDefault.split(' '), check: problemOfPatterns })
-const replicas = (what: string, byDefault: number): ConfigKey<number> =>
-  int(`The replication factor of ${what}. -1: the default of the cluster.`, { default: byDefault })
+const patterns = (doc: string, defaultValue: string): ConfigKey<readonly string[]> =>
+  list(doc, { default: defaultValue.split(' '), check: validatePatterns })
+const replicas = (what: string, defaultValue: number): ConfigKey<number> =>
+  int(`The replication factor of ${what}. -1: the default of the cluster.`, { default: defaultValue })
 
 type Periodic<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}.interval.seconds`, number>
 
@@ -161,33 +161,33 @@ export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
 }
 
 const CONNECTION = ['bootstrap.servers', 'security.protocol', 'client.id', 'request.timeout.ms', 'sasl.*', 'ssl.*']
-const TUNED = { producer: producerConfig, consumer: consumerConfig, admin: {} }
+const CLIENT_CONFIGS = { producer: producerConfig, consumer: consumerConfig, admin: {} }
 /** The consumers of the connectors are in no group, and create no topics. */
-export const OF_GROUPS: RegExp = /^(group|partition|max\.poll|session|heartbeat|allow)\./
+export const GROUP_SETTINGS: RegExp = /^(group|partition|max\.poll|session|heartbeat|allow)\./
 
 /** `source.consumer.NAME` overrides `consumer.NAME`, which overrides `source.cluster.NAME`. */
-const ofClients = ROLES.flatMap((role): OtherSettings[] => {
+const clientSettings = ROLES.flatMap((role): OtherSettings[] => {
   const inAll = (names: readonly string[]): string[] =>
     ['', 'source.', 'target.'].flatMap((side) => names.map((name) => `${side}${role}.${name}`))
-  const tuned = Object.keys(TUNED[role])
+  const tuned = Object.keys(CLIENT_CONFIGS[role])
   const others = clients[role].otherSettings!.filter(({ names }) => !CONNECTION.includes(names[0]!))
   return [
     implemented(`Settings of the connector's own ${role}, as for the clients of a task.`, [
-      ...inAll([...CONNECTION, ...tuned.filter((name) => !OF_GROUPS.test(name))]),
+      ...inAll([...CONNECTION, ...tuned.filter((name) => !GROUP_SETTINGS.test(name))]),
     ]),
     ...others.filter(({ use }) => use === 'refused').map((one) => ({ ...one, names: inAll(one.names) })),
     noEffect(
       'The client chooses these itself.',
       inAll([
         ...others.flatMap(({ use, names }) => (use === 'refused' ? [] : names)),
-        ...tuned.filter((name) => OF_GROUPS.test(name)),
+        ...tuned.filter((name) => GROUP_SETTINGS.test(name)),
       ]),
     ),
   ]
 })
 
-const onlyDefault = (name: string, byDefault: string): OtherSettings =>
-  refused('The worker runs no Java classes.', [name], [byDefault])
+const onlyDefault = (name: string, defaultValue: string): OtherSettings =>
+  refused('The worker runs no Java classes.', [name], [defaultValue])
 
 /** The three connectors accept the settings of each other, because one file configures all of them. */
 export const otherMirrorSettings: readonly OtherSettings[] = [
@@ -195,7 +195,7 @@ export const otherMirrorSettings: readonly OtherSettings[] = [
     'The connections, with PEM files, and PLAIN or SCRAM. Without its brokers, the target is the cluster of the worker.',
     ['source', 'target'].flatMap((side) => CONNECTION.map((name) => `${side}.cluster.${name}`)),
   ),
-  ...ofClients,
+  ...clientSettings,
   implemented('The connector sets them for each task.', [
     'task.assigned.partitions',
     'task.assigned.groups',

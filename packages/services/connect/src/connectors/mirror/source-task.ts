@@ -6,12 +6,12 @@ import type { SourceContext, SourceProgress } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
-import { chunksOf, MAX_CHUNK_BYTES, type Piece } from './chunks.ts'
+import { chunksOf, MAX_CHUNK_BYTES, type PartitionBatch } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
 import { writeOffsetSync } from './formats.ts'
 import { offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
-import { assigned } from './rounds.ts'
+import { assignedItems } from './scheduling.ts'
 import type { CopyConfig } from './settings.ts'
 
 export const PARTITIONS = 'task.assigned.partitions'
@@ -21,7 +21,7 @@ const RETRY_MS = 30_000
 type Context = SourceContext<ConfigDefOf<CopyConfig>> & ReadContext
 type Chunk = readonly (RawRecords | SourceProgress)[]
 
-interface Place extends TopicPartition {
+interface PartitionState extends TopicPartition {
   /** The source partition under which Apache Kafka stores the offset of the last copied record. */
   readonly source: Fields
   /** The offset of the next record. null if nothing was copied yet. */
@@ -31,14 +31,14 @@ interface Place extends TopicPartition {
 export async function* copy(context: Context): AsyncIterable<Chunk> {
   const { signal, reportRetry, kafka } = context
   await using clusters = new Clusters(context)
-  const syncs = await syncWriterOf(context, clusters)
+  const syncs = await createSyncWriter(context, clusters)
   const task = new MirrorSourceTask(context, clusters, syncs)
   try {
     for (let retries = 0; !signal.aborted; retries++) {
       try {
-        const [places, gaps] = await task.findStarts()
+        const [states, gaps] = await task.findStarts()
         if (gaps.length > 0) yield gaps
-        for await (const chunk of task.read(await clusters.kafka('source', 'consumer'), places)) {
+        for await (const chunk of task.read(await clusters.kafka('source', 'consumer'), states)) {
           retries = 0
           yield chunk
         }
@@ -57,7 +57,7 @@ export async function* copy(context: Context): AsyncIterable<Chunk> {
 }
 
 /** A lost sync makes translations less exact, but not wrong. So the copy does not wait for them. */
-async function syncWriterOf(context: Context, clusters: Clusters): Promise<OffsetSyncWriter | null> {
+async function createSyncWriter(context: Context, clusters: Clusters): Promise<OffsetSyncWriter | null> {
   const { config, kafka, logger, signal } = context
   if (!config['emit.offset-syncs.enabled']) return null
   const producer = await clusters.producer(config['offset-syncs.topic.location'] as Side)
@@ -79,53 +79,53 @@ class MirrorSourceTask {
   readonly #context: Context
   readonly #clusters: Clusters
   readonly #syncs: OffsetSyncWriter | null
-  readonly #places = new Map<string, Place>()
+  readonly #states = new Map<string, PartitionState>()
 
   constructor(context: Context, clusters: Clusters, syncs: OffsetSyncWriter | null) {
     this.#context = context
     this.#clusters = clusters
     this.#syncs = syncs
-    for (const key of assigned(context.props, PARTITIONS)) {
+    for (const key of assignedItems(context.props, PARTITIONS)) {
       const dash = key.lastIndexOf('-')
       const from = { topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) }
       const source = { cluster: context.config['source.cluster.alias'], partition: from.partition, topic: from.topic }
       const last = Number(context.offsetOf(source)?.['offset'] ?? -1)
-      this.#places.set(key, { ...from, source, next: last < 0 ? null : last + 1 })
+      this.#states.set(key, { ...from, source, next: last < 0 ? null : last + 1 })
     }
   }
 
   /** Resolves to the readable partitions, and to reports of records that were deleted before being copied. */
-  async findStarts(): Promise<[Place[], Chunk]> {
+  async findStarts(): Promise<[PartitionState[], Chunk]> {
     const { logger, reportRetry } = this.#context
     const { offsets } = await this.#clusters.admin('source')
-    const all = Array.from(this.#places.values(), ({ topic, partition }) => ({ topic, partition }))
+    const all = Array.from(this.#states.values(), ({ topic, partition }) => ({ topic, partition }))
     const starts = await partial(offsets.list(all, 'start', this.#clusters.call))
     const ends = await partial(offsets.list(all, 'end', this.#clusters.call))
     const [failure] = [...starts.failed.values(), ...ends.failed.values()]
     reportRetry(failure === undefined ? null : `a partition of the source cannot be read: ${failure.message}`)
     const endOf = new Map(ends.succeeded.map((one) => [keyOf(one), one.offset]))
     const { autoOffsetReset = 'earliest' } = this.#clusters.fetchOptions('source')
-    const [places, gaps]: [Place[], Chunk[number][]] = [[], []]
+    const [states, gaps]: [PartitionState[], Chunk[number][]] = [[], []]
     for (const { offset: start, ...from } of starts.succeeded) {
-      const [place, end] = [this.#places.get(keyOf(from))!, endOf.get(keyOf(from))]
+      const [state, end] = [this.#states.get(keyOf(from))!, endOf.get(keyOf(from))]
       if (end === undefined) continue
-      if (place.next === null && autoOffsetReset === 'none')
+      if (state.next === null && autoOffsetReset === 'none')
         throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
-      if (place.next === null && autoOffsetReset === 'latest') place.next = end
-      if (place.next !== null && place.next > end) {
-        const about = { topic: from.topic, partition: from.partition, copiedTo: place.next, end }
+      if (state.next === null && autoOffsetReset === 'latest') state.next = end
+      if (state.next !== null && state.next > end) {
+        const about = { topic: from.topic, partition: from.partition, copiedTo: state.next, end }
         logger.log('warn', 'a partition of the source ends before the copy, so it is copied from its start', about)
-        place.next = start
+        state.next = start
       }
-      if ((place.next ?? 0) < start) gaps.push(...this.#lost(place, start))
-      place.next = Math.max(place.next ?? 0, start)
-      places.push(place)
+      if ((state.next ?? 0) < start) gaps.push(...this.#reportLoss(state, start))
+      state.next = Math.max(state.next ?? 0, start)
+      states.push(state)
     }
-    return [places, gaps]
+    return [states, gaps]
   }
 
   /** The report is committed with the offset after the gap, so exactly-once also applies to it. */
-  #lost({ topic, partition, source, next }: Place, start: number): Chunk {
+  #reportLoss({ topic, partition, source, next }: PartitionState, start: number): Chunk {
     const { config, logger, kafka } = this.#context
     const [cluster, reports] = [config['source.cluster.alias'], config['ottla.lost.records.topic']]
     // Most topics predate their flow. Records deleted before then count as lost only if reports are enabled.
@@ -147,13 +147,13 @@ class MirrorSourceTask {
   }
 
   /** If some assigned partitions are unreadable, returns after a while so that they are retried. */
-  async *read(source: Kafka, places: readonly Place[]): AsyncIterable<Chunk> {
+  async *read(source: Kafka, states: readonly PartitionState[]): AsyncIterable<Chunk> {
     const { signal, kafka } = this.#context
     const options = { ...this.#clusters.fetchOptions('source'), autoOffsetReset: 'none', isTraced: false } as const
     await using consumer = source.consumer({ ...options, bufferBytes: 4 * MAX_CHUNK_BYTES })
-    consumer.assign(places.map(({ topic, partition, next }) => ({ topic, partition, offset: next! })))
+    consumer.assign(states.map(({ topic, partition, next }) => ({ topic, partition, offset: next! })))
     const stop = (): void => consumer.stop()
-    const timer = places.length < this.#places.size ? kafka.engine.world.clock.schedule(RETRY_MS, stop) : null
+    const timer = states.length < this.#states.size ? kafka.engine.world.clock.schedule(RETRY_MS, stop) : null
     signal.addEventListener('abort', stop)
     if (signal.aborted) stop()
     const run: Parameters<typeof chunksOf>[1] = (add) => consumer.run({ eachBatch: ({ records }) => add(records) })
@@ -165,16 +165,16 @@ class MirrorSourceTask {
     }
   }
 
-  #raw({ records, bytes }: Piece): RawRecords {
+  #raw({ records, bytes }: PartitionBatch): RawRecords {
     const last = records.at(-1)!
-    const place = this.#places.get(keyOf(last))!
+    const state = this.#states.get(keyOf(last))!
     const [topic, { offset }] = [remoteName(this.#context.config, last.topic), last]
-    place.next = offset + 1
-    const onPlaced: RawRecords['onPlaced'] = (copied, placed) => {
+    state.next = offset + 1
+    const onAcknowledged: RawRecords['onAcknowledged'] = (copied, metadata) => {
       // A transformation may have sent the record elsewhere.
-      if (placed[0]!.topic === topic && placed[0]!.partition === place.partition)
-        this.#syncs?.add(place, copied, placed)
+      if (metadata[0]!.topic === topic && metadata[0]!.partition === state.partition)
+        this.#syncs?.add(state, copied, metadata)
     }
-    return { topic, records, bytes, source: place.source, offset: { offset }, onPlaced }
+    return { topic, records, bytes, source: state.source, offset: { offset }, onAcknowledged }
   }
 }

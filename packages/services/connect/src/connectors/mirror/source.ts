@@ -1,14 +1,14 @@
 /** Replicates topics from another cluster. The connector syncs topic metadata, and its tasks copy the records. */
 import type { Connector } from '../../connector.ts'
 import { clusterSource } from '../../worker/cluster-source.ts'
-import { Clusters, problemsOfClusters, settingsOf } from './clusters.ts'
+import { Clusters, settingsOf, validateClusters } from './clusters.ts'
 import { RemoteTopics } from './remote-topics.ts'
-import { divided, rounds } from './rounds.ts'
+import { assignRoundRobin, dueJobs } from './scheduling.ts'
 import { copyConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
 import { copy, PARTITIONS } from './source-task.ts'
 
 /** A topic that could not be created is tried again after this time, even if `refresh.topics` takes longer. */
-const REPAIR_MS = 10_000
+const CREATE_RETRY_MS = 10_000
 
 export const mirrorSource: Connector = clusterSource({
   class: `${PACKAGE}MirrorSourceConnector`,
@@ -18,7 +18,7 @@ export const mirrorSource: Connector = clusterSource({
   validate: async (config, props) => {
     const isolation = settingsOf(props, 'source', 'consumer')['isolation.level']?.trim().toLowerCase()
     if (props['exactly.once.support'] !== 'required' || isolation === 'read_committed')
-      return await problemsOfClusters(props, config.enabled)
+      return await validateClusters(props, config.enabled)
     return { 'exactly.once.support': 'Set consumer.isolation.level=read_committed, or aborted records are copied' }
   },
   async *plan(context) {
@@ -30,13 +30,13 @@ export const mirrorSource: Connector = clusterSource({
     await using clusters = new Clusters(context)
     const topics = new RemoteTopics(config, clusters, context.logger)
     const intervals = {
-      repair: REPAIR_MS,
+      repair: CREATE_RETRY_MS,
       refresh: intervalMs(config, 'refresh.topics'),
       configs: intervalMs(config, 'sync.topic.configs'),
       acls: intervalMs(config, 'sync.topic.acls'),
     }
-    for await (const due of rounds(kafka.engine.world.clock, signal, intervals)) {
-      if (due.has('refresh') || !topics.isComplete) yield divided(PARTITIONS, await topics.refresh(), maxTasks)
+    for await (const due of dueJobs(kafka.engine.world.clock, signal, intervals)) {
+      if (due.has('refresh') || !topics.isComplete) yield assignRoundRobin(PARTITIONS, await topics.refresh(), maxTasks)
       if (due.has('configs')) await topics.syncConfigs()
       if (due.has('acls')) await topics.syncAcls()
     }

@@ -2,12 +2,12 @@
 import type * as mongodb from 'mongodb'
 import { type ConfigKey, password } from '../../config/key.ts'
 import { allowedPath } from '../../worker/allowlist.ts'
-import { installed } from '../installed.ts'
+import { importOptional } from '../import-optional.ts'
 
 export type Driver = typeof mongodb
 
 /** The server selection timeout. The URI can override it. */
-const SERVER_WAIT_MS = 5000
+const SERVER_SELECTION_TIMEOUT_MS = 5000
 const ADDRESS = /^(mongodb(?:\+srv)?:\/\/)(?:.*@)?([^/?@]+)(?:\/([^?]*))?/
 
 export const uriKey: ConfigKey<string> = password('The address of the servers, maybe with a name and a password.', {
@@ -16,23 +16,23 @@ export const uriKey: ConfigKey<string> = password('The address of the servers, m
 })
 
 /** `servers` contains no credentials. */
-export function partsOf(uri: string): { readonly servers: string; readonly database: string } {
+export function parseUri(uri: string): { readonly servers: string; readonly database: string } {
   const [, scheme = '', hosts = '', database = ''] = ADDRESS.exec(uri) ?? []
   return { servers: scheme + hosts.toLowerCase(), database: decodeURIComponent(database) }
 }
 
 export async function loadDriver(): Promise<Driver> {
-  return (await installed('mongodb', 'MongoDB')) as Driver
+  return (await importOptional('mongodb', 'MongoDB')) as Driver
 }
 
 /** The client connects with its first command. */
-export function clientOf({ MongoClient }: Driver, uri: string): mongodb.MongoClient {
+export function createClient({ MongoClient }: Driver, uri: string): mongodb.MongoClient {
   // The driver reads the files that parameters such as `tlsCAFile` name.
   const parameters = new URLSearchParams(uri.slice(uri.indexOf('?') + 1))
   for (const [name, file] of parameters) if (/^tls\w+file$/i.test(name)) allowedPath(file)
   return new MongoClient(
     uri,
-    /serverSelectionTimeoutMS=/i.test(uri) ? {} : { serverSelectionTimeoutMS: SERVER_WAIT_MS },
+    /serverSelectionTimeoutMS=/i.test(uri) ? {} : { serverSelectionTimeoutMS: SERVER_SELECTION_TIMEOUT_MS },
   )
 }
 
@@ -43,9 +43,9 @@ export function isRetriable(
 ): boolean {
   const { errorResponse } = error as { readonly errorResponse?: unknown }
   // A bulk write wraps network errors.
-  const isAway = [error, errorResponse].some(
+  const isUnreachable = [error, errorResponse].some(
     (one) => one instanceof MongoNetworkError || one instanceof MongoServerSelectionError,
   )
   const labels = error instanceof MongoError ? error.errorLabels : []
-  return isAway || labels.includes('RetryableWriteError') || labels.includes('ResumableChangeStreamError')
+  return isUnreachable || labels.includes('RetryableWriteError') || labels.includes('ResumableChangeStreamError')
 }

@@ -1,6 +1,6 @@
 import * as driver from 'mongodb'
 import { expect, it } from 'vitest'
-import { documentsOf, jsonOf } from './json.ts'
+import { jsonOf, parseDocuments } from './json.ts'
 
 const { Binary, Decimal128, Double, Int32, Long, ObjectId, Timestamp } = driver
 const DOCUMENT = {
@@ -18,7 +18,7 @@ const DOCUMENT = {
 }
 
 it.each(['DefaultJson', 'ExtendedJson'] as const)('%s keeps all types', (formatter) => {
-  expect(documentsOf(driver, jsonOf(driver, DOCUMENT, formatter))).toEqual(DOCUMENT)
+  expect(parseDocuments(driver, jsonOf(driver, DOCUMENT, formatter))).toEqual(DOCUMENT)
 })
 
 it('SimplifiedJson is for programs that do not know MongoDB', () => {
@@ -28,7 +28,7 @@ it('SimplifiedJson is for programs that do not know MongoDB', () => {
 })
 
 it('an integer that is too large for 64 bits keeps its size and its sign', () => {
-  expect(documentsOf(driver, '[18446744073709551615, 9223372036854775807]')).toEqual([
+  expect(parseDocuments(driver, '[18446744073709551615, 9223372036854775807]')).toEqual([
     new Double(2 ** 64),
     Long.MAX_VALUE,
   ])

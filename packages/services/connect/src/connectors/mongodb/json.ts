@@ -16,7 +16,7 @@ export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): st
   if (value instanceof driver.Double) return doubleOf(value.value, formatter)
   const isOwn = value instanceof driver.BSON.BSONValue || value instanceof Date
   if (isOwn && formatter !== 'ExtendedJson') {
-    const short = formatter === 'DefaultJson' ? strict(driver, value) : simplified(driver, value)
+    const short = formatter === 'DefaultJson' ? toStrictJson(driver, value) : toSimplifiedJson(driver, value)
     if (short !== null) return short
   }
   const fields = isOwn ? driver.BSON.EJSON.serialize(value, { relaxed: false }) : value
@@ -26,7 +26,7 @@ export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): st
 }
 
 /** Returns null if the Extended JSON form applies. */
-function strict({ Int32, Binary, BSONRegExp }: Driver, value: object): string | null {
+function toStrictJson({ Int32, Binary, BSONRegExp }: Driver, value: object): string | null {
   if (value instanceof Int32) return String(value.value)
   if (value instanceof Date) return `{"$date": ${value.getTime()}}`
   if (value instanceof BSONRegExp) return `{"$regex": ${JSON.stringify(value.pattern)}, "$options": "${value.options}"}`
@@ -34,7 +34,10 @@ function strict({ Int32, Binary, BSONRegExp }: Driver, value: object): string | 
   return `{"$binary": "${value.toString('base64')}", "$type": "${value.sub_type.toString(16).toUpperCase().padStart(2, '0')}"}`
 }
 
-function simplified({ Int32, Long, Timestamp, Binary, Decimal128, ObjectId }: Driver, value: object): string | null {
+function toSimplifiedJson(
+  { Int32, Long, Timestamp, Binary, Decimal128, ObjectId }: Driver,
+  value: object,
+): string | null {
   if (value instanceof Int32 || (value instanceof Long && !(value instanceof Timestamp))) return value.toString()
   if (value instanceof Date) return `"${value.toISOString().replace(/\.?0*Z$/, 'Z')}"`
   if (value instanceof Binary) return `"${value.toString('base64')}"`
@@ -52,7 +55,7 @@ function doubleOf(number: number, formatter: Formatter): string {
 }
 
 /** Reads all three forms. Throws a DataError. */
-export function documentsOf(driver: Driver, text: string): unknown {
+export function parseDocuments(driver: Driver, text: string): unknown {
   const { Double, Int32, Long } = driver
   try {
     const json = parseJsonNumbers(text, (value, source) => {
@@ -62,7 +65,7 @@ export function documentsOf(driver: Driver, text: string): unknown {
       const long = Long.fromString(source)
       return long.toString() === source ? long : new Double(value)
     })
-    return typed(driver, json)
+    return reviveTypes(driver, json)
   } catch (error) {
     throw new DataError(`the text is not JSON for MongoDB: ${(error as Error).message}`)
   }
@@ -71,16 +74,16 @@ export function documentsOf(driver: Driver, text: string): unknown {
 /** The names of types in Extended JSON. */
 const TYPE = /^\$(?:oid|date|number\w+|binary|uuid|timestamp|regularExpression|symbol|code|minKey|maxKey)$/
 
-function typed(driver: Driver, json: unknown): unknown {
+function reviveTypes(driver: Driver, json: unknown): unknown {
   const { BSON, Binary } = driver
-  if (Array.isArray(json)) return json.map((one) => typed(driver, one))
+  if (Array.isArray(json)) return json.map((one) => reviveTypes(driver, one))
   if (!isFields(json) || json instanceof BSON.BSONValue) return json
   const { $date, $binary, $type, $regex, $options } = json
   if ($date instanceof BSON.BSONValue) return new Date(Number($date))
   if (typeof $binary === 'string') return Binary.createFromBase64($binary, Number.parseInt($type as string, 16))
   if (typeof $regex === 'string' && typeof $options === 'string') return new BSON.BSONRegExp($regex, $options)
   if (!TYPE.test(Object.keys(json)[0] ?? '')) {
-    return Object.fromEntries(Object.entries(json).map(([name, one]) => [name, typed(driver, one)]))
+    return Object.fromEntries(Object.entries(json).map(([name, one]) => [name, reviveTypes(driver, one)]))
   }
   return BSON.EJSON.parse(BSON.EJSON.stringify(json as mongodb.Document), { relaxed: false }) as unknown
 }

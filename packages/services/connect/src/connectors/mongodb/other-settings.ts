@@ -88,7 +88,7 @@ export const otherMongoSourceSettings: readonly OtherSettings[] = [
   ),
 ]
 
-export function problemOfTolerance(props: Props): Readonly<Record<string, string>> {
+export function validateTolerance(props: Props): Readonly<Record<string, string>> {
   const { 'errors.tolerance': common = 'none', 'mongo.errors.tolerance': own = common } = props
   return own.toLowerCase() === common ? {} : { 'mongo.errors.tolerance': 'Set errors.tolerance to the same value' }
 }

@@ -8,7 +8,7 @@ import { fieldOf, LogicalType, type Schema } from '../../data/schema.ts'
 import { entriesOf, isFields, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import type { Driver } from './connection.ts'
-import { documentsOf } from './json.ts'
+import { parseDocuments } from './json.ts'
 import { type MongoSinkConfig, strategyOf } from './sink-config.ts'
 
 export type Write = AnyBulkWriteOperation
@@ -21,14 +21,14 @@ export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRec
     if (isEvent || !config['delete.on.null.values']) return null
     const whole = key()
     const isWhole = strategyOf(config['document.id.strategy']) === 'FullKey' || !('_id' in whole)
-    return { deleteOne: { filter: exactly({ _id: isWhole ? whole : (whole['_id'] as unknown) }) } }
+    return { deleteOne: { filter: equalityFilter({ _id: isWhole ? whole : (whole['_id'] as unknown) }) } }
   }
   const value = documentOf(driver, record.value, record.valueSchema, 'value')
   if (isEvent) return writeOfEvent(value)
   const { _id: given, ...fields } = value
   const isKept = given !== undefined && !config['document.id.strategy.overwrite.existing']
   const _id: unknown = isKept ? given : idOf(driver, config, record, key, value)
-  const filter = exactly({ _id })
+  const filter = equalityFilter({ _id })
   const document: Document = { _id, ...fields }
   switch (strategyOf(config['writemodel.strategy'])) {
     case 'InsertOneDefault':
@@ -51,14 +51,14 @@ export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRec
           'ReplaceOneBusinessKeyStrategy needs an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing',
         )
       }
-      return { replaceOne: { filter: exactly(_id), replacement: fields, upsert: true } }
+      return { replaceOne: { filter: equalityFilter(_id), replacement: fields, upsert: true } }
     default:
       return { replaceOne: { filter, replacement: document, upsert: true } }
   }
 }
 
 /** Prevents a record from injecting operators such as `$ne` into a filter. */
-function exactly(fields: Document): Document {
+function equalityFilter(fields: Document): Document {
   return Object.fromEntries(Object.entries(fields).map(([name, value]: [string, unknown]) => [name, { $eq: value }]))
 }
 
@@ -115,7 +115,7 @@ function writeOfEvent(event: Document): Write | null {
     throw new DataError('the value is not an event of a change stream, because it has no operationType')
   if (!['insert', 'replace', 'update', 'delete'].includes(operationType)) return null
   if (!('_id' in documentKey)) throw new DataError('the event has no documentKey with an _id')
-  const filter = exactly(documentKey)
+  const filter = equalityFilter(documentKey)
   if (operationType === 'delete') return { deleteOne: { filter } }
   if (isFields(fullDocument)) return { replaceOne: { filter, replacement: fullDocument, upsert: true } }
   const { updatedFields, removedFields, truncatedArrays = [] } = updateDescription
@@ -135,7 +135,8 @@ function writeOfEvent(event: Document): Write | null {
 /** A string is JSON, and bytes are BSON. */
 function documentOf(driver: Driver, value: unknown, schema: Schema | null, part: string): Document {
   if (value instanceof Uint8Array) return driver.BSON.deserialize(value, { promoteValues: false, bsonRegExp: true })
-  const document = typeof value === 'string' ? documentsOf(driver, value) : bsonOf(driver, value, schema ?? undefined)
+  const document =
+    typeof value === 'string' ? parseDocuments(driver, value) : bsonOf(driver, value, schema ?? undefined)
   if (isFields(document) && !(document instanceof driver.BSON.BSONValue)) return document
   throw new DataError(
     `the ${part} must have fields, but it is ${kindOf(value)}. The transformation HoistField puts it into a field`,

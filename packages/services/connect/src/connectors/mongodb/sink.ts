@@ -3,14 +3,14 @@
 import type { Collection, WriteError } from 'mongodb'
 import { type Connector, type SinkContext, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
-import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
-import { otherMongoSinkSettings, problemOfTolerance } from './other-settings.ts'
+import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
+import { otherMongoSinkSettings, validateTolerance } from './other-settings.ts'
 import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
 import { type Write, writeOf } from './sink-writes.ts'
 
 type Reject = SinkContext<typeof mongoSinkConfig>['reject']
 
-interface Planned {
+interface PlannedWrite {
   readonly record: SinkRecord
   readonly write: Write
 }
@@ -20,15 +20,15 @@ export const mongoSink: Connector = sinkConnector({
   version: '1.0.0',
   config: mongoSinkConfig,
   otherSettings: otherMongoSinkSettings,
-  validate: (_config, props) => problemOfTolerance(props),
+  validate: (_config, props) => validateTolerance(props),
   open: async ({ config, props, reject }) => {
     const driver = await loadDriver()
-    const client = clientOf(driver, config['connection.uri'])
+    const client = createClient(driver, config['connection.uri'])
     return {
       write: async (all) => {
         for (const [topic, records] of Map.groupBy(all, (record) => record.topic)) {
           const own = configOfTopic(props, topic)
-          const planned: Planned[] = []
+          const planned: PlannedWrite[] = []
           for (const record of records) {
             try {
               const write = writeOf(driver, own, record)
@@ -49,7 +49,7 @@ export const mongoSink: Connector = sinkConnector({
 async function writeAll(
   driver: Driver,
   collection: Collection,
-  planned: readonly Planned[],
+  planned: readonly PlannedWrite[],
   reject: Reject,
 ): Promise<void> {
   for (let rest = planned; rest.length > 0; ) {

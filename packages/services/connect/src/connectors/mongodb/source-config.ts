@@ -107,12 +107,12 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
 }
 
 /** The keys of `topic.namespace.map` are names. Patterns are not supported. */
-export function problemsOfMongoSource(config: MongoSourceConfig): Readonly<Record<string, string>> {
+export function validateMongoSourceConfig(config: MongoSourceConfig): Readonly<Record<string, string>> {
   if (config.database === '' && config.collection !== '') return { database: 'Name the database of the collection' }
-  if (!Object.keys(namesOf(config)).some((name) => name.startsWith('/'))) return {}
+  if (!Object.keys(parseNamespaceMap(config)).some((name) => name.startsWith('/'))) return {}
   return { 'topic.namespace.map': 'Ottla does not support patterns here. Use the transformation RegexRouter' }
 }
 
-export function namesOf(config: MongoSourceConfig): Readonly<Record<string, string>> {
+export function parseNamespaceMap(config: MongoSourceConfig): Readonly<Record<string, string>> {
   return JSON.parse(config['topic.namespace.map'].trim() || '{}') as Record<string, string>
 }

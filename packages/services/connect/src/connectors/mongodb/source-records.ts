@@ -3,9 +3,9 @@ import type { Document } from 'mongodb'
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
-import { type Driver, partsOf } from './connection.ts'
+import { type Driver, parseUri } from './connection.ts'
 import { type Formatter, jsonOf } from './json.ts'
-import { type MongoSourceConfig, namesOf } from './source-config.ts'
+import { type MongoSourceConfig, parseNamespaceMap } from './source-config.ts'
 
 const TEXT: Schema = { type: 'string' }
 const BYTES: Schema = { type: 'bytes' }
@@ -28,9 +28,9 @@ export class MongoRecords {
     const { 'connection.uri': uri, database, collection } = config
     this.#driver = driver
     this.#config = config
-    this.#names = new Map(Object.entries(namesOf(config)))
-    const place = `${partsOf(uri).servers}/${database}${collection === '' ? '' : `.${collection}`}`
-    this.source = { ns: config['offset.partition.name'] || place }
+    this.#names = new Map(Object.entries(parseNamespaceMap(config)))
+    const namespace = `${parseUri(uri).servers}/${database}${collection === '' ? '' : `.${collection}`}`
+    this.source = { ns: config['offset.partition.name'] || namespace }
   }
 
   /** `token` is the change stream's resume token. */
@@ -49,13 +49,13 @@ export class MongoRecords {
     const value = isBare ? (fullDocument ?? null) : document
     if (topic === '' || (value === null && !isTombstone)) return progress
     const keyDocument = (config['change.stream.document.key.as.key'] ? documentKey : undefined) ?? { _id }
-    const [key, keySchema] = this.#written(keyDocument, config['output.format.key'])
+    const [key, keySchema] = this.#serialize(keyDocument, config['output.format.key'])
     if (value === null) return { ...progress, topic, key, keySchema, value }
-    const [written, valueSchema] = this.#written(value, config['output.format.value'])
+    const [written, valueSchema] = this.#serialize(value, config['output.format.value'])
     return { ...progress, topic, key, keySchema, value: written, valueSchema }
   }
 
-  #written(document: Document, format: string): readonly [unknown, Schema] {
+  #serialize(document: Document, format: string): readonly [unknown, Schema] {
     if (format === 'bson') return [Buffer.from(this.#driver.BSON.serialize(document)), BYTES]
     return [jsonOf(this.#driver, document, this.#config['output.json.formatter'].split('.').at(-1) as Formatter), TEXT]
   }

@@ -10,11 +10,11 @@ import {
   sourceConnector,
 } from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
-import { reconnecting } from '../reconnect.ts'
-import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
-import { documentsOf } from './json.ts'
-import { otherMongoSourceSettings, problemOfTolerance } from './other-settings.ts'
-import { type MongoSourceConfig, mongoSourceConfig, problemsOfMongoSource } from './source-config.ts'
+import { withReconnect } from '../reconnect.ts'
+import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
+import { parseDocuments } from './json.ts'
+import { otherMongoSourceSettings, validateTolerance } from './other-settings.ts'
+import { type MongoSourceConfig, mongoSourceConfig, validateMongoSourceConfig } from './source-config.ts'
 import { MongoRecords } from './source-records.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
@@ -22,9 +22,9 @@ type Records = readonly (SourceRecord | SourceProgress)[]
 /** Preserves the BSON types of numbers and regular expressions. */
 const EXACT = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
 /** Bounds how long a stopping task waits for the server. */
-const LONGEST_AWAIT_MS = 1000
+const MAX_AWAIT_MS = 1000
 const HISTORY_LOST = 286
-const OWN_DATABASES: readonly string[] = ['admin', 'config', 'local']
+const SYSTEM_DATABASES: readonly string[] = ['admin', 'config', 'local']
 
 export const NO_REPLICA_SET =
   'MongoDB has change streams only in a replica set. Start the server with --replSet rs0, and run rs.initiate() once'
@@ -34,11 +34,11 @@ export const mongoSource: Connector = sourceConnector({
   version: '1.0.0',
   config: mongoSourceConfig,
   otherSettings: otherMongoSourceSettings,
-  validate: (config, props) => ({ ...problemsOfMongoSource(config), ...problemOfTolerance(props) }),
+  validate: (config, props) => ({ ...validateMongoSourceConfig(config), ...validateTolerance(props) }),
   async *read(context) {
     const driver = await loadDriver()
-    const changes = new Changes(driver, context)
-    yield* reconnecting(
+    const changes = new ChangeReader(driver, context)
+    yield* withReconnect(
       context,
       () => changes.read(),
       (error) => isRetriable(driver, error),
@@ -46,7 +46,7 @@ export const mongoSource: Connector = sourceConnector({
   },
 })
 
-class Changes {
+class ChangeReader {
   readonly #driver: Driver
   readonly #config: MongoSourceConfig
   readonly #signal: AbortSignal
@@ -65,7 +65,7 @@ class Changes {
   }
 
   async *read(): AsyncIterable<Records> {
-    const client = clientOf(this.#driver, this.#config['connection.uri'])
+    const client = createClient(this.#driver, this.#config['connection.uri'])
     try {
       if (this.#start === null) {
         const { operationTime } = await client.db('admin').command({ hello: 1 })
@@ -100,7 +100,7 @@ class Changes {
       ...(after === '' ? {} : { fullDocument: after }),
       ...(before === '' ? {} : { fullDocumentBeforeChange: before }),
       batchSize: config['poll.max.batch.size'],
-      maxAwaitTimeMS: Math.min(config['poll.await.time.ms'], LONGEST_AWAIT_MS),
+      maxAwaitTimeMS: Math.min(config['poll.await.time.ms'], MAX_AWAIT_MS),
     })
     try {
       while (!this.#signal.aborted && !stream.closed) {
@@ -151,14 +151,14 @@ class Changes {
     const all =
       database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
     const found: [string, string][] = []
-    for (const { name: db } of all.filter(({ name }) => !OWN_DATABASES.includes(name))) {
+    for (const { name: db } of all.filter(({ name }) => !SYSTEM_DATABASES.includes(name))) {
       for (const name of await collectionsOf(client, db)) if (pattern.isFoundIn(`${db}.${name}`)) found.push([db, name])
     }
     return found
   }
 
   #stages(text: string): Document[] {
-    return documentsOf(this.#driver, text.trim() || '[]') as Document[]
+    return parseDocuments(this.#driver, text.trim() || '[]') as Document[]
   }
 }
 

@@ -6,7 +6,7 @@ import { noEffect, type OtherSettings, refused } from '../../config/other-settin
 import type { ConfigDef, ConfigDefOf } from '../../config/read.ts'
 import type { TaskContext } from '../../connector.ts'
 import { cappedTimeout } from '../../timers.ts'
-import { installed } from '../installed.ts'
+import { importOptional } from '../import-optional.ts'
 
 export interface ConnectionConfig {
   readonly 'mqtt.server.uri': readonly string[]
@@ -62,7 +62,7 @@ export async function connectMqtt(
   { name, signal, logger }: Context,
   onMessage: ((client: mqtt.MqttClient, ...args: Parameters<mqtt.MqttClient['handleMessage']>) => void) | null = null,
 ): Promise<mqtt.MqttClient> {
-  const { connect } = (await installed('mqtt', 'MQTT')) as typeof mqtt
+  const { connect } = (await importOptional('mqtt', 'MQTT')) as typeof mqtt
   const client = connect({
     servers: config['mqtt.server.uri'].map(serverOf),
     clientId: name,

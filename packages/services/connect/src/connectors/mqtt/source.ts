@@ -6,12 +6,12 @@ import { type Connector, type SourceRecord, sourceConnector } from '../../connec
 import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
 
 /** Reading from the socket pauses while this many messages or bytes are buffered. */
-const MAX_WAITING = 1000
-const MAX_WAITING_BYTES = 4 * 2 ** 20
+const MAX_BUFFERED = 1000
+const MAX_BUFFERED_BYTES = 4 * 2 ** 20
 /** How long a stopping task waits for its last acknowledgements. Unacknowledged messages are redelivered. */
-const LAST_ACKS_MS = 2000
+const CLOSE_TIMEOUT_MS = 2000
 /** Passing an error makes the library continue without acknowledging the message. */
-const NOT_YET = new Error('the message is acknowledged later')
+const DEFER_ACK = new Error('the message is acknowledged later')
 
 export const mqttSource: Connector = sourceConnector({
   class: 'io.confluent.connect.mqtt.MqttSourceConnector',
@@ -60,10 +60,10 @@ export const mqttSource: Connector = sourceConnector({
         acknowledged = all
       }
     } finally {
-      await Promise.race([acknowledged, sleep(LAST_ACKS_MS, null, { ref: false })])
+      await Promise.race([acknowledged, sleep(CLOSE_TIMEOUT_MS, null, { ref: false })])
       inbox.close()
       // The library would wait indefinitely for outstanding responses.
-      await Promise.race([client.endAsync(!client.connected), sleep(LAST_ACKS_MS, null, { ref: false })])
+      await Promise.race([client.endAsync(!client.connected), sleep(CLOSE_TIMEOUT_MS, null, { ref: false })])
       client.stream.destroy()
     }
   },
@@ -77,14 +77,14 @@ class Inbox {
   #bytes = 0
   #isClosed = false
   /** Set while the inbox is full. */
-  #readOn: (() => void) | null = null
+  #resumeReading: (() => void) | null = null
 
   constructor(topic: string) {
     this.#topic = topic
   }
 
   add({ stream }: MqttClient, message: IPublishPacket, done: (error?: Error) => void): void {
-    if (this.#isClosed) return done(NOT_YET)
+    if (this.#isClosed) return done(DEFER_ACK)
     const { topic, payload, qos, retain, dup, messageId = 0 } = message
     // Acknowledge on the original connection. After a reconnect, the id could belong to another message.
     const puback = (): void => void (stream.writable && stream.write(Buffer.of(0x40, 2, messageId >> 8, messageId)))
@@ -103,14 +103,14 @@ class Inbox {
     this.#bytes += payload.length
     this.wake()
     if (qos === 2) return
-    if (this.#records.length < MAX_WAITING && this.#bytes < MAX_WAITING_BYTES) done(NOT_YET)
-    else this.#readOn = () => done(NOT_YET)
+    if (this.#records.length < MAX_BUFFERED && this.#bytes < MAX_BUFFERED_BYTES) done(DEFER_ACK)
+    else this.#resumeReading = () => done(DEFER_ACK)
   }
 
   take(): SourceRecord[] {
-    const [records, readOn] = [this.#records.splice(0), this.#readOn]
+    const [records, readOn] = [this.#records.splice(0), this.#resumeReading]
     this.#bytes = 0
-    this.#readOn = null
+    this.#resumeReading = null
     readOn?.()
     return records
   }

@@ -5,7 +5,7 @@ import { boolean, int, password, string } from '../../config/key.ts'
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { RetriableError } from '../../errors.ts'
-import { installed } from '../installed.ts'
+import { importOptional } from '../import-optional.ts'
 
 export interface ConnectionConfig {
   readonly 'redis.uri': string
@@ -43,7 +43,7 @@ export const otherRedisSettings: readonly OtherSettings[] = [
 ]
 
 /** An error that the server has sent as the response to one command. */
-export type Refusal = Error & { readonly name: 'ReplyError' }
+export type ReplyError = Error & { readonly name: 'ReplyError' }
 
 /** Error replies that indicate temporary unavailability. */
 const RETRIABLE = /^(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
@@ -58,7 +58,7 @@ export class RedisConnection {
   }
 
   static async open(config: ConnectionConfig): Promise<RedisConnection> {
-    const { Redis: Client } = (await installed('ioredis', 'Redis')) as typeof ioredis
+    const { Redis: Client } = (await importOptional('ioredis', 'Redis')) as typeof ioredis
     const { 'redis.username': username, 'redis.password': secret } = config
     const uri =
       config['redis.uri'] || `redis://${formatAddress({ host: config['redis.host'], port: config['redis.port'] })}`
@@ -81,7 +81,7 @@ export class RedisConnection {
   /** Throws a RetriableError if the server is unavailable, or else its error reply. */
   async run(command: Command): Promise<unknown> {
     const [response] = await this.runAll([command])
-    if (isRefusal(response)) throw response
+    if (isReplyError(response)) throw response
     return response
   }
 
@@ -91,13 +91,13 @@ export class RedisConnection {
       if (this.#redis.status === 'wait' || this.#redis.status === 'end') await this.#redis.connect()
       const calls = commands.map(([name, ...parameters]) => {
         return this.#redis.call(name, parameters.map(asArgument)).catch((error: unknown) => {
-          if (isRefusal(error)) return error
+          if (isReplyError(error)) return error
           throw error
         })
       })
       const responses = await Promise.all(calls)
-      const busy = responses.find((response) => isRefusal(response) && RETRIABLE.test(response.message))
-      if (busy !== undefined) throw busy as Refusal
+      const busy = responses.find((response) => isReplyError(response) && RETRIABLE.test(response.message))
+      if (busy !== undefined) throw busy as ReplyError
       return responses
     } catch (error) {
       throw new RetriableError(`Redis cannot be used: ${(error as Error).message}`, { cause: error })
@@ -109,7 +109,7 @@ export class RedisConnection {
   }
 }
 
-export function isRefusal(response: unknown): response is Refusal {
+export function isReplyError(response: unknown): response is ReplyError {
   return response instanceof Error && response.name === 'ReplyError'
 }
 

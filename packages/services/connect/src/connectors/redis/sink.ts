@@ -11,7 +11,7 @@ import {
   type Command,
   type ConnectionConfig,
   connectionConfig,
-  isRefusal,
+  isReplyError,
   otherRedisSettings,
   RedisConnection,
 } from './connection.ts'
@@ -86,7 +86,7 @@ export const redisSink: Connector = sinkConnector({
           }
         }
         const responses = await redis.runAll(commands)
-        for (const [at, response] of responses.entries()) if (isRefusal(response)) await reject(sent[at]!, response)
+        for (const [at, response] of responses.entries()) if (isReplyError(response)) await reject(sent[at]!, response)
       },
       close: () => redis.close(),
     }
@@ -101,13 +101,13 @@ function ttlOf(settings: SinkConfig, { headers }: SinkRecord): number {
 /** null if the record changes nothing. Throws a DataError. */
 export function commandOf(settings: SinkConfig, record: SinkRecord): Command | null {
   const command = TYPES[settings['redis.type'] ?? ''] ?? settings['redis.command']
-  const place = (settings['redis.keyspace'] ?? settings['redis.key']).replaceAll('${topic}', record.topic)
-  const separator = place === '' ? '' : settings['redis.separator']
+  const keyspace = (settings['redis.keyspace'] ?? settings['redis.key']).replaceAll('${topic}', record.topic)
+  const separator = keyspace === '' ? '' : settings['redis.separator']
   const { key, value, valueSchema } = record
-  if (command === 'XADD') return value === null ? null : ['XADD', place, '*', ...pairsOf(record)]
+  if (command === 'XADD') return value === null ? null : ['XADD', keyspace, '*', ...pairsOf(record)]
   if (key === null) throw new DataError(`the record has no key, and ${command} needs one`)
   const own = key instanceof Uint8Array ? key : textOf(record.keySchema, key)
-  const full = Buffer.concat([Buffer.from(place + separator), Buffer.from(own)])
+  const full = Buffer.concat([Buffer.from(keyspace + separator), Buffer.from(own)])
   switch (command) {
     case 'SET':
       if (value === null) return ['DEL', full]
@@ -115,13 +115,13 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
     case 'HSET':
       return value === null ? ['DEL', full] : ['HSET', full, ...pairsOf(record)]
     case 'SADD':
-      return value === null ? ['SREM', place, own] : ['SADD', place, own]
+      return value === null ? ['SREM', keyspace, own] : ['SADD', keyspace, own]
     case 'ZADD':
-      if (value === null) return ['ZREM', place, own]
+      if (value === null) return ['ZREM', keyspace, own]
       if (typeof value !== 'number') throw new DataError(`ZADD needs a number as the value, and not ${kindOf(value)}`)
-      return ['ZADD', place, value, own]
+      return ['ZADD', keyspace, value, own]
     default:
-      return value === null ? ['LREM', place, 0, own] : [command, place, own]
+      return value === null ? ['LREM', keyspace, 0, own] : [command, keyspace, own]
   }
 }
 

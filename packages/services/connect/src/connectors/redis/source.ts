@@ -6,7 +6,7 @@ import { type Connector, sourceConnector } from '../../connector.ts'
 import { type Schema, struct } from '../../data/schema.ts'
 import { RetriableError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
-import { connectionConfig, isRefusal, otherRedisSettings, RedisConnection } from './connection.ts'
+import { connectionConfig, isReplyError, otherRedisSettings, RedisConnection } from './connection.ts'
 
 const TEXT: Schema = { type: 'string' }
 const VALUE = struct({ id: TEXT, stream: TEXT, body: { type: 'map', keys: TEXT, values: TEXT } })
@@ -47,11 +47,11 @@ export const redisStreamSource: Connector = sourceConnector({
       if (ids.length > 0) await redis.run(['XACK', stream, group, ...ids])
     }
     /** The entries that are read, but not stored yet. */
-    const waiting: string[] = []
+    const unacknowledged: string[] = []
     let stored = offsetOf(source)?.['offset']
     onStored((_source, { offset }) => {
       stored = offset
-      const ids = waiting.splice(0, waiting.indexOf(String(offset)) + 1)
+      const ids = unacknowledged.splice(0, unacknowledged.indexOf(String(offset)) + 1)
       // Unacknowledged entries are redelivered after a restart.
       acknowledge(ids).catch((error: Error) => {
         logger.log('warn', 'failed to acknowledge stream entries', { connector: name, error: error.message })
@@ -68,7 +68,7 @@ export const redisStreamSource: Connector = sourceConnector({
           const response = (await redis.run(['XREADGROUP', ...request])) as ServerReply
           const received = response?.[0][1] ?? []
           if (next !== '>') next = received.at(-1)?.[0] ?? '>'
-          const entries = received.filter(([id]) => !waiting.includes(id))
+          const entries = received.filter(([id]) => !unacknowledged.includes(id))
           const old = entries.filter(([id]) => isStored(id, stored))
           fresh = entries.filter(([id]) => !isStored(id, stored))
           await acknowledge((config['redis.stream.delivery'] === 'at-most-once' ? entries : old).map(([id]) => id))
@@ -81,7 +81,7 @@ export const redisStreamSource: Connector = sourceConnector({
           continue
         }
         reportRetry(null)
-        waiting.push(...fresh.map(([id]) => id))
+        unacknowledged.push(...fresh.map(([id]) => id))
         if (fresh.length === 0) continue
         yield fresh.map(([id, fields]) => ({
           topic,
@@ -103,7 +103,7 @@ async function createGroup(redis: RedisConnection, stream: string, group: string
   try {
     await redis.run(['XGROUP', 'CREATE', stream, group, begin, 'MKSTREAM'])
   } catch (error) {
-    if (!isRefusal(error) || !error.message.startsWith('BUSYGROUP')) throw error
+    if (!isReplyError(error) || !error.message.startsWith('BUSYGROUP')) throw error
   }
 }
 

@@ -26,7 +26,8 @@ export interface FileFormat {
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
 
-const unescaped = (text: string): string => text.replaceAll(/\\([nrt])/g, (_, letter: string) => ESCAPES[letter]!)
+const unescapeSeparator = (text: string): string =>
+  text.replaceAll(/\\([nrt])/g, (_, letter: string) => ESCAPES[letter]!)
 
 /** Each value is followed by `separator`. */
 function lines(separator: string, lineOf: (record: SinkRecord) => Uint8Array): FileContent {
@@ -66,7 +67,7 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
     extension: '.bin',
     hasSchema: false,
     create: (_schema, config) =>
-      lines(unescaped(config['format.bytearray.separator']), ({ value }) => {
+      lines(unescapeSeparator(config['format.bytearray.separator']), ({ value }) => {
         if (value instanceof Uint8Array) return value
         throw new DataError('ByteArrayFormat needs values that are bytes. Set value.converter to ByteArrayConverter')
       }),

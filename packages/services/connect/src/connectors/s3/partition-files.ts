@@ -11,7 +11,7 @@ import type { FileContent, FileFormat } from './format.ts'
 import { type Partitioner, zoneOf } from './partitioner.ts'
 
 /** Bounds the connections when a partition spans many folders. */
-const UPLOADS_AT_ONCE = 8
+const UPLOAD_CONCURRENCY = 8
 
 export interface FileSettings {
   readonly config: S3Config
@@ -38,10 +38,10 @@ export class PartitionFiles {
   #folder = ''
   #schema: Schema | null = null
   /** The time of the first record. */
-  #begin = 0
+  #firstRecordMs = 0
   /** The time at which the files are stored even if they are not full. */
   #dueAt = Number.POSITIVE_INFINITY
-  #next = 0
+  #nextOffset = 0
   /** The offset after the stored records. null if nothing was stored since the start. */
   #stored: number | null = null
 
@@ -58,36 +58,36 @@ export class PartitionFiles {
   /** Throws a DataError if the record does not fit. */
   async add(record: SinkRecord): Promise<void> {
     // After a failure, the worker writes the same records again.
-    if (record.offset < this.#next) return
+    if (record.offset < this.#nextOffset) return
     const { partitioner } = this.#settings
     const folder = partitioner.folderOf(record)
     const time = partitioner.timeOf(record)
-    if (this.#isFull() || this.#isOver(folder, time) || this.#isOtherSchema(record)) await this.store()
-    const place = `${record.topic}/${folder}`
-    let file = this.#files.get(place)
+    if (this.#isFull() || this.#shouldRotate(folder, time) || this.#hasSchemaChanged(record)) await this.store()
+    const directory = `${record.topic}/${folder}`
+    let file = this.#files.get(directory)
     if (file === undefined) {
       file = {
         name: this.#nameOf(folder, record),
         content: this.#settings.format.create(record.valueSchema, this.#settings.config),
       }
       file.content.add(record)
-      this.#files.set(place, file)
+      this.#files.set(directory, file)
     } else {
       file.content.add(record)
     }
     if (this.#count === 0) {
-      this.#begin = time
+      this.#firstRecordMs = time
       this.#dueAt = Math.min(this.#nextSchedule(), this.#endByClock())
     }
     this.#count++
     this.#folder = folder
     this.#schema = record.valueSchema
-    this.#next = record.offset + 1
+    this.#nextOffset = record.offset + 1
   }
 
   /** Advances past a record without writing it. */
   skip(record: SinkRecord): void {
-    this.#next = Math.max(this.#next, record.offset + 1)
+    this.#nextOffset = Math.max(this.#nextOffset, record.offset + 1)
   }
 
   async storeIfFull(): Promise<void> {
@@ -100,13 +100,13 @@ export class PartitionFiles {
 
   async store(): Promise<void> {
     const files = [...this.#files.values()]
-    for (let at = 0; at < files.length; at += UPLOADS_AT_ONCE) {
-      await Promise.all(files.slice(at, at + UPLOADS_AT_ONCE).map((file) => this.#storeOne(file)))
+    for (let at = 0; at < files.length; at += UPLOAD_CONCURRENCY) {
+      await Promise.all(files.slice(at, at + UPLOAD_CONCURRENCY).map((file) => this.#storeOne(file)))
     }
     this.#files.clear()
     this.#count = 0
     this.#dueAt = Number.POSITIVE_INFINITY
-    this.#stored = this.#next
+    this.#stored = this.#nextOffset
   }
 
   async #storeOne({ name, content }: OpenFile): Promise<void> {
@@ -124,19 +124,21 @@ export class PartitionFiles {
   }
 
   /** Whether the record's time requires rotating the open files. */
-  #isOver(folder: string, time: number): boolean {
+  #shouldRotate(folder: string, time: number): boolean {
     const interval = this.#settings.config['rotate.interval.ms']
     if (interval <= 0 || this.#count === 0) return false
-    return time - this.#begin >= interval || (this.#settings.partitioner.isTimeBased && folder !== this.#folder)
+    return time - this.#firstRecordMs >= interval || (this.#settings.partitioner.isTimeBased && folder !== this.#folder)
   }
 
-  #isOtherSchema({ valueSchema }: SinkRecord): boolean {
+  #hasSchemaChanged({ valueSchema }: SinkRecord): boolean {
     return this.#settings.format.hasSchema && this.#count > 0 && !isSameSchema(this.#schema, valueSchema)
   }
 
   #endByClock(): number {
     const interval = this.#settings.config['rotate.interval.ms']
-    return interval > 0 && this.#settings.partitioner.isWallClock ? this.#begin + interval : Number.POSITIVE_INFINITY
+    return interval > 0 && this.#settings.partitioner.isWallClock
+      ? this.#firstRecordMs + interval
+      : Number.POSITIVE_INFINITY
   }
 
   /** Schedules begin at midnight. */

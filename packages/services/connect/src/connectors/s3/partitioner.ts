@@ -114,9 +114,9 @@ export function zoneOf({ timezone }: S3Config): TimeZone {
 
 function fieldValue({ value, valueSchema }: SinkRecord, path: string): unknown {
   const steps = stepsOf(path, 'V2')
-  if (valueSchema !== null && fieldAt(valueSchema, steps) === undefined) throw missing(path)
+  if (valueSchema !== null && fieldAt(valueSchema, steps) === undefined) throw missingFieldError(path)
   const found = valueAt(value, valueSchema, steps, true)
-  if (found === null) throw missing(path)
+  if (found === null) throw missingFieldError(path)
   return found
 }
 
@@ -124,6 +124,6 @@ function fieldText(record: SinkRecord, path: string): string {
   return textOf(null, fieldValue(record, path))
 }
 
-function missing(path: string): DataError {
+function missingFieldError(path: string): DataError {
   return new DataError(`the value has no field ${path}, but the name of the file needs it`)
 }

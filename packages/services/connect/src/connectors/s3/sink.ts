@@ -4,7 +4,7 @@ import { ObjectStoreError } from '@ottla/base'
 import { checkObjectStore, type ObjectStoreOptions } from '@ottla/object-store'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError, RetriableError, SettingError } from '../../errors.ts'
-import { connectorErrorOf, openStore } from '../object-store.ts'
+import { openStore, throwConnectorError } from '../object-store.ts'
 import { type S3Config, s3Config } from './config.ts'
 import { fileFormatOf } from './format.ts'
 import { otherS3Settings } from './other-settings.ts'
@@ -16,18 +16,18 @@ export const s3Sink: Connector = sinkConnector({
   version: '1.0.0',
   config: s3Config,
   otherSettings: otherS3Settings,
-  validate: problemsOf,
+  validate: validateConfig,
   open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
     const store = await openStore(`s3://${config['s3.bucket.name']}`, optionsOf(config), signal)
     // A write-only role may be denied this check.
     await checkObjectStore(store, { write: false }).catch((error: Error) => {
-      if (!(error instanceof ObjectStoreError) || error.serviceCode !== 'AccessDenied') connectorErrorOf(error)
+      if (!(error instanceof ObjectStoreError) || error.serviceCode !== 'AccessDenied') throwConnectorError(error)
     })
     const settings: FileSettings = {
       config,
       format: fileFormatOf(config),
       partitioner: partitionerOf(config),
-      store: (file, bytes) => store.put(file, bytes).catch(connectorErrorOf),
+      store: (file, bytes) => store.put(file, bytes).catch(throwConnectorError),
       now: () => Date.now(),
     }
     const partitions = new Map<string, PartitionFiles>()
@@ -92,7 +92,7 @@ function optionsOf(config: S3Config): ObjectStoreOptions {
 }
 
 /** Validates settings that depend on each other. */
-function problemsOf(config: S3Config): Readonly<Record<string, string>> {
+function validateConfig(config: S3Config): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const hasNames = /MMM|[EaGz]/.test((config['path.format'] ?? '').replaceAll(/'[^']*'/g, ''))
   if (hasNames && !/^(en|us)/i.test(config.locale)) problems['locale'] = 'Use numbers in path.format, or English names'

@@ -77,7 +77,9 @@ export class RegistryConverter implements Converter {
       throw new DataError(`the ${this.#part} has no schema. For such data, use JsonConverter or StringConverter`)
     }
     const write = this.#writers.get(schema)?.get(topic)
-    return write?.(value) ?? this.#ask((client) => this.#writer(client, topic, schema)).then((made) => made(value))
+    return (
+      write?.(value) ?? this.#withFailover((client) => this.#writer(client, topic, schema)).then((made) => made(value))
+    )
   }
 
   async fromBytes(topic: string, bytes: Buffer | null, headers: ConsumerRecord['headers'] = {}): Promise<Data> {
@@ -88,12 +90,12 @@ export class RegistryConverter implements Converter {
         `the ${this.#part} does not begin with the id of a schema. Set ${this.#part}.converter to the format in which it was written`,
       )
     }
-    const known = await this.#ask((client) => client.schema(named.frame.schema))
+    const known = await this.#withFailover((client) => client.schema(named.frame.schema))
     this.#checkType(known)
     const stored = framed(named, known)
     this.hasSecrets ||= hasSecrets(known.ruleSet)
     const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
-    const value = hasRules ? await this.#ask((client) => this.#afterRules(client, topic, stored)) : stored
+    const value = hasRules ? await this.#withFailover((client) => this.#applyRules(client, topic, stored)) : stored
     return this.#data(value)
   }
 
@@ -105,7 +107,7 @@ export class RegistryConverter implements Converter {
   }
 
   /** With `use.latest.version`, the migration rules turn each record into the latest version. */
-  async #afterRules(client: RegistryClient, topic: string, stored: Framed): Promise<Framed> {
+  async #applyRules(client: RegistryClient, topic: string, stored: Framed): Promise<Framed> {
     const subject = subjectOf(this.#config, this.#part, topic, { name: recordNameOf(stored) })
     const context = this.#context(topic, subject)
     const plain = await client.contracts.read(stored, context)
@@ -141,7 +143,7 @@ export class RegistryConverter implements Converter {
       const context = this.#context(topic, subject)
       return Buffer.concat([
         before,
-        await this.#ask(async (one) => await one.contracts.write({ known, message, data }, context)),
+        await this.#withFailover(async (one) => await one.contracts.write({ known, message, data }, context)),
       ])
     }
     const hasRules = known.ruleSet !== undefined || (known.foreignRules?.length ?? 0) > 0
@@ -167,9 +169,9 @@ export class RegistryConverter implements Converter {
   }
 
   /** If a registry is unavailable, the next attempt fails over to the next one. */
-  async #ask<T>(question: (client: RegistryClient) => Promise<T>): Promise<T> {
+  async #withFailover<T>(request: (client: RegistryClient) => Promise<T>): Promise<T> {
     try {
-      return await question(this.#clients[0]!)
+      return await request(this.#clients[0]!)
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error
       if (error.status === 401 || error.status === 403) {

@@ -2,14 +2,15 @@
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
 /** The client of the registry takes its settings with and without this prefix. */
-const ofClient = (...names: readonly string[]): string[] => names.flatMap((name) => [name, `schema.registry.${name}`])
+const clientSettings = (...names: readonly string[]): string[] =>
+  names.flatMap((name) => [name, `schema.registry.${name}`])
 const IDS = 'io.confluent.kafka.serializers.schema.id'
 
 /** Many configs set this regardless of the converter. */
-export const OF_JSON: OtherSettings = noEffect('Only JsonConverter has this setting.', ['schemas.enable'])
+export const JSON_ONLY_SETTINGS: OtherSettings = noEffect('Only JsonConverter has this setting.', ['schemas.enable'])
 
 const SHARED: readonly OtherSettings[] = [
-  OF_JSON,
+  JSON_ONLY_SETTINGS,
   noEffect('The converter has its own caches and time limits, and retries until the registry responds.', [
     'converter.type',
     'schemas.cache.config',
@@ -28,9 +29,12 @@ const SHARED: readonly OtherSettings[] = [
     'latest.compatibility.strict',
   ]),
   noEffect('They apply only to Java classes.', ['schema.reflection', 'schema.format']),
-  refused('Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.', ofClient('ssl.*')),
-  refused('Use basic.auth.user.info.', [...ofClient('bearer.auth.*'), 'request.header.*']),
-  refused('The worker connects directly to the registry.', ofClient('proxy.host', 'proxy.port')),
+  refused(
+    'Specify your certificate authority in the environment variable NODE_EXTRA_CA_CERTS.',
+    clientSettings('ssl.*'),
+  ),
+  refused('Use basic.auth.user.info.', [...clientSettings('bearer.auth.*'), 'request.header.*']),
+  refused('The worker connects directly to the registry.', clientSettings('proxy.host', 'proxy.port')),
   refused('Use use.schema.id or use.latest.version.', ['use.schema.guid', 'use.latest.with.metadata']),
   refused(
     'The converter executes the rules of the registry. It finds their keys through environment variables such as VAULT_TOKEN.',

@@ -25,11 +25,11 @@ export function typedProto(parsed: ParsedProto, message: ProtoMessage, unwraps: 
       type === root
         ? WRAPPER.test(message.name)
         : unwraps && name.startsWith(GOOGLE) && WRAPPER.test(name.slice(GOOGLE.length))
-    return isWrapper && fields?.length === 1 ? unwrapped(typed) : withProtobufValues(typed, type)
+    return isWrapper && fields?.length === 1 ? unwrap(typed) : withProtobufValues(typed, type)
   })
 }
 
-function unwrapped({ schema, read }: Typed): Typed {
+function unwrap({ schema, read }: Typed): Typed {
   const inner = schema.fields![0]!.schema
   return { schema: inner, read: (value) => (read(value) as Fields)['value'] ?? emptyOf(inner) }
 }

@@ -9,7 +9,7 @@ import { replacer } from '../routers.ts'
 import type { TransformationType } from '../transformation.ts'
 import { isEnvelope } from './envelope.ts'
 import { type OutboxConfig, otherOutboxSettings, outboxConfig } from './event-router-config.ts'
-import { expandedJson } from './expand-json.ts'
+import { expandJson } from './expand-json.ts'
 
 /** Payloads are untrusted, and each may have a different schema. */
 const MAX_SCHEMAS = 1000
@@ -36,7 +36,7 @@ class EventRouter {
   readonly #config: OutboxConfig
   readonly #logger: Logger
   readonly #topicOf: (aggregate: string) => string | null
-  readonly #more: readonly { readonly column: string; readonly place: string; readonly name: string }[]
+  readonly #additionalFields: readonly { readonly column: string; readonly placement: string; readonly name: string }[]
   /** Equal schemas share one object, because converters use it as the key of their caches. */
   readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_SCHEMAS })
 
@@ -44,9 +44,9 @@ class EventRouter {
     this.#config = config
     this.#logger = logger
     this.#topicOf = replacer(config['route.topic.regex'], config['route.topic.replacement'])
-    this.#more = config['table.fields.additional.placement'].map((text) => {
-      const [column = '', place = '', name = column] = text.split(':')
-      return { column, place: place.toLowerCase(), name }
+    this.#additionalFields = config['table.fields.additional.placement'].map((text) => {
+      const [column = '', placement = '', name = column] = text.split(':')
+      return { column, placement: placement.toLowerCase(), name }
     })
   }
 
@@ -79,16 +79,16 @@ class EventRouter {
     }
     const isStrict =
       config['table.field.additional.missing'] === 'error' && config['table.fields.additional.error.on.missing']
-    const placed = (place: string): { key: string; data: Data }[] =>
-      this.#more
-        .filter((one) => one.place === place && (isStrict || fieldOf(table, one.column) !== undefined))
+    const placed = (placement: string): { key: string; data: Data }[] =>
+      this.#additionalFields
+        .filter((one) => one.placement === placement && (isStrict || fieldOf(table, one.column) !== undefined))
         .map((one) => ({ key: one.name, data: column(one.column) }))
     const aggregate = column(config['route.by.field']).value
     if (typeof aggregate !== 'string') throw new DataError(`the column ${config['route.by.field']} must have a string`)
-    const payload = this.#expanded(column(config['table.field.event.payload']))
+    const payload = this.#expand(column(config['table.field.event.payload']))
     const isEmpty = payload.value === null || (typeof payload.value === 'string' && payload.value.trim() === '')
     const parts = [{ key: 'payload', data: payload }, ...placed('envelope')]
-    const hasEnvelope = this.#more.some(({ place }) => place === 'envelope')
+    const hasEnvelope = this.#additionalFields.some(({ placement }) => placement === 'envelope')
     const value = hasEnvelope ? this.#envelope(parts, nameOf(table, aggregate), column) : payload
     const time = config['table.field.event.timestamp']
     return {
@@ -102,11 +102,11 @@ class EventRouter {
   }
 
   /** As in Debezium, a payload that cannot be expanded stays a string. */
-  #expanded(payload: Data): Data {
+  #expand(payload: Data): Data {
     if (!this.#config['table.expand.json.payload'] || typeof payload.value !== 'string') return payload
     try {
-      const { schema, value } = expandedJson(payload.value, this.#config)
-      return { schema: this.#shared(schema!), value }
+      const { schema, value } = expandJson(payload.value, this.#config)
+      return { schema: this.#intern(schema!), value }
     } catch (error) {
       // A SyntaxError's message quotes the payload.
       const reason = error instanceof DataError ? error.message : 'it is not JSON, or too deep'
@@ -120,12 +120,12 @@ class EventRouter {
     const version = versionColumn === null ? null : integerOf(column(versionColumn), 'the version')
     const fields = parts.map(({ key, data }) => ({ name: key, schema: data.schema! }))
     return {
-      schema: this.#shared({ type: 'struct', name, fields, ...(version === null ? {} : { version }) }),
+      schema: this.#intern({ type: 'struct', name, fields, ...(version === null ? {} : { version }) }),
       value: Object.fromEntries(parts.map(({ key, data }) => [key, data.value])),
     }
   }
 
-  #shared(schema: Schema): Schema {
+  #intern(schema: Schema): Schema {
     const text = JSON.stringify(schema, (_key, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
     return this.#schemas.getOrCompute(text, () => schema)
   }

@@ -6,7 +6,7 @@ import { DataError } from '../../errors.ts'
 import type { OutboxConfig } from './event-router-config.ts'
 
 /** JSON's `1.0` is a double, and its `1` is not. */
-class Digits {
+class NumberLiteral {
   readonly text: string
 
   constructor(text: string) {
@@ -16,14 +16,15 @@ class Digits {
 
 type Reviver = (key: string, value: unknown, context?: { readonly source: string }) => unknown
 
-const keepDigits: Reviver = (_key, value, context) => (typeof value === 'number' ? new Digits(context!.source) : value)
+const keepDigits: Reviver = (_key, value, context) =>
+  typeof value === 'number' ? new NumberLiteral(context!.source) : value
 const typed = (type: Schema['type'], value: unknown, more: Partial<Schema> = {}): Data => ({
   schema: { type, optional: true, ...more },
   value,
 })
 
 /** Throws if the string is not a JSON object or array, or if no schema can describe it. */
-export function expandedJson(text: string, config: OutboxConfig): Data {
+export function expandJson(text: string, config: OutboxConfig): Data {
   const data = /^[[{]/.test(text)
     ? dataOf(JSON.parse(text, keepDigits), config['table.field.event.payload'], config)
     : null
@@ -35,7 +36,7 @@ export function expandedJson(text: string, config: OutboxConfig): Data {
 function dataOf(json: unknown, name: string, config: OutboxConfig): Data | null {
   if (json === null) return config['table.json.payload.null.behavior'] === 'ignore' ? null : typed('bytes', null)
   if (typeof json !== 'object') return typed(typeof json as 'string' | 'boolean', json)
-  if (json instanceof Digits) return numberOf(json.text)
+  if (json instanceof NumberLiteral) return numberOf(json.text)
   if (Array.isArray(json)) return arrayOf(json, name, config)
   const parts = Object.entries(json).flatMap(([key, one]) => {
     const field = fieldName(key, config['field.name.adjustment.mode'])
@@ -66,15 +67,15 @@ function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): 
   const schemas = items.flatMap((one) => one?.schema ?? [])
   if (schemas.length === 0) throw new DataError('an array has only nulls')
   const values = items.map((one) => one?.value ?? null)
-  return typed('array', values, { items: merged(schemas) })
+  return typed('array', values, { items: mergeSchemas(schemas) })
 }
 
 /** Merges the schemas of array items. `bytes` represents null, so it is compatible with every type. */
-function merged(all: readonly Schema[]): Schema {
+function mergeSchemas(all: readonly Schema[]): Schema {
   const schemas = all.filter(({ type }) => type !== 'bytes')
   const [first = all[0]!] = schemas
   if (schemas.some(({ type }) => type !== first.type)) throw new DataError('the items of an array have several types')
-  if (first.type === 'array') return { ...first, items: merged(schemas.map(({ items }) => items!)) }
+  if (first.type === 'array') return { ...first, items: mergeSchemas(schemas.map(({ items }) => items!)) }
   if (first.type !== 'struct') return first
   const byName = Map.groupBy(
     schemas.flatMap(({ fields }) => fields!),
@@ -82,7 +83,7 @@ function merged(all: readonly Schema[]): Schema {
   )
   const fields = Array.from(
     byName,
-    ([name, same]): Field => ({ name, schema: merged(same.map(({ schema }) => schema)) }),
+    ([name, same]): Field => ({ name, schema: mergeSchemas(same.map(({ schema }) => schema)) }),
   )
   return { ...first, fields }
 }

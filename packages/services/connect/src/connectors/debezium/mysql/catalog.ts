@@ -1,8 +1,8 @@
 /** Queries the current table definitions of MySQL or MariaDB. */
 import { ConfigError } from '../../../errors.ts'
-import { quoted } from '../../jdbc/database.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
-import type { Name, TableFilter } from '../table-filter.ts'
+import type { TableFilter, TableId } from '../table-filter.ts'
 import type { QueryEvent } from './binlog/events.ts'
 import { binlogEvents } from './binlog/stream.ts'
 import { decoderOf } from './charsets.ts'
@@ -21,7 +21,7 @@ const DATABASES =
 const [NO_DATABASE, NO_TABLE] = [1049, 1146]
 
 export interface CurrentTable {
-  readonly name: Name
+  readonly name: TableId
   readonly definition: TableDefinition
   /** Its CREATE TABLE. */
   readonly sql: string
@@ -30,7 +30,7 @@ export interface CurrentTable {
 export class MySqlCatalog {
   readonly server: Server
   readonly #database: MySql
-  readonly #chosen: TableFilter
+  readonly #filter: TableFilter
   readonly #open: () => MySql
   readonly #signal: AbortSignal
 
@@ -38,30 +38,30 @@ export class MySqlCatalog {
   constructor(database: MySql, server: Server, chosen: TableFilter, open: () => MySql, signal: AbortSignal) {
     this.server = server
     this.#database = database
-    this.#chosen = chosen
+    this.#filter = chosen
     this.#open = open
     this.#signal = signal
   }
 
-  isChosen(name: Name): boolean {
-    return !BUILT_IN.includes(name[0]) && this.#chosen.has(name)
+  isCaptured(name: TableId): boolean {
+    return !BUILT_IN.includes(name[0]) && this.#filter.has(name)
   }
 
   /** The captured tables, in the order of `table.include.list`. */
-  async names(): Promise<readonly Name[]> {
+  async names(): Promise<readonly TableId[]> {
     const tables = (await this.#all()).filter(({ type }) => type === 'BASE TABLE')
-    return this.#chosen.among(tables, ({ name }) => name).map(({ name }) => name)
+    return this.#filter.among(tables, ({ name }) => name).map(({ name }) => name)
   }
 
-  async #all(): Promise<readonly { readonly name: Name; readonly type: unknown }[]> {
+  async #all(): Promise<readonly { readonly name: TableId; readonly type: unknown }[]> {
     const rows = await this.#database.query(TABLES)
     return rows.map(({ database, table, type }) => ({ name: [String(database), String(table)], type }))
   }
 
   /** null if it was just dropped. */
-  async table(name: Name): Promise<CurrentTable | null> {
+  async table(name: TableId): Promise<CurrentTable | null> {
     const rows = await this.#database
-      .query(`SHOW CREATE TABLE ${name.map(quoted).join('.')}`)
+      .query(`SHOW CREATE TABLE ${name.map(quoteIdentifier).join('.')}`)
       .catch((error: unknown) => {
         if ([NO_DATABASE, NO_TABLE].includes((error as { errno: number }).errno)) return []
         throw error
@@ -88,7 +88,7 @@ export class MySqlCatalog {
    */
   async complete(history: SchemaHistory, position: MySqlPosition, current?: readonly CurrentTable[]): Promise<void> {
     const isNew = history.isEmpty
-    const found: (readonly [Name, TableDefinition | null])[] = []
+    const found: (readonly [TableId, TableDefinition | null])[] = []
     for (const { name, charset } of await this.#database.query(DATABASES)) {
       found.push([[String(name), ''], { ...SEQUENCE, charset: String(charset) }])
     }
@@ -101,13 +101,13 @@ export class MySqlCatalog {
     if (isNew) for (const name of changed.values()) history.set(name, null)
   }
 
-  async #changedAfter(position: MySqlPosition): Promise<ReadonlyMap<string, Name>> {
-    const changed = new Map<string, Name>()
+  async #changedAfter(position: MySqlPosition): Promise<ReadonlyMap<string, TableId>> {
+    const changed = new Map<string, TableId>()
     const end = await endOfLog(this.#database, this.server)
     if (end.file === position.file && end.position === position.position && end.gtids === position.gtids) return changed
     const scratch = new SchemaHistory(this.server)
-    const start = this.server.findsGtids ? position : { ...position, gtids: '' }
-    const request = { start, server: 0, isRead: () => false, wantsCauses: false }
+    const start = this.server.resumesByGtid ? position : { ...position, gtids: '' }
+    const request = { start, server: 0, isRead: () => false, includesQueries: false }
     for await (const events of binlogEvents(this.#open(), request, this.#signal)) {
       for (const { body } of events) {
         const changes = body?.kind === 'statement' ? scratch.apply(statementOf(body, this.server)) : []

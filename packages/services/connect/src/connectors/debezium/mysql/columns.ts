@@ -1,6 +1,6 @@
 /** The columns of MySQL and MariaDB in records and in queries. */
 import type { Schema } from '../../../data/schema.ts'
-import { quoted } from '../../jdbc/database.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { CapturedColumn } from '../envelope.ts'
 import type { ColumnType } from '../types.ts'
 import { BINARY_TEXTS } from './binlog/mariadb-types.ts'
@@ -66,11 +66,11 @@ function storedText({ type, length = 0, scale = 0 }: MySqlColumn, { kind, text }
     ).toString('latin1')
   if (!NUMBERS.test(type)) return kind === 'bytes' ? text : Buffer.from(text).toString('latin1')
   const number = kind === 'bytes' ? String(BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)) : text.trim()
-  return type === 'float' || type === 'double' ? number : rounded(number, type === 'decimal' ? scale : 0)
+  return type === 'float' || type === 'double' ? number : roundDecimal(number, type === 'decimal' ? scale : 0)
 }
 
 /** The servers round a half away from zero. */
-function rounded(text: string, scale: number): string | null {
+function roundDecimal(text: string, scale: number): string | null {
   const [, sign, whole, fraction = ''] = /^([+-]?)(\d*)(?:\.(\d*))?$/.exec(text) ?? []
   if (whole === undefined) return null
   const size = (BigInt(`${whole}${fraction.padEnd(scale + 1, '0').slice(0, scale + 1)}`) + 5n) / 10n
@@ -80,8 +80,8 @@ function rounded(text: string, scale: number): string | null {
 }
 
 /** The SELECT expression that yields the same string as the log. */
-export function selected({ name, type, charset }: MySqlColumn): string {
-  const column = quoted(name)
+export function selectExpression({ name, type, charset }: MySqlColumn): string {
+  const column = quoteIdentifier(name)
   const size = BINARY_TEXTS[type]?.size
   // The log strips trailing zeros from fixed-size values.
   if (size !== undefined) return `TRIM(TRAILING x'00' FROM CAST(${column} AS BINARY(${size})))`

@@ -1,7 +1,7 @@
 import { between } from '@ottla/base/config-def'
 import { boolean, int, long, password, string } from '../../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../../config/read.ts'
-import { type CaptureConfig, captureConfig, mode, patterns, problemsOfCapture, SNAPSHOT_MODES } from '../config.ts'
+import { type CaptureConfig, captureConfig, mode, patterns, SNAPSHOT_MODES, validateCaptureConfig } from '../config.ts'
 
 export interface MySqlConfig extends CaptureConfig {
   readonly 'database.hostname': string
@@ -75,8 +75,8 @@ export function isRecovery(config: MySqlConfig): boolean {
   return RECOVERY.some((name) => name === config['snapshot.mode'])
 }
 
-export function problemsOfMySql(config: MySqlConfig, props: Props): Readonly<Record<string, string>> {
-  const problems = problemsOfCapture(config, props, 'database')
+export function validateMySqlConfig(config: MySqlConfig, props: Props): Readonly<Record<string, string>> {
+  const problems = validateCaptureConfig(config, props, 'database')
   if (config['snapshot.mode'] !== 'never') return problems
   return {
     ...problems,

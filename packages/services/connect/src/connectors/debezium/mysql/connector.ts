@@ -2,18 +2,18 @@
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import { ConfigError } from '../../../errors.ts'
 import { MySql } from '../../jdbc/mysql.ts'
-import { reconnecting } from '../../reconnect.ts'
+import { withReconnect } from '../../reconnect.ts'
 import { ChangeStream, type Records } from '../change-stream.ts'
-import type { Logged } from '../envelope.ts'
+import type { StreamItem } from '../envelope.ts'
 import { snapshotPlan } from '../snapshot/plan.ts'
 import { TableFilter } from '../table-filter.ts'
 import { binlogEvents } from './binlog/stream.ts'
 import { MySqlCatalog } from './catalog.ts'
-import { isRecovery, type MySqlConfig, mySqlConfig, problemsOfMySql } from './config.ts'
+import { isRecovery, type MySqlConfig, mySqlConfig, validateMySqlConfig } from './config.ts'
 import { MySqlLog } from './log.ts'
 import { otherMySqlSettings } from './other-settings.ts'
 import { type MySqlPosition, mySqlOffsetOf, mySqlPositionOf } from './position.ts'
-import { hasLogFrom, type Server, serverOf } from './server.ts'
+import { hasLogFrom, inspectServer, type Server } from './server.ts'
 import { readMySqlSnapshot, snapshotDatabase } from './snapshot.ts'
 import { type ConnectorName, MYSQL_VERSION, sourceSchemaOf } from './source-info.ts'
 import { MySqlTables } from './tables.ts'
@@ -27,10 +27,10 @@ function changes(connector: ConnectorName, name: string): Connector {
     version: MYSQL_VERSION,
     config: mySqlConfig,
     otherSettings: otherMySqlSettings,
-    validate: problemsOfMySql,
+    validate: validateMySqlConfig,
     read: (context) => {
       const capture = new Capture(connector, context)
-      return reconnecting(
+      return withReconnect(
         context,
         () => capture.read(),
         (error) => capture.isRetriable(error),
@@ -44,7 +44,7 @@ class Capture {
   readonly #signal: AbortSignal
   readonly #config: MySqlConfig
   readonly #database: MySql
-  readonly #chosen: TableFilter
+  readonly #filter: TableFilter
   readonly #stream: ChangeStream
   /** Where to resume after reconnecting, or null to start with a snapshot. */
   #position: MySqlPosition | null
@@ -56,7 +56,7 @@ class Capture {
     this.#config = config
     this.#database = open(config)
     const databases = [config['database.include.list'], config['database.exclude.list']] as const
-    this.#chosen = new TableFilter(context, sourceSchemaOf(connector), ...databases)
+    this.#filter = new TableFilter(context, sourceSchemaOf(connector), ...databases)
     const stored = context.offsetOf({ server: config['topic.prefix'] })
     this.#stream = new ChangeStream(context, stored)
     this.#position = snapshotPlan(config).isRepeated ? null : mySqlPositionOf(stored)
@@ -67,17 +67,17 @@ class Capture {
   }
 
   isRetriable(error: unknown): boolean {
-    return this.#database.failure(error) === 'passing'
+    return this.#database.failure(error) === 'transient'
   }
 
   /** Reads until the worker stops, or the connection fails. */
   async *read(): AsyncIterable<Records> {
     const [database, config] = [this.#database, this.#config]
     try {
-      const server = await serverOf(database)
+      const server = await inspectServer(database)
       const isLost = await this.#checkPosition(server)
-      const catalog = new MySqlCatalog(database, server, this.#chosen, () => open(config), this.#signal)
-      const tables = new MySqlTables(config, this.#connector, this.#chosen, catalog, this.#position?.history ?? '')
+      const catalog = new MySqlCatalog(database, server, this.#filter, () => open(config), this.#signal)
+      const tables = new MySqlTables(config, this.#connector, this.#filter, catalog, this.#position?.history ?? '')
       const { readsRows, followsLog } = snapshotPlan(config)
       this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
       if (!followsLog) return
@@ -105,17 +105,17 @@ class Capture {
     return true
   }
 
-  async *#changes(tables: MySqlTables, start: MySqlPosition): AsyncIterable<readonly Logged[]> {
+  async *#changes(tables: MySqlTables, start: MySqlPosition): AsyncIterable<readonly StreamItem[]> {
     const { catalog } = tables
     const log = new MySqlLog(this.#config, tables, start)
     const request = {
-      start: catalog.server.findsGtids ? start : { ...start, gtids: '' },
+      start: catalog.server.resumesByGtid ? start : { ...start, gtids: '' },
       server: this.#config['database.server.id'],
-      isRead: catalog.isChosen.bind(catalog),
-      wantsCauses: this.#config['include.query'] && catalog.server.isMariaDb,
+      isRead: catalog.isCaptured.bind(catalog),
+      includesQueries: this.#config['include.query'] && catalog.server.isMariaDb,
     }
     for await (const events of binlogEvents(open(this.#config), request, this.#signal)) {
-      const records: Logged[] = []
+      const records: StreamItem[] = []
       try {
         for (const event of events) for (const record of await log.records(event)) records.push(record)
       } catch (error) {

@@ -17,8 +17,8 @@ import { MySqlTables } from './tables.ts'
 const server = {
   isMariaDb: true,
   ignoresCase: false,
-  findsGtids: false,
-  showsEnd: '',
+  resumesByGtid: false,
+  logStatusQuery: '',
   charsets: new Map([[8, 'latin1']]),
 }
 const FIRST = new SchemaHistory(server)
@@ -76,7 +76,7 @@ async function read(offset: Fields, events = LOG, settings: Props = {}): Promise
   const start = mySqlPositionOf(offset)!
   const context = contextOf(mySqlConfig, { 'include.schema.changes': 'false', ...settings })
   const chosen = new TableFilter(context, sourceSchemaOf('mariadb'), [], [])
-  const catalog = { server, isChosen: ([owner]: readonly string[]) => owner === 'shop', complete: async () => {} }
+  const catalog = { server, isCaptured: ([owner]: readonly string[]) => owner === 'shop', complete: async () => {} }
   const log = new MySqlLog(
     context.config,
     new MySqlTables(context.config, 'mariadb', chosen, catalog, start.history),

@@ -1,7 +1,7 @@
 /** Turns the events of the binary log into records. */
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import type { CapturedTable, Logged, Place } from '../envelope.ts'
+import type { CapturedTable, Checkpoint, StreamItem } from '../envelope.ts'
 import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog/events.ts'
 import { statementOf } from './catalog.ts'
 import type { MySqlConfig } from './config.ts'
@@ -22,7 +22,7 @@ export class MySqlLog {
   readonly #tables: MySqlTables
   readonly #source: Fields
   /** Keyed by the table ids of the current transaction. null for tables that are not captured. */
-  readonly #known = new Map<number, CapturedTable | null>()
+  readonly #tablesById = new Map<number, CapturedTable | null>()
   /** The transactions before the current one. */
   readonly #gtids: Gtids
   #gtid: string | null = null
@@ -47,7 +47,7 @@ export class MySqlLog {
     return this.#position
   }
 
-  async records(event: BinlogEvent): Promise<readonly Logged[]> {
+  async records(event: BinlogEvent): Promise<readonly StreamItem[]> {
     const { body, position, second } = event
     // MariaDB sends annotate-rows events only on request, so they must not affect event numbering.
     if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#event++
@@ -59,11 +59,11 @@ export class MySqlLog {
         this.#end()
         this.#moveTo(body.file, FIRST_POSITION)
         // Report progress, because the server may purge the previous file before a captured table changes.
-        return [this.#place(second)]
+        return [this.#checkpoint(second)]
       case 'begin':
         this.#begin(position, body.gtid)
         this.#micros = body.micros ?? null
-        return this.#config['heartbeat.interval.ms'] > 0 ? [this.#place(second)] : []
+        return this.#config['heartbeat.interval.ms'] > 0 ? [this.#checkpoint(second)] : []
       case 'thread':
         this.#thread = body.thread
         // Debezium counts the events from here.
@@ -73,14 +73,14 @@ export class MySqlLog {
         if (this.#config['include.query']) this.#query = body.sql
         return []
       case 'statement':
-        return this.#statement(event, body)
+        return this.#onStatement(event, body)
       case 'table':
-        this.#known.set(body.id, await this.#tables.mapped(body, this.#position))
+        this.#tablesById.set(body.id, await this.#tables.resolveTableMap(body, this.#position))
         return []
       case 'insert':
       case 'update':
       case 'delete':
-        return this.#changed(event, body)
+        return this.#onRows(event, body)
     }
   }
 
@@ -98,7 +98,7 @@ export class MySqlLog {
     if (this.#gtid !== null) this.#gtids.add(this.#gtid)
     this.#gtid = null
     this.#query = null
-    this.#known.clear()
+    this.#tablesById.clear()
   }
 
   /** A restart reads the whole transaction again, so its offsets have the history from before its statements. */
@@ -106,7 +106,7 @@ export class MySqlLog {
     this.#position = { file, position, gtids: this.#gtids.text, event: 0, row: 0, history: this.#tables.history.text }
   }
 
-  #place(second: number): Place {
+  #checkpoint(second: number): Checkpoint {
     return { source: this.#source, offset: mySqlOffsetOf(this.#position, second) }
   }
 
@@ -114,8 +114,8 @@ export class MySqlLog {
   #unsent<T>(
     { second, server, position }: BinlogEvent,
     parts: readonly T[],
-    records: (part: T, origin: MySqlOrigin, place: Place) => readonly Logged[],
-  ): readonly Logged[] {
+    records: (part: T, origin: MySqlOrigin, place: Checkpoint) => readonly StreamItem[],
+  ): readonly StreamItem[] {
     if (this.#event < this.#position.event) return []
     const sent = this.#event === this.#position.event ? this.#position.row : 0
     const micros = this.#micros ?? BigInt(second) * 1_000_000n
@@ -123,12 +123,12 @@ export class MySqlLog {
     return parts.slice(sent).flatMap((part, at) => {
       const row = sent + at
       this.#position = { ...this.#position, event: this.#event, row: row + 1 }
-      return records(part, { ...common, file: this.#position.file, position, row }, this.#place(second))
+      return records(part, { ...common, file: this.#position.file, position, row }, this.#checkpoint(second))
     })
   }
 
-  #changed(event: BinlogEvent, { kind, table: id, changes }: RowsEvent): readonly Logged[] {
-    const table = this.#known.get(id)
+  #onRows(event: BinlogEvent, { kind, table: id, changes }: RowsEvent): readonly StreamItem[] {
+    const table = this.#tablesById.get(id)
     if (table === undefined) throw new Error('the binary log has a row event for an unknown table')
     if (table === null) return []
     return this.#unsent(event, changes, ({ before, after }, origin, place) => {
@@ -143,7 +143,7 @@ export class MySqlLog {
     const names = writtenTables(statement)
     if (names.length === 0) return
     const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
-    const name = names.find((one) => catalog.isChosen(one))
+    const name = names.find((one) => catalog.isCaptured(one))
     if (name !== undefined && this.#config['event.processing.failure.handling.mode'] === 'fail') {
       throw new ConfigError(
         `${reason} of ${name.join('.')}. To leave out these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
@@ -153,16 +153,16 @@ export class MySqlLog {
     chosen.warnOnce('changes may be missing', { reason, database: statement.database })
   }
 
-  #statement(event: BinlogEvent, body: QueryEvent): readonly Logged[] {
+  #onStatement(event: BinlogEvent, body: QueryEvent): readonly StreamItem[] {
     const tables = this.#tables
     const statement = statementOf(body, tables.catalog.server)
     this.#checkFormat(statement)
     return this.#unsent(event, tables.apply(statement), (change, origin, place) => {
-      const announced = tables.announced(change, statement.sql, origin, place)
-      if (change.type !== 'TRUNCATE') return [...announced, place]
+      const schemaChangeRecords = tables.schemaChangeRecords(change, statement.sql, origin, place)
+      if (change.type !== 'TRUNCATE') return [...schemaChangeRecords, place]
       const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE)
       const source = tables.source(change.name, origin)
-      return [...announced, ...table.logged({ op: 't', before: null, after: null, source }, place)]
+      return [...schemaChangeRecords, ...table.logged({ op: 't', before: null, after: null, source }, place)]
     })
   }
 }

@@ -3,7 +3,7 @@ import { noEffect, type OtherSettings, refused } from '../../../config/other-set
 import { otherCaptureSettings } from '../other-settings.ts'
 
 /** Debezium gives the settings with these prefixes to the JDBC driver. */
-const ofDriver = (...names: readonly string[]): string[] =>
+const driverSettings = (...names: readonly string[]): string[] =>
   names.flatMap((name) => [`database.${name}`, `driver.${name}`])
 
 export const otherMySqlSettings: readonly OtherSettings[] = [
@@ -22,11 +22,11 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
   ]),
   noEffect(
     'The sessions of the connector are in UTC, so each TIMESTAMP is right in any time zone of the server.',
-    ofDriver('connectionTimeZone', 'serverTimezone', 'timezone', 'forceConnectionTimeZoneToSession'),
+    driverSettings('connectionTimeZone', 'serverTimezone', 'timezone', 'forceConnectionTimeZoneToSession'),
   ),
   noEffect(
     'Each column is read in its own character set.',
-    ofDriver('characterEncoding', 'characterSetResults', 'useUnicode'),
+    driverSettings('characterEncoding', 'characterSetResults', 'useUnicode'),
   ),
   noEffect('The connector has its own driver, which reconnects by itself and streams all results.', [
     'connect.keep.alive',
@@ -39,7 +39,7 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
     'database.jdbc.driver',
     'database.protocol',
     'connector.adapter',
-    ...ofDriver('allowPublicKeyRetrieval', 'autoReconnect', 'connectTimeout', 'socketTimeout'),
+    ...driverSettings('allowPublicKeyRetrieval', 'autoReconnect', 'connectTimeout', 'socketTimeout'),
   ]),
   noEffect('The connector needs whole rows in the log, so no value is unavailable.', ['unavailable.value.placeholder']),
   noEffect('It depends on an unsupported setting.', ['gtid.source.filter.dml.events', 'database.ssl.*.password']),
@@ -52,7 +52,9 @@ export const otherMySqlSettings: readonly OtherSettings[] = [
     ['fail'],
   ),
   refused('The schemas have no comments.', ['include.schema.comments'], ['false']),
-  refused('Use database.ssl.mode.', ofDriver('useSSL', 'requireSSL', 'sslMode', 'verifyServerCertificate'), ['false']),
+  refused('Use database.ssl.mode.', driverSettings('useSSL', 'requireSSL', 'sslMode', 'verifyServerCertificate'), [
+    'false',
+  ]),
   refused('Name a file with the certificate in the environment variable NODE_EXTRA_CA_CERTS of the worker.', [
     'database.ssl.truststore',
   ]),

@@ -1,7 +1,7 @@
 /** The records of `include.schema.changes`: a statement that has changed a table, and the table after it. */
 import { optional, type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
-import type { Name } from '../table-filter.ts'
+import type { TableId } from '../table-filter.ts'
 import { declaredType } from './columns.ts'
 import type { SchemaChange } from './ddl/history.ts'
 import { keyOf, type MySqlColumn, type TableDefinition } from './ddl/table.ts'
@@ -71,7 +71,7 @@ export function schemaChangeContent(
   ddl: string,
   source: Fields,
 ): { key: Fields; keySchema: Schema; value: Fields; valueSchema: Schema } {
-  const idOf = (one: Name): string => one.map((part) => `"${part}"`).join('.')
+  const idOf = (one: TableId): string => one.map((part) => `"${part}"`).join('.')
   const id = (oldName === undefined ? [name] : [name, oldName]).map(idOf).join(',')
   const isListed = name[1] !== '' && type !== 'TRUNCATE'
   const tableChanges = isListed ? [{ type, id, table: table === null ? null : tableOf(table) }] : []

@@ -8,13 +8,13 @@ export interface Server extends HistoryOptions {
   /** The character set of each collation, by its id. */
   readonly charsets: ReadonlyMap<number, string>
   /** Whether the connector resumes by GTID instead of file position, which survives a failover. */
-  readonly findsGtids: boolean
+  readonly resumesByGtid: boolean
   /** The statement that shows the end of the log. */
-  readonly showsEnd: string
+  readonly logStatusQuery: string
 }
 
 /** Throws a ConfigError if the log of the server does not have what the connector needs. */
-export async function serverOf(database: Pick<MySql, 'query'>): Promise<Server> {
+export async function inspectServer(database: Pick<MySql, 'query'>): Promise<Server> {
   const names =
     'version log_bin binlog_format binlog_row_image binlog_row_value_options binlog_transaction_compression gtid_mode lower_case_table_names binlog_alter_two_phase'
   const rows = await database.query(`SHOW GLOBAL VARIABLES WHERE Variable_name IN ('${names.replaceAll(' ', "', '")}')`)
@@ -40,14 +40,14 @@ export async function serverOf(database: Pick<MySql, 'query'>): Promise<Server> 
   return {
     isMariaDb,
     ignoresCase: (settings['lower_case_table_names'] ?? '0') !== '0',
-    charsets: await charsetsOf(database),
-    findsGtids: settings['gtid_mode'] === 'ON',
-    showsEnd: hasNewNames ? 'SHOW BINARY LOG STATUS' : 'SHOW MASTER STATUS',
+    charsets: await queryCharsets(database),
+    resumesByGtid: settings['gtid_mode'] === 'ON',
+    logStatusQuery: hasNewNames ? 'SHOW BINARY LOG STATUS' : 'SHOW MASTER STATUS',
   }
 }
 
 /** Newer collations of MariaDB have their ids only in the second table. */
-async function charsetsOf(database: Pick<MySql, 'query'>): Promise<ReadonlyMap<number, string>> {
+async function queryCharsets(database: Pick<MySql, 'query'>): Promise<ReadonlyMap<number, string>> {
   const rows = [
     ...(await database.query('SELECT * FROM information_schema.collations')),
     ...(await database.query('SELECT * FROM information_schema.collation_character_set_applicability')),
@@ -55,8 +55,8 @@ async function charsetsOf(database: Pick<MySql, 'query'>): Promise<ReadonlyMap<n
   return new Map(rows.filter((row) => row['ID']).map((row) => [Number(row['ID']), String(row['CHARACTER_SET_NAME'])]))
 }
 
-export async function endOfLog(database: MySql, { isMariaDb, showsEnd }: Server): Promise<MySqlPosition> {
-  const [status] = await database.query(showsEnd)
+export async function endOfLog(database: MySql, { isMariaDb, logStatusQuery }: Server): Promise<MySqlPosition> {
+  const [status] = await database.query(logStatusQuery)
   const [found] = await database.query(`SELECT @@global.${isMariaDb ? 'gtid_binlog_pos' : 'gtid_executed'} AS gtids`)
   const gtids = String(found!['gtids']).replaceAll('\n', '')
   return { file: String(status!['File']), position: Number(status!['Position']), gtids, event: 0, row: 0, history: '' }
@@ -65,10 +65,10 @@ export async function endOfLog(database: MySql, { isMariaDb, showsEnd }: Server)
 /** False if the server has removed changes after this position. */
 export async function hasLogFrom(
   database: MySql,
-  { findsGtids }: Server,
+  { resumesByGtid }: Server,
   { file, gtids }: MySqlPosition,
 ): Promise<boolean> {
-  if (!findsGtids || gtids === '')
+  if (!resumesByGtid || gtids === '')
     return (await database.query('SHOW BINARY LOGS')).some((one) => one['Log_name'] === file)
   const [row] = await database.query('SELECT gtid_subset(@@global.gtid_purged, $1) AS known', [gtids])
   return Number(row!['known']) === 1

@@ -1,13 +1,13 @@
 /** Takes a consistent snapshot of MySQL or MariaDB tables. */
 import { ConfigError } from '../../../errors.ts'
-import { quoted } from '../../jdbc/database.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
 import type { Records } from '../change-stream.ts'
 import type { CapturedTable, TextRow } from '../envelope.ts'
 import type { SnapshotDatabase } from '../snapshot/chunks.ts'
-import { arranging, marked } from '../snapshot/plan.ts'
+import { columnReorderer, withSnapshotMarkers } from '../snapshot/plan.ts'
 import type { CurrentTable, MySqlCatalog } from './catalog.ts'
-import { literalOf, selected } from './columns.ts'
+import { literalOf, selectExpression } from './columns.ts'
 import type { MySqlConfig } from './config.ts'
 import type { MySqlColumn } from './ddl/table.ts'
 import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
@@ -38,9 +38,9 @@ export async function* readMySqlSnapshot(
   const during = { source, offset: { ...mySqlOffsetOf(end, second), snapshot: 'INITIAL' } }
   const after = { source, offset: mySqlOffsetOf(position, second) }
   yield current.flatMap(({ name, sql }) =>
-    tables.announced({ type: 'CREATE', name }, sql, { ...origin, snapshot: 'true' }, during),
+    tables.schemaChangeRecords({ type: 'CREATE', name }, sql, { ...origin, snapshot: 'true' }, during),
   )
-  for await (const rows of marked(readRows(database, config, tables, isRead ? current : []))) {
+  for await (const rows of withSnapshotMarkers(readRows(database, config, tables, isRead ? current : []))) {
     yield rows.flatMap(({ row: { table, values }, mark }) => {
       const from = tables.source(table.layout.name, { ...origin, snapshot: mark })
       return table.records({ op: 'r', before: null, after: values, source: from }, mark === 'last' ? after : during)
@@ -76,14 +76,14 @@ async function* readRows(
     if (!tables.chosen.isInSnapshot(name)) continue
     const table = tables.captured(name, definition)
     const own = tables.chosen.snapshotQuery(name)
-    const from = own === null ? name.map(quoted).join('.') : `(${own}) AS chosen`
-    const names = own === null ? table.layout.names : await namesIn(database, from)
-    const wanted = arranging(
+    const from = own === null ? name.map(quoteIdentifier).join('.') : `(${own}) AS chosen`
+    const names = own === null ? table.layout.names : await queryColumnNames(database, from)
+    const toTableOrder = columnReorderer(
       table,
       names,
-    )(names).map((one, at) => (one === null ? 'NULL' : selected(definition.columns[at]!)))
+    )(names).map((one, at) => (one === null ? 'NULL' : selectExpression(definition.columns[at]!)))
     for await (const { rows } of database.pages(
-      `SELECT ${wanted.join(', ')} FROM ${from}`,
+      `SELECT ${toTableOrder.join(', ')} FROM ${from}`,
       config['snapshot.fetch.size'],
     )) {
       yield rows.map((row) => ({ table, values: textsOf(row) }))
@@ -96,14 +96,14 @@ function textsOf(row: readonly unknown[]): TextRow {
 }
 
 /** A user's query may have only some of the columns. */
-async function namesIn(database: MySql, from: string): Promise<string[]> {
+async function queryColumnNames(database: MySql, from: string): Promise<string[]> {
   // The join gives one row with all columns, even if the query has no rows.
   const [row] = await database.query(`SELECT chosen.* FROM (SELECT 1) AS one LEFT JOIN ${from} ON false`)
   return Object.keys(row!)
 }
 
 /** The server reports these types under different names than the logged DDL uses. */
-const SHOWN_AS: Readonly<Record<string, string>> = { boolean: 'tinyint', json: 'longtext' }
+const REPORTED_TYPES: Readonly<Record<string, string>> = { boolean: 'tinyint', json: 'longtext' }
 
 export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables: MySqlTables): SnapshotDatabase {
   return {
@@ -114,16 +114,16 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
       if (current === null) throw new ConfigError('the table no longer exists')
       const asLogged = (column: MySqlColumn): MySqlColumn => {
         const type = tables.history.get(name)?.columns.find((one) => one.name === column.name)?.type ?? ''
-        return SHOWN_AS[type] === column.type ? { ...column, type } : column
+        return REPORTED_TYPES[type] === column.type ? { ...column, type } : column
       }
       const columns = current.definition.columns.map(asLogged)
       return {
         captured: tables.captured(name, { ...current.definition, columns }),
-        from: name.map(quoted).join('.'),
+        from: name.map(quoteIdentifier).join('.'),
         source: { db: name[0], table: name[1], query: null },
         columns: columns.map((one) => ({
           name: one.name,
-          selected: selected(one),
+          selected: selectExpression(one),
           literal: (text) => literalOf(one, text),
         })),
       }
@@ -134,6 +134,6 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
       return all
     },
     execute: async (sql) => void (await database.query(sql)),
-    isRetriable: (error) => database.failure(error) === 'passing',
+    isRetriable: (error) => database.failure(error) === 'transient',
   }
 }

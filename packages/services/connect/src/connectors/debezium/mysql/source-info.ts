@@ -2,7 +2,7 @@
 import { type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
 import { COMMON_SOURCE, times } from '../envelope.ts'
-import type { Name } from '../table-filter.ts'
+import type { TableId } from '../table-filter.ts'
 import type { MySqlConfig } from './config.ts'
 
 export const MYSQL_VERSION = '1.0.0'
@@ -42,7 +42,7 @@ export interface MySqlOrigin {
 export function mySqlSource(
   config: MySqlConfig,
   connector: ConnectorName,
-  [db, table]: Name,
+  [db, table]: TableId,
   origin: MySqlOrigin,
 ): Fields {
   return {

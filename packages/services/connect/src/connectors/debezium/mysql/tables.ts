@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SourceRecord } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import type { CapturedTable, Place } from '../envelope.ts'
-import type { Name, TableFilter } from '../table-filter.ts'
+import type { CapturedTable, Checkpoint } from '../envelope.ts'
+import type { TableFilter, TableId } from '../table-filter.ts'
 import { definitionAt } from './binlog/columns.ts'
 import type { TableMap } from './binlog/events.ts'
 import type { MySqlCatalog } from './catalog.ts'
@@ -16,9 +16,9 @@ import type { MySqlPosition } from './position.ts'
 import { schemaChangeContent } from './schema-changes.ts'
 import { type ConnectorName, type MySqlOrigin, mySqlSource } from './source-info.ts'
 
-export type Catalog = Pick<MySqlCatalog, 'server' | 'isChosen' | 'complete'>
+export type Catalog = Pick<MySqlCatalog, 'server' | 'isCaptured' | 'complete'>
 
-const CANNOT_TELL =
+const UNKNOWN_COLUMNS_ADVICE =
   'To leave out these changes, set inconsistent.schema.handling.mode=warn, or read the tables again with snapshot.mode=always. With binlog_row_metadata=FULL, the server logs the columns with each change'
 
 export class MySqlTables {
@@ -39,11 +39,11 @@ export class MySqlTables {
     this.#connector = connector
   }
 
-  source(name: Name, origin: MySqlOrigin): Fields {
+  source(name: TableId, origin: MySqlOrigin): Fields {
     return mySqlSource(this.#config, this.#connector, name, origin)
   }
 
-  captured(name: Name, table: TableDefinition): CapturedTable {
+  captured(name: TableId, table: TableDefinition): CapturedTable {
     return this.chosen.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
   }
 
@@ -52,29 +52,31 @@ export class MySqlTables {
     const changes = this.history.apply(statement)
     for (const { name } of changes) this.#mapped.delete(this.history.keyOf(name))
     return changes.filter(({ name, oldName = name }) =>
-      name[1] === '' ? this.chosen.hasOwner(name[0]) : this.catalog.isChosen(name) || this.catalog.isChosen(oldName),
+      name[1] === ''
+        ? this.chosen.hasOwner(name[0])
+        : this.catalog.isCaptured(name) || this.catalog.isCaptured(oldName),
     )
   }
 
   /** The record for the schema change topic, if enabled. */
-  announced(change: SchemaChange, ddl: string, origin: MySqlOrigin, place: Place): SourceRecord[] {
+  schemaChangeRecords(change: SchemaChange, ddl: string, origin: MySqlOrigin, checkpoint: Checkpoint): SourceRecord[] {
     if (!this.#config['include.schema.changes']) return []
     const [table, source] = [this.history.get(change.name) ?? null, this.source(change.name, origin)]
     const content = schemaChangeContent(this.#connector, change, table, ddl, source)
-    return [{ topic: this.#config['topic.prefix'], partition: 0, ...content, ...place }]
+    return [{ topic: this.#config['topic.prefix'], partition: 0, ...content, ...checkpoint }]
   }
 
   /** Resolves to null if the rows after this table map are skipped. `position` is the start of its transaction. */
-  async mapped(map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
-    const name: Name = [map.schema, map.table]
+  async resolveTableMap(map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
+    const name: TableId = [map.schema, map.table]
     const last = this.#mapped.get(this.history.keyOf(name))
     if (last?.map.metadata.equals(map.metadata) && isDeepStrictEqual(last.map.formats, map.formats)) return last.table
-    const table = this.catalog.isChosen(name) ? await this.#describe(name, map, position) : null
+    const table = this.catalog.isCaptured(name) ? await this.#describe(name, map, position) : null
     this.#mapped.set(this.history.keyOf(name), { map, table })
     return table
   }
 
-  async #describe(name: Name, map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
+  async #describe(name: TableId, map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
     if ((this.history.get(name) ?? null) === null) await this.catalog.complete(this.history, position)
     const known = this.history.get(name) ?? null
     if (known?.columns.length === 0) return null
@@ -85,7 +87,7 @@ export class MySqlTables {
         ? `the columns that ${name.join('.')} had at ${position.file}:${position.position} are unknown. The schema history does not have them, and the table was changed later, or it has hidden columns`
         : `the binary log at ${position.file}:${position.position} has other columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
     const mode = this.#config['inconsistent.schema.handling.mode']
-    if (mode === 'fail') throw new ConfigError(`${problem}. ${CANNOT_TELL}`)
+    if (mode === 'fail') throw new ConfigError(`${problem}. ${UNKNOWN_COLUMNS_ADVICE}`)
     if (mode === 'warn') this.chosen.warnOnce('skipping change events', { reason: problem })
     return null
   }

@@ -5,7 +5,7 @@ import { BinlogCursor } from './binlog/cursor.ts'
 import { readValue } from './binlog/values.ts'
 import { capturedColumn } from './columns.ts'
 import { mySqlConfig } from './config.ts'
-import { columnClause } from './ddl/column.ts'
+import { parseColumnClause } from './ddl/column.ts'
 import { Tokens } from './ddl/tokens.ts'
 import { typeOf } from './types.ts'
 
@@ -45,7 +45,7 @@ it('reads all 64 members of a set', () => {
 })
 
 function columnOf(definition: string, settings: Record<string, string> = {}): CapturedColumn {
-  const { column } = columnClause(Tokens.partsOf(`a ${definition}`, 0)[0]!, { isMariaDb: false, mode: 0 })
+  const { column } = parseColumnClause(Tokens.partsOf(`a ${definition}`, 0)[0]!, { isMariaDb: false, mode: 0 })
   return capturedColumn(column, contextOf(mySqlConfig, settings).config)
 }
 

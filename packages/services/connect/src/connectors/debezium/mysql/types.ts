@@ -52,7 +52,7 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
       return { schema: { type }, read: (text) => Number(text) !== 0 }
     case 'float':
       if (column.scale !== undefined) return { schema: { type: 'double' }, read: (text) => Math.fround(Number(text)) }
-      return { schema: { type }, read: (text) => shortest(Number(text)) }
+      return { schema: { type }, read: (text) => shortestFloat(Number(text)) }
     case 'double':
       return { schema: { type }, read: Number }
     case 'decimal':
@@ -70,9 +70,9 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
         empty: '1970-01-01T00:00:00Z',
       }
     case 'enum':
-      return labelled('io.debezium.data.Enum', labels, (text) => (Number(text) === 0 ? [] : [Number(text) - 1]))
+      return enumType('io.debezium.data.Enum', labels, (text) => (Number(text) === 0 ? [] : [Number(text) - 1]))
     case 'set':
-      return labelled('io.debezium.data.EnumSet', labels, (text) =>
+      return enumType('io.debezium.data.EnumSet', labels, (text) =>
         BigInt(text)
           .toString(2)
           .split('')
@@ -94,19 +94,19 @@ function stringOrBytes(column: MySqlColumn, modes: TypeModes): ColumnType {
   const { type, length = 0, charset } = column
   const binary = BINARY_TEXTS[type]
   if (binary !== undefined)
-    return { schema: { type: 'string' }, read: (text) => binary.read(padded(binary.size)(text)) }
+    return { schema: { type: 'string' }, read: (text) => binary.read(zeroPadder(binary.size)(text)) }
   if (charset !== undefined) return characters(column, charset)
-  if (!/binary$|blob$/.test(type)) throw unreadable(column, `the type ${type}`)
-  return binaryType(type === 'binary' ? padded(length) : bytesOf, modes)
+  if (!/binary$|blob$/.test(type)) throw unsupportedColumnError(column, `the type ${type}`)
+  return binaryType(type === 'binary' ? zeroPadder(length) : bytesOf, modes)
 }
 
 function characters(column: MySqlColumn, charset: string): ColumnType {
   const decode = decoderOf(charset)
-  if (decode === null) throw unreadable(column, `the character set ${charset}`)
+  if (decode === null) throw unsupportedColumnError(column, `the character set ${charset}`)
   return { schema: { type: 'string' }, read: (text) => decode(bytesOf(text)) }
 }
 
-function unreadable({ name }: MySqlColumn, what: string): Error {
+function unsupportedColumnError({ name }: MySqlColumn, what: string): Error {
   return new ConfigError(
     `the column ${name} has ${what}, which the connector cannot read. Leave it out with column.exclude.list`,
   )
@@ -123,7 +123,7 @@ function integerOf([bits, signed, unsigned]: (typeof INTEGERS)[string], isUnsign
 }
 
 /** The shortest number that gives the same float. */
-function shortest(value: number): number {
+function shortestFloat(value: number): number {
   const float = Math.fround(value)
   for (let digits = 2; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits))
@@ -171,7 +171,11 @@ function dateUs(text: string, adjusts: boolean): bigint {
   return microsOf(`${year}${text.slice(4)}`)
 }
 
-function labelled(name: string, labels: readonly string[], placesOf: (text: string) => readonly number[]): ColumnType {
+function enumType(
+  name: string,
+  labels: readonly string[],
+  labelIndexes: (text: string) => readonly number[],
+): ColumnType {
   const allowed = labels.map((label) => label.replaceAll(',', '\\,')).join(',')
   const labelAt = (at: number): string => {
     if (at < labels.length) return labels[at]!
@@ -179,7 +183,7 @@ function labelled(name: string, labels: readonly string[], placesOf: (text: stri
   }
   return {
     schema: { ...named('string', name), parameters: { allowed } },
-    read: (text) => placesOf(text).map(labelAt).join(','),
+    read: (text) => labelIndexes(text).map(labelAt).join(','),
   }
 }
 
@@ -211,9 +215,9 @@ function geometry(isPoint: boolean): ColumnType {
 
 function vector(text: string): number[] {
   const bytes = bytesOf(text)
-  return Array.from({ length: bytes.length / 4 }, (_none, at) => shortest(bytes.readFloatLE(at * 4)))
+  return Array.from({ length: bytes.length / 4 }, (_none, at) => shortestFloat(bytes.readFloatLE(at * 4)))
 }
 
-function padded(size: number): (text: string) => Buffer {
+function zeroPadder(size: number): (text: string) => Buffer {
   return (text) => bytesOf(text.padEnd(size, '\0'))
 }

@@ -21,13 +21,13 @@ export interface PostgresColumn {
 export function capturedColumn(column: PostgresColumn, type: ColumnType, placeholder: string): CapturedColumn {
   const schema = column.isRequired ? type.schema : optional(type.schema)
   const fallback = defaultOf(column, type)
-  const marker = markerOf(schema, placeholder)
+  const marker = unavailablePlaceholder(schema, placeholder)
   const isHstore = (column.type.element ?? column.type).name === 'hstore'
   const pair = `${JSON.stringify(placeholder)}=>${JSON.stringify(placeholder)}`
   return {
     name: column.name,
     schema: fallback === undefined ? schema : { ...schema, default: fallback },
-    declared: declaredOf(column),
+    declared: declaredType(column),
     read: type.read,
     unavailable: isHstore ? type.read(column.type.element === null ? pair : `{${JSON.stringify(pair)}}`) : marker,
     empty: 'empty' in type ? type.empty : EMPTY[schema.type],
@@ -83,20 +83,20 @@ function defaultOf({ default: expression, type, typeName }: PostgresColumn, { sc
 }
 
 /** The placeholder for an unchanged TOAST value, in a form that the type can hold. null would look like real data. */
-function markerOf(schema: Schema, placeholder: string): unknown {
+function unavailablePlaceholder(schema: Schema, placeholder: string): unknown {
   const bytes = Buffer.from(placeholder)
   const { type, name } = schema
   if (type === 'string') return name === 'io.debezium.data.Uuid' ? uuidOf(bytes) : placeholder
   if (type === 'bytes') return name === LogicalType.decimal ? decimalToText(bytes, scaleOf(schema)) : bytes
-  if (type === 'array') return itemMarkers(schema.items!, placeholder)
+  if (type === 'array') return itemPlaceholders(schema.items!, placeholder)
   if (type !== 'struct') return type === 'double' ? Number.NaN : 0
   const of = (field: Schema): unknown =>
-    field.optional === true && field.type !== 'bytes' ? null : markerOf(field, placeholder)
+    field.optional === true && field.type !== 'bytes' ? null : unavailablePlaceholder(field, placeholder)
   return Object.fromEntries(schema.fields!.map((field) => [field.name, of(field.schema)]))
 }
 
-function itemMarkers(item: Schema, placeholder: string): unknown[] {
-  if (!/^(?:int|float|double|boolean)/.test(item.type)) return [markerOf(item, placeholder)]
+function itemPlaceholders(item: Schema, placeholder: string): unknown[] {
+  if (!/^(?:int|float|double|boolean)/.test(item.type)) return [unavailablePlaceholder(item, placeholder)]
   const bytes = [...Buffer.from(placeholder)]
   if (item.type === 'boolean')
     return bytes.flatMap((byte) => [7, 6, 5, 4, 3, 2, 1, 0].map((bit) => ((byte >> bit) & 1) === 1))
@@ -139,7 +139,7 @@ const SERIALS: ReadonlyMap<string, string> = new Map([
   ['int8', 'bigserial'],
 ])
 
-function declaredOf({ type, typeName, default: expression }: PostgresColumn): CapturedColumn['declared'] {
+function declaredType({ type, typeName, default: expression }: PostgresColumn): CapturedColumn['declared'] {
   const [length, scale] = sizeOf(type.element ?? type)
   const serial = expression?.startsWith('nextval(') === true ? SERIALS.get(typeName) : undefined
   return { type: serial ?? typeName, length, scale }

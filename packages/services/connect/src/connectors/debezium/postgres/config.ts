@@ -1,7 +1,7 @@
 import { boolean, int, password, string } from '../../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../../config/read.ts'
-import { type CaptureConfig, captureConfig, mode, patterns, problemsOfCapture } from '../config.ts'
-import { problemOfPatterns } from '../patterns.ts'
+import { type CaptureConfig, captureConfig, mode, patterns, validateCaptureConfig } from '../config.ts'
+import { validatePatterns } from '../patterns.ts'
 
 export interface PostgresConfig extends CaptureConfig {
   readonly 'database.hostname': string
@@ -72,9 +72,9 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   'replica.identity.autoset.values': string('Replica identities to set, such as `public.a:FULL,public.b:INDEX name`.', {
     default: '',
     check: (text: string) => {
-      const rules = identitiesIn(text)
+      const rules = parseIdentityRules(text)
       if (rules === null) return 'Write TABLE:IDENTITY, with DEFAULT, FULL, NOTHING or INDEX and its name'
-      return problemOfPatterns(rules.map(({ pattern }) => pattern))
+      return validatePatterns(rules.map(({ pattern }) => pattern))
     },
   }),
   'hstore.handling.mode': mode('hstore as a string with JSON, or as a map.', ['json', 'map']),
@@ -106,13 +106,13 @@ export interface IdentityRule {
 }
 
 /** Parses `replica.identity.autoset.values`. Returns null if the syntax is invalid. */
-export function identitiesIn(text: string): readonly IdentityRule[] | null {
+export function parseIdentityRules(text: string): readonly IdentityRule[] | null {
   const parts = text.split(',').filter((part) => part.trim() !== '')
   const found = parts.map((part) => /^([^\s:]+):(default|full|nothing|index (\w+))$/i.exec(part.trim()))
   if (found.includes(null)) return null
   return found.map((one) => ({ pattern: one![1]!, identity: one![2]!.toLowerCase(), index: one![3] ?? null }))
 }
 
-export function problemsOfPostgres(config: PostgresConfig, props: Props): Readonly<Record<string, string>> {
-  return problemsOfCapture(config, props, 'schema')
+export function validatePostgresConfig(config: PostgresConfig, props: Props): Readonly<Record<string, string>> {
+  return validateCaptureConfig(config, props, 'schema')
 }

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import pg from 'pg'
 import { ConfigError } from '../../../errors.ts'
 import { allowedPath } from '../../../worker/allowlist.ts'
-import { wrapped } from '../../jdbc/postgres-errors.ts'
+import { wrapError } from '../../jdbc/postgres-errors.ts'
 import type { PostgresConfig } from './config.ts'
 
-const CONNECT_LIMIT_MS = 10_000
-const TEXTS = { getTypeParser: () => (text: string) => text }
+const CONNECT_TIMEOUT_MS = 10_000
+const TEXT_PARSERS = { getTypeParser: () => (text: string) => text }
 /** Ensures that the log and query results format values identically. */
 const SETTINGS = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on`
 
@@ -25,15 +25,15 @@ export class PostgresConnection {
 
   /** With `replication`, the connection also accepts replication commands. */
   static async open(config: PostgresConfig, replication: boolean = false): Promise<PostgresConnection> {
-    const [mode, tls] = [config['database.sslmode'], tlsOf(config)]
+    const [mode, tls] = [config['database.sslmode'], tlsOptions(config)]
     try {
       return await PostgresConnection.#open(config, replication, tls)
     } catch (error) {
       if ((mode !== 'prefer' && mode !== 'allow') || !String(error).includes('does not support SSL'))
-        throw wrapped(error)
+        throw wrapError(error)
     }
     return await PostgresConnection.#open(config, replication, false).catch((error: unknown) => {
-      throw wrapped(error)
+      throw wrapError(error)
     })
   }
 
@@ -48,7 +48,7 @@ export class PostgresConnection {
       user: config['database.user'],
       password: config['database.password'] ?? undefined,
       database: config['database.dbname'],
-      connectionTimeoutMillis: CONNECT_LIMIT_MS,
+      connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       keepAlive: true,
       application_name: 'ottla connect',
       ssl,
@@ -73,17 +73,17 @@ export class PostgresConnection {
       const { rows } = await this.client.query(sql, values.length === 0 ? undefined : [...values])
       return rows as T[]
     } catch (error) {
-      throw wrapped(error)
+      throw wrapError(error)
     }
   }
 
   /** All values are strings. */
   async texts(sql: string): Promise<TextResult> {
     try {
-      const { fields, rows } = await this.client.query({ text: sql, rowMode: 'array', types: TEXTS })
+      const { fields, rows } = await this.client.query({ text: sql, rowMode: 'array', types: TEXT_PARSERS })
       return { columns: fields.map(({ name }) => name), rows: rows as unknown as (string | null)[][] }
     } catch (error) {
-      throw wrapped(error)
+      throw wrapError(error)
     }
   }
 
@@ -92,9 +92,12 @@ export class PostgresConnection {
   }
 }
 
-function tlsOf(config: PostgresConfig): pg.ClientConfig['ssl'] {
+function tlsOptions(config: PostgresConfig): pg.ClientConfig['ssl'] {
   const file = config['database.sslrootcert']
-  const files = { ...(file === '' ? {} : { ca: readFileSync(allowedPath(file), 'utf8') }), ...identityOf(config) }
+  const files = {
+    ...(file === '' ? {} : { ca: readFileSync(allowedPath(file), 'utf8') }),
+    ...loadClientCertificate(config),
+  }
   switch (config['database.sslmode']) {
     case 'disable':
       return false
@@ -108,7 +111,7 @@ function tlsOf(config: PostgresConfig): pg.ClientConfig['ssl'] {
 }
 
 /** The JDBC driver takes keys in DER, so many users have such a file. */
-function identityOf(config: PostgresConfig): { readonly cert?: Buffer; readonly key?: string } {
+function loadClientCertificate(config: PostgresConfig): { readonly cert?: Buffer; readonly key?: string } {
   const { 'database.sslcert': cert, 'database.sslkey': keyFile, 'database.sslpassword': passphrase } = config
   if (cert === '' && keyFile === '') return {}
   if (cert === '' || keyFile === '') throw new ConfigError('set both database.sslcert and database.sslkey')

@@ -2,12 +2,12 @@
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import { failureOf } from '../../jdbc/postgres-errors.ts'
-import { reconnecting } from '../../reconnect.ts'
+import { classifyError } from '../../jdbc/postgres-errors.ts'
+import { withReconnect } from '../../reconnect.ts'
 import { ChangeStream, type Records } from '../change-stream.ts'
-import type { Logged } from '../envelope.ts'
+import type { StreamItem } from '../envelope.ts'
 import { snapshotPlan } from '../snapshot/plan.ts'
-import { type PostgresConfig, postgresConfig, problemsOfPostgres } from './config.ts'
+import { type PostgresConfig, postgresConfig, validatePostgresConfig } from './config.ts'
 import { PostgresConnection } from './connection.ts'
 import { PostgresLog } from './log.ts'
 import { otherPostgresSettings } from './other-settings.ts'
@@ -26,13 +26,13 @@ export const postgresChanges: Connector = sourceConnector({
   version: VERSION,
   config: postgresConfig,
   otherSettings: otherPostgresSettings,
-  validate: problemsOfPostgres,
+  validate: validatePostgresConfig,
   read: (context) => {
     const capture = new Capture(context)
-    return reconnecting(
+    return withReconnect(
       context,
       () => capture.read(),
-      (error) => failureOf(error) === 'passing',
+      (error) => classifyError(error) === 'transient',
     )
   },
 })
@@ -95,7 +95,7 @@ class Capture {
     const state = await slotState(connection, config)
     const isLost = this.#position !== null && state !== 'ready'
     if (isLost) {
-      if (!recovers) throw new ConfigError(lostText(config['slot.name']))
+      if (!recovers) throw new ConfigError(lostSlotMessage(config['slot.name']))
       this.#position = null
     }
     if (this.#position === null) {
@@ -118,19 +118,19 @@ class Capture {
     tables: PostgresTables,
     connection: PostgresConnection,
     start: Position,
-  ): AsyncIterable<readonly Logged[]> {
+  ): AsyncIterable<readonly StreamItem[]> {
     const { 'slot.name': slot, 'publication.name': publication, 'status.update.interval.ms': intervalMs } = this.#config
     const log = new PostgresLog(this.#config, tables, start)
     const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
     const hasMessages = Number(server!.server_version_num) >= 140_000
     this.#replication = new Replication(slot, publication, start.commit, hasMessages, () => this.#stored === this.#sent)
     for await (const entries of this.#replication.entries(connection.client, intervalMs, this.#context.signal)) {
-      const records: Logged[] = []
+      const records: StreamItem[] = []
       try {
         for (const entry of entries) records.push(...(await log.records(entry)))
       } catch (error) {
         // The changes before the one that cannot be read are still sent.
-        if (failureOf(error) !== 'passing') yield records
+        if (classifyError(error) !== 'transient') yield records
         throw error
       }
       this.#position = log.position
@@ -139,6 +139,6 @@ class Capture {
   }
 }
 
-function lostText(slot: string): string {
+function lostSlotMessage(slot: string): string {
   return `the database has no log any more for the slot ${slot}, so changes are missing. With snapshot.mode=when_needed, the connector reads the tables again`
 }

@@ -25,46 +25,46 @@ export const GEOMETRY: Schema = optional(
 )
 
 /** `read` gets the numbers of a string such as `((1,2),(3,4))`. */
-function ofNumbers(schema: Schema, read: (numbers: number[], text: string) => unknown): ColumnType {
+function coordinateType(schema: Schema, read: (numbers: number[], text: string) => unknown): ColumnType {
   return { schema, read: (text) => read((text.match(/[^()[\]{}<>,]+/g) ?? []).map(Number), text) }
 }
 
 const geometry = (wkb: Buffer, extensions: object): unknown => ({ wkb, srid: null, extensions })
 
 export const GEOMETRIES: Readonly<Record<string, ColumnType>> = {
-  point: { ...ofNumbers(POINT, point), empty: point([0, 0]) },
-  circle: ofNumbers(CIRCLE, ([x, y, radius]) => ({ center: point([x!, y!]), radius })),
-  line: ofNumbers(LINE, ([a, b, c]) => ({ a, b, c })),
-  lseg: ofNumbers(GEOMETRY, (ends) => geometry(lineString(ends), { type: 'lseg' })),
-  path: ofNumbers(GEOMETRY, (points, text) =>
+  point: { ...coordinateType(POINT, point), empty: point([0, 0]) },
+  circle: coordinateType(CIRCLE, ([x, y, radius]) => ({ center: point([x!, y!]), radius })),
+  line: coordinateType(LINE, ([a, b, c]) => ({ a, b, c })),
+  lseg: coordinateType(GEOMETRY, (ends) => geometry(lineString(ends), { type: 'lseg' })),
+  path: coordinateType(GEOMETRY, (points, text) =>
     geometry(lineString(points), { type: 'path', closed: String(text.startsWith('(')) }),
   ),
-  box: ofNumbers(GEOMETRY, ([x1, y1, x2, y2]) =>
+  box: coordinateType(GEOMETRY, ([x1, y1, x2, y2]) =>
     geometry(polygon([x1!, y1!, x1!, y2!, x2!, y2!, x2!, y1!, x1!, y1!]), { type: 'box' }),
   ),
-  polygon: ofNumbers(GEOMETRY, (ring) => {
+  polygon: coordinateType(GEOMETRY, (ring) => {
     const isClosed = ring[0] === ring.at(-2) && ring[1] === ring.at(-1)
     return geometry(polygon(isClosed ? ring : [...ring, ring[0]!, ring[1]!]), { type: 'polygon' })
   }),
-  geometry: { schema: GEOMETRY, read: (text) => ({ ...extended(text), extensions: null }) },
+  geometry: { schema: GEOMETRY, read: (text) => ({ ...parseExtendedWkb(text), extensions: null }) },
   // An empty collection.
-  geography: { schema: GEOGRAPHY, read: extended, empty: extended('010700000000000000') },
+  geography: { schema: GEOGRAPHY, read: parseExtendedWkb, empty: parseExtendedWkb('010700000000000000') },
 }
 
 function point([x, y]: number[]): unknown {
-  return { x, y, wkb: wkbOf([1], [x!, y!]), srid: null }
+  return { x, y, wkb: encodeWkb([1], [x!, y!]), srid: null }
 }
 
 function lineString(coordinates: readonly number[]): Buffer {
-  return wkbOf([2, coordinates.length / 2], coordinates)
+  return encodeWkb([2, coordinates.length / 2], coordinates)
 }
 
 function polygon(ring: readonly number[]): Buffer {
-  return wkbOf([3, 1, ring.length / 2], ring)
+  return encodeWkb([3, 1, ring.length / 2], ring)
 }
 
 /** The first byte marks little-endian. `header` holds the type and the counts. */
-function wkbOf(header: readonly number[], coordinates: readonly number[]): Buffer {
+function encodeWkb(header: readonly number[], coordinates: readonly number[]): Buffer {
   const wkb = Buffer.alloc(1 + header.length * 4 + coordinates.length * 8)
   let at = wkb.writeUInt8(1)
   for (const count of header) at = wkb.writeUInt32LE(count, at)
@@ -73,7 +73,7 @@ function wkbOf(header: readonly number[], coordinates: readonly number[]): Buffe
 }
 
 /** PostGIS writes WKB in hex. A flag in the type says whether the SRID follows. */
-function extended(hex: string): object {
+function parseExtendedWkb(hex: string): object {
   const wkb = Buffer.from(hex, 'hex')
   const int = (at: number): number => (wkb[0] === 1 ? wkb.readInt32LE(at) : wkb.readInt32BE(at))
   return { wkb, srid: (int(1) & 0x2000_0000) === 0 ? null : int(5) }

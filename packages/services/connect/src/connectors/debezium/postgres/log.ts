@@ -1,6 +1,6 @@
 /** Turns the messages of the log into records. */
 import type { Fields } from '../../../data/values.ts'
-import type { Logged, Place } from '../envelope.ts'
+import type { Checkpoint, StreamItem } from '../envelope.ts'
 import type { PostgresConfig } from './config.ts'
 import { type MessageRecords, messageRecords } from './messages.ts'
 import type { EmittedMessage, Relation, RowChange } from './pgoutput.ts'
@@ -12,7 +12,7 @@ import type { PostgresTable, PostgresTables, TableName } from './tables.ts'
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
 const NO_TABLE: TableName = { schema: '', table: '' }
 
-interface Known {
+interface CachedRelation {
   readonly relation: Relation
   /** null if the connector does not read this table. */
   readonly table: PostgresTable | null
@@ -24,7 +24,7 @@ export class PostgresLog {
   readonly #config: PostgresConfig
   readonly #tables: PostgresTables
   readonly #messageRecords: MessageRecords
-  readonly #known = new Map<number, Known>()
+  readonly #relations = new Map<number, CachedRelation>()
   #transaction = 0
   #commitUs = 0n
   #origin: Origin['replicated'] = null
@@ -49,7 +49,7 @@ export class PostgresLog {
     return this.#position
   }
 
-  async records({ lsn, message }: LogEntry): Promise<readonly Logged[]> {
+  async records({ lsn, message }: LogEntry): Promise<readonly StreamItem[]> {
     switch (message.kind) {
       case 'begin':
         this.#transaction = message.transaction
@@ -67,68 +67,68 @@ export class PostgresLog {
         await this.#describe(message, [])
         return []
       case 'message':
-        return this.#emitted(lsn, message)
+        return this.#onMessage(lsn, message)
       case 'truncate':
-        return message.relations.flatMap((id) => this.#truncated(lsn, this.#knownAs(id).table))
+        return message.relations.flatMap((id) => this.#onTruncate(lsn, this.#relationById(id).table))
       case 'insert':
       case 'update':
       case 'delete':
-        return await this.#changed(lsn, message)
+        return await this.#onRowChange(lsn, message)
     }
   }
 
   async #describe(relation: Relation, nullable: readonly string[]): Promise<void> {
     const table = await this.#tables.logged(relation, this.#transaction, nullable)
-    this.#known.set(relation.id, { relation, table, nullable })
+    this.#relations.set(relation.id, { relation, table, nullable })
   }
 
-  #knownAs(id: number): Known {
-    const known = this.#known.get(id)
+  #relationById(id: number): CachedRelation {
+    const known = this.#relations.get(id)
     if (known === undefined) throw new Error('the log has a change for an unknown table')
     return known
   }
 
-  async #changed(lsn: bigint, { kind, relation: id, before, after }: RowChange): Promise<readonly Logged[]> {
-    const { relation, table, nullable } = this.#knownAs(id)
-    const place = this.#next(lsn, kind)
-    if (table === null || place === null) return []
+  async #onRowChange(lsn: bigint, { kind, relation: id, before, after }: RowChange): Promise<readonly StreamItem[]> {
+    const { relation, table, nullable } = this.#relationById(id)
+    const checkpoint = this.#next(lsn, kind)
+    if (table === null || checkpoint === null) return []
     // A column may have become NOT NULL after this change. Its NULL must not turn into a zero.
     const nulls = table.captured.layout.columns.flatMap((column, at) =>
       column !== null && column.schema.optional !== true && after?.[at] === null ? column.name : [],
     )
     if (nulls.length > 0) await this.#describe(relation, [...nullable, ...nulls])
     const change = { op: OPERATIONS[kind], before, after, source: this.#source(table, lsn) }
-    return this.#knownAs(id).table!.captured.logged(change, place)
+    return this.#relationById(id).table!.captured.logged(change, checkpoint)
   }
 
-  #truncated(lsn: bigint, table: PostgresTable | null): readonly Logged[] {
-    const place = this.#next(lsn, 'truncate')
-    if (table === null || place === null) return []
-    return table.captured.logged({ op: 't', before: null, after: null, source: this.#source(table, lsn) }, place)
+  #onTruncate(lsn: bigint, table: PostgresTable | null): readonly StreamItem[] {
+    const checkpoint = this.#next(lsn, 'truncate')
+    if (table === null || checkpoint === null) return []
+    return table.captured.logged({ op: 't', before: null, after: null, source: this.#source(table, lsn) }, checkpoint)
   }
 
-  #emitted(lsn: bigint, message: EmittedMessage): readonly Logged[] {
+  #onMessage(lsn: bigint, message: EmittedMessage): readonly StreamItem[] {
     if (message.isTransactional) {
-      const place = this.#next(lsn, 'message')
-      return place === null ? [] : this.#messageRecords(message, this.#source(NO_TABLE, lsn), place)
+      const checkpoint = this.#next(lsn, 'message')
+      return checkpoint === null ? [] : this.#messageRecords(message, this.#source(NO_TABLE, lsn), checkpoint)
     }
     // The message arrives between transactions. A partially sent transaction may still follow, so `change` is kept.
     this.#lastCommit = lsn
     this.#commitUs = BigInt(Date.now()) * 1000n
     this.#position = { ...this.#position, commit: lsn }
-    return this.#messageRecords(message, { ...this.#source(NO_TABLE, lsn), txId: null }, this.#place('message'))
+    return this.#messageRecords(message, { ...this.#source(NO_TABLE, lsn), txId: null }, this.#checkpoint('message'))
   }
 
   /** Advances past a change. Returns null if it was already sent before a restart. */
-  #next(lsn: bigint, kind: string): Place | null {
+  #next(lsn: bigint, kind: string): Checkpoint | null {
     this.#row = lsn === this.#lsn ? this.#row + 1 : 0
     this.#lsn = lsn
     if (isSent(this.#position, this.#transaction, lsn, this.#row)) return null
     this.#position = { commit: this.#position.commit, change: { transaction: this.#transaction, lsn, row: this.#row } }
-    return this.#place(kind)
+    return this.#checkpoint(kind)
   }
 
-  #place(kind: string): Place {
+  #checkpoint(kind: string): Checkpoint {
     const offset = { ...offsetOf(this.#position, this.#commitUs), messageType: kind.toUpperCase() }
     return { source: { server: this.#config['topic.prefix'] }, offset }
   }

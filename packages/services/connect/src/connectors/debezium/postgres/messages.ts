@@ -2,7 +2,7 @@
 import type { SourceRecord } from '../../../connector.ts'
 import { optional, type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
-import { type Place, TRANSACTION } from '../envelope.ts'
+import { type Checkpoint, TRANSACTION } from '../envelope.ts'
 import { anyOf } from '../patterns.ts'
 import { binaryType } from '../types.ts'
 import type { PostgresConfig } from './config.ts'
@@ -14,7 +14,7 @@ const named = (name: string, fields: Readonly<Record<string, Schema>>): Schema =
   struct(fields, { name: `io.debezium.connector.postgresql.${name}`, version: 1 })
 const KEY = named('MessageKey', { prefix: PREFIX })
 
-export type MessageRecords = (message: EmittedMessage, source: Fields, place: Place) => SourceRecord[]
+export type MessageRecords = (message: EmittedMessage, source: Fields, checkpoint: Checkpoint) => SourceRecord[]
 
 export function messageRecords(config: PostgresConfig): MessageRecords {
   const included = config['message.prefix.include.list']
@@ -28,9 +28,9 @@ export function messageRecords(config: PostgresConfig): MessageRecords {
     message: named('Message', { prefix: PREFIX, content: optional(schema) }),
   })
   const topic = `${config['topic.prefix']}.message`
-  return ({ prefix, content }, source, place) => {
+  return ({ prefix, content }, source, checkpoint) => {
     if ((included.length > 0 && !isWanted(prefix)) || isUnwanted(prefix)) return []
     const value = { op: 'm', ts_ms: Date.now(), source, transaction: null, message: { prefix, content: read(content) } }
-    return [{ topic, key: { prefix }, keySchema: KEY, value, valueSchema, ...place }]
+    return [{ topic, key: { prefix }, keySchema: KEY, value, valueSchema, ...checkpoint }]
   }
 }

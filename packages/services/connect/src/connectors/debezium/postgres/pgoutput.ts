@@ -56,56 +56,56 @@ const CHANGES = { I: 'insert', U: 'update', D: 'delete' } as const
 
 /** null for a message that no connector needs. */
 export function readMessage(bytes: Buffer): LogMessage | null {
-  const from = new Cursor(bytes)
-  const type = from.letter()
+  const cursor = new Cursor(bytes)
+  const type = cursor.letter()
   switch (type) {
     case 'B':
-      from.int64()
-      return { kind: 'begin', commitUs: from.int64() + EPOCH_US, transaction: from.uint32() }
+      cursor.int64()
+      return { kind: 'begin', commitUs: cursor.int64() + EPOCH_US, transaction: cursor.uint32() }
     case 'O':
-      return { kind: 'origin', lsn: from.int64(), name: from.text() }
+      return { kind: 'origin', lsn: cursor.int64(), name: cursor.text() }
     case 'C':
-      from.letter()
-      from.int64()
-      return { kind: 'commit', end: from.int64() }
+      cursor.letter()
+      cursor.int64()
+      return { kind: 'commit', end: cursor.int64() }
     case 'M': {
-      const isTransactional = from.letter() === '\x01'
-      from.int64()
-      return { kind: 'message', isTransactional, prefix: from.text(), content: from.bytes() }
+      const isTransactional = cursor.letter() === '\x01'
+      cursor.int64()
+      return { kind: 'message', isTransactional, prefix: cursor.text(), content: cursor.bytes() }
     }
     case 'R':
-      return relation(from)
+      return relation(cursor)
     case 'I':
     case 'U':
     case 'D':
-      return change(CHANGES[type], from)
+      return change(CHANGES[type], cursor)
     case 'T': {
-      const count = from.uint32()
-      from.letter()
-      return { kind: 'truncate', relations: Array.from({ length: count }, () => from.uint32()) }
+      const count = cursor.uint32()
+      cursor.letter()
+      return { kind: 'truncate', relations: Array.from({ length: count }, () => cursor.uint32()) }
     }
     default:
       return null
   }
 }
 
-function relation(from: Cursor): Relation {
-  const [id, schema, table] = [from.uint32(), from.text(), from.text()]
-  const identity = from.letter()
-  const columns = Array.from({ length: from.uint16() }, () => {
-    const isIdentity = from.letter() === '\x01'
-    return { name: from.text(), type: from.uint32(), modifier: from.int32(), isIdentity }
+function relation(cursor: Cursor): Relation {
+  const [id, schema, table] = [cursor.uint32(), cursor.text(), cursor.text()]
+  const identity = cursor.letter()
+  const columns = Array.from({ length: cursor.uint16() }, () => {
+    const isIdentity = cursor.letter() === '\x01'
+    return { name: cursor.text(), type: cursor.uint32(), modifier: cursor.int32(), isIdentity }
   })
   return { kind: 'relation', id, schema, table, identity, columns }
 }
 
-function change(kind: RowChange['kind'], from: Cursor): RowChange {
-  const relation = from.uint32()
+function change(kind: RowChange['kind'], cursor: Cursor): RowChange {
+  const relation = cursor.uint32()
   let before: LogRow | null = null
   let after: LogRow | null = null
-  while (!from.isAtEnd) {
-    if (from.letter() === 'N') after = from.row()
-    else before = from.row()
+  while (!cursor.isAtEnd) {
+    if (cursor.letter() === 'N') after = cursor.row()
+    else before = cursor.row()
   }
   return { kind, relation, before, after }
 }

@@ -1,8 +1,8 @@
 /** The publication of a connector, and the replica identities of its tables. They decide what is in the log. */
 import { ConfigError } from '../../../errors.ts'
-import { quoted } from '../../jdbc/database.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
 import { anyOf } from '../patterns.ts'
-import { identitiesIn, type PostgresConfig } from './config.ts'
+import { type PostgresConfig, parseIdentityRules } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { type ListedTable, type PostgresTables, sqlName } from './tables.ts'
 
@@ -38,7 +38,7 @@ async function publish(
   chosen: readonly ListedTable[],
 ): Promise<void> {
   const { 'publication.autocreate.mode': mode, 'publish.via.partition.root': viaRoot } = config
-  const name = quoted(config['publication.name'])
+  const name = quoteIdentifier(config['publication.name'])
   const [found] = await connection.query<{ pubviaroot?: boolean }>('SELECT * FROM pg_publication WHERE pubname = $1', [
     config['publication.name'],
   ])
@@ -79,7 +79,7 @@ async function setIdentities(
   config: PostgresConfig,
   tables: readonly ListedTable[],
 ): Promise<void> {
-  const rules = identitiesIn(config['replica.identity.autoset.values'])!
+  const rules = parseIdentityRules(config['replica.identity.autoset.values'])!
   const matchers = rules.map(({ pattern }) => anyOf([pattern]))
   for (const table of tables) {
     const name = `${table.schema}.${table.table}`

@@ -1,8 +1,8 @@
 /** Follows the log of PostgreSQL through a replication slot. */
 import type pg from 'pg'
 import { RetriableError } from '../../../errors.ts'
-import { quoted } from '../../jdbc/database.ts'
-import { wrapped } from '../../jdbc/postgres-errors.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
+import { wrapError } from '../../jdbc/postgres-errors.ts'
 import { EventQueue, type FlowControl } from '../event-queue.ts'
 import { type LogMessage, readMessage } from './pgoutput.ts'
 
@@ -18,15 +18,15 @@ export interface LogEntry {
 }
 
 /** The connection that `pg` passes to a custom query. */
-interface Wire {
+interface DriverConnection {
   query(text: string): void
   sendCopyFromChunk(chunk: Buffer): void
   readonly stream: FlowControl
 }
 
 export class Replication {
-  readonly #inbox = new EventQueue<LogEntry>()
-  #wire: Wire | null = null
+  readonly #queue = new EventQueue<LogEntry>()
+  #wire: DriverConnection | null = null
   /** The server has sent everything before this position. */
   #received = 0n
   /** The server may discard WAL up to this LSN. */
@@ -38,21 +38,21 @@ export class Replication {
   constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
     this.#confirmed = start
     this.#isStored = isStored
-    const names = `proto_version '1', publication_names '${quoted(publication).replaceAll("'", "''")}'`
-    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${lsnText(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
+    const names = `proto_version '1', publication_names '${quoteIdentifier(publication).replaceAll("'", "''")}'`
+    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${formatLsn(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
   }
 
   /** Sends a standby status update every `intervalMs`, because the server closes silent connections. */
   async *entries(client: pg.Client, intervalMs: number, signal: AbortSignal): AsyncIterable<readonly LogEntry[]> {
     client.query(this as unknown as pg.Submittable)
-    client.on('end', () => this.#inbox.fail(new RetriableError('the database has closed the connection')))
-    const timer = setInterval(() => this.#report(), intervalMs)
+    client.on('end', () => this.#queue.fail(new RetriableError('the database has closed the connection')))
+    const timer = setInterval(() => this.#sendStatusUpdate(), intervalMs)
     const flow: FlowControl = { pause: () => this.#wire?.stream.pause(), resume: () => this.#wire?.stream.resume() }
     try {
-      yield* this.#inbox.batches(flow, signal)
+      yield* this.#queue.batches(flow, signal)
     } finally {
       clearInterval(timer)
-      this.#report()
+      this.#sendStatusUpdate()
     }
   }
 
@@ -61,9 +61,9 @@ export class Replication {
     if (lsn > this.#confirmed) this.#confirmed = lsn
   }
 
-  #report(): void {
+  #sendStatusUpdate(): void {
     // Otherwise WAL from other tables would accumulate while the captured tables are idle.
-    if (this.#inbox.isIdle && this.#isStored()) this.confirm(this.#received)
+    if (this.#queue.isIdle && this.#isStored()) this.confirm(this.#received)
     const status = Buffer.alloc(34)
     status.write('r')
     status.writeBigInt64BE(this.#confirmed, 1)
@@ -75,7 +75,7 @@ export class Replication {
 
   // `pg` calls the following methods.
 
-  submit(wire: Wire): void {
+  submit(wire: DriverConnection): void {
     this.#wire = wire
     wire.query(this.#command)
   }
@@ -85,31 +85,31 @@ export class Replication {
     if (chunk[0] === DATA) {
       // `pg` reuses the buffer after this call.
       const message = readMessage(chunk.subarray(25))
-      if (message !== null) this.#inbox.push({ lsn, message }, this.#wire!.stream)
+      if (message !== null) this.#queue.push({ lsn, message }, this.#wire!.stream)
       return
     }
     // A keepalive. Its last byte requests a reply.
     this.#received = lsn
-    if (chunk[17] === 1) this.#report()
+    if (chunk[17] === 1) this.#sendStatusUpdate()
   }
 
   handleError(error: Error): void {
-    this.#inbox.fail(wrapped(error) as Error)
+    this.#queue.fail(wrapError(error) as Error)
   }
 
   handleReadyForQuery(): void {
-    this.#inbox.fail(new RetriableError('the database has ended the replication'))
+    this.#queue.fail(new RetriableError('the database has ended the replication'))
   }
 
   handleCommandComplete(): void {}
 }
 
 /** `0/16B3748` */
-export function lsnText(lsn: bigint): string {
+export function formatLsn(lsn: bigint): string {
   return `${(lsn >> 32n).toString(16)}/${(lsn & 0xffff_ffffn).toString(16)}`.toUpperCase()
 }
 
-export function lsnOf(text: string): bigint {
+export function parseLsn(text: string): bigint {
   const [high, low] = text.split('/').map((part) => BigInt(`0x${part}`)) as [bigint, bigint]
   return (high << 32n) | low
 }

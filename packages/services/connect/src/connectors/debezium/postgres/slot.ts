@@ -2,7 +2,7 @@
 import { pause } from '../../../timers.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
-import { lsnOf } from './replication.ts'
+import { parseLsn } from './replication.ts'
 
 /** An exported snapshot, and the LSN that it is consistent with. */
 export interface SlotSnapshot {
@@ -57,5 +57,5 @@ async function create(replication: PostgresConnection, slot: string): Promise<Sl
   const [made] = await replication.query<{ consistent_point: string; snapshot_name: string }>(
     `CREATE_REPLICATION_SLOT ${slot} LOGICAL pgoutput EXPORT_SNAPSHOT`,
   )
-  return { lsn: lsnOf(made!.consistent_point), snapshot: made!.snapshot_name }
+  return { lsn: parseLsn(made!.consistent_point), snapshot: made!.snapshot_name }
 }

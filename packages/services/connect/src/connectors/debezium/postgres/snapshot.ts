@@ -1,11 +1,11 @@
 /** Takes a consistent snapshot of PostgreSQL tables. */
 import type { SourceRecord } from '../../../connector.ts'
 import { exactNumber } from '../../../converters/simple.ts'
-import { quoted } from '../../jdbc/database.ts'
-import { failureOf } from '../../jdbc/postgres-errors.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
+import { classifyError } from '../../jdbc/postgres-errors.ts'
 import type { TextRow } from '../envelope.ts'
 import type { SnapshotDatabase } from '../snapshot/chunks.ts'
-import { arranging, marked, snapshotPlan } from '../snapshot/plan.ts'
+import { columnReorderer, snapshotPlan, withSnapshotMarkers } from '../snapshot/plan.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { distinctTables } from './publication.ts'
@@ -50,10 +50,10 @@ export async function* readSnapshot(
       txId: transaction,
       ts_usec: exactNumber(commitUs),
     }
-    const place = { source: { server: config['topic.prefix'] }, offset }
-    return table.captured.records({ op: 'r', before: null, after: values, source }, place)
+    const checkpoint = { source: { server: config['topic.prefix'] }, offset }
+    return table.captured.records({ op: 'r', before: null, after: values, source }, checkpoint)
   }
-  for await (const rows of marked(readRows(connection, config, tables))) {
+  for await (const rows of withSnapshotMarkers(readRows(connection, config, tables))) {
     yield rows.flatMap(({ row, mark }) => recordsOf(row, mark))
   }
   await connection.query('COMMIT')
@@ -73,14 +73,14 @@ async function* readRows(
     const table = await tables.current(listed)
     const { columns } = table.captured.layout
     // The user may lack permission to read excluded columns.
-    const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoted(name)))
+    const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoteIdentifier(name)))
     const own = tables.chosen.snapshotQuery([table.schema, table.table])
     await connection.query(
-      `DECLARE page NO SCROLL CURSOR FOR ${own ?? `SELECT ${selected.join(', ')} FROM ${rowsOf(listed)}`}`,
+      `DECLARE page NO SCROLL CURSOR FOR ${own ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
     )
     for (let count = size; count === size; ) {
       const page = await connection.texts(`FETCH ${size} FROM page`)
-      const arranged = own === null ? (row: TextRow): TextRow => row : arranging(table.captured, page.columns)
+      const arranged = own === null ? (row: TextRow): TextRow => row : columnReorderer(table.captured, page.columns)
       count = page.rows.length
       if (count > 0) yield page.rows.map((row) => ({ table, values: arranged(row) }))
     }
@@ -89,7 +89,7 @@ async function* readRows(
 }
 
 /** The log has the rows of a child table under its own name. A partitioned table has no rows of its own. */
-function rowsOf(table: ListedTable): string {
+function fromClause(table: ListedTable): string {
   return `${table.isPartitioned ? '' : 'ONLY '}${sqlName(table)}`
 }
 
@@ -103,17 +103,17 @@ export function snapshotDatabase(connection: PostgresConnection, tables: Postgre
     },
     table: async ([schema, table]) => {
       const { captured, columns } = await tables.current({ schema, table })
-      const from = rowsOf(listed.find((one) => one.schema === schema && one.table === table)!)
+      const from = fromClause(listed.find((one) => one.schema === schema && one.table === table)!)
       return {
         captured,
         from,
         source: { schema, table },
-        columns: columns.map((name) => ({ name, selected: quoted(name), literal })),
+        columns: columns.map((name) => ({ name, selected: quoteIdentifier(name), literal })),
       }
     },
     rows: async (sql) => (await connection.texts(sql)).rows,
     execute: async (sql) => void (await connection.query(sql)),
-    isRetriable: (error) => failureOf(error) === 'passing',
+    isRetriable: (error) => classifyError(error) === 'transient',
     comparesRows: true,
   }
 }

@@ -2,7 +2,7 @@
 
 import { ConfigError } from '../../../errors.ts'
 import { pause } from '../../../timers.ts'
-import { quoted } from '../../jdbc/database.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { CaptureContext } from '../config.ts'
 import type { CapturedColumn, CapturedTable } from '../envelope.ts'
 import { TableFilter } from '../table-filter.ts'
@@ -72,7 +72,7 @@ WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND n
 const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
 const POLL_INTERVAL_MS = 20
 /** With synchronous replication, the transaction may be waiting for this connector, so polling is bounded. */
-const MAX_LOOKS = 250
+const MAX_POLLS = 250
 
 export interface TableName {
   readonly schema: string
@@ -117,7 +117,7 @@ export class PostgresTables {
   /** A captured table as it is now. */
   async current(name: TableName): Promise<PostgresTable> {
     const columns = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
-    return await this.#described(name, columns, keyOf(columns))
+    return await this.#describe(name, columns, keyOf(columns))
   }
 
   /**
@@ -138,10 +138,10 @@ export class PostgresTables {
         lacksOldValue: !column.isIdentity,
       }
     })
-    return await this.#described(relation, columns, loggedKey(relation, keyOf(now)))
+    return await this.#describe(relation, columns, loggedKey(relation, keyOf(now)))
   }
 
-  async #described(
+  async #describe(
     { schema, table }: TableName,
     columns: readonly (Omit<ColumnRow, 'key'> & { readonly lacksOldValue?: boolean })[],
     key: readonly string[],
@@ -150,13 +150,18 @@ export class PostgresTables {
     const types = new Map(rows.map((row) => [row.id, row]))
     const captured = this.chosen.capture([schema, table], columns, key, (column, isKey) => {
       const typeName = types.get(column.type)?.name ?? 'dropped'
-      const whole = { lacksOldValue: false, ...column, typeName, type: resolved(types, column.type, column.modifier) }
-      return this.#captured(`${schema}.${table}.${column.name}`, whole, isKey, rows[0]?.moneyScale ?? 2)
+      const whole = {
+        lacksOldValue: false,
+        ...column,
+        typeName,
+        type: resolveType(types, column.type, column.modifier),
+      }
+      return this.#captureColumn(`${schema}.${table}.${column.name}`, whole, isKey, rows[0]?.moneyScale ?? 2)
     })
     return { schema, table, captured, columns: columns.map(({ name }) => name) }
   }
 
-  #captured(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
+  #captureColumn(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
     const config = this.#config
     const type = typeOf(column.type, { ...config, moneyScale })
     if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
@@ -168,7 +173,7 @@ export class PostgresTables {
 
   /** A transaction reaches the log just before it becomes visible. Until then, catalog queries would miss its DDL. */
   async #untilVisible(transaction: number): Promise<void> {
-    for (let looks = 0; looks < MAX_LOOKS; looks++) {
+    for (let polls = 0; polls < MAX_POLLS; polls++) {
       if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
       await pause(POLL_INTERVAL_MS)
     }
@@ -192,15 +197,15 @@ function loggedKey({ columns, identity }: Relation, now: readonly string[]): rea
   return isUsable && (isSame || identity !== 'd' || marked.length === 0) ? now : marked
 }
 
-function resolved(types: ReadonlyMap<number, TypeRow>, id: number, modifier: number): TypeName {
+function resolveType(types: ReadonlyMap<number, TypeRow>, id: number, modifier: number): TypeName {
   const row = types.get(id)
   // The type was dropped after the change, as when an enum is replaced. Only the string in the log is left of it.
   if (row === undefined) return { name: 'text', modifier, labels: null, element: null }
-  if (row.base !== 0) return resolved(types, row.base, modifier === -1 ? row.modifier : modifier)
-  const element = row.element === 0 ? null : resolved(types, row.element, modifier)
+  if (row.base !== 0) return resolveType(types, row.base, modifier === -1 ? row.modifier : modifier)
+  const element = row.element === 0 ? null : resolveType(types, row.element, modifier)
   return { name: row.isBase ? row.name : null, modifier, labels: row.labels, element }
 }
 
 export function sqlName({ schema, table }: TableName): string {
-  return `${quoted(schema)}.${quoted(table)}`
+  return `${quoteIdentifier(schema)}.${quoteIdentifier(table)}`
 }

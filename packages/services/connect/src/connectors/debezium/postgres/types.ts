@@ -122,7 +122,7 @@ const NOT_FINITE: ReadonlyMap<string, string> = new Map([
   ['-Infinity', 'NEGATIVE_INFINITY'],
 ])
 
-function finite(value: string): string {
+function requireFinite(value: string): string {
   if (NOT_FINITE.has(value)) throw new NotFiniteError(`${value} needs decimal.handling.mode=string or double`)
   return value
 }
@@ -133,7 +133,7 @@ const VARIABLE_DECIMAL: ColumnType = {
     { name: 'io.debezium.data.VariableScaleDecimal', version: 1, doc: 'Variable scaled decimal' },
   ),
   read: (value) => {
-    const [whole, fraction = ''] = finite(value).split('.')
+    const [whole, fraction = ''] = requireFinite(value).split('.')
     let scale = fraction.length
     while (fraction[scale - 1] === '0') scale--
     return { scale, value: decimalToBytes(whole! + fraction.slice(0, scale), 0) }
@@ -148,7 +148,7 @@ function numeric(modifier: number, mode: string): ColumnType {
   if (mode === 'double') return number('double')
   if (digits === null) return VARIABLE_DECIMAL
   const parameters = { scale: String(digits.scale), 'connect.decimal.precision': String(digits.precision) }
-  return { schema: { ...decimalSchema(digits.scale), parameters }, read: finite, empty }
+  return { schema: { ...decimalSchema(digits.scale), parameters }, read: requireFinite, empty }
 }
 
 /** Symbols depend on the locale, so only the digits and sign of `-$1,234.50` or `(1.234,50 €)` are used. */
@@ -166,7 +166,7 @@ function money({
 }
 
 /** Debezium's values for infinity and -infinity. In ms and µs, they are the numbers of PostgreSQL's JDBC driver. */
-const ENDS_OF_TIME: Readonly<Record<string, readonly [unknown, unknown]>> = {
+const INFINITIES: Readonly<Record<string, readonly [unknown, unknown]>> = {
   'io.debezium.time.Timestamp': [microsOf('infinity'), microsOf('-infinity')],
   'io.debezium.time.NanoTimestamp': [2n ** 63n - 1n, -(2n ** 63n)],
   'io.debezium.time.IsoTimestamp': ['+292278994-08-16T23:00:00Z', '-292275055-05-16T23:00:00Z'],
@@ -174,7 +174,7 @@ const ENDS_OF_TIME: Readonly<Record<string, readonly [unknown, unknown]>> = {
 
 function timestamp(digits: number, mode: string): ColumnType {
   const type = temporalType('timestamp', digits, mode, microsOf)
-  const ends = ENDS_OF_TIME[type.schema.name!]
+  const ends = INFINITIES[type.schema.name!]
   return { ...type, read: (value) => ends?.[['infinity', '-infinity'].indexOf(value)] ?? type.read(value) }
 }
 
@@ -197,7 +197,7 @@ function bits(length: number): ColumnType {
 /** `"a"=>"1", "b"=>NULL` */
 function hstore(mode: string): ColumnType {
   const pairs = (value: string): (readonly [string, string | null])[] => {
-    const parts = wordsOf(value, '=>, ')
+    const parts = splitElements(value, '=>, ')
     return parts.flatMap((key, at) => (at % 2 === 0 ? [[key!, parts[at + 1] ?? null] as const] : []))
   }
   const json = (value: string): string => {
@@ -229,13 +229,13 @@ function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | nu
         'an array has more than one dimension, which the connector cannot read. Leave the column out with column.exclude.list',
       )
     }
-    return wordsOf(inside, delimiter).map((one) => (one === null ? null : element.read(one)))
+    return splitElements(inside, delimiter).map((one) => (one === null ? null : element.read(one)))
   }
   return { schema: { type: 'array', items: optional(element.schema) }, read }
 }
 
 /** A word may be in quotes, with `\` before special characters. Without quotes, NULL is null. */
-function wordsOf(list: string, separators: string): (string | null)[] {
+function splitElements(list: string, separators: string): (string | null)[] {
   const words: (string | null)[] = []
   for (let at = 0; at < list.length; at++) {
     const start = at

@@ -2,16 +2,16 @@
 import type { SourceRecord } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import { quoted } from '../../jdbc/database.ts'
-import type { CapturedTable, SeenChange, TextRow } from '../envelope.ts'
-import type { Name } from '../table-filter.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
+import type { CapturedTable, ObservedChange, TextRow } from '../envelope.ts'
+import type { TableId } from '../table-filter.ts'
 
 /** The database access for incremental snapshots and heartbeats. SQL identifiers are double-quoted. */
 export interface SnapshotDatabase {
   /** The captured tables. */
-  names(): Promise<readonly Name[]>
+  names(): Promise<readonly TableId[]>
   /** The current definition of a table from the latest `names` call. */
-  table(name: Name): Promise<SnapshotTable>
+  table(name: TableId): Promise<SnapshotTable>
   /** The values have the same form as in the log. */
   rows(sql: string): Promise<readonly TextRow[]>
   execute(sql: string): Promise<void>
@@ -37,7 +37,7 @@ export interface SnapshotTable {
 /** The values of the columns that order the rows. */
 export type Key = readonly string[]
 
-export class Chunks {
+export class ChunkReader {
   readonly #database: SnapshotDatabase
   readonly #table: SnapshotTable
   /** The columns that identify a row, and the indexes of the sort columns. */
@@ -75,7 +75,7 @@ export class Chunks {
   }
 
   async read(after: Key | null, last: Key, size: number): Promise<Chunk> {
-    const range = `${after === null ? 'true' : this.#compared(after, '>', '>')} AND ${this.#compared(last, '<', '<=')}`
+    const range = `${after === null ? 'true' : this.#keyCondition(after, '>', '>')} AND ${this.#keyCondition(last, '<', '<=')}`
     // One extra row reveals whether more follow, and whether the last key is unique.
     const rows = await this.#select(range, '', size + 1)
     const byIdentity = new Map(rows.map((row) => [identityOf(this.#table.captured, this.#identity, row), row]))
@@ -95,7 +95,7 @@ export class Chunks {
   }
 
   /** `strict` is the operator for all columns but the last. */
-  #compared(key: Key, strict: string, operator: string): string {
+  #keyCondition(key: Key, strict: string, operator: string): string {
     if (key.length !== this.#order.length) throw new ConfigError('the key of the table has changed')
     const names = this.#order.map((at) => this.#name(at))
     const values = this.#order.map((at, place) => this.#table.columns[at]!.literal(key[place]!))
@@ -108,7 +108,7 @@ export class Chunks {
   }
 
   #name(at: number): string {
-    return quoted(this.#table.columns[at]!.name)
+    return quoteIdentifier(this.#table.columns[at]!.name)
   }
 
   #keyOf(row: TextRow): Key {
@@ -132,7 +132,7 @@ export class Chunk {
   }
 
   /** Drops a buffered row if a change event has carried all its values. Otherwise merges the logged values into it. */
-  apply({ table, change: { op, before, after }, isSent }: SeenChange): void {
+  apply({ table, change: { op, before, after }, isSent }: ObservedChange): void {
     const { name, names } = table.layout
     if (name.join('.') !== this.#table.captured.layout.name.join('.')) return
     if (op === 't') return this.#rows.clear()
@@ -150,7 +150,7 @@ export class Chunk {
   }
 
   /** The rows are current as of the watermark, so they take its log position. */
-  records({ change, source, offset }: SeenChange): SourceRecord[] {
+  records({ change, source, offset }: ObservedChange): SourceRecord[] {
     const origin = { ...change.source, ...this.#table.source, snapshot: 'incremental' }
     return [...this.#rows.values()].flatMap((after) =>
       this.#table.captured.records({ op: 'r', before: null, after, source: origin }, { source, offset }),

@@ -8,7 +8,7 @@ import { RetriableError } from '../../../errors.ts'
 import { columnOf, contextOf } from '../capture.test-support.ts'
 import { ChangeStream } from '../change-stream.ts'
 import { captureConfig } from '../config.ts'
-import type { CapturedTable, Change, Logged, TextRow } from '../envelope.ts'
+import type { CapturedTable, Change, StreamItem, TextRow } from '../envelope.ts'
 import { TableFilter } from '../table-filter.ts'
 import type { SnapshotDatabase } from './chunks.ts'
 
@@ -113,7 +113,7 @@ class Shop {
     return [...rows.values()]
   }
 
-  async *#batches(start: number): AsyncIterable<readonly Logged[]> {
+  async *#batches(start: number): AsyncIterable<readonly StreamItem[]> {
     yield []
     for (let at = start; at < this.#log.length; ) {
       yield this.#log

@@ -6,12 +6,12 @@ import { randomUUID } from 'node:crypto'
 import type { SourceRecord } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import { quoted } from '../../jdbc/database.ts'
+import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { CaptureContext } from '../config.ts'
-import type { SeenChange } from '../envelope.ts'
+import type { ObservedChange } from '../envelope.ts'
 import { isSignalTable } from '../table-filter.ts'
-import { type Chunk, Chunks, type Key, type SnapshotDatabase } from './chunks.ts'
-import { requestOf, type Signal } from './signals.ts'
+import { type Chunk, ChunkReader, type Key, type SnapshotDatabase } from './chunks.ts'
+import { parseSnapshotRequest, type Signal } from './signals.ts'
 
 /** The offset field that lists pending tables. It is Debezium's, so either implementation can resume them. */
 const TABLES = 'incremental_snapshot_collections'
@@ -41,11 +41,11 @@ export class IncrementalSnapshots {
   #state: State = IDLE
   #stored: Fields = {}
   /** `watermark` is the id of the row in the signal table that ends the wait. */
-  #waiting: { readonly chunk: Chunk; readonly watermark: string } | null = null
+  #pending: { readonly chunk: Chunk; readonly watermark: string } | null = null
 
   constructor(context: CaptureContext, offset: Fields | null) {
     this.#context = context
-    if (offset !== null && context.config['signal.data.collection'] !== '') this.#set(stateOf(offset))
+    if (offset !== null && context.config['signal.data.collection'] !== '') this.#set(parseState(offset))
   }
 
   /** The offset fields from which a restarted task resumes. */
@@ -54,23 +54,23 @@ export class IncrementalSnapshots {
   }
 
   /** A new connection may not see the watermark, so it reads the chunk again. */
-  forgetChunk(): void {
-    this.#waiting = null
+  discardChunk(): void {
+    this.#pending = null
   }
 
   /** Called forevery streamed change. Returns the chunk's rows if the change is its watermark. */
-  observe(seen: SeenChange): SourceRecord[] {
+  observe(seen: ObservedChange): SourceRecord[] {
     const { config } = this.#context
     const { name, columns } = seen.table.layout
-    this.#waiting?.chunk.apply(seen)
+    this.#pending?.chunk.apply(seen)
     const { op, before, after } = seen.change
     if (!isSignalTable(config, name) || (op !== 'c' && op !== 'd')) return []
     const [id = null, type = null, data = null] = (after ?? before!).map((text, at) =>
       typeof text === 'string' ? String(columns[at]?.read(text)) : null,
     )
-    if (id === this.#waiting?.watermark && (op === 'd') === this.#deletesWatermarks) {
-      const { chunk } = this.#waiting
-      this.#waiting = null
+    if (id === this.#pending?.watermark && (op === 'd') === this.#deletesWatermarks) {
+      const { chunk } = this.#pending
+      this.#pending = null
       if (chunk.end === null) this.#endJob('an incremental snapshot is complete')
       else this.#set({ after: chunk.end })
       return chunk.records(seen)
@@ -90,12 +90,12 @@ export class IncrementalSnapshots {
       return (error as Error).message
     }
     for (const signal of before.signals) {
-      await this.#carryOut(signal, database).catch((error: unknown) =>
+      await this.#executeSignal(signal, database).catch((error: unknown) =>
         this.#context.logger.log('error', 'a signal is ignored', { id: signal.id, reason: reasonOf(error) }),
       )
       this.#set({ signals: this.#state.signals.slice(1) })
     }
-    while (this.#waiting === null && this.#state.jobs.length > 0 && !this.#state.isPaused) {
+    while (this.#pending === null && this.#state.jobs.length > 0 && !this.#state.isPaused) {
       await this.#readChunk(this.#state.jobs[0]!, database).catch((error: unknown) =>
         this.#endJob('an incremental snapshot has failed', reasonOf(error)),
       )
@@ -103,10 +103,10 @@ export class IncrementalSnapshots {
     return this.#state !== before
   }
 
-  async #carryOut(signal: Signal, database: SnapshotDatabase): Promise<void> {
+  async #executeSignal(signal: Signal, database: SnapshotDatabase): Promise<void> {
     switch (signal.type) {
       case 'execute-snapshot': {
-        const { has, filterOf, surrogateKey } = requestOf(signal)
+        const { has, filterOf, surrogateKey } = parseSnapshotRequest(signal)
         const names = (await database.names()).filter((name) => !isSignalTable(this.#context.config, name))
         const tables = names.map((name) => name.join('.')).filter(has)
         if (tables.length === 0) throw new ConfigError('data-collections matches no table that the connector reads')
@@ -114,7 +114,7 @@ export class IncrementalSnapshots {
         return this.#set({ jobs: [...this.#state.jobs, ...jobs] })
       }
       case 'stop-snapshot': {
-        const { isEmpty, has } = requestOf(signal)
+        const { isEmpty, has } = parseSnapshotRequest(signal)
         const [first, ...later] = this.#state.jobs
         if (first === undefined) return
         this.#set({ jobs: [first, ...later.filter(({ table }) => !isEmpty && !has(table))] })
@@ -140,19 +140,19 @@ export class IncrementalSnapshots {
     ]
     if (name === undefined || signals === undefined)
       throw new ConfigError('the table or the signal table no longer exists')
-    const chunks = new Chunks(database, await database.table(name), filter, surrogateKey)
-    const [id, into] = [randomUUID(), signals.map(quoted).join('.')]
-    const mark = (edge: string): Promise<void> =>
+    const chunks = new ChunkReader(database, await database.table(name), filter, surrogateKey)
+    const [id, into] = [randomUUID(), signals.map(quoteIdentifier).join('.')]
+    const writeWatermark = (edge: string): Promise<void> =>
       database.execute(`INSERT INTO ${into} VALUES ('${id}-${edge}', 'snapshot-window-${edge}', '{}')`)
     const last = this.#state.last ?? (await chunks.lastKey())
     if (last === null) return this.#endJob('an incremental snapshot is complete')
     if (last !== this.#state.last) this.#set({ last })
     // A commit becomes visible shortly after it is logged. This extra commit lets earlier ones become visible.
-    await mark('open')
+    await writeWatermark('open')
     const chunk = await chunks.read(this.#state.after, last, config['incremental.snapshot.chunk.size'])
     if (this.#deletesWatermarks) await database.execute(`DELETE FROM ${into} WHERE id = '${id}-open'`)
-    else await mark('close')
-    this.#waiting = { chunk, watermark: this.#deletesWatermarks ? `${id}-open` : `${id}-close` }
+    else await writeWatermark('close')
+    this.#pending = { chunk, watermark: this.#deletesWatermarks ? `${id}-open` : `${id}-close` }
   }
 
   get #deletesWatermarks(): boolean {
@@ -163,17 +163,17 @@ export class IncrementalSnapshots {
     const [job, ...jobs] = this.#state.jobs
     const failure = reason === undefined ? {} : { reason }
     this.#context.logger.log(reason === undefined ? 'info' : 'error', message, { table: job!.table, ...failure })
-    this.#waiting = null
+    this.#pending = null
     this.#set({ jobs, after: null, last: null, isPaused: this.#state.isPaused && jobs.length > 0 })
   }
 
   #set(change: Partial<State>): void {
     this.#state = { ...this.#state, ...change }
-    this.#stored = storedOf(this.#state)
+    this.#stored = serializeState(this.#state)
   }
 }
 
-function storedOf({ jobs, ...progress }: State): Fields {
+function serializeState({ jobs, ...progress }: State): Fields {
   if (jobs.length === 0 && progress.signals.length === 0) return {}
   const tables = jobs.map(({ table, filter, surrogateKey }) => ({
     [`${TABLES}_id`]: table,
@@ -183,7 +183,7 @@ function storedOf({ jobs, ...progress }: State): Fields {
   return { [TABLES]: JSON.stringify(tables), [PROGRESS]: JSON.stringify(progress) }
 }
 
-function stateOf(offset: Fields): State {
+function parseState(offset: Fields): State {
   const tables = JSON.parse((offset[TABLES] as string | undefined) ?? '[]') as Record<string, string | null>[]
   const jobs = tables.map((one) => ({
     table: one[`${TABLES}_id`]!,

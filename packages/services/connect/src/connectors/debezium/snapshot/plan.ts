@@ -36,7 +36,7 @@ export function snapshotPlan(config: CaptureConfig): SnapshotPlan {
 /**
  * Returns a function that reorders the `selected` columns of a custom query into table order. Missing ones are NULL.
  */
-export function arranging({ layout }: CapturedTable, selected: readonly string[]): (row: TextRow) => TextRow {
+export function columnReorderer({ layout }: CapturedTable, selected: readonly string[]): (row: TextRow) => TextRow {
   const missing = layout.keys.find((key) => !selected.includes(key))
   if (missing !== undefined) {
     throw new ConfigError(
@@ -52,25 +52,25 @@ interface Row {
 }
 
 /** Tags each row with Debezium's snapshot marker. Rows of one table must share the same `table` object. */
-export async function* marked<R extends Row>(
+export async function* withSnapshotMarkers<R extends Row>(
   pages: AsyncIterable<readonly R[]>,
 ): AsyncIterable<readonly { readonly row: R; readonly mark: string }[]> {
   let earlier: R | null = null
   // Only the next row shows whether this one is the last.
-  let held: R | null = null
+  let buffered: R | null = null
   for await (const page of pages) {
     const done: { row: R; mark: string }[] = []
     for (const next of page) {
-      if (held !== null) done.push({ row: held, mark: markOf(earlier, held, next) })
-      earlier = held
-      held = next
+      if (buffered !== null) done.push({ row: buffered, mark: snapshotMarker(earlier, buffered, next) })
+      earlier = buffered
+      buffered = next
     }
     yield done
   }
-  if (held !== null) yield [{ row: held, mark: 'last' }]
+  if (buffered !== null) yield [{ row: buffered, mark: 'last' }]
 }
 
-function markOf(earlier: Row | null, row: Row, next: Row): string {
+function snapshotMarker(earlier: Row | null, row: Row, next: Row): string {
   if (earlier === null) return 'first'
   if (next.table !== row.table) return 'last_in_data_collection'
   return earlier.table === row.table ? 'true' : 'first_in_data_collection'

@@ -1,7 +1,7 @@
 /** The rows that users insert into the signal table. */
 import { isFields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import { anyOf, problemOfPatterns } from '../patterns.ts'
+import { anyOf, validatePatterns } from '../patterns.ts'
 
 export interface Signal {
   readonly id: string
@@ -21,44 +21,46 @@ export interface SnapshotRequest {
 
 const FIELDS = ['type', 'data-collections', 'additional-conditions', 'additional-condition', 'surrogate-key']
 
-export function requestOf({ data }: Signal): SnapshotRequest {
+export function parseSnapshotRequest({ data }: Signal): SnapshotRequest {
   const fields: unknown = JSON.parse(data === null || data.trim() === '' ? '{}' : data)
   if (!isFields(fields)) throw new ConfigError('the data must be a JSON object')
   // A misspelled condition would copy too many rows.
   const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name))
   if (unknown !== undefined) throw new ConfigError(`${unknown} is unknown. The fields are ${FIELDS.join(', ')}`)
-  if (textOf(fields['type'] ?? 'incremental', 'type').toLowerCase() !== 'incremental') {
+  if (requireString(fields['type'] ?? 'incremental', 'type').toLowerCase() !== 'incremental') {
     throw new ConfigError('Ottla supports only the type incremental')
   }
-  const tables = listOf(fields['data-collections'], 'data-collections').map((one) => matcherOf(one, 'data-collections'))
-  const conditions = listOf(fields['additional-conditions'], 'additional-conditions').map((one) => {
+  const tables = requireArray(fields['data-collections'], 'data-collections').map((one) =>
+    matcherOf(one, 'data-collections'),
+  )
+  const conditions = requireArray(fields['additional-conditions'], 'additional-conditions').map((one) => {
     const { 'data-collection': table, filter } = isFields(one) ? one : {}
-    return { matches: matcherOf(table, 'data-collection'), filter: textOf(filter, 'filter') }
+    return { matches: matcherOf(table, 'data-collection'), filter: requireString(filter, 'filter') }
   })
-  const common = textOf(fields['additional-condition'] ?? '', 'additional-condition')
+  const common = requireString(fields['additional-condition'] ?? '', 'additional-condition')
   return {
     isEmpty: tables.length === 0,
     has: (table) => tables.some((matches) => matches(table)),
     filterOf: (table) => conditions.find(({ matches }) => matches(table))?.filter ?? common,
-    surrogateKey: textOf(fields['surrogate-key'] ?? '', 'surrogate-key'),
+    surrogateKey: requireString(fields['surrogate-key'] ?? '', 'surrogate-key'),
   }
 }
 
-function textOf(value: unknown, name: string): string {
+function requireString(value: unknown, name: string): string {
   if (typeof value !== 'string') throw new ConfigError(`${name} needs a string`)
   return value.trim()
 }
 
-function listOf(value: unknown, name: string): readonly unknown[] {
+function requireArray(value: unknown, name: string): readonly unknown[] {
   if (!Array.isArray(value ?? [])) throw new ConfigError(`${name} needs an array`)
   return (value ?? []) as unknown[]
 }
 
 /** A pattern, or a name with quotes such as `"public"."My Table"`. */
 function matcherOf(value: unknown, name: string): (table: string) => boolean {
-  const text = textOf(value, name)
+  const text = requireString(value, name)
   if (/["`]/.test(text)) return (table) => table === text.replaceAll(/["`]/g, '')
-  const problem = problemOfPatterns([text])
+  const problem = validatePatterns([text])
   if (problem !== null) throw new ConfigError(problem)
   return anyOf([text])
 }

@@ -12,13 +12,13 @@ export function avroFile(schema: Schema, codec: string): FileContent {
   const records: Buffer[] = []
   return {
     add: ({ value }) => {
-      records.push(encoded(type, toAvro(schema, value)))
+      records.push(encodeValue(type, toAvro(schema, value)))
     },
     bytes: () => writeContainer(text, records, codec),
   }
 }
 
-function encoded(type: Avro, value: unknown): Buffer {
+function encodeValue(type: Avro, value: unknown): Buffer {
   try {
     return encodeAvro(type, value)
   } catch (error) {

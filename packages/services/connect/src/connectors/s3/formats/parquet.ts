@@ -101,34 +101,34 @@ function elementsOf(name: string, schema: Schema): SchemaElement[] {
 }
 
 /** Checks the value, so that one bad record does not spoil a file. */
-function columnValue(schema: Schema, given: unknown, place: string): unknown {
+function columnValue(schema: Schema, given: unknown, path: string): unknown {
   const value = given ?? schema.default ?? null
   if (value === null) {
     if (schema.optional === true) return null
-    throw new DataError(`${place} is null, but its schema needs ${schema.type}`)
+    throw new DataError(`${path} is null, but its schema needs ${schema.type}`)
   }
-  const logical = logicalValue(schema, value, place)
+  const logical = logicalValue(schema, value, path)
   if (logical !== null) return logical
   // Only integers are left.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
-      const fields = fieldsOf(value, place)
+      const fields = fieldsOf(value, path)
       const values = schema.fields!.map((field) => {
         const one = valueOf(fields, field.name, undefined, false)
-        return [field.name, columnValue(field.schema, one, `${place}.${field.name}`)]
+        return [field.name, columnValue(field.schema, one, `${path}.${field.name}`)]
       })
       return Object.fromEntries(values)
     }
     case 'array':
       if (!Array.isArray(value)) break
-      return value.map((item) => columnValue(schema.items!, item, place))
+      return value.map((item) => columnValue(schema.items!, item, path))
     case 'map': {
       const entries =
-        value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, place))
+        value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, path))
       return entries.map(([key, one]) => ({
-        key: columnValue(schema.keys!, key, place),
-        value: columnValue(schema.values!, one, place),
+        key: columnValue(schema.keys!, key, path),
+        value: columnValue(schema.values!, one, path),
       }))
     }
     case 'bytes':
@@ -143,30 +143,30 @@ function columnValue(schema: Schema, given: unknown, place: string): unknown {
       if (typeof value === 'number' || typeof value === 'bigint') return Number(value)
       break
     default:
-      return wholeNumber(schema, value, place)
+      return toInteger(schema, value, path)
   }
-  throw new DataError(`${place} is ${kindOf(value)}, but its schema needs ${schema.type}`)
+  throw new DataError(`${path} is ${kindOf(value)}, but its schema needs ${schema.type}`)
 }
 
 /** Returns null if the schema has no logical type. */
-function logicalValue(schema: Schema, value: unknown, place: string): bigint | number | null {
+function logicalValue(schema: Schema, value: unknown, path: string): bigint | number | null {
   if (schema.name === LogicalType.decimal) {
     const integer = decimalToInteger(String(value), scaleOf(schema))
     if (String(integer).replace('-', '').length <= MAX_DIGITS) return integer
-    throw new DataError(`${place} has more than ${MAX_DIGITS} digits`)
+    throw new DataError(`${path} has more than ${MAX_DIGITS} digits`)
   }
   if (schema.name === undefined || !(schema.name in TYPES)) return null
-  if (!(value instanceof Date)) throw new DataError(`${place} must be a time, and not ${kindOf(value)}`)
+  if (!(value instanceof Date)) throw new DataError(`${path} must be a time, and not ${kindOf(value)}`)
   if (schema.name === LogicalType.date) return Math.floor(value.getTime() / MS_PER_DAY)
   return schema.name === LogicalType.time ? value.getTime() : BigInt(value.getTime())
 }
 
-function wholeNumber({ type }: Schema, value: unknown, place: string): bigint | number {
+function toInteger({ type }: Schema, value: unknown, path: string): bigint | number {
   const bits = Number(type.slice('int'.length))
   const isWhole = typeof value === 'bigint' || Number.isInteger(value)
   const integer = isWhole ? BigInt(value as number | bigint) : null
   if (integer === null || BigInt.asIntN(bits, integer) !== integer) {
-    throw new DataError(`${place} is not an integer of the type ${type}`)
+    throw new DataError(`${path} is not an integer of the type ${type}`)
   }
   return type === 'int64' ? integer : Number(integer)
 }

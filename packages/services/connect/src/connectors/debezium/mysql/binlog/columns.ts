@@ -44,7 +44,7 @@ function typeOf({ type, meta }: ColumnFormat): Omit<MySqlColumn, 'name'> {
   return /time|char/.test(name) ? { type: name, length: meta } : { type: name }
 }
 
-function fits(column: MySqlColumn, format: ColumnFormat): boolean {
+function matchesFormat(column: MySqlColumn, format: ColumnFormat): boolean {
   const { type, length, scale } = typeOf(format)
   if (type === 'decimal') return column.type === type && column.length === length && column.scale === scale
   if (/^bit|time/.test(type)) return column.type === type && (column.length ?? 0) === length
@@ -57,11 +57,17 @@ function fits(column: MySqlColumn, format: ColumnFormat): boolean {
 }
 
 /** MariaDB keeps the hashes of long unique keys in hidden columns at the end. */
-function fitsAll({ columns, indexes }: TableDefinition, formats: readonly ColumnFormat[], server: Server): boolean {
+function matchesFormats(
+  { columns, indexes }: TableDefinition,
+  formats: readonly ColumnFormat[],
+  server: Server,
+): boolean {
   const hidden = formats.slice(columns.length)
   const hashes = server.isMariaDb ? indexes.filter(({ isUnique }) => isUnique).length : 0
   if (formats.length < columns.length || hidden.length > hashes) return false
-  return hidden.every(({ type }) => type === Type.longLong) && columns.every((one, at) => fits(one, formats[at]!))
+  return (
+    hidden.every(({ type }) => type === Type.longLong) && columns.every((one, at) => matchesFormat(one, formats[at]!))
+  )
 }
 
 /**
@@ -72,7 +78,7 @@ export function definitionAt(map: TableMap, known: TableDefinition | null, serve
   const logged = loggedTable(map, server)
   const isRequired = (at: number): boolean => ((map.metadata[at >> 3]! >> (at & 7)) & 1) === 0
   const hasNames = known?.columns.every(({ name }, at) => isSameName(name, logged?.columns[at]?.name ?? name))
-  const table = known !== null && hasNames === true && fitsAll(known, map.formats, server) ? known : logged
+  const table = known !== null && hasNames === true && matchesFormats(known, map.formats, server) ? known : logged
   if (table === null) return null
   const columns = table.columns.map((column, at) => {
     const { labels, isUnsigned, charset } = logged?.columns[at] ?? column
@@ -121,8 +127,8 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
     const column: MySqlColumn = { name, ...typeOf(formats[at]!) }
     const { type } = column
     if (/int$|float|double|decimal|year/.test(type)) {
-      const place = numeric++
-      return { ...column, isUnsigned: ((fields.get(Field.signs)![place >> 3]! << (place & 7)) & 0x80) !== 0 }
+      const ordinal = numeric++
+      return { ...column, isUnsigned: ((fields.get(Field.signs)![ordinal >> 3]! << (ordinal & 7)) & 0x80) !== 0 }
     }
     if (type === 'enum' || type === 'set') {
       const decode = decoderOf(labelCharset()) ?? String
@@ -139,12 +145,12 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
 }
 
 /** The log lists either all collations, or a default plus (index, collation) exceptions. Each call returns the next. */
-function charsetReader([usual, ...pairs]: number[], all: readonly number[], { charsets }: Server): () => string {
-  let place = -1
+function charsetReader([defaultId, ...pairs]: number[], all: readonly number[], { charsets }: Server): () => string {
+  let ordinal = -1
   return () => {
-    place++
-    const exception = pairs.findIndex((one, at) => at % 2 === 0 && one === place)
-    const id = all[place] ?? (exception < 0 ? usual : pairs[exception + 1])
+    ordinal++
+    const exception = pairs.findIndex((one, at) => at % 2 === 0 && one === ordinal)
+    const id = all[ordinal] ?? (exception < 0 ? defaultId : pairs[exception + 1])
     const charset = charsets.get(id ?? -1)
     if (charset === undefined) throw new DataError(`the binary log has the unknown collation ${id}`)
     return charset

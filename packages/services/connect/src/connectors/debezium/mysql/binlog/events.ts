@@ -3,7 +3,7 @@
 import { inflateSync } from 'node:zlib'
 import { ConfigError } from '../../../../errors.ts'
 import type { TextRow } from '../../envelope.ts'
-import type { Name } from '../../table-filter.ts'
+import type { TableId } from '../../table-filter.ts'
 import { NO_TAGS } from '../gtids.ts'
 import { BinlogCursor } from './cursor.ts'
 import { type ColumnFormat, readFormats, readValue } from './values.ts'
@@ -86,54 +86,60 @@ const COMPRESSED_ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
 
 const CHECKSUM_SIZE = 4
 /** The event that begins each file. */
-const FORMAT = 15
+const FORMAT_DESCRIPTION = 15
 
 export class BinlogReader {
   /** null if the rows are not needed. */
   readonly #formats = new Map<number, readonly ColumnFormat[] | null>()
-  readonly #isRead: (name: Name) => boolean
+  readonly #isRead: (name: TableId) => boolean
   #hasChecksums: boolean
 
   /** Rows are decoded only for tables matching `isRead`, so other tables may use unsupported types. */
-  constructor(hasChecksums: boolean, isRead: (name: Name) => boolean = () => true) {
+  constructor(hasChecksums: boolean, isRead: (name: TableId) => boolean = () => true) {
     this.#isRead = isRead
     this.#hasChecksums = hasChecksums
   }
 
   read(event: Buffer): BinlogEvent {
     // The format description always has a checksum. The preceding byte says whether the other events do.
-    if (event[4] === FORMAT) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
-    const from = new BinlogCursor(event.subarray(0, event.length - (this.#hasChecksums ? CHECKSUM_SIZE : 0)))
-    const [second, type, server, size, next] = [from.uint(4), from.uint(1), from.uint(4), from.uint(4), from.uint(4)]
-    from.skip(2)
-    return { second, server, position: next - size, body: this.#body(type, server, from) }
+    if (event[4] === FORMAT_DESCRIPTION) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
+    const cursor = new BinlogCursor(event.subarray(0, event.length - (this.#hasChecksums ? CHECKSUM_SIZE : 0)))
+    const [second, type, server, size, next] = [
+      cursor.uint(4),
+      cursor.uint(1),
+      cursor.uint(4),
+      cursor.uint(4),
+      cursor.uint(4),
+    ]
+    cursor.skip(2)
+    return { second, server, position: next - size, body: this.#body(type, server, cursor) }
   }
 
-  #body(type: number, server: number, from: BinlogCursor): BinlogBody | null {
+  #body(type: number, server: number, cursor: BinlogCursor): BinlogBody | null {
     const kind = ROWS[type]
-    if (kind !== undefined) return this.#rows(kind, from, type >= FIRST_WITH_EXTRA ? 'extra' : 'plain')
+    if (kind !== undefined) return this.#rows(kind, cursor, type >= FIRST_WITH_EXTRA ? 'extra' : 'plain')
     const compressed = COMPRESSED_ROWS[type]
-    if (compressed !== undefined) return this.#rows(compressed, from, 'compressed')
+    if (compressed !== undefined) return this.#rows(compressed, cursor, 'compressed')
     if (type in UNREADABLE) throw new ConfigError(UNREADABLE[type])
     switch (type) {
       case 2:
       case 165:
-        return query(from, type === 165)
+        return query(cursor, type === 165)
       case 29:
       case 160:
-        from.skip(type === 29 ? 1 : 0)
-        return { kind: 'cause', sql: from.rest().toString() }
+        cursor.skip(type === 29 ? 1 : 0)
+        return { kind: 'cause', sql: cursor.rest().toString() }
       case 33:
-        return mySqlGtid(from)
+        return mySqlGtid(cursor)
       case 34:
         return { kind: 'begin', gtid: null }
       case 4:
-        from.skip(8)
-        return { kind: 'rotate', file: from.rest().toString() }
+        cursor.skip(8)
+        return { kind: 'rotate', file: cursor.rest().toString() }
       case 19:
-        return this.#table(from)
+        return this.#table(cursor)
       case 162: {
-        const [sequence, domain] = [from.uint(8), from.uint(4)]
+        const [sequence, domain] = [cursor.uint(8), cursor.uint(4)]
         return { kind: 'begin', gtid: `${domain}-${server}-${sequence}` }
       }
       default:
@@ -141,28 +147,28 @@ export class BinlogReader {
     }
   }
 
-  #table(from: BinlogCursor): TableMap {
-    const id = from.uint(6)
-    from.skip(2)
-    const [schema, table] = [from.name(), from.name()]
-    const types = from.bytes(from.length())
-    const formats = readFormats(types, new BinlogCursor(from.bytes(from.length())))
+  #table(cursor: BinlogCursor): TableMap {
+    const id = cursor.uint(6)
+    cursor.skip(2)
+    const [schema, table] = [cursor.name(), cursor.name()]
+    const types = cursor.bytes(cursor.length())
+    const formats = readFormats(types, new BinlogCursor(cursor.bytes(cursor.length())))
     this.#formats.set(id, this.#isRead([schema, table]) ? formats : null)
-    return { kind: 'table', id, schema, table, formats, metadata: Buffer.from(from.rest()) }
+    return { kind: 'table', id, schema, table, formats, metadata: Buffer.from(cursor.rest()) }
   }
 
-  #rows(kind: RowsEvent['kind'], from: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
-    const table = from.uint(6)
-    from.skip(2)
-    if (form === 'extra') from.skip(from.uint(2) - 2)
+  #rows(kind: RowsEvent['kind'], cursor: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
+    const table = cursor.uint(6)
+    cursor.skip(2)
+    if (form === 'extra') cursor.skip(cursor.uint(2) - 2)
     const formats = this.#formats.get(table)
     if (formats === undefined) throw new Error('the binary log has a row event for an unknown table')
     if (formats === null) return { kind, table, changes: [] }
-    const mask = Math.ceil(from.length() / 8)
-    const present = from.bytes(mask)
-    const presentAfter = kind === 'update' ? from.bytes(mask) : present
+    const mask = Math.ceil(cursor.length() / 8)
+    const present = cursor.bytes(mask)
+    const presentAfter = kind === 'update' ? cursor.bytes(mask) : present
     const changes: RowsEvent['changes'][number][] = []
-    const rows = form === 'compressed' ? new BinlogCursor(decompressed(from)) : from
+    const rows = form === 'compressed' ? new BinlogCursor(decompress(cursor)) : cursor
     while (!rows.isAtEnd) {
       const first = row(formats, present, rows)
       if (kind === 'update') changes.push({ before: first, after: row(formats, presentAfter, rows) })
@@ -176,12 +182,12 @@ export class BinlogReader {
 const STATUS_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
 const [SQL_MODE, COLLATIONS, CATALOG] = [1, 4, 6]
 
-function query(from: BinlogCursor, isCompressed: boolean): BinlogBody {
-  const [thread, , nameSize, error] = [from.uint(4), from.uint(4), from.uint(1), from.uint(2)]
-  const status = new BinlogCursor(from.bytes(from.uint(2)))
-  const database = from.bytes(nameSize).toString()
-  from.skip(1)
-  const sql = isCompressed ? decompressed(from) : Buffer.from(from.rest())
+function query(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
+  const [thread, , nameSize, error] = [cursor.uint(4), cursor.uint(4), cursor.uint(1), cursor.uint(2)]
+  const status = new BinlogCursor(cursor.bytes(cursor.uint(2)))
+  const database = cursor.bytes(nameSize).toString()
+  cursor.skip(1)
+  const sql = isCompressed ? decompress(cursor) : Buffer.from(cursor.rest())
   if (sql.length === 5 && sql.toString() === 'BEGIN') return { kind: 'thread', thread }
   let mode = 0
   let collations: QueryEvent['collations'] = null
@@ -197,17 +203,17 @@ function query(from: BinlogCursor, isCompressed: boolean): BinlogBody {
   return { kind: 'statement', thread, database, sql, mode, collations, hasFailed: error !== 0 }
 }
 
-function mySqlGtid(from: BinlogCursor): BinlogBody {
-  from.skip(1)
-  const server = from
+function mySqlGtid(cursor: BinlogCursor): BinlogBody {
+  cursor.skip(1)
+  const server = cursor
     .bytes(16)
     .toString('hex')
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
-  const gtid = `${server}:${from.uint(8)}`
-  from.skip(17)
+  const gtid = `${server}:${cursor.uint(8)}`
+  cursor.skip(17)
   // MySQL 5.7 logs no commit timestamp. The highest bit indicates that the original commit timestamp follows.
-  if (from.isAtEnd) return { kind: 'begin', gtid }
-  const time = (): bigint => BigInt(from.uint(6)) + (BigInt(from.uint(1)) << 48n)
+  if (cursor.isAtEnd) return { kind: 'begin', gtid }
+  const time = (): bigint => BigInt(cursor.uint(6)) + (BigInt(cursor.uint(1)) << 48n)
   const here = time()
   return { kind: 'begin', gtid, micros: here >> 55n === 0n ? here : time() }
 }
@@ -216,19 +222,19 @@ function mySqlGtid(from: BinlogCursor): BinlogBody {
 const MAX_EVENT_BYTES = 1024 ** 3
 
 /** The lowest three bits of the first byte say how many bytes the length has. zlib does not need the length. */
-function decompressed(from: BinlogCursor): Buffer {
-  from.skip(from.uint(1) & 7)
-  return inflateSync(from.rest(), { maxOutputLength: MAX_EVENT_BYTES })
+function decompress(cursor: BinlogCursor): Buffer {
+  cursor.skip(cursor.uint(1) & 7)
+  return inflateSync(cursor.rest(), { maxOutputLength: MAX_EVENT_BYTES })
 }
 
 /** Columns that are not in the log are undefined. */
-function row(formats: readonly ColumnFormat[], present: Buffer, from: BinlogCursor): TextRow {
+function row(formats: readonly ColumnFormat[], present: Buffer, cursor: BinlogCursor): TextRow {
   const isSet = (bits: Buffer, at: number): boolean => ((bits[at >> 3]! >> (at & 7)) & 1) === 1
   const places = formats.map((_format, at) => isSet(present, at))
-  const nulls = from.bytes(Math.ceil(places.filter(Boolean).length / 8))
-  let place = 0
+  const nulls = cursor.bytes(Math.ceil(places.filter(Boolean).length / 8))
+  let ordinal = 0
   return formats.map((format, at) => {
     if (!places[at]) return undefined
-    return isSet(nulls, place++) ? null : readValue(format, from)
+    return isSet(nulls, ordinal++) ? null : readValue(format, cursor)
   })
 }

@@ -3,25 +3,25 @@ import { DataError } from '../../../../errors.ts'
 import { BinlogCursor } from './cursor.ts'
 
 /** Formats an opaque SQL value, such as a date. Returns null for raw bytes. */
-export type Opaque = (type: number, bytes: Buffer) => string | null
+export type OpaqueFormatter = (type: number, bytes: Buffer) => string | null
 
 const [OBJECT, LARGE_OBJECT, ARRAY, LARGE_ARRAY, LITERAL, INT16, UINT16, INT32, UINT32] = [0, 1, 2, 3, 4, 5, 6, 7, 8]
 const [INT64, UINT64, DOUBLE, STRING, OPAQUE] = [9, 10, 11, 12, 15]
 const LITERALS = ['null', 'true', 'false']
 
-export function binaryJsonText(bytes: Buffer, opaque: Opaque): string {
+export function binaryJsonText(bytes: Buffer, opaque: OpaqueFormatter): string {
   // The server stores no bytes if a statement has not given a value to a required column.
   return bytes.length === 0 ? 'null' : textOf(bytes[0]!, bytes.subarray(1), opaque)
 }
 
-function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
+function textOf(type: number, bytes: Buffer, opaque: OpaqueFormatter): string {
   switch (type) {
     case OBJECT:
     case LARGE_OBJECT:
-      return `{${members(bytes, type === OBJECT ? 2 : 4, true, opaque)}}`
+      return `{${formatMembers(bytes, type === OBJECT ? 2 : 4, true, opaque)}}`
     case ARRAY:
     case LARGE_ARRAY:
-      return `[${members(bytes, type === ARRAY ? 2 : 4, false, opaque)}]`
+      return `[${formatMembers(bytes, type === ARRAY ? 2 : 4, false, opaque)}]`
     case LITERAL:
       return LITERALS[bytes[0]!]!
     case INT16:
@@ -37,9 +37,9 @@ function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
     case DOUBLE:
       return Object.is(bytes.readDoubleLE(), -0) ? '-0.0' : String(bytes.readDoubleLE()).replace(/^-?\d+$/, '$&.0')
     case STRING:
-      return JSON.stringify(sized(bytes).toString())
+      return JSON.stringify(readLengthPrefixed(bytes).toString())
     case OPAQUE: {
-      const data = sized(bytes.subarray(1))
+      const data = readLengthPrefixed(bytes.subarray(1))
       return opaque(bytes[0]!, data) ?? `"${data.toString('base64')}"`
     }
     default:
@@ -48,7 +48,7 @@ function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
 }
 
 /** The key offsets precede the value offsets. A small value is inlined instead of its offset. */
-function members(bytes: Buffer, size: number, hasKeys: boolean, opaque: Opaque): string {
+function formatMembers(bytes: Buffer, size: number, hasKeys: boolean, opaque: OpaqueFormatter): string {
   const from = new BinlogCursor(bytes)
   const count = from.uint(size)
   from.skip(size)
@@ -66,7 +66,7 @@ function members(bytes: Buffer, size: number, hasKeys: boolean, opaque: Opaque):
 }
 
 /** Reads bytes with a varint length prefix. */
-function sized(bytes: Buffer): Buffer {
+function readLengthPrefixed(bytes: Buffer): Buffer {
   let length = 0
   for (let at = 0; ; at++) {
     length += (bytes[at]! & 0x7f) * 2 ** (7 * at)

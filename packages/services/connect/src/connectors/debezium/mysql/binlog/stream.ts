@@ -3,14 +3,14 @@ import type { Socket } from 'node:net'
 import { RetriableError } from '../../../../errors.ts'
 import type { MySql } from '../../../jdbc/mysql.ts'
 import { EventQueue, type FlowControl } from '../../event-queue.ts'
-import type { Name } from '../../table-filter.ts'
+import type { TableId } from '../../table-filter.ts'
 import { Gtids } from '../gtids.ts'
 import { type BinlogEvent, BinlogReader } from './events.ts'
 
 const BINLOG_DUMP = 0x12
 const BINLOG_DUMP_GTID = 0x1e
 /** Dump request flags. The second makes MariaDB send the statements behind row events. */
-const [UNTIL_END, WITH_CAUSES, THROUGH_GTID] = [1, 2, 4]
+const [UNTIL_END, SEND_ANNOTATE_ROWS, THROUGH_GTID] = [1, 2, 4]
 const END = 0xfe
 
 export interface BinlogPosition {
@@ -21,7 +21,7 @@ export interface BinlogPosition {
 }
 
 /** The connection that `mysql2` passes to a custom command. */
-interface Wire extends FlowControl {
+interface DriverConnection extends FlowControl {
   readonly stream: Socket
   addCommand(command: object): void
   writePacket(packet: object): void
@@ -40,8 +40,8 @@ export interface BinlogRequest {
   readonly start: BinlogPosition
   /** The replica's server id, which must be unique. With 0, the stream stops at the current end of the log. */
   readonly server: number
-  readonly isRead: (name: Name) => boolean
-  readonly wantsCauses: boolean
+  readonly isRead: (name: TableId) => boolean
+  readonly includesQueries: boolean
 }
 
 /** Takes over the connection of `database`, which is unusable afterwards. Batches may be empty. */
@@ -67,15 +67,15 @@ export async function* binlogEvents(
 const AT_END = new Error('the log has no more events')
 
 class BinlogStream {
-  readonly #inbox = new EventQueue<BinlogEvent>()
+  readonly #queue = new EventQueue<BinlogEvent>()
   readonly #reader: BinlogReader
   readonly #start: BinlogPosition
   readonly #server: number
   readonly #flags: number
   #isSent = false
 
-  constructor({ start, server, isRead, wantsCauses }: BinlogRequest, hasChecksums: boolean) {
-    this.#flags = (server === 0 ? UNTIL_END : 0) | (wantsCauses ? WITH_CAUSES : 0)
+  constructor({ start, server, isRead, includesQueries }: BinlogRequest, hasChecksums: boolean) {
+    this.#flags = (server === 0 ? UNTIL_END : 0) | (includesQueries ? SEND_ANNOTATE_ROWS : 0)
     this.#start = start
     this.#reader = new BinlogReader(hasChecksums, isRead)
     this.#server = server
@@ -83,12 +83,12 @@ class BinlogStream {
 
   async *events(database: MySql, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
     const connection = await database.connected()
-    const wire = connection as unknown as Wire
-    connection.on('error', (error: Error) => this.#inbox.fail(new RetriableError(error.message, { cause: error })))
-    connection.on('end', () => this.#inbox.fail(new RetriableError('the database has closed the connection')))
+    const wire = connection as unknown as DriverConnection
+    connection.on('error', (error: Error) => this.#queue.fail(new RetriableError(error.message, { cause: error })))
+    connection.on('end', () => this.#queue.fail(new RetriableError('the database has closed the connection')))
     wire.addCommand(this)
     try {
-      yield* this.#inbox.batches(wire, signal)
+      yield* this.#queue.batches(wire, signal)
     } finally {
       // The server reads no commands while streaming, so the only way to stop is to drop the connection.
       wire.stream.destroy()
@@ -97,7 +97,7 @@ class BinlogStream {
   }
 
   /** `mysql2` calls this first without a packet, and then with each packet. The command ends when it returns true. */
-  execute(packet: Packet | undefined, wire: Wire): boolean {
+  execute(packet: Packet | undefined, wire: DriverConnection): boolean {
     if (!this.#isSent) {
       this.#isSent = true
       wire._resetSequenceId()
@@ -106,18 +106,18 @@ class BinlogStream {
     }
     if (packet === undefined) return false
     if (packet.isError()) {
-      this.#inbox.fail(packet.asError('utf8'))
+      this.#queue.fail(packet.asError('utf8'))
       return true
     }
     if (packet.buffer[packet.offset] === END) {
-      this.#inbox.fail(this.#server === 0 ? AT_END : new RetriableError('the database has ended its log'))
+      this.#queue.fail(this.#server === 0 ? AT_END : new RetriableError('the database has ended its log'))
       return true
     }
     try {
       // `mysql2` reuses the buffer after this call.
-      this.#inbox.push(this.#reader.read(packet.buffer.subarray(packet.offset + 1, packet.end)), wire)
+      this.#queue.push(this.#reader.read(packet.buffer.subarray(packet.offset + 1, packet.end)), wire)
     } catch (error) {
-      this.#inbox.fail(error as Error)
+      this.#queue.fail(error as Error)
     }
     return false
   }

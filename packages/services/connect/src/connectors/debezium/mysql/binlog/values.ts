@@ -59,12 +59,12 @@ const META_SIZES: Readonly<Record<number, number>> = {
   [Type.geometry]: 1,
 }
 
-export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnFormat[] {
+export function readFormats(types: Buffer, cursor: BinlogCursor): readonly ColumnFormat[] {
   return Array.from(types, (type) => {
     const size = META_SIZES[type] ?? 0
-    if (type !== Type.string) return { type, meta: from.uint(size) }
+    if (type !== Type.string) return { type, meta: cursor.uint(size) }
     // ENUM, SET and CHAR share a type code. The first byte holds the real type and the high bits of the length.
-    const [first, length] = [from.uint(1), from.uint(1)]
+    const [first, length] = [cursor.uint(1), cursor.uint(1)]
     if ((first & 0x30) === 0x30) return { type: first, meta: length }
     return { type: first | 0x30, meta: length | (((first & 0x30) ^ 0x30) << 4) }
   })
@@ -73,51 +73,51 @@ export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnF
 const INTEGERS: Readonly<Record<number, number>> = { [Type.tiny]: 1, [Type.short]: 2, [Type.int24]: 3, [Type.long]: 4 }
 
 /** Integers are read as unsigned, because only the table definition has their signedness. */
-export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): string {
+export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): string {
   const size = INTEGERS[type]
-  if (size !== undefined) return String(from.uint(size))
+  if (size !== undefined) return String(cursor.uint(size))
   switch (type) {
     case Type.longLong:
-      return String(from.bytes(8).readBigUInt64LE())
+      return String(cursor.bytes(8).readBigUInt64LE())
     case Type.float:
-      return String(from.bytes(4).readFloatLE())
+      return String(cursor.bytes(4).readFloatLE())
     case Type.double:
-      return String(from.bytes(8).readDoubleLE())
+      return String(cursor.bytes(8).readDoubleLE())
     case Type.year: {
-      const year = from.uint(1)
+      const year = cursor.uint(1)
       return year === 0 ? '0000' : String(year + 1900)
     }
     case Type.date: {
-      const bits = from.uint(3)
+      const bits = cursor.uint(3)
       return dateText(bits >> 9, (bits >> 5) & 15, bits & 31)
     }
     case Type.time2:
-      return time(meta, from)
+      return time(meta, cursor)
     case Type.dateTime2:
-      return dateTime(meta, from)
+      return dateTime(meta, cursor)
     case Type.timestamp2: {
-      const ms = from.uintBE(4) * 1000
+      const ms = cursor.uintBE(4) * 1000
       const second = ms === 0 ? '0000-00-00 00:00:00' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ')
-      return second + fraction(meta, from)
+      return second + fraction(meta, cursor)
     }
     case Type.decimal:
-      return decimal(meta & 0xff, meta >> 8, from)
+      return decimal(meta & 0xff, meta >> 8, cursor)
     case Type.enum:
-      return String(from.uint(meta))
+      return String(cursor.uint(meta))
     case Type.set:
-      return meta === 8 ? String(from.bytes(meta).readBigUInt64LE()) : String(from.uint(meta))
+      return meta === 8 ? String(cursor.bytes(meta).readBigUInt64LE()) : String(cursor.uint(meta))
     case Type.bit:
-      return from.bytes((meta >> 8) + ((meta & 0xff) === 0 ? 0 : 1)).toString('latin1')
+      return cursor.bytes((meta >> 8) + ((meta & 0xff) === 0 ? 0 : 1)).toString('latin1')
     case Type.varchar:
     case Type.varString:
     case Type.string:
-      return from.bytes(from.uint(meta > 255 ? 2 : 1)).toString('latin1')
+      return cursor.bytes(cursor.uint(meta > 255 ? 2 : 1)).toString('latin1')
     case Type.blob:
     case Type.vector:
     case Type.geometry:
-      return from.bytes(from.uint(meta)).toString('latin1')
+      return cursor.bytes(cursor.uint(meta)).toString('latin1')
     case Type.json:
-      return Buffer.from(binaryJsonText(from.bytes(from.uint(meta)), opaque)).toString('latin1')
+      return Buffer.from(binaryJsonText(cursor.bytes(cursor.uint(meta)), opaque)).toString('latin1')
     default:
       throw new DataError(
         `the binary log has a column of the type ${type}, which this connector cannot read: a compressed column, or a time in the format of MySQL 5.5`,
@@ -141,14 +141,14 @@ const pad = (number: number, digits: number = 2): string => String(number).padSt
 const dateText = (year: number, month: number, day: number): string => `${pad(year, 4)}-${pad(month)}-${pad(day)}`
 
 /** Fractional seconds, stored as one byte per two digits. */
-function fraction(digits: number, from: BinlogCursor): string {
+function fraction(digits: number, cursor: BinlogCursor): string {
   if (digits === 0) return ''
   const size = Math.ceil(digits / 2)
-  return `.${pad(from.uintBE(size), size * 2).slice(0, digits)}`
+  return `.${pad(cursor.uintBE(size), size * 2).slice(0, digits)}`
 }
 
-function dateTime(digits: number, from: BinlogCursor): string {
-  return dateTimeText(from.uintBE(5) - 0x80_0000_0000) + fraction(digits, from)
+function dateTime(digits: number, cursor: BinlogCursor): string {
+  return dateTimeText(cursor.uintBE(5) - 0x80_0000_0000) + fraction(digits, cursor)
 }
 
 function dateTimeText(bits: number): string {
@@ -159,9 +159,9 @@ function dateTimeText(bits: number): string {
 }
 
 /** A negative time is stored as a complement, together with its fraction. */
-function time(digits: number, from: BinlogCursor): string {
+function time(digits: number, cursor: BinlogCursor): string {
   const size = Math.ceil(digits / 2)
-  const bits = from.uintBE(3 + size) - 2 ** (23 + size * 8)
+  const bits = cursor.uintBE(3 + size) - 2 ** (23 + size * 8)
   const [whole, rest] = [Math.floor(Math.abs(bits) / 2 ** (size * 8)), Math.abs(bits) % 2 ** (size * 8)]
   const shown = digits === 0 ? '' : `.${pad(rest, size * 2).slice(0, digits)}`
   return `${bits < 0 ? '-' : ''}${clock(whole)}${shown}`
@@ -174,11 +174,11 @@ const DIGITS = 9
 const DECIMAL_SIZES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4]
 
 /** Groups of nine digits in four bytes. The first bit is the sign, and a negative number is inverted. */
-function decimal(precision: number, scale: number, from: BinlogCursor): string {
+function decimal(precision: number, scale: number, cursor: BinlogCursor): string {
   const groupsOf = (digits: number): number[] => Array.from({ length: Math.floor(digits / DIGITS) }, () => DIGITS)
   const whole = precision - scale
   const groups = [whole % DIGITS, ...groupsOf(whole), ...groupsOf(scale), scale % DIGITS]
-  const bytes = Buffer.from(from.bytes(groups.reduce((size, digits) => size + DECIMAL_SIZES[digits]!, 0)))
+  const bytes = Buffer.from(cursor.bytes(groups.reduce((size, digits) => size + DECIMAL_SIZES[digits]!, 0)))
   const isNegative = bytes[0]! < 0x80
   bytes[0]! ^= 0x80
   if (isNegative) for (const [at, byte] of bytes.entries()) bytes[at] = byte ^ 0xff

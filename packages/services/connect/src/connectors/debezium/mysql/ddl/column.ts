@@ -40,12 +40,12 @@ const SYNONYMS: readonly (readonly [type: string, phrases: readonly string[]])[]
 
 type Draft = { -readonly [K in keyof MySqlColumn]: MySqlColumn[K] }
 
-export function columnClause(from: Tokens, dialect: Dialect): ColumnClause {
-  const name = from.name()
+export function parseColumnClause(tokens: Tokens, dialect: Dialect): ColumnClause {
+  const name = tokens.name()
   const indexes: Index[] = []
   const index = (indexName: string): void => void indexes.push({ name: indexName, columns: [name], isUnique: true })
-  const isSerial = from.isAt('SERIAL')
-  const column: Draft = { name, ...typeIn(from, dialect) }
+  const isSerial = tokens.isAt('SERIAL')
+  const column: Draft = { name, ...parseType(tokens, dialect) }
   const makeSerial = (): void => {
     Object.assign(column, { isRequired: true, isAutoIncremented: true })
     index('')
@@ -55,26 +55,26 @@ export function columnClause(from: Tokens, dialect: Dialect): ColumnClause {
     makeSerial()
   }
   let after: string | null | undefined
-  while (!from.isAtEnd && !from.isAt('PARTITION BY')) {
-    if (from.take('SERIAL DEFAULT VALUE')) makeSerial()
-    else if (from.take('UNIQUE KEY', 'UNIQUE')) index('')
-    else if (from.take('PRIMARY KEY', 'KEY')) index(PRIMARY)
-    else if (from.take('FIRST')) after = null
-    else if (from.take('AFTER')) after = from.name()
-    else readAttribute(from, column)
+  while (!tokens.isAtEnd && !tokens.isAt('PARTITION BY')) {
+    if (tokens.take('SERIAL DEFAULT VALUE')) makeSerial()
+    else if (tokens.take('UNIQUE KEY', 'UNIQUE')) index('')
+    else if (tokens.take('PRIMARY KEY', 'KEY')) index(PRIMARY)
+    else if (tokens.take('FIRST')) after = null
+    else if (tokens.take('AFTER')) after = tokens.name()
+    else readAttribute(tokens, column)
   }
   return { column, indexes, after }
 }
 
-function typeIn(from: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, 'name'> {
-  const isNational = from.isAt(...NATIONAL, ...NATIONAL_VARYING)
+function parseType(tokens: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, 'name'> {
+  const isNational = tokens.isAt(...NATIONAL, ...NATIONAL_VARYING)
   const real = (mode & SqlMode.realAsFloat) === 0 ? 'double' : 'float'
-  const type = from.take('REAL')
+  const type = tokens.take('REAL')
     ? real
-    : (SYNONYMS.find(([, all]) => from.take(...all))?.[0] ?? from.name().toLowerCase())
-  const items = from.group() ?? []
+    : (SYNONYMS.find(([, all]) => tokens.take(...all))?.[0] ?? tokens.name().toLowerCase())
+  const items = tokens.group() ?? []
   // The server strips trailing spaces.
-  if (type === 'enum' || type === 'set') return { type, labels: items.map((one) => labelIn(one).replace(/ +$/, '')) }
+  if (type === 'enum' || type === 'set') return { type, labels: items.map((one) => parseLabel(one).replace(/ +$/, '')) }
   const [length, scale] = items.map((item) => Number(item.next()?.text))
   if (type === 'float' && scale === undefined) return { type: (length ?? 0) > 24 ? 'double' : 'float' }
   if (type === 'decimal') return { type, length: length === 0 ? 10 : (length ?? 10), scale: scale ?? 0 }
@@ -84,54 +84,54 @@ function typeIn(from: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, '
   return { type, length: length ?? (isSized ? 1 : undefined), scale, ...(isNational ? { charset: 'utf8mb3' } : {}) }
 }
 
-function labelIn(from: Tokens): string {
-  const { kind, text } = literalIn(from)!
+function parseLabel(tokens: Tokens): string {
+  const { kind, text } = parseLiteral(tokens)!
   return kind === 'bytes' ? Buffer.from(text, 'latin1').toString() : text
 }
 
 /** Attributes that change no value are skipped. */
-function readAttribute(from: Tokens, column: Draft): void {
-  const charset = charsetIn(from)
+function readAttribute(tokens: Tokens, column: Draft): void {
+  const charset = parseCharset(tokens)
   if (charset !== null) column.charset = charset === '' ? column.charset : charset
-  else if (from.take('ASCII')) column.charset = 'latin1'
-  else if (from.take('UNICODE')) column.charset = 'ucs2'
-  else if (from.take('BYTE')) column.charset = 'binary'
-  else if (from.take('UNSIGNED', 'ZEROFILL')) column.isUnsigned = true
-  else if (from.take('NOT NULL')) column.isRequired = true
-  else if (from.take('AUTO_INCREMENT')) Object.assign(column, { isRequired: true, isAutoIncremented: true })
-  else if (from.take('AS')) column.isGenerated = true
-  else if (from.take('DEFAULT')) column.default = literalIn(from)
+  else if (tokens.take('ASCII')) column.charset = 'latin1'
+  else if (tokens.take('UNICODE')) column.charset = 'ucs2'
+  else if (tokens.take('BYTE')) column.charset = 'binary'
+  else if (tokens.take('UNSIGNED', 'ZEROFILL')) column.isUnsigned = true
+  else if (tokens.take('NOT NULL')) column.isRequired = true
+  else if (tokens.take('AUTO_INCREMENT')) Object.assign(column, { isRequired: true, isAutoIncremented: true })
+  else if (tokens.take('AS')) column.isGenerated = true
+  else if (tokens.take('DEFAULT')) column.default = parseLiteral(tokens)
   else {
     // The token after these may look like an attribute.
-    from.take('SET', 'REFERENCES', 'CONSTRAINT', 'COLUMN_FORMAT', 'STORAGE', '.')
-    from.next()
+    tokens.take('SET', 'REFERENCES', 'CONSTRAINT', 'COLUMN_FORMAT', 'STORAGE', '.')
+    tokens.next()
   }
 }
 
 /** Parses a character set or collation, or returns null. Empty if the collation applies to several character sets. */
-export function charsetIn(from: Tokens): string | null {
-  const isCollation = from.take('COLLATE')
-  if (!isCollation && !from.take('CHARACTER SET', 'CHAR SET', 'CHARSET')) return null
-  from.take('=')
-  const name = from.name().toLowerCase().split('_')[0]!
+export function parseCharset(tokens: Tokens): string | null {
+  const isCollation = tokens.take('COLLATE')
+  if (!isCollation && !tokens.take('CHARACTER SET', 'CHAR SET', 'CHARSET')) return null
+  tokens.take('=')
+  const name = tokens.name().toLowerCase().split('_')[0]!
   return isCollation && (name === 'default' || name.startsWith('uca')) ? '' : name
 }
 
 const NOW = ['CURRENT_TIMESTAMP', 'NOW', 'LOCALTIME', 'LOCALTIMESTAMP']
 
 /** undefined: NULL or an expression. */
-export function literalIn(from: Tokens): Literal | undefined {
-  if (from.take(...NOW)) return { kind: 'now', text: '' }
-  if (from.take('TRUE')) return { kind: 'number', text: '1' }
-  if (from.take('FALSE')) return { kind: 'number', text: '0' }
-  const sign = from.take('-') ? '-' : ''
-  from.take('+', 'N', 'DATE', 'TIME', 'TIMESTAMP')
-  if (from.peek()?.kind === 'word' && from.peek()!.text.startsWith('_')) from.next()
-  const token = from.next()
+export function parseLiteral(tokens: Tokens): Literal | undefined {
+  if (tokens.take(...NOW)) return { kind: 'now', text: '' }
+  if (tokens.take('TRUE')) return { kind: 'number', text: '1' }
+  if (tokens.take('FALSE')) return { kind: 'number', text: '0' }
+  const sign = tokens.take('-') ? '-' : ''
+  tokens.take('+', 'N', 'DATE', 'TIME', 'TIMESTAMP')
+  if (tokens.peek()?.kind === 'word' && tokens.peek()!.text.startsWith('_')) tokens.next()
+  const token = tokens.next()
   if (token?.kind === 'number' || token?.kind === 'bytes') return { kind: token.kind, text: sign + token.text }
   if (token?.kind !== 'string') return undefined
   let { text } = token
-  while (from.peek()?.kind === 'string') text += from.next()!.text
+  while (tokens.peek()?.kind === 'string') text += tokens.next()!.text
   return { kind: 'string', text }
 }
 

@@ -1,9 +1,9 @@
 /** The schema history: the definitions of the tables at one position of the binary log. */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { ConfigError, DataError } from '../../../../errors.ts'
-import type { Name } from '../../table-filter.ts'
+import type { TableId } from '../../table-filter.ts'
 import { Alteration } from './alteration.ts'
-import { charsetIn } from './column.ts'
+import { parseCharset } from './column.ts'
 import type { TableDefinition } from './table.ts'
 import { flatTokens, SqlMode, Tokens } from './tokens.ts'
 
@@ -22,8 +22,8 @@ export interface Statement {
 export interface SchemaChange {
   readonly type: 'CREATE' | 'ALTER' | 'DROP' | 'TRUNCATE'
   /** For a database, the name of the table is empty. */
-  readonly name: Name
-  readonly oldName?: Name
+  readonly name: TableId
+  readonly oldName?: TableId
 }
 
 export interface HistoryOptions {
@@ -45,40 +45,40 @@ export class SchemaHistory {
    * All tables and databases. An entry is null if its definition is unknown. A database has a definition without
    * columns, for its character set.
    */
-  readonly #all: Map<string, TableDefinition | null>
+  readonly #definitions: Map<string, TableDefinition | null>
   #text: string | null
 
   /** `text` is a serialized history, or empty. */
   constructor(options: HistoryOptions, text: string = '') {
     this.#options = options
     this.#text = text
-    this.#all = new Map(text === '' ? [] : entriesIn(text))
+    this.#definitions = new Map(text === '' ? [] : parseEntries(text))
   }
 
   /** All definitions, compressed, for an offset. */
   get text(): string {
     const params = { [constants.BROTLI_PARAM_QUALITY]: 4 }
-    this.#text ??= brotliCompressSync(JSON.stringify([...this.#all]), { params }).toString('base64')
+    this.#text ??= brotliCompressSync(JSON.stringify([...this.#definitions]), { params }).toString('base64')
     return this.#text
   }
 
   get isEmpty(): boolean {
-    return this.#all.size === 0
+    return this.#definitions.size === 0
   }
 
-  keyOf(name: Name): string {
+  keyOf(name: TableId): string {
     return this.#options.ignoresCase ? name.join('\0').toLowerCase() : name.join('\0')
   }
 
   /** undefined: there is no such table. null: its definition is unknown. */
-  get(name: Name): TableDefinition | null | undefined {
-    return this.#all.get(this.keyOf(name))
+  get(name: TableId): TableDefinition | null | undefined {
+    return this.#definitions.get(this.keyOf(name))
   }
 
-  set(name: Name, table: TableDefinition | null | undefined): void {
+  set(name: TableId, table: TableDefinition | null | undefined): void {
     this.#text = null
-    if (table === undefined) this.#all.delete(this.keyOf(name))
-    else this.#all.set(this.keyOf(name), table)
+    if (table === undefined) this.#definitions.delete(this.keyOf(name))
+    else this.#definitions.set(this.keyOf(name), table)
   }
 
   /** Returns the statement's changes, even for tables unknown to the history. */
@@ -97,28 +97,28 @@ export class SchemaHistory {
   }
 
   #changes(parts: readonly Tokens[], statement: Statement): readonly SchemaChange[] {
-    const from = parts[0]!
-    const verb = from.next()?.text.toUpperCase()
-    const isReplaced = from.take('OR REPLACE')
-    while (from.take('ONLINE', 'OFFLINE', 'IGNORE'));
+    const tokens = parts[0]!
+    const verb = tokens.next()?.text.toUpperCase()
+    const isReplaced = tokens.take('OR REPLACE')
+    while (tokens.take('ONLINE', 'OFFLINE', 'IGNORE'));
     if (verb === 'TRUNCATE') {
-      from.take('TABLE')
-      return [{ type: 'TRUNCATE', name: this.#nameIn(from, statement) }]
+      tokens.take('TABLE')
+      return [{ type: 'TRUNCATE', name: this.#parseName(tokens, statement) }]
     }
-    if (from.take('DATABASE', 'SCHEMA'))
-      return [this.#database(verb as SchemaChange['type'], from, isReplaced, statement)]
-    if (from.isAt('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL INDEX', 'VECTOR'))
-      return [this.#index(verb === 'DROP', from, statement)]
-    const isSequence = from.take('SEQUENCE')
-    if (!isSequence && !from.take('TABLE', 'TABLES')) return []
+    if (tokens.take('DATABASE', 'SCHEMA'))
+      return [this.#database(verb as SchemaChange['type'], tokens, isReplaced, statement)]
+    if (tokens.isAt('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL INDEX', 'VECTOR'))
+      return [this.#index(verb === 'DROP', tokens, statement)]
+    const isSequence = tokens.take('SEQUENCE')
+    if (!isSequence && !tokens.take('TABLE', 'TABLES')) return []
     if (verb === 'CREATE') return [this.#create(parts, isSequence, statement)]
-    const mayLack = from.take('IF EXISTS')
+    const mayLack = tokens.take('IF EXISTS')
     if (verb === 'ALTER') return isSequence ? [] : [this.#alter(parts, statement)]
     return parts.map((part) => {
-      const name = this.#nameIn(part, statement)
+      const name = this.#parseName(part, statement)
       if (verb === 'RENAME') {
         while (!part.isAtEnd && !part.take('TO')) part.next()
-        const to = this.#nameIn(part, statement)
+        const to = this.#parseName(part, statement)
         return mayLack && this.get(name) === undefined
           ? { type: 'ALTER', name: to, oldName: name }
           : this.#rename(name, to)
@@ -128,49 +128,49 @@ export class SchemaHistory {
     })
   }
 
-  #database(type: SchemaChange['type'], from: Tokens, isReplaced: boolean, statement: Statement): SchemaChange {
-    const mayExist = from.take('IF NOT EXISTS')
-    from.take('IF EXISTS')
-    const isNamed = type !== 'ALTER' || !from.isAt('DEFAULT', 'CHARACTER', 'CHARSET', 'COLLATE', 'READ', 'ENCRYPTION')
-    const name: Name = [isNamed ? from.name() : statement.database, '']
+  #database(type: SchemaChange['type'], tokens: Tokens, isReplaced: boolean, statement: Statement): SchemaChange {
+    const ifNotExists = tokens.take('IF NOT EXISTS')
+    tokens.take('IF EXISTS')
+    const isNamed = type !== 'ALTER' || !tokens.isAt('DEFAULT', 'CHARACTER', 'CHARSET', 'COLLATE', 'READ', 'ENCRYPTION')
+    const name: TableId = [isNamed ? tokens.name() : statement.database, '']
     if (type === 'DROP' || isReplaced) {
-      for (const key of this.#all.keys()) if (key.startsWith(this.keyOf(name))) this.#all.delete(key)
+      for (const key of this.#definitions.keys()) if (key.startsWith(this.keyOf(name))) this.#definitions.delete(key)
       this.set(name, undefined)
     }
-    if (type === 'DROP' || (mayExist && this.get(name) !== undefined)) return { type, name }
+    if (type === 'DROP' || (ifNotExists && this.get(name) !== undefined)) return { type, name }
     let charset = type === 'CREATE' ? statement.serverCharset : this.get(name)?.charset
-    while (!from.isAtEnd) {
-      const found = charsetIn(from)
-      if (found === null) from.next()
+    while (!tokens.isAtEnd) {
+      const found = parseCharset(tokens)
+      if (found === null) tokens.next()
       else if (found !== '') charset = found === 'default' ? statement.serverCharset : found
     }
     this.set(name, charset === undefined ? null : { ...SEQUENCE, charset })
     return { type, name }
   }
 
-  #create([from, ...options]: readonly Tokens[], isSequence: boolean, statement: Statement): SchemaChange {
-    const mayExist = from!.take('IF NOT EXISTS')
-    const name = this.#nameIn(from!, statement)
+  #create([tokens, ...options]: readonly Tokens[], isSequence: boolean, statement: Statement): SchemaChange {
+    const ifNotExists = tokens!.take('IF NOT EXISTS')
+    const name = this.#parseName(tokens!, statement)
     // MySQL logs this statement even if the table exists.
-    if (mayExist && !this.#options.isMariaDb && this.get(name) !== undefined) return { type: 'CREATE', name }
-    this.#follow(name, () => {
+    if (ifNotExists && !this.#options.isMariaDb && this.get(name) !== undefined) return { type: 'CREATE', name }
+    this.#updateDefinition(name, () => {
       if (isSequence) return SEQUENCE
-      const items = from!.group() ?? [from!]
-      if (items[0]!.take('LIKE')) return this.get(this.#nameIn(items[0]!, statement)) ?? null
-      if (items[0] === from) return null
+      const items = tokens!.group() ?? [tokens!]
+      if (items[0]!.take('LIKE')) return this.get(this.#parseName(items[0]!, statement)) ?? null
+      if (items[0] === tokens) return null
       const table = this.#alteration({ ...SEQUENCE, charset: '' }, name, statement)
       for (const item of items) table.add(item)
-      for (const part of [from!, ...options]) table.options(part)
+      for (const part of [tokens!, ...options]) table.options(part)
       return table.result()
     })
     return { type: 'CREATE', name }
   }
 
   #alter(parts: readonly Tokens[], statement: Statement): SchemaChange {
-    const from = parts[0]!
-    const name = this.#nameIn(from, statement)
-    if (from.take('WAIT')) from.next()
-    from.take('NOWAIT')
+    const tokens = parts[0]!
+    const name = this.#parseName(tokens, statement)
+    if (tokens.take('WAIT')) tokens.next()
+    tokens.take('NOWAIT')
     const renaming = parts.filter(
       (part) => part.isAt('RENAME') && !part.isAt('RENAME COLUMN', 'RENAME INDEX', 'RENAME KEY'),
     )
@@ -179,42 +179,42 @@ export class SchemaHistory {
     })
     const last = renaming.at(-1)
     if (last?.take('RENAME TO', 'RENAME AS', 'RENAME =', 'RENAME') !== true) return { type: 'ALTER', name }
-    return this.#rename(name, this.#nameIn(last, statement))
+    return this.#rename(name, this.#parseName(last, statement))
   }
 
-  #index(isDropped: boolean, from: Tokens, statement: Statement): SchemaChange {
-    const isUnique = from.isAt('UNIQUE')
-    while (!from.isAtEnd && !from.take('INDEX')) from.next()
-    const mayExist = from.take('IF NOT EXISTS')
-    from.take('IF EXISTS')
-    const index = from.name()
-    while (!from.isAtEnd && !from.take('ON')) from.next()
-    const name = this.#nameIn(from, statement)
+  #index(isDropped: boolean, tokens: Tokens, statement: Statement): SchemaChange {
+    const isUnique = tokens.isAt('UNIQUE')
+    while (!tokens.isAtEnd && !tokens.take('INDEX')) tokens.next()
+    const ifNotExists = tokens.take('IF NOT EXISTS')
+    tokens.take('IF EXISTS')
+    const index = tokens.name()
+    while (!tokens.isAtEnd && !tokens.take('ON')) tokens.next()
+    const name = this.#parseName(tokens, statement)
     this.#change(name, statement, (table) => {
-      if (!mayExist) table.dropIndex(index)
-      if (!isDropped) table.addIndex(index, from.group()!, isUnique, mayExist)
+      if (!ifNotExists) table.dropIndex(index)
+      if (!isDropped) table.addIndex(index, tokens.group()!, isUnique, ifNotExists)
     })
     return { type: 'ALTER', name }
   }
 
-  #rename(oldName: Name, name: Name): SchemaChange {
+  #rename(oldName: TableId, name: TableId): SchemaChange {
     const table = this.get(oldName) ?? null
     this.set(oldName, undefined)
     this.set(name, table)
     return { type: 'ALTER', name, oldName }
   }
 
-  #change(name: Name, statement: Statement, change: (table: Alteration) => void): void {
+  #change(name: TableId, statement: Statement, change: (table: Alteration) => void): void {
     const old = this.get(name) ?? null
     if (old === null) return
-    this.#follow(name, () => {
+    this.#updateDefinition(name, () => {
       const table = this.#alteration(old, name, statement)
       change(table)
       return table.result()
     })
   }
 
-  #follow(name: Name, definition: () => TableDefinition | null): void {
+  #updateDefinition(name: TableId, definition: () => TableDefinition | null): void {
     try {
       this.set(name, definition())
     } catch {
@@ -223,7 +223,7 @@ export class SchemaHistory {
     }
   }
 
-  #alteration(old: TableDefinition, [database]: Name, { mode }: Statement): Alteration {
+  #alteration(old: TableDefinition, [database]: TableId, { mode }: Statement): Alteration {
     return new Alteration(old, { isMariaDb: this.#options.isMariaDb, mode }, () => {
       const charset = this.get([database, ''])?.charset
       if (charset === undefined) throw new DataError(`the character set of ${database} is unknown`)
@@ -231,14 +231,14 @@ export class SchemaHistory {
     })
   }
 
-  #nameIn(from: Tokens, { database }: Statement): Name {
+  #parseName(tokens: Tokens, { database }: Statement): TableId {
     const cased = (name: string): string => (this.#options.ignoresCase ? name.toLowerCase() : name)
-    const first = cased(from.name())
-    return from.take('.') ? [first, cased(from.name())] : [cased(database), first]
+    const first = cased(tokens.name())
+    return tokens.take('.') ? [first, cased(tokens.name())] : [cased(database), first]
   }
 }
 
-function entriesIn(text: string): [string, TableDefinition | null][] {
+function parseEntries(text: string): [string, TableDefinition | null][] {
   try {
     const json = brotliDecompressSync(Buffer.from(text, 'base64'), { maxOutputLength: MAX_JSON_BYTES })
     return JSON.parse(json.toString()) as [string, TableDefinition | null][]

@@ -33,15 +33,15 @@ const ESCAPES: Readonly<Record<string, string>> = {
 
 export function* flatTokens(sql: string, mode: number): Iterable<Token> {
   for (let at = 0; at < sql.length; ) {
-    const [kind, text, end] = `'"\``.includes(sql[at]!) ? quotedAt(sql, at, mode) : plainAt(sql, at)
+    const [kind, text, end] = `'"\``.includes(sql[at]!) ? scanQuoted(sql, at, mode) : scanPlain(sql, at)
     if (kind !== null) yield { kind, text: kind === 'bytes' ? bytesOf(text) : text }
     at = end
   }
 }
 
-type Found = readonly [kind: Token['kind'] | null, text: string, end: number]
+type TokenMatch = readonly [kind: Token['kind'] | null, text: string, end: number]
 
-function plainAt(sql: string, start: number): Found {
+function scanPlain(sql: string, start: number): TokenMatch {
   const [kind, { lastIndex: end }] = PATTERNS.find(([, pattern]) => {
     pattern.lastIndex = start
     return pattern.test(sql)
@@ -49,7 +49,7 @@ function plainAt(sql: string, start: number): Found {
   return [kind, sql.slice(start, end), end]
 }
 
-function quotedAt(sql: string, start: number, mode: number): Found {
+function scanQuoted(sql: string, start: number, mode: number): TokenMatch {
   const quote = sql[start]
   const isName = quote === '`' || (quote === '"' && (mode & SqlMode.ansiQuotes) !== 0)
   const hasEscapes = !isName && (mode & SqlMode.noBackslashEscapes) === 0

@@ -1,4 +1,4 @@
-import type { Name } from '../../table-filter.ts'
+import type { TableId } from '../../table-filter.ts'
 import type { Statement } from './history.ts'
 import { flatTokens } from './tokens.ts'
 
@@ -12,8 +12,8 @@ const ENDS: ReadonlyMap<string, RegExp> = new Map([
 const KEYWORDS = new Set(['INTO', 'FROM', 'IGNORE', 'LOW_PRIORITY', 'HIGH_PRIORITY', 'DELAYED'])
 
 /** The tables that a DML statement may write to. For a join, the result also contains aliases and columns. */
-export function writtenTables({ sql, mode, database }: Statement): readonly Name[] {
-  const names: Name[] = []
+export function writtenTables({ sql, mode, database }: Statement): readonly TableId[] {
+  const names: TableId[] = []
   let end: RegExp | undefined
   let isQualified = false
   for (const { kind, text } of flatTokens(sql, mode)) {

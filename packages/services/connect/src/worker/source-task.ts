@@ -8,37 +8,37 @@ import type { Data, Schema } from '../data/schema.ts'
 import type { Fields } from '../data/values.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
-import { chainOf } from './chain.ts'
+import { createChain } from './chain.ts'
 import type { RawRecord, RawRecords } from './cluster-source.ts'
-import { type Converters, convertersOf, type SourceConfig, sourceConfig } from './connector-config.ts'
+import { type Converters, createConverters, type SourceConfig, sourceConfig } from './connector-config.ts'
 import { sendRuleDeadLetters } from './dead-letters.ts'
 import type { OffsetStore, SourceOffset } from './offset-store.ts'
-import { OffsetsToStore } from './offsets-to-store.ts'
+import { SourceOffsetCommitter } from './source-offset-committer.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { during, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
+import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
 import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
 
 /** The source is paused while more records than this are unacknowledged. */
-const MAX_UNSTORED = 5000
+const MAX_IN_FLIGHT = 5000
 
 /** Raw records count towards the limit by size, at this many bytes per record. */
 const BYTES_PER_RECORD = 2048
 const BYTES: Schema = { type: 'bytes', optional: true }
 const BAD_RECORD = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP'])
 
-interface Sent {
+interface OutgoingBatch {
   readonly topic: string
   readonly records: readonly ProducerRecord[]
-  readonly onPlaced?: (placed: readonly RecordMetadata[]) => void
+  readonly onAcknowledged?: (metadata: readonly RecordMetadata[]) => void
 }
 
 /** Resolves when the source has ended, or after `signal`. Rejects if the task has failed. */
 export async function runSource(host: TaskHost, connector: SourceConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
   const work = async (offsets: OffsetStore): Promise<void> => {
-    const run = new SourceRun({ ...host, offsets }, task, clients)
+    const run = new WorkerSourceTask({ ...host, offsets }, task, clients)
     try {
       await run.read(connector)
     } finally {
@@ -48,7 +48,7 @@ export async function runSource(host: TaskHost, connector: SourceConnector, task
   await clients.using(() => host.offsets.using(host, task.props, work))
 }
 
-class SourceRun {
+class WorkerSourceTask {
   readonly #host: TaskHost
   readonly #task: Task
   readonly #clients: TaskClients
@@ -59,8 +59,8 @@ class SourceRun {
   readonly #producer: Producer
   readonly #isExactlyOnce: boolean
   /** True if the transformations and converters pass bytes through unchanged. */
-  readonly #keepsBytes: boolean
-  readonly #offsets: OffsetsToStore
+  readonly #isPassThrough: boolean
+  readonly #offsets: SourceOffsetCommitter
   readonly #topics = new Set<string>()
 
   constructor(host: TaskHost, task: Task, clients: TaskClients) {
@@ -69,17 +69,17 @@ class SourceRun {
     this.#task = task
     this.#clients = clients
     this.#config = readConfig(sourceConfig, task.props)
-    this.#transform = chainOf(task.props, host.logger)
-    this.#converters = convertersOf(task.props, worker, host.workerProps)
+    this.#transform = createChain(task.props, host.logger)
+    this.#converters = createConverters(task.props, worker, host.workerProps)
     sendRuleDeadLetters(this.#converters, clients)
     this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
     const { key, value, header } = this.#converters
-    this.#keepsBytes =
+    this.#isPassThrough =
       this.#config.transforms.length === 0 && [key, value, header].every((one) => one === bytesConverter)
     const transactionalId = transactionalIdOf(host, task.connector, task.task)
     this.#isExactlyOnce = transactionalId !== null
     this.#producer = clients.producer(transactionalId === null ? {} : { transactionalId })
-    this.#offsets = new OffsetsToStore(kafka.engine.world.clock, worker['offset.flush.interval.ms'], (offsets) =>
+    this.#offsets = new SourceOffsetCommitter(kafka.engine.world.clock, worker['offset.flush.interval.ms'], (offsets) =>
       host.offsets.write(task.connector, offsets),
     )
   }
@@ -130,7 +130,7 @@ class SourceRun {
   }
 
   async #send(records: readonly (RawRecords | SourceRecord | SourceProgress)[]): Promise<void> {
-    const sent: Sent[] = []
+    const sent: OutgoingBatch[] = []
     let weight = records.length
     for (const record of records) {
       if (!('topic' in record)) continue
@@ -144,40 +144,43 @@ class SourceRun {
     }
     for (const { topic } of sent) if (!this.#topics.has(topic)) await this.#prepareTopic(topic)
     // Only the last offset of each source partition matters.
-    const lasts = records.filter(({ source }, at) => source !== records[at + 1]?.source)
-    const offsets = lasts.map(({ source, offset }) => ({ partition: source, offset }))
+    const latest = records.filter(({ source }, at) => source !== records[at + 1]?.source)
+    const offsets = latest.map(({ source, offset }) => ({ partition: source, offset }))
     const waiting = (records as readonly SourceRecord[]).filter((one) => one.acknowledge !== undefined)
     const acknowledge = (): void => {
       for (const one of waiting) one.acknowledge!()
     }
     if (this.#isExactlyOnce) {
-      await this.#sendTogether(sent, offsets)
+      await this.#sendInTransaction(sent, offsets)
       acknowledge()
     } else {
       const stored = Promise.all(sent.map((one) => this.#sendOne(one, waiting.length > 0)))
-      await this.#offsets.add(stored, offsets, weight, MAX_UNSTORED, acknowledge)
+      await this.#offsets.add(stored, offsets, weight, MAX_IN_FLIGHT, acknowledge)
     }
   }
 
-  async #addRaw({ topic, records, source, isReport, onPlaced }: RawRecords, sent: Sent[]): Promise<void> {
-    if (this.#keepsBytes || isReport === true) {
-      sent.push({ topic, records, onPlaced: (placed) => onPlaced?.(records, placed) })
+  async #addRaw(
+    { topic, records, source, isReport, onAcknowledged }: RawRecords,
+    sent: OutgoingBatch[],
+  ): Promise<void> {
+    if (this.#isPassThrough || isReport === true) {
+      sent.push({ topic, records, onAcknowledged: (metadata) => onAcknowledged?.(records, metadata) })
       return
     }
     for (const record of records) {
       const one = await this.#attempt(recordOfRaw(topic, record), source)
-      if (one !== null) sent.push({ ...one, onPlaced: (placed) => onPlaced?.([record], placed) })
+      if (one !== null) sent.push({ ...one, onAcknowledged: (metadata) => onAcknowledged?.([record], metadata) })
     }
   }
 
-  #attempt(record: ConnectRecord, source: Fields): Promise<Sent | null> {
-    return this.#tolerance.attempt(() => this.#converted(record), { source }, this.#task.signal)
+  #attempt(record: ConnectRecord, source: Fields): Promise<OutgoingBatch | null> {
+    return this.#tolerance.attempt(() => this.#convert(record), { source }, this.#task.signal)
   }
 
-  async #sendOne({ topic, records, onPlaced }: Sent, isAcknowledged: boolean): Promise<void> {
+  async #sendOne({ topic, records, onAcknowledged }: OutgoingBatch, isAcknowledged: boolean): Promise<void> {
     try {
-      const placed = await this.#producer.sendBatch(topic, records)
-      onPlaced?.(placed)
+      const metadata = await this.#producer.sendBatch(topic, records)
+      onAcknowledged?.(metadata)
     } catch (error) {
       // Fail rather than skip: the external system retains a valid record only while it is unacknowledged.
       if (isAcknowledged && !(error instanceof KafkaError && BAD_RECORD.has(error.code))) throw error
@@ -186,26 +189,26 @@ class SourceRun {
   }
 
   /** The records and their offsets become visible together. */
-  async #sendTogether(sent: readonly Sent[], offsets: readonly SourceOffset[]): Promise<void> {
+  async #sendInTransaction(sent: readonly OutgoingBatch[], offsets: readonly SourceOffset[]): Promise<void> {
     const last = new Map(offsets.map((one) => [JSON.stringify(one.partition), one]))
     const written = this.#host.offsets.records(this.#task.connector, [...last.values()])
-    const all: Sent[] = [
+    const all: OutgoingBatch[] = [
       ...sent,
       { topic: this.#host.offsets.topic, records: written.map(([key, value]) => ({ key, value })) },
     ]
-    const placed = await this.#producer.transact((transaction) =>
+    const metadata = await this.#producer.transact((transaction) =>
       Promise.all(all.map(({ topic, records }) => transaction.sendBatch(topic, records))),
     )
-    for (const [at, { onPlaced }] of sent.entries()) onPlaced?.(placed[at]!)
+    for (const [at, { onAcknowledged }] of sent.entries()) onAcknowledged?.(metadata[at]!)
     this.#offsets.stored([...last.values()])
   }
 
   /** null if a transformation has dropped the record. */
-  async #converted(from: ConnectRecord): Promise<Sent | null> {
+  async #convert(from: ConnectRecord): Promise<OutgoingBatch | null> {
     const { key, value, header } = this.#converters
     let record: ConnectRecord | null
     try {
-      record = await during('TRANSFORMATION', () => this.#transform(from))
+      record = await runStage('TRANSFORMATION', () => this.#transform(from))
     } catch (error) {
       const hasSecrets = key.hasSecrets === true || value.hasSecrets === true
       throw hasSecrets && error instanceof StageError ? withoutSecrets(error) : error
@@ -214,12 +217,12 @@ class SourceRun {
     const { topic, partition, timestamp } = record
     const headers: Record<string, (Buffer | null)[]> = {}
     for (const one of record.headers) {
-      const bytes = await during('HEADER_CONVERTER', () => header.toBytes(topic, one.data))
+      const bytes = await runStage('HEADER_CONVERTER', () => header.toBytes(topic, one.data))
       ;(headers[one.key] ??= []).push(bytes)
     }
     const converted = {
-      key: await during('KEY_CONVERTER', () => key.toBytes(topic, record.key)),
-      value: await during('VALUE_CONVERTER', () => value.toBytes(topic, record.value)),
+      key: await runStage('KEY_CONVERTER', () => key.toBytes(topic, record.key)),
+      value: await runStage('VALUE_CONVERTER', () => value.toBytes(topic, record.value)),
       headers,
       ...(partition === null ? {} : { partition }),
       ...(timestamp === null ? {} : { timestamp }),
@@ -229,10 +232,10 @@ class SourceRun {
 
   /** Without the permission to create it, the topic must exist. */
   async #create(topic: string): Promise<void> {
-    const wanted = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
+    const newTopic = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
     const { topics } = this.#clients.admin()
     try {
-      await topics.create(wanted)
+      await topics.create(newTopic)
     } catch (error) {
       if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
       const hasSettings = Object.keys(this.#task.props).some((name) => name.startsWith('topic.creation.default.'))

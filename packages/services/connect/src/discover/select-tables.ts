@@ -2,22 +2,23 @@ import { ConfigError } from '../errors.ts'
 import type { Table } from './tables.ts'
 
 /** The tables that `--tables` names. Throws a ConfigError that lists the tables of the database. */
-export function chosen<T extends Pick<Table, 'name' | 'isReadable'>>(
+export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
   tables: readonly T[],
-  wanted: readonly string[],
-  place: string,
+  requested: readonly string[],
+  database: string,
 ): readonly T[] {
-  if (tables.length === 0) throw new ConfigError(`the database ${place} has no tables yet`)
+  if (tables.length === 0) throw new ConfigError(`the database ${database} has no tables yet`)
   const names = tables.map(({ name }) => name).join(', ')
-  if (wanted.length === 0 && tables.length > 1) {
+  if (requested.length === 0 && tables.length > 1) {
     throw new ConfigError(`say which tables you want, for example --tables ${tables[0]!.name}. There are: ${names}`)
   }
   const found =
-    wanted.length === 0 || wanted.includes('*')
+    requested.length === 0 || requested.includes('*')
       ? tables
-      : wanted.map((name) => {
+      : requested.map((name) => {
           const table = tables.find((one) => one.name === name || `public.${one.name}` === name)
-          if (table === undefined) throw new ConfigError(`there is no table ${name} in ${place}. There are: ${names}`)
+          if (table === undefined)
+            throw new ConfigError(`there is no table ${name} in ${database}. There are: ${names}`)
           return table
         })
   const hidden = found.find(({ isReadable }) => !isReadable)

@@ -1,7 +1,7 @@
 import { ConfigError } from '../errors.ts'
 
 /** Imports an optional dependency of a connector, which the user may have to install. */
-export async function installed(name: string, purpose: string): Promise<unknown> {
+export async function importOptional(name: string, purpose: string): Promise<unknown> {
   try {
     // A literal specifier would make the build bundle the package.
     return await import(name)

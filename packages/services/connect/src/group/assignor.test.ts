@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { divide } from './divide.ts'
+import { assignWork } from './assignor.ts'
 import type { WorkUnit } from './messages.ts'
 
 const connector = (name: string): WorkUnit => ({ connector: name, task: null })
@@ -12,14 +12,14 @@ function settle(
   owned: Map<string, readonly WorkUnit[]>,
 ): { rounds: number; owned: typeof owned } {
   for (let rounds = 0; ; rounds++) {
-    const changes = divide(all, owned)
+    const changes = assignWork(all, owned)
     const next = new Map(
-      [...owned].map(([worker, parts]) => {
+      [...owned].map(([worker, units]) => {
         const { assigned, revoked } = changes.get(worker)!
-        return [worker, [...parts.filter((part) => !revoked.includes(part)), ...assigned]]
+        return [worker, [...units.filter((unit) => !revoked.includes(unit)), ...assigned]]
       }),
     )
-    const running = [...next.values()].flat().map((part) => JSON.stringify(part))
+    const running = [...next.values()].flat().map((unit) => JSON.stringify(unit))
     expect(new Set(running).size).toBe(running.length)
     if ([...changes.values()].every(({ assigned, revoked }) => assigned.length + revoked.length === 0)) {
       return { rounds, owned: next }

@@ -4,11 +4,11 @@ import { misspelledSecuritySettings } from '../config/security-names.ts'
 import type { Connector } from '../connector.ts'
 import { ConfigError } from '../errors.ts'
 import { clients, ROLES } from './client-settings.ts'
-import { type Problem, problemsOfSink } from './connector-config.ts'
+import { type Problem, validateSinkTopics } from './connector-config.ts'
 import { CONVERTERS, checkSections, clientSections, converterSections, sectionsOf } from './sections.ts'
 import { otherWorkerSettings, workerConfig } from './settings.ts'
-import type { Cluster } from './task.ts'
-import { problemsOfClient, problemsOfOverrides } from './task-clients.ts'
+import type { WorkerContext } from './task.ts'
+import { validateClientSettings, validateOverrides } from './task-clients.ts'
 
 const KAFKA_CLIENT_PREFIX = /^(producer|consumer|admin|source|target)\./
 
@@ -18,7 +18,7 @@ interface Findings {
 }
 
 /** Returns the warnings. Throws a ConfigError. */
-export function acceptWorker(host: Cluster): readonly string[] {
+export function checkWorkerConfig(host: WorkerContext): readonly string[] {
   const { worker, workerProps } = host
   // Apache Kafka worker files commonly repeat the connection settings for each client.
   const isCopy = ([name, value]: [string, string]): boolean =>
@@ -31,33 +31,33 @@ export function acceptWorker(host: Cluster): readonly string[] {
   const { errors, warnings } = checkSections([own, ...converterSections(props), ...clientSections('', props)], props)
   const ofClients = ROLES.flatMap((role) => {
     readConfig(clients[role].config, withPrefix(props, `${role}.`))
-    const problems = problemsOfClient(host, withPrefix(workerProps, `${role}.`))
+    const problems = validateClientSettings(host, withPrefix(workerProps, `${role}.`))
     return problems.map(([name, message]): Problem => [`${role}.${name}`, message])
   })
-  return accepted({
+  return throwIfInvalid({
     problems: [...errors, ...misspelledSecuritySettings(props), ...ofClients],
     warnings: [...warnings.values()],
   })
 }
 
 /** Returns the warnings. Throws a ConfigError. */
-export function acceptConnector(host: Cluster, connector: Connector, props: Props): readonly string[] {
-  return accepted(findingsOf(host, connector, props))
+export function checkConnectorConfig(host: WorkerContext, connector: Connector, props: Props): readonly string[] {
+  return throwIfInvalid(inspectConfig(host, connector, props))
 }
 
 /** Finds unsupported and unknown settings, and conflicts between settings or with the worker. */
-export function findingsOf(host: Cluster, connector: Connector, props: Props): Findings {
+export function inspectConfig(host: WorkerContext, connector: Connector, props: Props): Findings {
   const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
-  const ofType = connector.type === 'sink' ? problemsOfSink(props) : problemsOfSource(host, props)
+  const ofType = connector.type === 'sink' ? validateSinkTopics(props) : validateSource(host, props)
   // Other names belong to the connector, which may define similar ones of its own.
   const misspelled = misspelledSecuritySettings(props).filter(([name]) => KAFKA_CLIENT_PREFIX.test(name))
   return {
-    problems: [...errors, ...misspelled, ...ofType, ...problemsOfOverrides(host, props)],
+    problems: [...errors, ...misspelled, ...ofType, ...validateOverrides(host, props)],
     warnings: [...warnings.values()],
   }
 }
 
-function problemsOfSource({ worker }: Cluster, props: Props): Problem[] {
+function validateSource({ worker }: WorkerContext, props: Props): Problem[] {
   const problems: Problem[] = []
   if (props['exactly.once.support'] === 'required' && worker['exactly.once.source.support'] !== 'enabled') {
     problems.push(['exactly.once.support', 'This worker does not have exactly-once source support enabled.'])
@@ -69,7 +69,7 @@ function problemsOfSource({ worker }: Cluster, props: Props): Problem[] {
   return problems
 }
 
-function accepted({ problems, warnings }: Findings): readonly string[] {
+function throwIfInvalid({ problems, warnings }: Findings): readonly string[] {
   if (problems.length === 0) return warnings
   const messages = problems.map(([name, message]) => (message.includes(name) ? message : `${name}: ${message}`))
   throw new ConfigError([...new Set(messages)].join('\n'))

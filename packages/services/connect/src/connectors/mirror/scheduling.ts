@@ -3,7 +3,7 @@ import { type Clock, sleep } from '@ottla/base'
 import type { Props } from '../../config/read.ts'
 
 /** Yields the names of due jobs, starting with all of them. An interval of Infinity disables a job. */
-export async function* rounds<N extends string>(
+export async function* dueJobs<N extends string>(
   clock: Clock,
   signal: AbortSignal,
   intervalsMs: Readonly<Record<N, number>>,
@@ -20,7 +20,7 @@ export async function* rounds<N extends string>(
 }
 
 /** Distributes items round-robin across tasks, as a list in the setting `name`. */
-export function divided(name: string, items: readonly string[], maxTasks: number): Props[] {
+export function assignRoundRobin(name: string, items: readonly string[], maxTasks: number): Props[] {
   const count = Math.min(maxTasks, items.length)
   return Array.from({ length: count }, (_, task) => ({
     [name]: items.filter((_item, at) => at % count === task).join(','),
@@ -28,6 +28,6 @@ export function divided(name: string, items: readonly string[], maxTasks: number
   }))
 }
 
-export function assigned(props: Props, name: string): string[] {
+export function assignedItems(props: Props, name: string): string[] {
   return (props[name] ?? '').split(',').filter((item) => item !== '')
 }

@@ -1,16 +1,16 @@
 /** Runs named, cancellable jobs, at most one per name. */
 import { type Clock, settledWithin } from '@ottla/base'
 
-interface Run {
+interface Job {
   readonly version: string
   readonly abort: AbortController
   readonly done: Promise<void>
 }
 
-export class Running {
+export class JobRunner {
   readonly #clock: Clock
   readonly #graceMs: number
-  readonly #runs = new Map<string, Run>()
+  readonly #jobs = new Map<string, Job>()
 
   /** A job that does not stop within `graceMs` is abandoned. */
   constructor(clock: Clock, graceMs: number) {
@@ -19,24 +19,24 @@ export class Running {
   }
 
   get names(): string[] {
-    return [...this.#runs.keys()]
+    return [...this.#jobs.keys()]
   }
 
   /** undefined if there is no such job. A job that has ended or failed keeps its version. */
   version(name: string): string | undefined {
-    return this.#runs.get(name)?.version
+    return this.#jobs.get(name)?.version
   }
 
   /** `work` must not reject. */
   start(name: string, version: string, work: (signal: AbortSignal) => Promise<void>): void {
     const abort = new AbortController()
-    this.#runs.set(name, { version, abort, done: work(abort.signal) })
+    this.#jobs.set(name, { version, abort, done: work(abort.signal) })
   }
 
   async stop(names: readonly string[]): Promise<void> {
-    const runs = names.flatMap((name) => this.#runs.get(name) ?? [])
+    const runs = names.flatMap((name) => this.#jobs.get(name) ?? [])
     for (const { abort } of runs) abort.abort()
     await settledWithin(this.#clock, this.#graceMs, Promise.all(runs.map(({ done }) => done)))
-    for (const name of names) this.#runs.delete(name)
+    for (const name of names) this.#jobs.delete(name)
   }
 }

@@ -4,16 +4,16 @@ import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { microsOf } from '../debezium/times.ts'
-import { type Column, type Database, type ListedTable, type Page, quoted } from './database.ts'
+import { type Column, type Database, type ListedTable, type Page, quoteIdentifier } from './database.ts'
 import { queryOf, type sourceConfig } from './source-config.ts'
-import { type Marks, Position } from './source-position.ts'
+import { type OffsetColumns, Position } from './source-position.ts'
 import { mappedColumns, namesOf } from './source-tables.ts'
 import { mappedColumn } from './source-values.ts'
 import { DatabaseZone } from './times.ts'
 
 type Context = SourceContext<typeof sourceConfig>
 
-export class Part {
+export class TableQuerier {
   readonly #context: Context
   readonly #database: Database
   readonly #table: ListedTable | null
@@ -33,13 +33,13 @@ export class Part {
     this.#from =
       table === null
         ? `(${queryOf(context.config)}\n) AS query`
-        : [table.schema, table.name].filter(Boolean).map(quoted).join('.')
+        : [table.schema, table.name].filter(Boolean).map(quoteIdentifier).join('.')
   }
 
   /** The rows that are new since the last call. */
   async *read(): AsyncIterable<readonly SourceRecord[]> {
     const { config } = this.#context
-    this.#position ??= new Position(config, await this.#marks(), this.#zone, this.#offset())
+    this.#position ??= new Position(config, await this.#findOffsetColumns(), this.#zone, this.#offset())
     const now = config.mode.includes('timestamp') ? await this.#now() : 0n
     const sql = `${this.#position.select(this.#from, now)} ${config['query.suffix']}`
     for await (const page of this.#database.pages(sql, config['batch.max.rows']))
@@ -59,7 +59,7 @@ export class Part {
     return [this.#source, ...others].map(this.#context.offsetOf).find((offset) => offset !== null) ?? null
   }
 
-  async #marks(): Promise<Marks> {
+  async #findOffsetColumns(): Promise<OffsetColumns> {
     const { config, logger } = this.#context
     if (config.mode === 'bulk') return { id: null, times: [] }
     const label = this.#table === null ? 'the query' : namesOf(this.#table)[0]!

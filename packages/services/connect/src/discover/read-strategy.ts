@@ -2,10 +2,10 @@
 import type { Props } from '../config/read.ts'
 import type { Table } from './tables.ts'
 
-export interface Reading {
+export interface ReadStrategy {
   readonly settings: Props
   /** Tells the user which rows become records. */
-  readonly says: string
+  readonly summary: string
 }
 
 const WORDS = {
@@ -15,7 +15,7 @@ const WORDS = {
 const POLL_MS = 1000
 const BULK_MS = 3_600_000
 
-export function howToRead(table: Table): Reading {
+export function chooseReadStrategy(table: Table): ReadStrategy {
   const keys = table.columns.filter(({ isKey }) => isKey)
   const number = keys.length === 1 && keys[0]!.kind === 'whole number' ? keys[0]!.name : null
   const times = timesOf(table)
@@ -24,7 +24,7 @@ export function howToRead(table: Table): Reading {
   const key = keySettings(keys.map(({ name }) => name))
   if (times.length > 0) {
     return {
-      says: `new and changed rows, found by ${[...times, ...(number === null ? [] : [number])].join(' and ')}. Deleted rows are not seen`,
+      summary: `new and changed rows, found by ${[...times, ...(number === null ? [] : [number])].join(' and ')}. Deleted rows are not seen`,
       settings: {
         mode: number === null ? 'timestamp' : 'timestamp+incrementing',
         'timestamp.column.name': times.join(','),
@@ -38,12 +38,12 @@ export function howToRead(table: Table): Reading {
   }
   if (number !== null) {
     return {
-      says: `new rows, found by ${number}. Changed and deleted rows are not seen: that needs a column with the time of the last change, such as updated_at`,
+      summary: `new rows, found by ${number}. Changed and deleted rows are not seen: that needs a column with the time of the last change, such as updated_at`,
       settings: { mode: 'incrementing', ...incrementing, ...poll, ...key },
     }
   }
   return {
-    says: 'all rows again each hour, because no column shows which ones are new',
+    summary: 'all rows again each hour, because no column shows which ones are new',
     settings: { mode: 'bulk', 'poll.interval.ms': String(BULK_MS), ...key },
   }
 }

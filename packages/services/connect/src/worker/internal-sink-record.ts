@@ -3,7 +3,7 @@ import type { SinkRecord } from '../connector.ts'
 import type { ConnectRecord } from '../record.ts'
 
 /** A sink record that retains the consumed original for the dead letter queue. A WeakMap was too costly in GC time. */
-export class ReadRecord implements SinkRecord {
+export class InternalSinkRecord implements SinkRecord {
   readonly topic: string
   readonly originalTopic: string
   readonly partition: number

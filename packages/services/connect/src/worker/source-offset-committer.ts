@@ -3,18 +3,18 @@ import type { Clock, Timer } from '@ottla/base'
 import type { Fields } from '../data/values.ts'
 import type { SourceOffset } from './offset-store.ts'
 
-export class OffsetsToStore {
+export class SourceOffsetCommitter {
   readonly #clock: Clock
   readonly #intervalMs: number
   readonly #write: (offsets: readonly SourceOffset[]) => Promise<void>
   /** Called with each stored offset. */
   readonly listeners: ((source: Fields, offset: Fields) => void)[] = []
   /** The committable offsets, by source partition. */
-  #ready = new Map<string, SourceOffset>()
+  #committable = new Map<string, SourceOffset>()
   /** Resolves when all earlier records are stored. */
   #records: Promise<void> = Promise.resolve()
   #writing: Promise<void> = Promise.resolve()
-  #unstored = 0
+  #inFlight = 0
   #timer: Timer | null = null
   #error: Error | null = null
   /** Called when a record or an offset could not be stored. `throwError` has the reason. */
@@ -38,24 +38,24 @@ export class OffsetsToStore {
     limit: number,
     onStored: () => void,
   ): Promise<void> {
-    this.#unstored += records
+    this.#inFlight += records
     const earlier = this.#records
     const finish = async (): Promise<void> => {
       try {
         await stored
         await earlier
         if (this.#error !== null) return
-        for (const one of offsets) this.#ready.set(JSON.stringify(one.partition), one)
+        for (const one of offsets) this.#committable.set(JSON.stringify(one.partition), one)
         onStored()
       } catch (error) {
         this.#fail(error as Error)
       } finally {
-        this.#unstored -= records
+        this.#inFlight -= records
       }
     }
     this.#records = finish()
     // Keep the newest records in flight, so that the producer stays busy while the source reads.
-    if (this.#unstored > limit) await earlier
+    if (this.#inFlight > limit) await earlier
   }
 
   /** Reports offsets that were committed in the same transaction as their records. */
@@ -94,8 +94,8 @@ export class OffsetsToStore {
   }
 
   async #flush(): Promise<void> {
-    const offsets = [...this.#ready.values()]
-    this.#ready = new Map()
+    const offsets = [...this.#committable.values()]
+    this.#committable = new Map()
     this.#writing = this.#writing.then(async () => {
       if (offsets.length === 0) return
       await this.#write(offsets)

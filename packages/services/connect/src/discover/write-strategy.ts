@@ -10,29 +10,32 @@ const UNWRAP = {
 }
 
 /** `keys` are the primary key columns. `summary` is shown to the user. */
-export function howToWrite(keys: readonly string[], format?: TopicFormat): { says: string; settings: Props } {
-  const { keyFields = [], isKeyOneValue = true, hasChanges = false } = format ?? {}
+export function chooseWriteStrategy(
+  keys: readonly string[],
+  format?: TopicFormat,
+): { summary: string; settings: Props } {
+  const { keyFields = [], isKeyPrimitive = true, hasChanges = false } = format ?? {}
   const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
-  const deletes = isInKey && (isKeyOneValue ? keys.length === 1 : keys.length > 0)
+  const deletes = isInKey && (isKeyPrimitive ? keys.length === 1 : keys.length > 0)
   const steps: Record<string, Props> = hasChanges ? { row: UNWRAP } : {}
   if (!deletes) steps['rows'] = { type: `${TRANSFORMS}.Filter`, predicate: 'empty' }
   // The sampled keys may match this field by coincidence, so only tombstones rely on the record key.
-  else if (isKeyOneValue)
+  else if (isKeyPrimitive)
     steps['key'] = { type: `${TRANSFORMS}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
   const settings = {
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
     ...chainOf(steps),
-    ...(deletes && !isKeyOneValue ? {} : EMPTY),
+    ...(deletes && !isKeyPrimitive ? {} : EMPTY),
     ...(deletes ? format!.key : { 'key.converter': TEXT }),
     ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
   }
   const names = keys.join(' and ')
   if (keys.length === 0)
-    return { says: 'a new row for each record. Deleted rows stay, because the table has no primary key', settings }
-  const kept = `Deleted rows stay, because the keys of the records are not known to be ${names}`
-  const tombstones = deletes ? `A record without a value deletes the row whose ${names} is in its key` : kept
-  return { says: `a record replaces the row with the same ${names}. ${tombstones}`, settings }
+    return { summary: 'a new row for each record. Deleted rows stay, because the table has no primary key', settings }
+  const noDeletes = `Deleted rows stay, because the keys of the records are not known to be ${names}`
+  const tombstones = deletes ? `A record without a value deletes the row whose ${names} is in its key` : noDeletes
+  return { summary: `a record replaces the row with the same ${names}. ${tombstones}`, settings }
 }
 
 function chainOf(steps: Readonly<Record<string, Props>>): Props {

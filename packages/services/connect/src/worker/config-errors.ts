@@ -3,23 +3,23 @@ import { check, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { converterOf } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
-import { findingsOf } from './accept.ts'
-import { predicateOf, transformOf } from './chain.ts'
+import { createPredicate, createTransform } from './chain.ts'
+import { inspectConfig } from './check-config.ts'
 import { configOf } from './connector-config.ts'
 import type { Plugins } from './plugins.ts'
-import { CONVERTERS, namesIn, sectionsOf } from './sections.ts'
-import type { Cluster } from './task.ts'
+import { CONVERTERS, parseAliases, sectionsOf } from './sections.ts'
+import type { WorkerContext } from './task.ts'
 
 /** The messages for each wrong setting. */
-export type Errors = ReadonlyMap<string, readonly string[]>
+export type ConfigErrors = ReadonlyMap<string, readonly string[]>
 
 /** `connector` is null if its class is unknown. */
-export async function errorsOf(
+export async function collectConfigErrors(
   plugins: Plugins,
-  host: Cluster,
+  host: WorkerContext,
   connector: Connector | null,
   props: Props,
-): Promise<Errors> {
+): Promise<ConfigErrors> {
   const errors = new Map<string, string[]>()
   const add = (name: string, message: string | null): void => {
     if (message !== null) errors.set(name, [...new Set([...(errors.get(name) ?? []), message])])
@@ -35,10 +35,10 @@ export async function errorsOf(
     if (props[name] !== undefined) attempt(name, name, () => converterOf(props[name]!, name, props))
   }
   for (const [setting, make] of [
-    ['predicates', predicateOf],
-    ['transforms', transformOf],
+    ['predicates', createPredicate],
+    ['transforms', createTransform],
   ] as const) {
-    for (const name of namesIn(props, setting)) {
+    for (const name of parseAliases(props, setting)) {
       attempt(`${setting}.${name}.type`, `${setting}.${name}.`, () => make(props, name))
     }
   }
@@ -46,7 +46,7 @@ export async function errorsOf(
     attempt('connector.class', 'connector.class', () => plugins.connector(props['connector.class']!))
     return errors
   }
-  for (const [name, message] of findingsOf(host, connector, props).problems) add(name, message)
+  for (const [name, message] of inspectConfig(host, connector, props).problems) add(name, message)
   if (messageOf(() => readConfig(configOf(connector), props)) !== null) return errors
   const own = await connector.validate?.(readConfig(connector.config, props), props)
   for (const [name, message] of Object.entries(own ?? {})) add(name, message)

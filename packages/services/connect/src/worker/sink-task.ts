@@ -9,16 +9,22 @@ import type { Data } from '../data/schema.ts'
 import { ConfigError, RetriableError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
-import { chainOf } from './chain.ts'
-import { type Converters, convertersOf, problemsOfSink, type SinkConfig, sinkConfig } from './connector-config.ts'
-import { DeadLetters, sendRuleDeadLetters } from './dead-letters.ts'
-import { ReadRecord } from './read-record.ts'
+import { createChain } from './chain.ts'
+import {
+  type Converters,
+  createConverters,
+  type SinkConfig,
+  sinkConfig,
+  validateSinkTopics,
+} from './connector-config.ts'
+import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
+import { InternalSinkRecord } from './internal-sink-record.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { during, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
+import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
 
-const FIRST_PAUSE_MS = 100
-const MAX_PAUSE_MS = 10_000
+const INITIAL_BACKOFF_MS = 100
+const MAX_BACKOFF_MS = 10_000
 
 /** null if a transformation has dropped the record. A promise if a converter has to wait, or if a step has failed. */
 type Converted = SinkRecord | null | Promise<SinkRecord | null>
@@ -27,7 +33,7 @@ type Converted = SinkRecord | null | Promise<SinkRecord | null>
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
   await clients.using(async () => {
-    const run = new SinkRun(host, task, clients, connector.defaults)
+    const run = new WorkerSinkTask(host, task, clients, connector.defaults)
     try {
       await run.read(connector)
     } finally {
@@ -36,14 +42,14 @@ export async function runSink(host: TaskHost, connector: SinkConnector, task: Ta
   })
 }
 
-class SinkRun {
+class WorkerSinkTask {
   readonly #host: TaskHost
   readonly #task: Task
   readonly #config: SinkConfig
   readonly #transform: Transform
   readonly #converters: Converters
   readonly #tolerance: Tolerance
-  readonly #deadLetters: DeadLetters | null
+  readonly #deadLetters: DeadLetterQueue | null
   readonly #consumer: Consumer
   readonly #maxRecords: number
   #sink: SinkTask | null = null
@@ -60,11 +66,11 @@ class SinkRun {
     this.#host = host
     this.#task = task
     this.#config = readConfig(sinkConfig, task.props)
-    this.#transform = chainOf(task.props, host.logger)
-    this.#converters = convertersOf({ ...defaults, ...task.props }, worker, workerProps)
+    this.#transform = createChain(task.props, host.logger)
+    this.#converters = createConverters({ ...defaults, ...task.props }, worker, workerProps)
     sendRuleDeadLetters(this.#converters, clients)
     this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
-    this.#deadLetters = DeadLetters.of(clients, this.#config, task.task, {
+    this.#deadLetters = DeadLetterQueue.of(clients, this.#config, task.task, {
       ...this.#converters.classes,
       TASK_PUT: task.props['task.class'] ?? this.#config['connector.class'],
     })
@@ -76,7 +82,7 @@ class SinkRun {
       autoCommit: false,
       signal: task.signal,
       onPartitionsRevoked: async (partitions) => {
-        await this.#commitBeforeMove()
+        await this.#commitBeforeRevoke()
         for (const { topic, partition } of partitions) this.#written.delete(`${topic}-${partition}`)
         await this.#mutex.runExclusive(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
@@ -125,7 +131,7 @@ class SinkRun {
   async #process(batch: RecordBatch): Promise<void> {
     const records: SinkRecord[] = []
     for (const original of batch.records) {
-      const first = this.#converted(original)
+      const first = this.#convert(original)
       const record = first instanceof Promise ? await this.#attempt(original, first) : first
       if (record !== null) records.push(record)
     }
@@ -153,9 +159,9 @@ class SinkRun {
       return await this.#tolerance.attempt(
         async () => {
           try {
-            return await (attempts++ === 0 ? first : this.#converted(original))
+            return await (attempts++ === 0 ? first : this.#convert(original))
           } catch (error) {
-            throw error instanceof StageError ? this.#shown(error) : error
+            throw error instanceof StageError ? this.#redact(error) : error
           }
         },
         where,
@@ -181,50 +187,50 @@ class SinkRun {
         batch.touch()
         await sleep(
           this.#host.kafka.engine.world.clock,
-          backoffMs(retries, FIRST_PAUSE_MS, MAX_PAUSE_MS),
+          backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS),
           this.#task.signal,
         )
       }
     }
   }
 
-  #converted(original: ConsumerRecord): Converted {
+  #convert(original: ConsumerRecord): Converted {
     const { topic } = original
     const { key, value, header } = this.#converters
     const parts = [
-      during('KEY_CONVERTER', () => key.fromBytes(topic, original.key, original.headers)),
-      during('VALUE_CONVERTER', () => value.fromBytes(topic, original.value, original.headers)),
+      runStage('KEY_CONVERTER', () => key.fromBytes(topic, original.key, original.headers)),
+      runStage('VALUE_CONVERTER', () => value.fromBytes(topic, original.value, original.headers)),
     ]
     const names: string[] = []
     for (const [name, values] of Object.entries(original.headers)) {
       for (const one of Array.isArray(values) ? (values as readonly (Buffer | null)[]) : [values as Buffer | null]) {
         names.push(name)
-        parts.push(during('HEADER_CONVERTER', () => header.fromBytes(topic, one)))
+        parts.push(runStage('HEADER_CONVERTER', () => header.fromBytes(topic, one)))
       }
     }
-    if (!parts.some((part) => part instanceof Promise)) return this.#transformed(original, parts as Data[], names)
-    return Promise.all(parts.map(async (part) => await part)).then((all) => this.#transformed(original, all, names))
+    if (!parts.some((part) => part instanceof Promise)) return this.#applyTransforms(original, parts as Data[], names)
+    return Promise.all(parts.map(async (part) => await part)).then((all) => this.#applyTransforms(original, all, names))
   }
 
   /** `parts` has the key, the value, and a header for each of `names`. */
-  #transformed(original: ConsumerRecord, parts: readonly Data[], names: readonly string[]): Converted {
+  #applyTransforms(original: ConsumerRecord, parts: readonly Data[], names: readonly string[]): Converted {
     const { topic, partition, offset, timestamp } = original
     const headers = names.map((key, at) => ({ key, data: parts[2 + at]! }))
     const read: ConnectRecord = { topic, partition, offset, timestamp, headers, key: parts[0]!, value: parts[1]! }
-    return during('TRANSFORMATION', () => {
+    return runStage('TRANSFORMATION', () => {
       const changed = this.#transform(read)
-      return changed === null ? null : new ReadRecord(changed, original)
+      return changed === null ? null : new InternalSinkRecord(changed, original)
     })
   }
 
-  #shown(error: StageError): StageError {
+  #redact(error: StageError): StageError {
     const { key, value } = this.#converters
     return key.hasSecrets === true || value.hasSecrets === true ? withoutSecrets(error) : error
   }
 
   async #reject(record: SinkRecord, given: StageError): Promise<void> {
-    const error = this.#shown(given)
-    await ReadRecord.reject(record, async (original) => {
+    const error = this.#redact(given)
+    await InternalSinkRecord.reject(record, async (original) => {
       const { topic, partition, offset } = original
       this.#tolerance.drop(error, { topic, partition, offset })
       await this.#deadLetters?.add(original, error)
@@ -240,7 +246,7 @@ class SinkRun {
     }
   }
 
-  async #commitBeforeMove(): Promise<void> {
+  async #commitBeforeRevoke(): Promise<void> {
     try {
       await this.#commit()
     } catch (error) {
@@ -273,7 +279,7 @@ class SinkRun {
 }
 
 function topicsOf(config: SinkConfig, props: Props): readonly (string | RegExp)[] {
-  const [problem] = problemsOfSink(props)
+  const [problem] = validateSinkTopics(props)
   if (problem !== undefined) throw new ConfigError(problem[1])
   return config.topics.length > 0 ? config.topics : [Pattern.ofConfig(config['topics.regex'].trim()).asSubscription()]
 }
